@@ -169,6 +169,12 @@ func (s *Session) Status(ctx context.Context) (comms.StatusReport, error) {
 	return ask[comms.StatusReport](ctx, s, &question{request: request{command: comms.Status{}}})
 }
 
+// Activity is Status with what goes on in the cluster now. Only operators get it. The report of a router of an earlier version
+// has no Activity.
+func (s *Session) Activity(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+	return ask[comms.StatusReport](ctx, s, &question{request: request{command: comms.Status{Focus: &focus}}})
+}
+
 // NewDeviceCode returns a code with which the user can log in under the same name on another computer:
 // see Options.Code. It is good once, for comms.DeviceCodeLifetime, and replaces an earlier one. The name
 // must be the user's own.

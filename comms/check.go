@@ -273,6 +273,8 @@ func CheckCommand(c Command) error {
 			}
 		}
 		return cmp.Or(CheckOwnName(c.User), optionalDevice(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), optionalID(c.Tag))
+	case Status:
+		return c.Focus.check()
 	case ListActs:
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "a list has 1 to %d acts, not %d", MaxPage, c.Limit)

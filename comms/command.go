@@ -232,7 +232,9 @@ type Renew struct{}
 
 // Status asks a router for the state of the cluster, a shard for its own.
 // Answered by StatusReport.
-type Status struct{}
+type Status struct {
+	Focus *Focus `json:"focus,omitempty"` // nil: the answer has no Activity
+}
 
 // Drain asks a shard to give up all partitions and leave. Operators only.
 // Answered by DrainProgress events until Left is true, or by an Error.

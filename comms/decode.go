@@ -240,7 +240,7 @@ func set(v reflect.Value, raw []byte, name string) error {
 			return wrong("an object")
 		}
 		return fill(v, members)
-	case reflect.Slice:
+	case reflect.Slice, reflect.Array:
 		if raw[0] != '[' {
 			return wrong("an array")
 		}
@@ -248,7 +248,11 @@ func set(v reflect.Value, raw []byte, name string) error {
 		if err != nil {
 			return wrong("an array")
 		}
-		v.Set(reflect.MakeSlice(v.Type(), len(elements), len(elements)))
+		if v.Kind() == reflect.Slice {
+			v.Set(reflect.MakeSlice(v.Type(), len(elements), len(elements)))
+		} else if len(elements) != v.Len() {
+			return wrong("an array of " + strconv.Itoa(v.Len()))
+		}
 		for i, e := range elements {
 			if err := set(v.Index(i), e, name); err != nil {
 				return err

@@ -103,7 +103,7 @@ func appendFields(dst []byte, v reflect.Value, comma bool) []byte {
 			}
 			continue
 		}
-		if options == "omitempty" && (field.IsZero() || field.Kind() == reflect.Slice && field.Len() == 0) {
+		if options != "" && (field.IsZero() || field.Kind() == reflect.Slice && field.Len() == 0) {
 			continue
 		}
 		if comma {
@@ -130,7 +130,7 @@ func appendValue(dst []byte, v reflect.Value) []byte {
 		return strconv.AppendBool(dst, v.Bool())
 	case reflect.Pointer:
 		return appendValue(dst, v.Elem())
-	case reflect.Slice:
+	case reflect.Slice, reflect.Array:
 		dst = append(dst, '[')
 		for i := range v.Len() {
 			if i > 0 {

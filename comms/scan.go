@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxDepth bounds nesting in what we skip; our own types need 3.
+// maxDepth bounds nesting in what we skip; our own types need 5.
 const maxDepth = 64
 
 var (

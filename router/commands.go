@@ -38,7 +38,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 	case comms.ListArrivals:
 		c.answer(c.listArrivals(command), tag)
 	case comms.Status:
-		c.answer(c.router.Status(c.ctx), tag)
+		c.answer(c.status(command), tag)
 	case comms.Ping:
 		c.answer(comms.PongEvent(command), tag)
 	case comms.Pong:

@@ -24,12 +24,20 @@ var metrics = []struct {
 	{"px_partitions_owned", "gauge", "Partitions that the shard holds.", true, func(m *comms.MemberStatus) any { return m.Owned }},
 	{"px_rooms_open", "gauge", "Rooms that the shard has in memory.", true, func(m *comms.MemberStatus) any { return m.Rooms }},
 	{"px_stored_total", "counter", "Messages and topics that the shard has stored since it was started.", true, func(m *comms.MemberStatus) any { return m.Stored }},
+	{"px_stored_bytes_total", "counter", "Bytes of these messages and topics.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
+	{"px_sent_bytes_total", "counter", "Bytes of these messages and topics as they are sent, for all readers together.", true, func(m *comms.MemberStatus) any { return m.BytesOut }},
 	{"px_refused_total", "counter", "Messages and topics that were refused because the store did not take them.", true, func(m *comms.MemberStatus) any { return m.Refused }},
 	{"px_slowed_total", "counter", "Messages and topics that came too fast, and were stored later.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections refused or ended because there were too many.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
 	{"px_missing_replicas", "gauge", "Copies of the rooms that do not answer, of those that NATS should keep.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
 	{"px_disk_free_bytes", "gauge", "Bytes free on the disk that has the rooms.", true, func(m *comms.MemberStatus) any { return ofDisk(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size of that disk.", true, func(m *comms.MemberStatus) any { return ofDisk(m, m.DiskSize) }},
+	{"px_memory_bytes", "gauge", "Memory that the process uses.", false, func(m *comms.MemberStatus) any {
+		if m.Memory == 0 { // of an earlier version
+			return nil
+		}
+		return m.Memory
+	}},
 	{"px_certificate_days", "gauge", "Days until the TLS certificate expires; negative afterwards.", false, func(m *comms.MemberStatus) any {
 		if m.CertificateEnds == 0 {
 			return nil
@@ -95,6 +103,21 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 				tell(metric.name, m, "", value)
 			}
 		}
+	}
+	begin("px_store_seconds", "histogram", "Time from accepting a message or topic to having stored it.")
+	for i := range report.Members {
+		m := &report.Members[i]
+		if m.Unknown || !isShard(m) {
+			continue
+		}
+		upTo := uint64(0)
+		for class, n := range m.Delays.Counts[:len(m.Delays.Counts)-1] {
+			upTo += n
+			tell("px_store_seconds_bucket", m, fmt.Sprintf(`,le="%v"`, comms.DelayLimit(class).Seconds()), upTo)
+		}
+		tell("px_store_seconds_bucket", m, `,le="+Inf"`, m.Delays.Count())
+		tell("px_store_seconds_sum", m, "", float64(m.Delays.Micros)/1e6)
+		tell("px_store_seconds_count", m, "", m.Delays.Count())
 	}
 }
 

@@ -17,7 +17,8 @@ func TestMetrics(t *testing.T) {
 	ends := time.Now().Add(30*24*time.Hour + time.Hour).UnixMilli()
 	writeMetrics(&got, comms.StatusReport{Members: []comms.MemberStatus{
 		{Name: "r1", Role: "router", State: "active", Boot: "a", Sessions: 7, Version: "v1.2.3"},
-		{Name: `s"1\`, Role: "shard", State: "draining", Boot: "b", Owned: 1, Rooms: 2, Sessions: 3, Stored: 1 << 60, Cut: true, Refused: 4, Slowed: 6, TurnedAway: 8, MissingReplicas: 1, DiskFree: 0, DiskSize: 5, CertificateEnds: ends},
+		{Name: `s"1\`, Role: "shard", State: "draining", Boot: "b", Owned: 1, Rooms: 2, Sessions: 3, Stored: 1 << 60, Cut: true, Refused: 4, Slowed: 6, TurnedAway: 8, MissingReplicas: 1, DiskFree: 0, DiskSize: 5, CertificateEnds: ends,
+			BytesIn: 9, BytesOut: 90, Memory: 4096, Delays: comms.Delays{Counts: [15]uint64{1: 2, 3: 1, 14: 1}, Micros: 6_002_500}},
 		{Name: "s2", Role: "shard", State: "active", Boot: "c", Unknown: true},
 	}, Faults: []comms.Fault{{What: "partition 3"}, {What: "the disk is full", Remedy: "make\nroom", Members: []string{"s1", "s2"}}}}, []string{"s3"}, true)
 	want := `# HELP px_ready 1 if /readyz answers 200.
@@ -56,6 +57,12 @@ px_rooms_open{name="s\"1\\",role="shard",boot="b"} 2
 # HELP px_stored_total Messages and topics that the shard has stored since it was started.
 # TYPE px_stored_total counter
 px_stored_total{name="s\"1\\",role="shard",boot="b"} 1152921504606846976
+# HELP px_stored_bytes_total Bytes of these messages and topics.
+# TYPE px_stored_bytes_total counter
+px_stored_bytes_total{name="s\"1\\",role="shard",boot="b"} 9
+# HELP px_sent_bytes_total Bytes of these messages and topics as they are sent, for all readers together.
+# TYPE px_sent_bytes_total counter
+px_sent_bytes_total{name="s\"1\\",role="shard",boot="b"} 90
 # HELP px_refused_total Messages and topics that were refused because the store did not take them.
 # TYPE px_refused_total counter
 px_refused_total{name="s\"1\\",role="shard",boot="b"} 4
@@ -75,9 +82,31 @@ px_disk_free_bytes{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_disk_size_bytes Size of that disk.
 # TYPE px_disk_size_bytes gauge
 px_disk_size_bytes{name="s\"1\\",role="shard",boot="b"} 5
+# HELP px_memory_bytes Memory that the process uses.
+# TYPE px_memory_bytes gauge
+px_memory_bytes{name="s\"1\\",role="shard",boot="b"} 4096
 # HELP px_certificate_days Days until the TLS certificate expires; negative afterwards.
 # TYPE px_certificate_days gauge
 px_certificate_days{name="s\"1\\",role="shard",boot="b"} 30
+# HELP px_store_seconds Time from accepting a message or topic to having stored it.
+# TYPE px_store_seconds histogram
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0002"} 0
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0005"} 2
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.001"} 2
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.002"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.005"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.01"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.02"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.05"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.1"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.2"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.5"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="1"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="2"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="5"} 3
+px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="+Inf"} 4
+px_store_seconds_sum{name="s\"1\\",role="shard",boot="b"} 6.0025
+px_store_seconds_count{name="s\"1\\",role="shard",boot="b"} 4
 `
 	if got.String() != want {
 		t.Errorf("got\n%s", got.String())

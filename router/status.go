@@ -24,7 +24,7 @@ func (r *Router) watchHealth(ctx context.Context) {
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
 	for {
-		r.askShards(ctx, reportWithin)
+		r.askShards(ctx, reportWithin, nil)
 		select {
 		case <-ctx.Done():
 			return
@@ -35,14 +35,18 @@ func (r *Router) watchHealth(ctx context.Context) {
 
 // Status asks every shard for its state and returns that of the whole cluster. It does
 // not ask other routers: members connect to shards only.
-func (r *Router) Status(ctx context.Context) comms.StatusReport { return r.askShards(ctx, time.Second) }
+func (r *Router) Status(ctx context.Context) comms.StatusReport {
+	return r.askShards(ctx, time.Second, nil)
+}
 
-// askShards is Status. Shards that do not answer within a time are unknown in it.
-func (r *Router) askShards(ctx context.Context, within time.Duration) comms.StatusReport {
+// askShards is Status. Shards that do not answer within a time are unknown in it. With a focus, the
+// report has what goes on at the shards.
+func (r *Router) askShards(ctx context.Context, within time.Duration, focus *comms.Focus) comms.StatusReport {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	members := r.opts.Gossip.Members()
 	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: r.opts.HooksURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
+	activities := make([]*comms.Activity, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
 		report.Members[i] = statusOf(m, comms.MemberStatus{Unknown: true})
@@ -50,14 +54,18 @@ func (r *Router) askShards(ctx context.Context, within time.Duration) comms.Stat
 			continue
 		}
 		wg.Go(func() {
-			e, err := r.opts.Peers.Call(ctx, m.Client, comms.Status{})
+			e, err := r.opts.Peers.Call(ctx, m.Client, comms.Status{Focus: focus})
 			if s, ok := e.(comms.StatusReport); err == nil && ok && len(s.Members) == 1 && s.Members[0].Boot == m.Boot {
 				report.Members[i] = statusOf(m, s.Members[0])
+				activities[i], s.Activity = s.Activity, nil
 				r.shards.note(m.Boot, s)
 			}
 		})
 	}
 	wg.Wait()
+	if focus != nil {
+		report.Activity = together(activities)
+	}
 	r.mu.Lock()
 	sessions := 0
 	for c := range r.conns {
@@ -78,6 +86,17 @@ func (r *Router) askShards(ctx context.Context, within time.Duration) comms.Stat
 		report.Door = door.String()
 	}
 	return report
+}
+
+// together returns what several shards have said as one. Some may be nil.
+func together(activities []*comms.Activity) *comms.Activity {
+	all := &comms.Activity{Shards: []comms.ShardActivity{}, Rooms: []comms.RoomActivity{}, Readers: []comms.ReaderActivity{}}
+	for _, a := range activities {
+		if a != nil {
+			all.Shards, all.Rooms, all.Readers = append(all.Shards, a.Shards...), append(all.Rooms, a.Rooms...), append(all.Readers, a.Readers...)
+		}
+	}
+	return all
 }
 
 // statusOf adds what gossip knows of a member to the member's own status.

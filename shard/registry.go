@@ -23,6 +23,13 @@ func (r *registry) allPartitions() []*partition {
 	return slices.Collect(maps.Values(r.partitions))
 }
 
+// allSessions returns the sessions at this moment.
+func (r *registry) allSessions() []*session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Collect(maps.Keys(r.sessions))
+}
+
 // roomsChanged has the watchers report a partition again.
 func (s *Server) roomsChanged(partition int) {
 	s.open.mu.Lock()

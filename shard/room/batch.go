@@ -91,7 +91,7 @@ func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, er
 // publish makes a stored record the newest of the room. Repeats of it are recognized from now on, and
 // the next record follows it.
 func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
-	told := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec}
+	told := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec, Accepted: q.accepted}
 	c := q.change
 	if c != nil && len(c.Replaced) > 0 {
 		r.recent.replace(c.Replaced)

@@ -17,6 +17,7 @@ type Effect struct {
 	Err      error            // why something is refused
 	Record   *roomlog.Record  // as the log has it
 	Shown    *roomlog.Record  // the same as members get it
+	Accepted int64            // when Record was queued, Unix time in ns; 0: it is no message or the like
 	Change   *Change          // that is answered
 	Messages []roomlog.Record // as they are now
 }

@@ -57,7 +57,7 @@ func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Rep
 		return Settled
 	}
 	seat.behind = nil
-	q := queued{from: who, message: r.expect(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), again: repeat.Again}
+	q := queued{from: who, message: r.expect(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
 	effects.add(Effect{To: who, Bytes: q.size})
 	if r.hold(&q, seat, now) {
 		return Held

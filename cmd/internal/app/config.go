@@ -39,6 +39,7 @@ type Config struct {
 	BehindProxy bool     // of a router: a proxy ends its clients' TLS
 	Gossip      string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free
 	Join        []string // gossip addresses of members to start from
+	Start       string   // of a shard: how operators start it again, in words
 	RoomsFile   string   // rooms file; empty: the embedded one
 
 	Log  string // where rooms are stored: empty for SQLite below Data, or nats://host[,host...]

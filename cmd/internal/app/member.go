@@ -70,7 +70,7 @@ func newMember(cfg Config, role membership.Role, client string, log roomlog.Log)
 			return nil, err
 		}
 	}
-	m.health = &health.Board{Version: Version(), CertificateEnds: m.secure.certificateEnds, TLS: m.secure.faults, Secrets: m.keys.Secrets}
+	m.health = &health.Board{Version: Version(), CertificateEnds: m.secure.certificateEnds, TLS: m.secure.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
 	if cfg.Shared != nil {
 		cfg.places.Share(cfg.Shared)
 	}

@@ -20,6 +20,7 @@ type Board struct {
 	CertificateEnds func() time.Time     // when others begin to refuse the member's TLS certificate; zero: it has none. nil: the same
 	TLS             func() []comms.Fault // what is wrong with the member's TLS files. nil: it has none
 	Secrets         func() string        // comms.MemberStatus.Secrets. nil: it tells none
+	Memory          func() uint64        // comms.MemberStatus.Memory. nil: the same
 
 	mu     sync.Mutex
 	faults map[string][]comms.Fault // by the name of the probe that found them
@@ -76,5 +77,8 @@ func (b *Board) Describe(m *comms.MemberStatus) {
 	}
 	if b.Secrets != nil {
 		m.Secrets = b.Secrets()
+	}
+	if b.Memory != nil {
+		m.Memory = b.Memory()
 	}
 }

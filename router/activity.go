@@ -1,0 +1,89 @@
+package router
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+)
+
+// status answers with the state of the cluster, and operators also with what goes on in it.
+func (c *conn) status(command comms.Status) comms.Event {
+	if command.Focus == nil {
+		return c.router.Status(c.ctx)
+	}
+	if !c.isOperator() {
+		return *accounts.ErrNotOperator
+	}
+	r, focus := c.router, *command.Focus
+	ofEach := focus
+	if focus.Shard == "" && focus.Room == "" && focus.User == "" { // rooms are spread evenly, so each shard has few of the busiest
+		ofEach.Limit = min(focus.Limit, 2+2*focus.Limit/max(1, len(r.opts.Gossip.Table().Shards())))
+	}
+	report := r.askShards(c.ctx, time.Second, &ofEach)
+	r.addOwnActivity(report.Activity, focus)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.hasSecret { // it names files and servers
+		for i := range report.Activity.Shards {
+			report.Activity.Shards[i].Start = ""
+		}
+	}
+	return report
+}
+
+// addOwnActivity adds what the router knows to what the shards have said.
+func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
+	a.Missing = r.missingShards()
+	table := r.opts.Gossip.Table()
+	for p := range membership.Partitions {
+		owner, _ := table.Owner(p)
+		a.Table = append(a.Table, owner.Name)
+	}
+	if focus.Room != "" && r.hasRoom(focus.Room) && !slices.ContainsFunc(a.Rooms, func(open comms.RoomActivity) bool { return open.Room == focus.Room }) {
+		p := membership.Partition(focus.Room)
+		a.Rooms = append(a.Rooms, comms.RoomActivity{Room: focus.Room, Partition: p, Shard: a.Table[p], Closed: true})
+	}
+	behind := map[string]int{} // by room
+	for _, reader := range r.readersBehind() {
+		if focus.Lists(&reader) {
+			a.Readers = append(a.Readers, reader)
+		}
+		if reader.Room != "" {
+			behind[reader.Room]++
+		}
+	}
+	for i := range a.Rooms {
+		a.Rooms[i].Behind += behind[a.Rooms[i].Room]
+	}
+	a.Trim(focus)
+}
+
+// hasRoom reports whether the directory has a room.
+func (r *Router) hasRoom(name string) bool {
+	rooms := r.list(comms.ListRooms{Prefix: name, Limit: 1}).Rooms
+	return len(rooms) > 0 && rooms[0].Name == name
+}
+
+// readersBehind lists the people who are in rooms through this router, and do not take what they are sent.
+func (r *Router) readersBehind() (readers []comms.ReaderActivity) {
+	r.mu.Lock()
+	conns := slices.Collect(maps.Keys(r.conns))
+	r.mu.Unlock()
+	for _, c := range conns {
+		for _, lag := range c.out.Lags() {
+			if a, ok := lag.Source.(interface{ roomName() string }); ok {
+				c.mu.Lock()
+				readers = append(readers, comms.ReaderActivity{User: c.user, Room: comms.ShownRoom(a.roomName()), Member: r.opts.Name, From: c.userAt.String(), Behind: lag.Records})
+				c.mu.Unlock()
+			}
+		}
+	}
+	return readers
+}
+
+// roomName tells the room of both rings of an audience.
+func (a *audience) roomName() string { return a.room }
