@@ -19,6 +19,7 @@ type Network struct {
 	delays  map[string]time.Duration // by IP, see SetDelay
 	loss    float64                  // share of packets that are lost
 	streams []*stream                // in the order of their making; connect removes finished ones
+	pruneAt int                      // length of streams at which it next does so
 	traffic Traffic
 }
 
@@ -27,6 +28,7 @@ type Traffic struct {
 	Packets     int64
 	PacketBytes int64
 	StreamBytes int64
+	Connections int64 // that were opened
 }
 
 // New makes a network without hosts. The seed decides which packets are lost and
@@ -112,6 +114,18 @@ func (n *Network) Traffic() Traffic {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.traffic
+}
+
+// OpenConnections is how many connections have both their ends now.
+func (n *Network) OpenConnections() (connections int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, s := range n.streams {
+		if !s.readerGone && !s.writerGone {
+			connections++
+		}
+	}
+	return connections / 2 // each has a stream in either direction
 }
 
 // connected tells whether data passes between two hosts in both directions.

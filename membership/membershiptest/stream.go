@@ -156,7 +156,11 @@ type conn struct {
 
 // connect makes a connection from a to b.
 func (n *Network) connect(a, b *Host, from, to address) (ours, theirs *conn) {
-	n.streams = slices.DeleteFunc(n.streams, func(s *stream) bool { return s.readerGone && s.writerGone })
+	if len(n.streams) >= n.pruneAt { // not each time: 200 members have 40,000 connections
+		n.streams = slices.DeleteFunc(n.streams, func(s *stream) bool { return s.readerGone && s.writerGone })
+		n.pruneAt = 2 * len(n.streams)
+	}
+	n.traffic.Connections++
 	add := func(from, to *Host) *stream {
 		s := &stream{network: n, from: from, to: to, readable: make(chan struct{}, 1), writable: make(chan struct{}, 1)}
 		n.streams = append(n.streams, s)
