@@ -31,13 +31,16 @@ type cluster struct {
 	members map[string]*simulated
 	seeds   []string
 	clients []*client.Session
+	calls   logCalls
 }
 
 // simulated is one member process.
 type simulated struct {
+	*member
 	host   *membershiptest.Host
 	log    *memlog.Log
 	client string // address
+	ready  <-chan struct{}
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 }
@@ -70,35 +73,42 @@ func (m *simulated) stop() {
 // start runs a shard (named s...) or a router until it is ready.
 func (c *cluster) start(name string) *simulated {
 	c.t.Helper()
-	host := c.network.Host()
-	m := &simulated{host: host, log: c.store.Open()}
-	cfg := Config{Name: name, Secret: hex.EncodeToString(make([]byte, 32)), Listen: host.IP() + ":0", HTTP: host.IP() + ":0", Gossip: host.GossipAddr(), Join: c.seeds, Alone: true, Network: host}
-	type member interface {
-		Run(context.Context) error
-		Ready() <-chan struct{}
-		Self() membership.Member
-	}
-	var run member
-	var err error
-	if strings.HasPrefix(name, "s") {
-		run, err = NewShard(cfg, m.log)
-	} else {
-		run, err = NewRouter(cfg, m.log)
-	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	m.cancel = cancel
-	m.ended.Go(func() { run.Run(ctx) }) //nolint:errcheck // ends with ctx
+	m := c.launch(name)
 	select {
-	case <-run.Ready():
+	case <-m.ready:
 	case <-time.After(30 * time.Second):
 		c.t.Fatalf("%s is not ready", name)
 	}
-	m.client = run.Self().Client
+	c.seeds = append(c.seeds, m.host.GossipAddr())
+	return m
+}
+
+// launch is start without the wait. The member does not become a seed.
+func (c *cluster) launch(name string) *simulated {
+	c.t.Helper()
+	host := c.network.Host()
+	m := &simulated{host: host, log: c.store.Open()}
+	cfg := Config{Name: name, Secret: hex.EncodeToString(make([]byte, 32)), Listen: host.IP() + ":0", HTTP: host.IP() + ":0", Gossip: host.GossipAddr(), Join: c.seeds, Alone: true, Network: host}
+	log := tallyingLog{m.log, &c.calls}
+	var run func(context.Context) error
+	if strings.HasPrefix(name, "s") {
+		s, err := NewShard(cfg, log)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		m.member, m.ready, run = s.member, s.Ready(), s.Run
+	} else {
+		r, err := NewRouter(cfg, log)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		m.member, m.ready, run = r.member, r.Ready(), r.Run
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	m.cancel = cancel
+	m.ended.Go(func() { run(ctx) }) //nolint:errcheck // ends with ctx
+	m.client = m.cluster.Self().Client
 	c.members[name] = m
-	c.seeds = append(c.seeds, host.GossipAddr())
 	return m
 }
 

@@ -1,0 +1,267 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/memlog"
+)
+
+// logCalls counts what the members of a cluster have read from its room log.
+type logCalls struct {
+	rolls, entries atomic.Int64 // readings of the roll, heartbeats included, and the entries in them
+	owners         atomic.Int64 // owner records
+	pages          atomic.Int64 // of records; at rest, all are of the names
+	lists          atomic.Int64 // of a partition's rooms
+}
+
+// tallyingLog is a log that counts in calls.
+type tallyingLog struct {
+	*memlog.Log
+	calls *logCalls
+}
+
+func (l tallyingLog) countRoll(entries []roomlog.Entry, err error) ([]roomlog.Entry, error) {
+	if err == nil { // a killed member goes on asking until it has ended
+		l.calls.rolls.Add(1)
+		l.calls.entries.Add(int64(len(entries)))
+	}
+	return entries, err
+}
+
+func (l tallyingLog) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
+	return l.countRoll(l.Log.Beat(ctx, boot, wants))
+}
+
+func (l tallyingLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+	return l.countRoll(l.Log.Entries(ctx))
+}
+
+func (l tallyingLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
+	l.calls.owners.Add(1)
+	return l.Log.Owner(ctx, partition)
+}
+
+func (l tallyingLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+	l.calls.pages.Add(1)
+	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
+}
+
+func (l tallyingLog) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
+	l.calls.lists.Add(1)
+	return l.Log.Rooms(ctx, partition, after, limit)
+}
+
+// The rooms of TestLargeCluster, and in how many of them each person is.
+const largeRooms, roomsOfPerson = 1000, 5
+
+// large is a cluster with a crowd of silent people.
+type large struct {
+	*cluster
+	shards, routers []string // the living ones
+
+	mu      sync.Mutex
+	returns int       // how often somebody has got a room or a router again
+	lastAt  time.Time // of the newest return
+	missing int       // rooms and routers that people have lost, and not got again
+}
+
+// TestLargeCluster prints the simulated figures of cmd/LARGE-CLUSTERS.md, for PX_SIM_MEMBERS members
+// and PX_SIM_PEOPLE people. One member in 25 is a router, and at least two are.
+func TestLargeCluster(t *testing.T) {
+	size, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS"))
+	if err != nil || size < 5 {
+		t.Skip("set PX_SIM_MEMBERS to 5 or more; 200 take 7 minutes and 4 GB")
+	}
+	people, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
+	if err != nil || people < 1 {
+		t.Fatal("PX_SIM_PEOPLE must be 1 or more")
+	}
+	simulate(t, func(t *testing.T, c *cluster) {
+		l := &large{cluster: c}
+		defer func() {
+			for _, s := range c.clients {
+				s.Close() //nolint:errcheck // never fails
+			}
+			for name := range c.members { // else each would hand its partitions to the next
+				l.end(name, (*membershiptest.Host).PowerOff)
+			}
+		}()
+		l.boot(size)
+		l.createRooms()
+		membershiptest.Within(t, "the end of the boot's gossip", 15*time.Minute, func() bool {
+			was := c.network.Traffic().PacketBytes
+			time.Sleep(time.Second)
+			return c.network.Traffic().PacketBytes-was < int64(size)<<10
+		})
+		links := c.network.OpenConnections()
+		t.Logf("at rest: %d connections between members; a second: %s", links, l.count(time.Second, func() { time.Sleep(comms.PingAfter) }))
+
+		l.admit(people)
+		t.Logf("%d people in %d rooms each have %.2f connections each", people, roomsOfPerson, float64(c.network.OpenConnections()-links)/float64(people))
+		status, err := c.clients[len(c.clients)-1].Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Logf("the cluster's status is a line of %d bytes", len(comms.AppendEvent(nil, status)))
+
+		l.event("a shard joins", func() { l.add("s-new") })
+		l.event("a shard is killed", func() { l.end(l.takeShard(), (*membershiptest.Host).Kill) })
+		l.event("a shard's machine loses power", func() { l.end(l.takeShard(), (*membershiptest.Host).PowerOff) })
+		l.event("the router that all people have named first is killed", func() {
+			l.end(l.routers[0], (*membershiptest.Host).Kill)
+			l.routers = l.routers[1:]
+		})
+	})
+}
+
+// boot starts a seed, and then all other members at once.
+func (l *large) boot(size int) {
+	l.shards = []string{"s0"}
+	l.start("s0")
+	routers := max(2, size/25)
+	for i := range routers {
+		l.routers = append(l.routers, fmt.Sprint("r", i))
+		l.launch(l.routers[i])
+	}
+	for i := 1; i < size-routers; i++ {
+		l.add(fmt.Sprint("s", i))
+	}
+	took := membershiptest.Within(l.t, "one table", 5*time.Minute, l.agree)
+	l.t.Logf("%d shards and %d routers start at once: one table after %s", len(l.shards), routers, took)
+}
+
+func (l *large) add(shard string) {
+	l.shards = append(l.shards, shard)
+	l.launch(shard)
+}
+
+// takeShard takes the owner of a room off the list of the living. Not every shard owns one.
+func (l *large) takeShard() string {
+	owner, _ := l.members[l.routers[0]].cluster.Table().Owner(membership.Partition("room-0"))
+	l.shards = slices.DeleteFunc(l.shards, func(name string) bool { return name == owner.Name })
+	return owner.Name
+}
+
+// end is kill without the wait, during which the simulated time would pass.
+func (l *large) end(name string, how func(*membershiptest.Host)) {
+	m := l.members[name]
+	how(m.host)
+	m.log.CutOff(true)
+	m.cancel()
+}
+
+// agree reports whether all living members have the table of the living shards.
+func (l *large) agree() bool {
+	table := l.members[l.shards[0]].cluster.Table()
+	return len(table.Shards()) == min(len(l.shards), membership.Partitions) &&
+		!slices.ContainsFunc(slices.Concat(l.shards, l.routers), func(name string) bool { return l.members[name].cluster.Table().Version() != table.Version() })
+}
+
+// createRooms makes the rooms from many addresses, since one may make only 100 an hour.
+func (l *large) createRooms() {
+	for first := 0; first < largeRooms; first += 100 {
+		s := l.connect(fmt.Sprint("maker-", first), l.routers...)
+		drain(s)
+		for i := first; i < first+100; i++ {
+			if err := s.Create(l.t.Context(), fmt.Sprint("room-", i), "what this room is about"); err != nil {
+				l.t.Fatal(err)
+			}
+		}
+		s.Close() //nolint:errcheck // never fails
+	}
+}
+
+// admit has people log in, all with the same list of routers, and join rooms that are drawn evenly.
+func (l *large) admit(people int) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	for i := range people {
+		s := l.connect(fmt.Sprint("person-", i), l.routers...)
+		go l.follow(s)
+		for _, room := range rng.Perm(largeRooms)[:roomsOfPerson] {
+			if err := s.Join(l.t.Context(), fmt.Sprint("room-", room), nil); err != nil {
+				l.t.Fatal(err)
+			}
+		}
+	}
+	time.Sleep(time.Second)
+}
+
+// follow notes when a session loses a room or its router, and when it has one again.
+func (l *large) follow(s *client.Session) {
+	lost := map[string]bool{} // by room; "" is the router
+	for e := range s.Events() {
+		var room string
+		var up bool
+		switch e := e.(type) {
+		case client.RoomLink:
+			room, up = e.Room, e.State == client.LinkUp
+		case client.RouterLink:
+			up = e.Up
+		default:
+			continue
+		}
+		l.mu.Lock()
+		l.missing -= len(lost)
+		if lost[room] = true; up {
+			delete(lost, room)
+			l.returns++
+			l.lastAt = time.Now()
+		}
+		l.missing += len(lost)
+		l.mu.Unlock()
+	}
+}
+
+// event prints what follows from a change within 20 s.
+func (l *large) event(what string, change func()) {
+	start := time.Now()
+	l.mu.Lock()
+	l.returns, l.lastAt = 0, start
+	l.mu.Unlock()
+	var agreed time.Duration
+	const watchFor = 20 * time.Second
+	counts := l.count(watchFor, func() {
+		change()
+		agreed = membershiptest.Within(l.t, "one table", watchFor, l.agree)
+		time.Sleep(watchFor - agreed)
+	})
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.t.Logf("%s: one table after %s; %d rooms or routers of people are back, the last after %s; in %s: %s",
+		what, agreed, l.returns, l.lastAt.Sub(start).Round(time.Millisecond), watchFor, counts)
+	if l.missing > 0 {
+		l.t.Errorf("%d are not back", l.missing)
+	}
+}
+
+// count says what the whole cluster does while f runs, for each unit of time.
+func (l *large) count(unit time.Duration, f func()) string {
+	counters := []*atomic.Int64{&l.calls.rolls, &l.calls.entries, &l.calls.owners, &l.calls.pages, &l.calls.lists}
+	for _, c := range counters {
+		c.Store(0)
+	}
+	start, was := time.Now(), l.network.Traffic()
+	f()
+	is, units := l.network.Traffic(), float64(time.Since(start))/float64(unit)
+	var counts []any
+	for _, c := range counters {
+		counts = append(counts, float64(c.Load())/units)
+	}
+	counts = append(counts, float64(is.PacketBytes-was.PacketBytes)/units/1000, float64(is.StreamBytes-was.StreamBytes)/units/1000, float64(is.Connections-was.Connections)/units)
+	return fmt.Sprintf("%.0f rolls with %.0f entries, %.0f owner records, %.0f pages, %.0f lists of rooms; %.0f kB of packets, %.0f kB over connections, %.0f new connections", counts...)
+}
