@@ -1,0 +1,54 @@
+package jetstreamlog
+
+import (
+	"fmt"
+	"syscall"
+	"testing"
+	"time"
+
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+// BenchmarkBeat reports what one heartbeat costs on three servers, with rolls of several lengths: the
+// bytes that the member receives, and its own and the servers' processor time.
+func BenchmarkBeat(b *testing.B) {
+	servers := natstest.StartCluster(b, 3)
+	used := func(b *testing.B) (own, ofServers time.Duration) {
+		var u syscall.Rusage
+		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+			b.Fatal(err)
+		}
+		for _, s := range servers {
+			ofServers += s.CPU(b)
+		}
+		return time.Duration(u.Utime.Nano() + u.Stime.Nano()), ofServers
+	}
+	boot := func(i int) string { return fmt.Sprintf("1700000000000-%08x", i) }
+	for _, members := range []int{50, 200, 1000} {
+		b.Run(fmt.Sprint(members), func(b *testing.B) {
+			l, err := Open(Options{URL: natstest.URLs(servers), Cluster: fmt.Sprintf("b%d", fresh.Add(1)), Partitions: 1})
+			if err != nil {
+				b.Fatal(err)
+			}
+			defer l.Close() //nolint:errcheck // a benchmark's
+			for i := range members {
+				p := roomlog.Process{Name: fmt.Sprint("s", i), Boot: boot(i), Role: "shard", Client: "10.0.0.100:8081", OS: roomlog.ThisProcess(), Alone: true, Version: Schema}
+				if err := l.Register(b.Context(), p); err != nil {
+					b.Fatal(err)
+				}
+			}
+			received := l.nc.Stats().InBytes
+			ownBefore, serversBefore := used(b)
+			for i := 0; b.Loop(); i++ {
+				if _, err := l.Beat(b.Context(), boot(i%members), nil); err != nil {
+					b.Fatal(err)
+				}
+			}
+			own, ofServers := used(b)
+			b.ReportMetric(float64(l.nc.Stats().InBytes-received)/float64(b.N), "received-B/op")
+			b.ReportMetric(float64((own-ownBefore).Microseconds())/float64(b.N), "member-cpu-us/op")
+			b.ReportMetric(float64((ofServers-serversBefore).Microseconds())/float64(b.N), "servers-cpu-us/op")
+		})
+	}
+}
