@@ -2,6 +2,7 @@ package membership
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -49,14 +50,14 @@ func TestLookupsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestPartitionCountsOfAThousandShards prints why doc.go recommends 16 partitions a
-// shard: for several partition counts, how full the fullest of 1,000 shards is, and how
-// many partitions a join moves.
+// TestPartitionCountsOfAThousandShards prints why cmd/LARGE-CLUSTERS.md recommends 16
+// partitions a shard: for several partition counts, how full the fullest of 1,000 shards
+// is, and how many partitions a join moves.
 func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	const size = 1000
 	counts := []int{1009, 2053, 4093, 8191, 16381, 32749}
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		counts = counts[4:5] // the one that doc.go recommends
+		counts = counts[4:5] // the one that the page recommends
 	}
 	rng := rand.New(rand.NewPCG(5, 6))
 	list := named("shard-", size+1)
@@ -82,8 +83,26 @@ func TestPartitionCountsOfAThousandShards(t *testing.T) {
 		t.Logf("%5d partitions: fullest %.2f times the mean by partitions, %.2f by rooms, emptiest %.2f; a join moves %d and needlessly %d (%.2f %%)",
 			partitions, float64(slices.Max(load))/mean, float64(slices.Max(rooms))/1000, float64(slices.Min(load))/mean, needed, needless, 100*float64(needless)/float64(partitions))
 		if partitions == 16381 && (float64(slices.Max(load))/mean > 1.3 || float64(needless)/float64(partitions) > 0.01) {
-			t.Errorf("%d partitions do not keep what doc.go says of them", partitions)
+			t.Errorf("%d partitions do not keep what the page says of them", partitions)
 		}
+	}
+}
+
+// TestBalanceOfManyShards prints how many partitions the shards of large clusters have.
+func TestBalanceOfManyShards(t *testing.T) {
+	if os.Getenv("PX_LONG") == "" {
+		t.Skip("prints figures; set PX_LONG=1")
+	}
+	for _, size := range []int{48, 192, Partitions, 960} { // of 50, 200 and 1,000 members, one in 25 is a router
+		table := NewTable(named("s", size))
+		load := map[string]int{}
+		for p := range Partitions {
+			owner, _ := table.Owner(p)
+			load[owner.Name]++
+		}
+		fullest := slices.Max(slices.Collect(maps.Values(load)))
+		t.Logf("%d shards: %d have no partition; the fullest has %d, %.2f times the mean",
+			size, size-len(load), fullest, float64(fullest*size)/Partitions)
 	}
 }
 
@@ -107,7 +126,7 @@ func BenchmarkTableOwner(b *testing.B) {
 }
 
 func BenchmarkNewTable(b *testing.B) {
-	for _, n := range []int{3, 20, 100, 250, 271} {
+	for _, n := range []int{3, 20, 48, libraryShards, 192, Partitions} {
 		list := named("s", n)
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
