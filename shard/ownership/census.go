@@ -274,6 +274,11 @@ func (c *Census) silent(e roomlog.Entry, needOwnBeat bool) bool {
 	if known, gone := roomlog.ProcessGone(e.OS); known && gone {
 		return true
 	}
+	return c.standsStill(e, needOwnBeat)
+}
+
+// standsStill is silent by the heartbeat alone.
+func (c *Census) standsStill(e roomlog.Entry, needOwnBeat bool) bool {
 	s, ok := c.roll.of(e.Boot)
 	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silentFor {
 		return false
@@ -335,7 +340,7 @@ func (c *Census) Outage() *roomlog.Outage { return c.outage }
 // takes the old entry off the roll.
 func (c *Census) SilentShards() (names []string) {
 	for _, e := range c.roll.newest() {
-		if e.Role == roleShard && c.silent(e, false) {
+		if e.Role == roleShard && c.standsStill(e, false) { // a process that has ended may have struck its entry since
 			names = append(names, e.Name)
 		}
 	}

@@ -2,7 +2,10 @@ package ownership
 
 import (
 	"context"
+	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -30,4 +33,35 @@ func TestGoneDoesNotReadTheRollForALivingBoot(t *testing.T) {
 	if !c.Gone("3") || log.reads != 1 {
 		t.Errorf("one that is nowhere: the roll was read %d times", log.reads)
 	}
+}
+
+// TestShardThatHasLeftIsNotMissed, although its process ends before the roll is read again.
+func TestShardThatHasLeftIsNotMissed(t *testing.T) {
+	ended := roomlog.ThisProcess()
+	ended.PID = 1<<22 + 1 // above the highest that Linux gives
+	if known, gone := roomlog.ProcessGone(ended); !known || !gone {
+		t.Skip("this system does not tell which processes have ended")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		store := memlog.NewStore()
+		for _, name := range []string{"drained", "killed"} {
+			shard := NewCensus(store.Open(), roomlog.Process{Name: name, Boot: name, Role: roleShard, OS: ended}, CensusOptions{})
+			if err := shard.Enroll(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		router := NewCensus(store.Open(), roomlog.Process{Name: "r1", Boot: "1"}, CensusOptions{})
+		router.readRoll(t.Context()) //nolint:errcheck // it is in memory
+		if err := store.Open().Strike(t.Context(), "drained"); err != nil {
+			t.Fatal(err)
+		}
+		if missed := router.SilentShards(); slices.Contains(missed, "drained") {
+			t.Errorf("at once %v are missed", missed)
+		}
+		time.Sleep(silentFor)
+		router.readRoll(t.Context()) //nolint:errcheck // the same
+		if missed := router.SilentShards(); !slices.Equal(missed, []string{"killed"}) {
+			t.Errorf("later %v are missed", missed)
+		}
+	})
 }
