@@ -268,6 +268,9 @@ func (l *Load) endTalk() {
 	for _, w := range l.speakers {
 		for w.Unanswered() > 0 && people.Pause(over, 5*time.Millisecond) {
 		}
+		if n := w.Unanswered(); n > 0 {
+			l.fail("I12 converges: %d messages of %s have no outcome after %s without a fault", n, w.Name, l.opts.Grace)
+		}
 		w.GiveUp()
 		w.Leave()
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/checker"
 )
 
 // zombieQuiet freezes the owner of a room that only its successor's clients write to.
@@ -30,12 +29,6 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	if err != nil {
 		return err
 	}
-	s, err := e.Load.connect(ctx, "writer-"+e.ID)
-	if err != nil {
-		return err
-	}
-	defer s.Close() //nolint:errcheck // never fails
-	drop(s)
 	reader, err := e.Load.enterRouterless(ctx, room, "routerless-"+e.ID)
 	if err != nil {
 		return e.Missed(err)
@@ -50,19 +43,17 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	defer p.MustLive()
 	limited, cancel := context.WithTimeout(ctx, e.takeOver())
 	defer cancel()
-	if err := s.Join(limited, room, nil); err != nil {
+	writer := e.Load.person("writer-" + e.ID)
+	if err := writer.Enter(limited, room); err != nil {
 		return fmt.Errorf("join the room of a frozen owner: %w", err)
 	}
+	defer writer.Leave()
 	for i := range successorAcks {
-		content := fmt.Sprint("quiet ", i)
-		m, err := s.Send(limited, room, content)
-		if err != nil {
-			return fmt.Errorf("message %d through the successor: %w", i+1, err)
-		}
-		// The history must have a send before any reader of it has the message. Here both
-		// lines may come after the message was stored, since it has no reader of this room.
-		e.Load.history.Add(checker.Event{Kind: checker.Send, Room: room, Who: s.User(), ID: m.ID, Hash: checker.Hash(content)})
-		e.Load.history.Add(checker.Event{Kind: checker.Ack, Room: room, Who: s.User(), ID: m.ID, Seq: m.Seq, Epoch: m.Epoch})
+		writer.Say(room, fmt.Sprint("quiet ", i), 0)
+	}
+	err = until(ctx, e.takeOver(), "answer to all messages through the successor", func() bool { return writer.Unanswered() == 0 })
+	if err = errors.Join(err, writer.Err()); err != nil {
+		return err
 	}
 	pass(ctx, e.Length)
 	p.Thaw()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"positivity-exchange/cmd/internal/checker"
@@ -40,7 +41,8 @@ func (p *probe) close() { p.conn.Close() } //nolint:errcheck // nothing is lost
 func (p *probe) send(ctx context.Context) (code string, err error) {
 	stop := context.AfterFunc(ctx, func() { p.conn.Close() }) //nolint:errcheck // ends the reads below
 	defer stop()
-	content := "probe at " + time.Now().Format(time.RFC3339Nano)
+	// It is long, so that it soon uses up the room that files have left on a full disk.
+	content := "probe at " + time.Now().Format(time.RFC3339Nano) + strings.Repeat(".", comms.MaxContent-100)
 	id := p.ids.Next()
 	event := func(kind checker.Kind, e checker.Event) {
 		e.Kind, e.Room, e.Who, e.ID = kind, p.room, p.user, id
