@@ -44,6 +44,7 @@ func TestOneDamagedPartition(t *testing.T) {
 	startShard(t, dir, "s1")
 	router = startRouter(t, dir)
 	awaitHealth(t, router, http.StatusOK, fmt.Sprintf("but the rooms of partition %d cannot be listed: ", damaged))
+	seesAlerts(t, router, "PxRoomFileDamaged")
 	if errs, code := send(router, "go"); code != 0 {
 		t.Errorf("in a room of another partition: %s", errs)
 	}

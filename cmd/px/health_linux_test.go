@@ -79,6 +79,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	}
 	awaitHealth(t, router, http.StatusOK, "of the room files cannot be written, the first is "+files[0]+": permission denied")
 	seesFault(t, router, "of the room files cannot be written")
+	seesAlerts(t, router, "PxRoomFilesReadOnly")
 	if code := send(used[0], "5m"); code != 0 { // the shard has the file open
 		t.Errorf("send ended with %d though /readyz answers 200", code)
 	}
@@ -127,6 +128,7 @@ func TestAFullDiskUnderTheRooms(t *testing.T) {
 	})
 	awaitHealth(t, router, http.StatusServiceUnavailable, "is full")
 	seesFault(t, router, "is full")
+	seesAlerts(t, router, "PxDiskFull", "PxDiskLow", "PxNotReady")
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)
 	}

@@ -104,6 +104,7 @@ func TestReadyNoMoreOnceTheStoreOrTheShardsAreGone(t *testing.T) {
 		out, _, code := px("status", "--router", router.addr("client"))
 		return code == 0 && strings.Contains(out, "  active, cut off from the log  ")
 	})
+	seesAlerts(t, router, "PxNATSAway", "PxNotReady")
 	server.Start(t)
 	awaitHealth(t, router, http.StatusOK, "ready")
 
@@ -162,6 +163,7 @@ func TestRoomsTakenAway(t *testing.T) {
 		t.Errorf("a message was stored in no file: %d, %s", code, errs)
 	}
 	awaitMetric(t, router, "px_ready 0")
+	seesAlerts(t, router, "PxRoomFilesMissing", "PxNotReady")
 	// An empty directory, as where a disk was mounted, is no new cluster.
 	if err := os.Mkdir(rooms, 0o700); err != nil {
 		t.Fatal(err)
@@ -193,6 +195,7 @@ func TestAddressesThatMembersDoNotReach(t *testing.T) {
 	awaitHealth(t, router, http.StatusServiceUnavailable, "shard s1 cannot be reached at 127.0.0.33:")
 	awaitHealth(t, router, http.StatusServiceUnavailable, "start s1 with an --advertise address")
 	seesFault(t, router, "shard s1 cannot be reached at 127.0.0.33:")
+	seesAlerts(t, router, "PxMemberUnreachable", "PxNotReady")
 
 	start(t, "router", "--name", "outside", "--data", dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--advertise", "127.0.0.34")
 	startShard(t, dir, "s2")
@@ -213,8 +216,14 @@ func TestANATSServerThatIsGone(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "s1: NATS server n3 does not answer")
 	seesFault(t, router, "NATS server n3 does not answer")
 	awaitMetric(t, router, `px_missing_replicas\{.*\} 1`)
+	seesAlerts(t, router, "PxNATSServerGone")
 	servers[2].Start(t)
 	awaitWell(t, router)
+
+	servers[1].Kill()
+	servers[2].Kill()
+	awaitHealth(t, router, http.StatusServiceUnavailable, "streams without a leader")
+	seesAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
 }
 
 // TestNATSWithoutSpace says whether the stream or the server needs more.
@@ -224,9 +233,10 @@ func TestNATSWithoutSpace(t *testing.T) {
 		server natstest.Config
 		flags  []string
 		says   string
+		alert  string
 	}{
-		"a stream": {natstest.Config{}, []string{"--nats-stream-size", "64KB"}, "streams at their limit, which take no messages: px-records-"},
-		"a server": {natstest.Config{MaxStore: 256 << 10}, nil, "max_file_store"},
+		"a stream": {natstest.Config{}, []string{"--nats-stream-size", "64KB"}, "streams at their limit, which take no messages: px-records-", "PxStreamFull"},
+		"a server": {natstest.Config{MaxStore: 256 << 10}, nil, "max_file_store", "PxDiskFull"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -242,6 +252,7 @@ func TestNATSWithoutSpace(t *testing.T) {
 			awaitHealth(t, router, http.StatusServiceUnavailable, c.says)
 			seesFault(t, router, c.says)
 			awaitMetric(t, router, `px_refused_total\{.*\} [1-9].*`)
+			seesAlerts(t, router, c.alert, "PxNotReady")
 		})
 	}
 }
@@ -281,6 +292,7 @@ func TestAKilledShardIsMissed(t *testing.T) {
 	t.Logf("it left the status after %s", time.Since(began))
 	await(t, "metric that misses s2", missing)
 	awaitWell(t, router)
+	seesAlerts(t, router, "PxShardMissing")
 	startShard(t, dir, "s3") // whoever comes leaves the killed one's entry where it is
 	again := startRouter(t, dir)
 	awaitMetric(t, again, `px_missing\{name="s2".*\} 1`)
@@ -289,6 +301,7 @@ func TestAKilledShardIsMissed(t *testing.T) {
 	await(t, "metric without s2", func() bool { return !missing() })
 	back.signal(syscall.SIGSTOP)
 	await(t, "metric that misses the frozen s2", missing)
+	seesAlerts(t, router, "PxShardMissing")
 	back.signal(syscall.SIGCONT)
 	await(t, "metric without s2", func() bool { return !missing() })
 	back.signal(syscall.SIGTERM)

@@ -68,6 +68,7 @@ func TestNamesThatCannotBeRead(t *testing.T) {
 	if out, errs, _ := px("status", "--router", router.addr("client")); !strings.Contains(out, "nobody can use a name, since the names cannot be read") {
 		t.Errorf("px status does not say it:\n%s%s", out, errs)
 	}
+	seesAlerts(t, router, "PxNamesUnreadable", "PxNotReady")
 
 	// In one step: the names would be read from half a file as if there were none, for a second.
 	if err := errors.Join(os.WriteFile(path+".whole", whole, 0o600), os.Rename(path+".whole", path)); err != nil {
