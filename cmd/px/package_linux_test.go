@@ -32,10 +32,10 @@ func TestPackages(t *testing.T) {
 	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 4 {
 		t.Errorf("the same commit gave\n%s\nand\n%s", sums[0], sums[1])
 	}
-	for name, c := range map[string]struct{ tool, unpack, px string }{
-		"archive": {"tar", `tar -xzf "$0"/px-*-` + runtime.GOARCH + `.tar.gz --strip-components 1`, "px"},
-		"deb":     {"dpkg-deb", `dpkg-deb -x "$0"/px-*.deb .`, "usr/bin/px"},
-		"rpm":     {"rpm2archive", `cat "$0"/px-*.rpm | rpm2archive - | tar -xz`, "usr/bin/px"},
+	for name, c := range map[string]struct{ tool, unpack, px, monitoring string }{
+		"archive": {"tar", `tar -xzf "$0"/px-*-` + runtime.GOARCH + `.tar.gz --strip-components 1`, "px", "monitoring"},
+		"deb":     {"dpkg-deb", `dpkg-deb -x "$0"/px-*.deb .`, "usr/bin/px", "usr/share/px/monitoring"},
+		"rpm":     {"rpm2archive", `cat "$0"/px-*.rpm | rpm2archive - | tar -xz`, "usr/bin/px", "usr/share/px/monitoring"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := exec.LookPath(c.tool); err != nil {
@@ -43,6 +43,7 @@ func TestPackages(t *testing.T) {
 			}
 			to := t.TempDir()
 			shell(t, to, c.unpack, dir)
+			shell(t, to, `ls "$0"/alerts.yml "$0"/dashboard.json`, c.monitoring)
 			runsInAnEmptyHome(t, filepath.Join(to, c.px))
 		})
 	}

@@ -1,4 +1,4 @@
-# The .deb and the .rpm, made by nfpm in a folder with px, LICENSE, man, completion and package.
+# The .deb and the .rpm, made by nfpm in a folder with px, LICENSE, man, completion, monitoring and package.
 name: px
 arch: ${ARCH}
 platform: linux
@@ -25,6 +25,7 @@ contents:
   - {src: "package/px-*", dst: /usr/lib/systemd/system/}
   - {src: package/px.target, dst: /usr/lib/systemd/system/}
   - {src: ../px.target, dst: /usr/lib/systemd/system/var-lib-px.mount.wants/px.target, type: symlink}
+  - {src: "monitoring/*", dst: /usr/share/px/monitoring/}
   - {src: "man/*", dst: /usr/share/man/man1/}
   - {src: completion/px.bash, dst: /usr/share/bash-completion/completions/px}
   - {src: completion/px.fish, dst: /usr/share/fish/vendor_completions.d/px.fish}
