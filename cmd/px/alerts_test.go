@@ -39,7 +39,7 @@ func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
 			r := next()
 			r.questions = questions
 			err := r.run(t)
-			if err != nil && said == "" {
+			if err != nil && err.Error() != said {
 				said = err.Error()
 				t.Log("not yet:", said)
 			}

@@ -223,6 +223,7 @@ func TestANATSServerThatIsGone(t *testing.T) {
 	servers[1].Kill()
 	servers[2].Kill()
 	awaitHealth(t, router, http.StatusServiceUnavailable, "streams without a leader")
+	awaitMetric(t, router, `px_cut\{.*\} 1`)
 	seesAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
 }
 

@@ -110,7 +110,7 @@ func (r replay) run(t *testing.T) error {
 		t.Fatal(err)
 	}
 	if out, err := exec.Command("promtool", "test", "rules", write("test.yml", text)).CombinedOutput(); err != nil {
-		return fmt.Errorf("promtool: %w\n%s", err, out)
+		return fmt.Errorf("promtool: %w\n%s", err, strings.ReplaceAll(string(out), dir, ""))
 	}
 	return nil
 }

@@ -151,7 +151,7 @@ groups:
           row: the store hangs, or fails for another reason
           description: *said
       - alert: PxNATSServerGone
-        expr: max by (job, kind) (px:known_fault{kind="replica"})
+        expr: max by (job, kind) (px:known_fault{kind="replica"}) unless on (job) px:known_fault{kind="store-no-majority"}
         for: 10m # time to restart its machine
         labels: {severity: warning}
         annotations:
