@@ -44,7 +44,13 @@ func TestOneDamagedPartition(t *testing.T) {
 	startShard(t, dir, "s1")
 	router = startRouter(t, dir)
 	awaitHealth(t, router, http.StatusOK, fmt.Sprintf("but the rooms of partition %d cannot be listed: ", damaged))
+	trying, _, err := spawn(t, exec.Command(binary, "send", "--router", router.addr("client"), "--room", "tea", "--timeout", "1h", "hello"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitMetric(t, router, `px_fault\{.*rooms cannot be opened.*`) // which is no second alert
 	seesAlerts(t, router, "PxRoomFileDamaged")
+	trying.kill()
 	if errs, code := send(router, "go"); code != 0 {
 		t.Errorf("in a room of another partition: %s", errs)
 	}

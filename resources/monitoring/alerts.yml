@@ -49,6 +49,9 @@ groups:
         expr: >-
           px:fault{fault=~"(the store has not answered|the shard is cut off|rooms cannot be|messages to the rooms of)(?s:.*)"}
         labels: {kind: failing}
+      # A damaged file makes the store fail, and a store that fails makes files unreadable. px says if it is damage.
+      - record: px:store_failing
+        expr: px:known_fault{kind="failing"} unless on (job) px:fault{fault=~"(?s).*what is stored is damaged.*"}
 
       # Other faults with a row of their own:
       - record: px:known_fault
@@ -127,7 +130,7 @@ groups:
           row: a stream is at its limit
           description: *said
       - alert: PxRoomFileDamaged
-        expr: max by (job, kind) (px:known_fault{kind="damaged"}) unless on (job) px:store_fault
+        expr: max by (job, kind) (px:known_fault{kind="damaged"}) unless on (job) (px:store_fault or px:store_failing)
         for: 3m
         labels: {severity: critical}
         annotations:
@@ -135,7 +138,7 @@ groups:
           row: a room file is damaged
           description: *said
       - alert: PxNamesUnreadable
-        expr: max by (job, kind) (px:known_fault{kind="names"}) unless on (job) px:store_fault
+        expr: max by (job, kind) (px:known_fault{kind="names"}) unless on (job) (px:store_fault or px:store_failing)
         for: 3m
         labels: {severity: critical}
         annotations:
@@ -143,7 +146,7 @@ groups:
           row: the room file that has people's names, partitions/233.db, cannot be read
           description: *said
       - alert: PxStoreFails
-        expr: max by (job, kind) (px:known_fault{kind="failing"}) unless on (job) px:store_fault
+        expr: max by (job, kind) (px:store_failing) unless on (job) px:store_fault
         for: 3m
         labels: {severity: critical}
         annotations:
