@@ -16,14 +16,9 @@ import (
 // monitoring is the folder with the alert rules and the dashboard.
 const monitoring = root + "/resources/monitoring"
 
-func hasPromtool() bool {
-	_, err := exec.LookPath("promtool")
-	return err == nil
-}
-
 func needsPromtool(t *testing.T) {
 	t.Helper()
-	if !hasPromtool() {
+	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("no promtool here: it comes with Prometheus, and .ci/run installs it")
 	}
 }
