@@ -1,9 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -93,12 +93,12 @@ func (r replay) run(t *testing.T) error {
 	for i := range texts {
 		texts[i].At = end
 	}
-	file := map[string]any{"tests": []any{map[string]any{"interval": seconds(scrapeEvery), "input_series": input, "promql_expr_test": questions, "alert_rule_test": texts}}}
+	file := map[string]any{
+		"evaluation_interval": seconds(cmp.Or(r.every, scrapeEvery)), // also without rules: promtool reads no scrape after the last evaluation
+		"tests":               []any{map[string]any{"interval": seconds(scrapeEvery), "input_series": input, "promql_expr_test": questions, "alert_rule_test": texts}},
+	}
 	if r.every != 0 {
-		maps.Copy(file, map[string]any{
-			"evaluation_interval": seconds(r.every),
-			"rule_files":          []string{write("alerts.yml", []byte(readMonitoring(t, "alerts.yml"))), write("more.yml", []byte(r.moreRules))},
-		})
+		file["rule_files"] = []string{write("alerts.yml", []byte(readMonitoring(t, "alerts.yml"))), write("more.yml", []byte(r.moreRules))}
 	}
 	text, err := json.Marshal(file) // which is YAML, too
 	if err != nil {
