@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"positivity-exchange/cmd/internal/child"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
@@ -180,7 +181,7 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	c.mu.Unlock()
 	p := &Process{
 		Name: name, Kind: kind, Log: filepath.Join(c.opts.Dir, fmt.Sprintf("%02d-%s.log", number, name)),
-		points: filepath.Join(c.opts.Dir, fmt.Sprintf("arm-%02d-%s", number, name)), ready: make(chan string, 1), ended: make(chan struct{}),
+		points: filepath.Join(c.opts.Dir, fmt.Sprintf("arm-%02d-%s", number, name)),
 	}
 	if addr == "" {
 		addr = where.Host + ":0"
@@ -213,9 +214,14 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	if err != nil {
 		return p, err
 	}
-	p.cmd = exec.Command(c.opts.Binary, slices.Concat(args, c.opts.Args, where.Args, more)...)
-	p.cmd.Env = append(os.Environ(), env)
-	return p, p.start(where.Start)
+	cmd := exec.Command(c.opts.Binary, slices.Concat(args, c.opts.Args, where.Args, more)...)
+	cmd.Env = append(os.Environ(), env)
+	opts := child.Options{Name: name, Log: p.Log, Start: where.Start}
+	if kind == "up" {
+		opts.Ready = "ready router" // px up prints a line for each member; its router's comes last
+	}
+	p.Process, err = child.Start(cmd, opts)
+	return p, err
 }
 
 // admit waits until a process that begin started is ready, and makes it one of
@@ -335,7 +341,7 @@ func (c *Cluster) Surprises() (errs []error) {
 		mayEnd := p.mayEnd
 		p.mu.Unlock()
 		if !mayEnd && !p.Alive() {
-			errs = append(errs, fmt.Errorf("%s ended by itself with %v: %s (its log: %s)", p.Name, p.cmd.ProcessState, p.lastLine(), p.Log))
+			errs = append(errs, fmt.Errorf("%s ended by itself with %v: %s (its log: %s)", p.Name, p.Exit(), p.LastLine(), p.Log))
 		}
 	}
 	return errs

@@ -199,7 +199,7 @@ func (p *Process) goroutines() (int, error) {
 	before := len(goroutineLine.FindAllString(p.Logged(), -1))
 	p.Signal(syscall.SIGQUIT)
 	select {
-	case <-p.ended:
+	case <-p.Ended():
 	case <-time.After(time.Minute):
 		return 0, fmt.Errorf("%s does not end at SIGQUIT", p.Name)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"positivity-exchange/cmd/internal/child"
 )
 
 func freezeNemeses() []Nemesis {
@@ -170,7 +172,7 @@ func slow(ctx context.Context, e *Episode) error {
 	}()
 	for range runtime.NumCPU() {
 		b := exec.Command("sh", "-c", "while :; do :; done")
-		endWithParent(b)
+		child.EndWithParent(b)
 		if err := b.Start(); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/cmd/internal/child"
 	"positivity-exchange/cmd/internal/faulttest/netns"
 )
 
@@ -248,9 +249,9 @@ func (c *Cluster) moves() map[string]int {
 	count := map[string]int{}
 	for _, p := range c.All() {
 		for line := range strings.Lines(p.Logged()) {
-			handedOver := strings.Contains(line, "msg=released ") && word(line, "to") != `""`
-			if handedOver || strings.Contains(line, "msg=acquired ") && word(line, "crashed") == "true" {
-				count[word(line, "partition")]++
+			handedOver := strings.Contains(line, "msg=released ") && child.Value(line, "to") != `""`
+			if handedOver || strings.Contains(line, "msg=acquired ") && child.Value(line, "crashed") == "true" {
+				count[child.Value(line, "partition")]++
 			}
 		}
 	}
@@ -262,7 +263,7 @@ func (c *Cluster) loggedOf(partition string) string {
 	var lines strings.Builder
 	for _, p := range c.All() {
 		for line := range strings.Lines(p.Logged()) {
-			if word(line, "partition") == partition {
+			if child.Value(line, "partition") == partition {
 				lines.WriteString(p.Name + ": " + line)
 			}
 		}

@@ -66,7 +66,7 @@ func restartFrozen(ctx context.Context, e *Episode) error {
 	p.Thaw()
 	select {
 	case <-p.Ended():
-		e.Note("the old %s ended with %v", p.Name, p.cmd.ProcessState)
+		e.Note("the old %s ended with %v", p.Name, p.Exit())
 	case <-time.After(5 * time.Second):
 		err = errors.Join(err, fmt.Errorf("the old %s lives 5 s after it woke beside a newer one of its name", p.Name))
 		p.Kill()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/child"
 	"positivity-exchange/cmd/internal/people"
 )
 
@@ -124,7 +125,7 @@ type releasedTalk struct {
 func startPeople(t testing.TB, program string, routers []string, every time.Duration, start func(*exec.Cmd) error) *releasedTalk {
 	t.Helper()
 	cmd := exec.Command(program, strings.Join(routers, ","), every.String())
-	endWithParent(cmd)
+	child.EndWithParent(cmd)
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -1,9 +1,13 @@
 package faulttest
 
 import (
+	"os"
+	"os/exec"
 	"reflect"
 	"testing"
 	"time"
+
+	"positivity-exchange/cmd/internal/child"
 )
 
 func TestASeedReplaysItsSchedule(t *testing.T) {
@@ -60,7 +64,12 @@ func TestNemesesAreWellMade(t *testing.T) {
 func TestAShardThatIsStartedAgainStaysClaimed(t *testing.T) {
 	c := &Cluster{claimed: map[string]bool{}}
 	starts := func(name string) *Process {
-		p := &Process{Name: name, Kind: "shard", ended: make(chan struct{})}
+		sleeper, err := child.Start(exec.Command("sleep", "3600"), child.Options{Name: name, Log: os.DevNull})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(sleeper.Kill)
+		p := &Process{Process: sleeper, Name: name, Kind: "shard"}
 		c.all = append(c.all, p)
 		return p
 	}
@@ -71,7 +80,7 @@ func TestAShardThatIsStartedAgainStaysClaimed(t *testing.T) {
 	if !one.Claim(p) {
 		t.Fatal("a free shard cannot be claimed")
 	}
-	close(p.ended)
+	p.Kill()
 	again := starts("s1")
 	if other.Claim(again) {
 		t.Error("another episode has the shard that was started again")

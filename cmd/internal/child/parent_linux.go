@@ -1,12 +1,12 @@
-package faulttest
+package child
 
 import (
 	"os/exec"
 	"syscall"
 )
 
-// endWithParent lets no process outlive a driver that was killed.
-func endWithParent(cmd *exec.Cmd) {
+// EndWithParent has the kernel kill a command once this program has ended, however that came.
+func EndWithParent(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}

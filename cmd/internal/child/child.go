@@ -1,0 +1,160 @@
+// Package child runs px as a process of its own: it starts it, reads its ready line, signals it and
+// waits for its end. Which processes a cluster has is not its job: the fault tests and the demo decide that.
+//
+// Each Process has one goroutine, which reads its output and ends with it.
+package child
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// StartWithin is how long a process may take until it is ready.
+const StartWithin = 30 * time.Second
+
+// Options configures Start; Name and Log are needed.
+type Options struct {
+	Name  string                // of the process, in errors
+	Log   string                // file that its standard error is added to
+	Ready string                // how its ready line begins; empty: that is its first line
+	Start func(*exec.Cmd) error // starts it, in a network namespace for example; nil: cmd.Start
+}
+
+// Process is a px that this program has started.
+type Process struct {
+	opts  Options
+	cmd   *exec.Cmd
+	ready chan string // gets its ready line
+	ended chan struct{}
+}
+
+// Start starts a command, and does not wait until it is ready.
+func Start(cmd *exec.Cmd, opts Options) (*Process, error) {
+	log, err := os.OpenFile(opts.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close() //nolint:errcheck // the process has its own
+	cmd.Stderr = log
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	EndWithParent(cmd)
+	if opts.Start == nil {
+		opts.Start = (*exec.Cmd).Start
+	}
+	if err := opts.Start(cmd); err != nil {
+		return nil, err
+	}
+	p := &Process{opts: opts, cmd: cmd, ready: make(chan string, 1), ended: make(chan struct{})}
+	go func() {
+		defer close(p.ended)
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			if strings.HasPrefix(lines.Text(), opts.Ready) {
+				select {
+				case p.ready <- lines.Text():
+				default:
+				}
+			}
+		}
+		cmd.Wait() //nolint:errcheck // the exit code is in cmd.ProcessState
+	}()
+	return p, nil
+}
+
+// AwaitReady returns the ready line. After an error the process has ended.
+func (p *Process) AwaitReady(ctx context.Context) (line string, err error) {
+	select {
+	case line := <-p.ready:
+		return line, nil
+	case <-p.ended:
+		return "", fmt.Errorf("%s ended with %v before it was ready: %s", p.opts.Name, p.Exit(), p.LastLine())
+	case <-time.After(StartWithin):
+		p.Kill()
+		return "", fmt.Errorf("%s was not ready after %s: %s", p.opts.Name, StartWithin, p.LastLine())
+	case <-ctx.Done():
+		p.Kill()
+		return "", ctx.Err()
+	}
+}
+
+// Value returns what follows "key=" in a ready line or a line of a log, up to the next blank; "" if the line has no such key.
+func Value(line, key string) string {
+	for word := range strings.FieldsSeq(line) {
+		if value, found := strings.CutPrefix(word, key+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// PID is its process id.
+func (p *Process) PID() int { return p.cmd.Process.Pid }
+
+// Signal sends a signal, unless the process has ended.
+func (p *Process) Signal(s syscall.Signal) { p.cmd.Process.Signal(s) } //nolint:errcheck // see above
+
+// Kill ends it without notice, also if it is frozen, and waits.
+func (p *Process) Kill() {
+	p.Signal(syscall.SIGKILL)
+	<-p.ended
+}
+
+// Terminate sends SIGTERM and waits. The process must end with exit code 0 within the given time.
+func (p *Process) Terminate(ctx context.Context, within time.Duration) error {
+	p.Signal(syscall.SIGTERM)
+	select {
+	case <-p.ended:
+		if code := p.Exit().ExitCode(); code != 0 {
+			return fmt.Errorf("%s was told to end and ended with %d: %s", p.opts.Name, code, p.LastLine())
+		}
+		return nil
+	case <-time.After(within):
+		return fmt.Errorf("%s was told to end and has not after %s: %s", p.opts.Name, within, p.LastLine())
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Ended is closed when the process is no more.
+func (p *Process) Ended() <-chan struct{} { return p.ended }
+
+// Alive reports whether the process has not ended.
+func (p *Process) Alive() bool {
+	select {
+	case <-p.ended:
+		return false
+	default:
+		return true
+	}
+}
+
+// Exit tells how a process has ended; nil: it has not.
+func (p *Process) Exit() *os.ProcessState {
+	if p.Alive() {
+		return nil
+	}
+	return p.cmd.ProcessState
+}
+
+// Logged reads what it wrote to its standard error.
+func (p *Process) Logged() string {
+	b, err := os.ReadFile(p.opts.Log)
+	if err != nil {
+		return err.Error()
+	}
+	return string(b)
+}
+
+// LastLine is the last line that it wrote to its standard error.
+func (p *Process) LastLine() string {
+	lines := strings.Split(strings.TrimSpace(p.Logged()), "\n")
+	return lines[len(lines)-1]
+}
