@@ -10,6 +10,9 @@ import (
 type Options struct {
 	// PartitionOf tells which rooms share their epochs. Nil: each room has its own.
 	PartitionOf func(room string) int
+	// Foreign tells whose messages are not the driver's, as those of real people in the same rooms. They may be
+	// edited, so only their sequences and epochs are checked. Nil: nobody else speaks.
+	Foreign func(author string) bool
 	// FewestSends and FewestMoves are what a run must have seen at least; 0 means
 	// 1, less than 0 none.
 	FewestSends, FewestMoves int
@@ -25,6 +28,7 @@ type Report struct {
 	Breached int      // all of them, also those not listed
 
 	Tally
+	Missing                               int64 // messages that were acknowledged and are not in the history
 	Lines, Rooms                          int
 	Repeated, Refused, Unknown, Unsettled int
 	Moves, Redirects, Disconnects         int
@@ -83,9 +87,15 @@ type room struct {
 	acked   int   // messages
 	lastDue int64 // of them
 	served  []Occurrence
+
+	rereadLine int    // line at which the last read-back began; 0: there is only the one in the end
+	forgotten  uint64 // sequence up to which records are forgotten
 }
 
 type message struct{ author, id string }
+
+// foreign stands for all authors that Options.Foreign names. It is no user's name.
+const foreign = "somebody else"
 
 type send struct {
 	line      int
@@ -102,6 +112,7 @@ type send struct {
 	unknown   int // line
 	placed    int // line that first named its sequence
 	final     uint64
+	missing   bool // a read-back lacked it
 }
 
 // record is what the first line that named a sequence said of it.
@@ -156,6 +167,9 @@ func (c *Checker) Add(e Event) {
 		return
 	}
 	r := c.room(e.Room)
+	if (e.Kind == Deliver || e.Kind == Final) && c.opts.Foreign != nil && c.opts.Foreign(e.Author) {
+		e.Author, e.ID, e.Hash = foreign, "", 0
+	}
 	switch e.Kind {
 	case Send:
 		c.send(r, e)
@@ -173,6 +187,9 @@ func (c *Checker) Add(e Event) {
 		c.report.Disconnects++
 	case Cut:
 		c.breach(I1, r.name, []int{c.line}, "%s was told that the log lost what came after %d", e.Who, e.Seq)
+		if at := r.reader(e.Who); at.Last() > e.Seq { // the sequences are given out again, to other messages
+			at.Stream = From(e.Seq + 1)
+		}
 	case Keeps:
 		r.keeps = int64(e.Seq) * int64(time.Millisecond) //nolint:gosec // a time
 	case Removed:
@@ -188,6 +205,11 @@ func (c *Checker) Add(e Event) {
 		r.final = append(r.final, &record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line, finalLine: c.line})
 	case Read:
 		r.read, r.readAt, r.length = c.line, e.Time, e.Seq
+		c.findMissing(r)
+	case Reread:
+		c.reread(r)
+	case Forget:
+		c.forget(r, e.Seq)
 	}
 }
 
@@ -272,7 +294,11 @@ func (r *room) saw(seq uint64, line int) {
 }
 
 func (c *Checker) deliver(r *room, e Event) {
-	c.report.Delivered++
+	if e.Author == foreign {
+		c.report.Foreign++
+	} else {
+		c.report.Delivered++
+	}
 	rec := c.observe(r, e)
 	if rec.delivered == 0 {
 		rec.delivered = c.line
@@ -297,10 +323,7 @@ func (c *Checker) joined(r *room, e Event) {
 	if e.Epoch == 0 || e.Owner == "" {
 		return
 	}
-	key := ownership{r.name, e.Epoch}
-	if c.opts.PartitionOf != nil {
-		key.of = c.opts.PartitionOf(r.name)
-	}
+	key := c.ownership(r, e.Epoch)
 	if was, ok := c.owners[key]; !ok {
 		c.owners[key] = owner{e.Owner, c.line}
 	} else if was.who != e.Owner {
@@ -319,6 +342,14 @@ func (c *Checker) joined(r *room, e Event) {
 	}
 }
 
+// ownership names the ownership under which a room is served in an epoch.
+func (c *Checker) ownership(r *room, epoch uint64) ownership {
+	if c.opts.PartitionOf != nil {
+		return ownership{c.opts.PartitionOf(r.name), epoch}
+	}
+	return ownership{r.name, epoch}
+}
+
 // observe compares a record with what was said of its sequence before, or with what was
 // sent.
 func (c *Checker) observe(r *room, e Event) *record {
@@ -327,7 +358,9 @@ func (c *Checker) observe(r *room, e Event) *record {
 	if rec == nil {
 		rec = &now
 		r.records[e.Seq] = rec
-		c.place(r, rec)
+		if rec.author != foreign {
+			c.place(r, rec)
+		}
 		return rec
 	}
 	if rec.epoch != now.epoch || rec.message != now.message || rec.hash != now.hash {

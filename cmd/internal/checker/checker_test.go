@@ -183,7 +183,7 @@ func TestRoomsOfAPartitionShareTheirEpochs(t *testing.T) {
 func TestBreachesAreCountedAndTheFirstListed(t *testing.T) {
 	lines := slices.Clone(clean)
 	for range 10 {
-		lines = slices.Insert(lines, 16, "cut go eve seq=1")
+		lines = slices.Insert(lines, 16, "cut go eve seq=2")
 	}
 	report := check(t, lines)
 	if report.Breached != 10 || len(report.Breaches) != perKind {

@@ -30,6 +30,10 @@
 //	end        the driver waited for the reader WHO to have all there is
 //	final      a record of the history as a fresh client read it in the end
 //	read       that history is complete, with seq records
+//	reread     a read-back begins while people talk: final and read follow, and must
+//	           have all that was acknowledged before this line
+//	forget     the records up to seq are read back, and all readers have them: nobody names
+//	           them again, and read-backs begin after them. Pauses so far are forgotten, too
 //	fault      the fault WHO begins (code: its target); heal: it is over
 //
 // Per room, the Checker keeps sequence -> (epoch, author, id, hash): whoever names a record
@@ -46,7 +50,7 @@
 //
 // and "run": a run without messages, without moves, or whose history is
 // incomplete shows nothing and is a breach too. Time and memory are linear in
-// the number of messages, but for a sort of the rooms.
+// the number of messages, but for a sort of the rooms; memory in those that are not forgotten.
 //
 // Stream and Order are the parts of it that also check millions of messages a minute: package
 // stress uses them without events.

@@ -24,6 +24,8 @@ const (
 	End        Kind = "end"
 	Final      Kind = "final"
 	Read       Kind = "read"
+	Reread     Kind = "reread"
+	Forget     Kind = "forget"
 	Fault      Kind = "fault"
 	Heal       Kind = "heal"
 )

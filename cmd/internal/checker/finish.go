@@ -69,7 +69,7 @@ func (c *Checker) finalSends(r *room) {
 		case s.ackLine == 0 || s.ack == s.final:
 		case s.final == 0 && r.mayMiss(s, r.readAt) && (len(r.final) == 0 || s.ack < r.final[0].seq):
 		case s.final == 0:
-			c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is not in the history of %d", key.id, key.author, s.ack, len(r.final))
+			c.miss(r, key, s)
 		default:
 			c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is %d", key.id, key.author, s.ack, s.final)
 		}

@@ -65,8 +65,12 @@ func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 
 // Longest is the longest time from when a message was due in a room to its acknowledgement, of those
 // that were due while a fault lasted.
-func (r *Report) Longest(room string, fault Occurrence) (took time.Duration) {
-	for _, s := range r.samples[room] {
+func (r *Report) Longest(room string, fault Occurrence) time.Duration {
+	return longest(r.samples[room], fault)
+}
+
+func longest(samples []sample, fault Occurrence) (took time.Duration) {
+	for _, s := range samples {
 		if s.due >= fault.At && s.due <= fault.Over {
 			took = max(took, time.Duration(s.took))
 		}

@@ -14,7 +14,7 @@ func (r *room) mayMissAt(seq uint64, at int64) bool {
 // newest is the sequence of the last record of the final history.
 func (r *room) newest() uint64 {
 	if len(r.final) == 0 {
-		return 0
+		return r.forgotten
 	}
 	return r.final[len(r.final)-1].seq
 }

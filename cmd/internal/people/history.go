@@ -10,8 +10,13 @@ import (
 )
 
 // ReadRoom reads all records of a room.
-func ReadRoom(ctx context.Context, s *client.Session, room string) (all []comms.Record, err error) {
-	for from, more := uint64(1), true; more; from = all[len(all)-1].Seq + 1 {
+func ReadRoom(ctx context.Context, s *client.Session, room string) ([]comms.Record, error) {
+	return readAfter(ctx, s, room, 0)
+}
+
+// readAfter reads the records of a room that follow a sequence.
+func readAfter(ctx context.Context, s *client.Session, room string, after uint64) (all []comms.Record, err error) {
+	for from, more := after+1, true; more; from = all[len(all)-1].Seq + 1 {
 		page, err := s.History(ctx, comms.History{Room: room, From: from, Limit: comms.MaxPage})
 		if err != nil {
 			return all, fmt.Errorf("history of #%s: %w", room, err)
@@ -34,10 +39,25 @@ func ReadBack(ctx context.Context, s *client.Session, room string, h *checker.Hi
 	if err != nil {
 		return 0, err
 	}
+	return noteReadBack(all, s.User(), room, h), nil
+}
+
+// Reread is ReadBack while people talk, of the records that follow a sequence: the history has forgotten the others.
+func Reread(ctx context.Context, s *client.Session, room string, after uint64, h *checker.History) (head uint64, err error) {
+	h.Add(checker.Event{Kind: checker.Reread, Room: room, Who: s.User()})
+	all, err := readAfter(ctx, s, room, after)
+	if err != nil {
+		return 0, err
+	}
+	return max(after, noteReadBack(all, s.User(), room, h)), nil
+}
+
+// noteReadBack writes the records that somebody has read back into the history, and returns the newest one's sequence.
+func noteReadBack(all []comms.Record, who, room string, h *checker.History) (head uint64) {
 	for _, r := range all {
-		h.Add(checker.Event{Kind: checker.Final, Room: room, Who: s.User(), Seq: r.Seq, Epoch: r.Epoch, Author: r.User, ID: r.ID, Hash: checker.Hash(r.Content)})
+		h.Add(checker.Event{Kind: checker.Final, Room: room, Who: who, Seq: r.Seq, Epoch: r.Epoch, Author: r.User, ID: r.ID, Hash: checker.Hash(r.Content)})
 		head = r.Seq
 	}
-	h.Add(checker.Event{Kind: checker.Read, Room: room, Who: s.User(), Seq: uint64(len(all))})
-	return head, nil
+	h.Add(checker.Event{Kind: checker.Read, Room: room, Who: who, Seq: uint64(len(all))})
+	return head
 }

@@ -52,6 +52,7 @@ func (p *Person) note(e client.Event) {
 	case client.Cut:
 		switch {
 		case !e.Removed:
+			p.last[e.Room] = comms.Position{Seq: e.At}
 			add(checker.Cut, e.Room, checker.Event{Seq: e.At})
 		case p.Reads:
 			p.last[e.Room] = comms.Position{Seq: e.At}
