@@ -163,7 +163,7 @@ func (a *app) unsentText() string {
 	switch n := a.st.Unsent(); {
 	case n == 0:
 		return ""
-	case a.disk.saver == nil: // of a guest nothing is kept
+	case a.disk.saver == nil || a.opts.Demo != nil: // of a guest nothing is kept, nor of a demo
 		return fmt.Sprintf("not sent, and lost: %d of your messages\n", n)
 	case n == 1:
 		return "1 message is not sent yet: the next " + next + " sends it\n"

@@ -48,11 +48,15 @@ func (a *app) tellNews() {
 	if a.login.news == "" || !a.st.Current().Joined || a.login.welcomes && !a.login.listed {
 		return
 	}
-	a.Tell(a.login.news)
-	if a.login.welcomes {
-		for _, line := range a.welcome() {
-			a.Tell(line)
-		}
+	lines := []string{a.login.news}
+	switch {
+	case a.login.welcomes && a.opts.Demo != nil:
+		lines = a.opts.Demo.welcome()
+	case a.login.welcomes:
+		lines = append(lines, a.welcome()...)
+	}
+	for _, line := range lines {
+		a.Tell(line)
 	}
 	a.login.news, a.login.welcomes = "", false
 }

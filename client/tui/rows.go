@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	pause    = 10 * time.Minute // of talk, from which on an empty row has the time
-	nextSign = "·"              // stands where the next message of the same person begins
+	pause     = 10 * time.Minute // of talk, from which on an empty row has the time
+	nextSign  = "·"              // stands where the next message of the same person begins
+	alarmSign = "🔴 "             // begins a message that is shown in red
 )
 
 // row is one row of the conversation: a rule with a text, or a part of a line.
@@ -160,6 +161,9 @@ func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	}
 	if !l.Mine && a.st.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // each drawing asks
 		style = a.theme.mention
+	}
+	if name != "" && strings.HasPrefix(text, alarmSign) {
+		style = a.theme.bad
 	}
 	if l.Reason != "" {
 		again := cmp.Or(a.keyOf("retry"), "/retry")

@@ -33,6 +33,8 @@ type Options struct {
 	Beside  string      // address of a server to name if none answers at Routers; empty: none
 	Command string      // how px is started here, such as ./px; empty: px
 
+	Demo *Demo // the cluster is that of px demo; nil: it is not
+
 	Patience time.Duration // how long at least a server may take to let the user in, and to answer; 0: some seconds
 
 	// BecomeOperator makes the session's user an operator. nil: the user does not run the cluster, and cannot do that.
@@ -58,6 +60,21 @@ type Options struct {
 
 	// Dial is client.Options.Dial.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
+}
+
+// Demo is what the user of px demo is told in the place of the usual welcome: name and rooms do not outlast the client.
+type Demo struct {
+	HowIn      string // how others come in
+	HowToWatch string // how to see the cluster from outside
+	IsOpen     bool   // people on other computers can come in
+}
+
+// welcome is what the user reads first.
+func (d *Demo) welcome() []string {
+	if d.IsOpen {
+		return []string{d.HowIn, d.HowToWatch}
+	}
+	return []string{d.HowToWatch}
 }
 
 // Run shows the client until its user quits or ctx ends.

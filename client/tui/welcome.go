@@ -39,6 +39,9 @@ func howIn(opts Options, routers string, own []net.Addr) string {
 	if opts.Terminal != nil {
 		return "Others come in with " + opts.Command
 	}
+	if opts.Demo != nil {
+		return opts.Demo.HowIn
+	}
 	px, address := cmp.Or(opts.Command, "px"), cmp.Or(opts.Public, routers)
 	if !onlyHere(address) {
 		client := px + " client --router " + address
@@ -126,7 +129,7 @@ func (a *app) lookBeside(last string) {
 func (a *app) Connect(server string) bool {
 	switch {
 	case server != "" && a.opts.Serves:
-		return a.refuse("px up is at its own server; px client, in another terminal, goes to others")
+		return a.refuse("this client is at its own server; px client, in another terminal, goes to others")
 	case server != "" && a.opts.Terminal != nil:
 		return a.refuse("there is one server here; px client, on your own computer, goes to others")
 	}
