@@ -10,7 +10,7 @@
 // error comes back to main, which prints it and chooses the exit code: 0 done,
 // 1 failed, 2 a wrong command line, 130 interrupted.
 //
-// Files: serve.go and up.go have the commands that run a cluster, client.go and plain.go the chat client,
+// Files: serve.go, up.go and demo.go have the commands that run a cluster, client.go and plain.go the chat client,
 // send.go, tail.go, direct.go and search.go scripts' commands, change.go edit and delete, react.go reactions, private.go
 // what these do in private rooms, operate.go the commands that ask a running cluster (rooms, create, where, status,
 // drain), people.go, devices.go and room.go names and rights, door.go, arrivals.go and raid.go who comes in and who is

@@ -59,9 +59,9 @@ func newApp() *cli.App {
 		Name:  "px",
 		Usage: "chat in rooms from a terminal, on a cluster of your own",
 		Description: "px up starts a cluster on this machine and opens the client. For more processes or machines:\n" +
-			"px shard, px router, px client.",
+			"px shard, px router, px client. px demo shows what happens when a shard dies.",
 		Commands: withTLS([]*cli.Command{
-			upCommand(), shardCommand(), routerCommand(), sshCommand(), clientCommand(),
+			upCommand(), demoCommand(), shardCommand(), routerCommand(), sshCommand(), clientCommand(),
 			sendCommand(), tailCommand(), searchCommand(), roomsCommand(), createCommand(), whereCommand(),
 			statusCommand(), drainCommand(), secretCommand(), roomCommand(), peopleCommand(), hookCommand(), auditCommand(), reactCommand(), editCommand(), deleteCommand(), exportCommand(), importCommand(), stressCommand(), versionCommand(), manualCommand(),
 		}),

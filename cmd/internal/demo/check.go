@@ -1,0 +1,99 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/cmd/internal/people"
+)
+
+// lookEvery is the time between two looks at a condition.
+const lookEvery = 20 * time.Millisecond
+
+// await waits for a condition until ctx ends. Its error then begins with the words unmet.
+func await(ctx context.Context, unmet string, done func() bool) error {
+	for !done() {
+		if !people.Pause(ctx, lookEvery) {
+			return errors.New(unmet + " after a long wait, as on an overloaded machine")
+		}
+	}
+	return nil
+}
+
+// began notes that a fault begins.
+func (c *crowd) began(cmd command) {
+	c.history.Add(checker.Event{Kind: checker.Fault, Who: string(cmd.Verb), Code: cmd.Shard})
+}
+
+// healed holds the talk until all that was said is acknowledged, and notes that the fault is over. It returns how many messages
+// there are by then, and the longest wait of the pulse.
+func (c *crowd) healed(ctx context.Context, cmd command) (messages int64, pause time.Duration, err error) {
+	c.talking.Lock()
+	defer c.talking.Unlock()
+	err = await(ctx, "messages still wait to be acknowledged", func() (done bool) {
+		c.history.Ask(func(ch *checker.Checker) { done = ch.Unanswered() <= 0 })
+		return done
+	})
+	c.history.Add(checker.Event{Kind: checker.Heal, Who: string(cmd.Verb)})
+	c.history.Ask(func(ch *checker.Checker) { messages, pause = ch.Tally().Acknowledged, ch.Longest(c.rooms[1]) })
+	return messages, pause, err
+}
+
+// reread has a new session read all rooms back, and waits until the reader has got as far in each.
+func (c *crowd) reread(ctx context.Context) error {
+	s, err := client.Connect(ctx, client.Options{Routers: []string{c.router}, EventBuffer: -1})
+	if err != nil {
+		return err
+	}
+	defer s.Close() //nolint:errcheck // never fails
+	heads := map[string]uint64{}
+	for _, room := range c.rooms {
+		if heads[room], err = people.Reread(ctx, s, room, c.forgotten[room], c.history); err != nil {
+			return err
+		}
+	}
+	err = await(ctx, "a reader still lacks messages", func() (done bool) {
+		c.history.Ask(func(ch *checker.Checker) {
+			done = !slices.ContainsFunc(c.rooms, func(room string) bool { return ch.Has(room, readerName) < heads[room] })
+		})
+		return done
+	})
+	if err == nil {
+		c.readBack = heads
+	}
+	return err
+}
+
+// forgetOld has the history forget what was read back at the last call. So its memory is bounded, and a read-back
+// after a fault still reaches some minutes back.
+func (c *crowd) forgetOld() {
+	for _, room := range c.rooms {
+		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.old[room]})
+	}
+	c.forgotten, c.old = c.old, c.readBack
+}
+
+// figures returns what the checker has found among so many messages.
+func (c *crowd) figures(messages int64) (f figures) {
+	c.history.Ask(func(ch *checker.Checker) {
+		tally := ch.Tally()
+		first, all := ch.Breaches()
+		f = figures{Messages: messages, Lost: ch.Missing() + tally.Lost, Doubled: tally.Doubled, OutOfOrder: tally.OutOfOrder, Breaches: all}
+		if all > 0 {
+			f.First = fmt.Sprintf("#%s: %s", first[0].Room, first[0].Text)
+		}
+	})
+	for _, p := range c.everybody() {
+		if err := p.Err(); err != nil {
+			if f.Breaches++; f.First == "" {
+				f.First = "the talk of " + err.Error()
+			}
+		}
+	}
+	return f
+}

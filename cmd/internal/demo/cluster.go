@@ -1,0 +1,123 @@
+package demo
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/cmd/internal/child"
+	"positivity-exchange/resources"
+)
+
+// anyPort is a free port that only this machine reaches.
+const anyPort = "127.0.0.1:0"
+
+// cluster is the processes of a demo.
+type cluster struct {
+	program string
+	place   *place
+	shards  map[string]*shard // by name; those that have ended stay until the host has noticed
+	others  []*child.Process  // routers and the gateway for ssh
+}
+
+// shard is the process of a shard.
+type shard struct {
+	*child.Process
+	owner   string    // as a placement names it
+	thawsAt time.Time // zero: it is not frozen
+}
+
+func (s *shard) isFrozen() bool { return !s.thawsAt.IsZero() }
+func (s *shard) isToThaw() bool { return s.isFrozen() && time.Now().After(s.thawsAt) }
+func (s *shard) runs() bool     { return s.Alive() && !s.isFrozen() }
+
+func (s *shard) freeze() {
+	s.Signal(freezeSignal)
+	s.thawsAt = time.Now().Add(frozenFor)
+}
+
+func (s *shard) thaw() {
+	s.Signal(thawSignal)
+	s.thawsAt = time.Time{}
+}
+
+func (c *cluster) data() string      { return filepath.Join(c.place.dir, "data") }
+func (c *cluster) roomsFile() string { return filepath.Join(c.place.dir, "rooms.json") }
+
+func (c *cluster) writeRooms(rooms []resources.Room) error {
+	text, err := json.Marshal(rooms)
+	return errors.Join(err, os.WriteFile(c.roomsFile(), text, 0o600))
+}
+
+// environment returns the variables without those that could lead px to another cluster, or to a supervisor.
+func environment(all []string) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(v string) bool {
+		return slices.ContainsFunc([]string{"PX_", "NATS_", "NOTIFY_SOCKET=", "LISTEN_"}, func(prefix string) bool { return strings.HasPrefix(v, prefix) })
+	})
+}
+
+// start runs a command of px on the demo's data, and returns its ready line.
+func (c *cluster) start(ctx context.Context, name string, args ...string) (*child.Process, string, error) {
+	cmd := exec.Command(c.program, append(args, "--data", c.data(), "--log-level", "warn")...)
+	cmd.Env = environment(os.Environ())
+	c.place.include(cmd)
+	log := filepath.Join(c.place.dir, name+".log")
+	os.Remove(log) //nolint:errcheck // that of an earlier process of this name, if there was one
+	p, err := child.Start(cmd, child.Options{Name: name, Log: log})
+	if err != nil {
+		return nil, "", err
+	}
+	ready, err := p.AwaitReady(ctx)
+	return p, ready, err
+}
+
+// memberArgs are the arguments of a shard or a router.
+func (c *cluster) memberArgs(role, name, listen string) []string {
+	return []string{role, "--name", name, "--listen", listen, "--gossip", anyPort, "--rooms", c.roomsFile(), "--history", fmt.Sprint(keeps.Hours(), "h")}
+}
+
+func (c *cluster) startShard(ctx context.Context, name string) error {
+	p, ready, err := c.start(ctx, name, c.memberArgs("shard", name, anyPort)...)
+	if err == nil {
+		c.shards[name] = &shard{Process: p, owner: name + "@" + child.Value(ready, "client")}
+	}
+	return err
+}
+
+// startOther starts a process that runs until the demo ends, and returns the address that its ready line has under a key.
+func (c *cluster) startOther(ctx context.Context, name, key string, args ...string) (addr string, err error) {
+	p, ready, err := c.start(ctx, name, args...)
+	if err == nil {
+		c.others = append(c.others, p)
+	}
+	return child.Value(ready, key), err
+}
+
+// startRouter returns the address of a new router.
+func (c *cluster) startRouter(ctx context.Context, name, listen string, more ...string) (addr string, err error) {
+	return c.startOther(ctx, name, "client", slices.Concat(c.memberArgs("router", name, listen), []string{"--http", ""}, more)...)
+}
+
+// names lists the shards of which something is true.
+func (c *cluster) names(is func(*shard) bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.shards)), func(name string) bool { return !is(c.shards[name]) })
+}
+
+// close kills all processes, and removes their files.
+func (c *cluster) close() error {
+	for _, s := range c.shards {
+		s.Kill()
+	}
+	for _, p := range c.others {
+		p.Kill()
+	}
+	return c.place.close()
+}

@@ -1,0 +1,262 @@
+//go:build unix
+
+package demo
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/cmd/internal/faulttest"
+	"positivity-exchange/cmd/internal/people"
+)
+
+// running is a demo, and ada in its room.
+type running struct {
+	*Demo
+	ada  *client.Session
+	stop func() // ends Run
+}
+
+// startDemo builds px and runs a demo until the test ends.
+func startDemo(t *testing.T, opts Options) *running {
+	t.Helper()
+	program, err := faulttest.Build(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	d, err := Start(t.Context(), program, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error, 1)
+	go func() { done <- d.Run(ctx) }()
+	r := &running{Demo: d, stop: sync.OnceFunc(func() {
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})}
+	t.Cleanup(func() {
+		r.stop()
+		if err := d.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	if r.ada, err = claim(ctx, d.Router, "ada"); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.ada.Close() }) //nolint:errcheck // never fails
+	if err := r.ada.Join(ctx, Room, client.FromStart); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r *running) say(t *testing.T, text string) {
+	t.Helper()
+	if _, err := r.ada.Post(Room, text); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// hostSays returns the host's next message.
+func (r *running) hostSays() string {
+	for e := range r.ada.Events() {
+		if m, ok := e.(client.Message); ok && m.User == HostName {
+			return m.Content
+		}
+	}
+	return ""
+}
+
+// TestRandomCommandsAgreeWithTheChecker has 50 shards killed, frozen or drained. A second checker then gets the written history, without the demo's
+// read-backs and without what it has forgotten, and a last read-back through new processes, as in the fault tests.
+// PX_DEMO_SEED repeats the commands, and PX_DEMO_COMMANDS is another number of them.
+func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
+	if testing.Short() || os.Getenv("PX_LONG") == "" {
+		t.Skip("takes long: set PX_LONG=1")
+	}
+	seed, _ := strconv.ParseUint(os.Getenv("PX_DEMO_SEED"), 10, 64) //nolint:errcheck // 0: any
+	seed = cmp.Or(seed, rand.Uint64N(1e6))
+	commands, _ := strconv.Atoi(os.Getenv("PX_DEMO_COMMANDS")) //nolint:errcheck // 0: 50
+	t.Logf("PX_DEMO_SEED=%d", seed)
+	var history strings.Builder
+	r := startDemo(t, Options{history: &history, checkEvery: 3 * time.Second})
+	r.hostSays() // the help
+	answers := r.attack(t, rand.New(rand.NewPCG(seed, 0)), cmp.Or(commands, 50))
+	r.stop()
+	r.host.crowd.leave()
+
+	second, acknowledged := replay(t, history.String()+r.readBackAnew(t))
+	if second.Breached > 0 || second.Wrong() > 0 {
+		t.Errorf("the checker finds %v", second.Breaches)
+	}
+	var want []string
+	for i, fault := range second.Events {
+		if fault.Name != "" && fault.Name != string(check) && acknowledged[fault.Over] > 0 {
+			want = append(want, numbersOf(second, i)+fmt.Sprintf(", %d of %d lost", second.Missing+second.Lost, acknowledged[fault.Over]))
+		}
+	}
+	for i, answer := range answers {
+		if got := numbersIn(answer); i >= len(want) || got != want[i] {
+			t.Fatalf("answer %d is %q, that is %q; the checker has %q", i, answer, got, want[min(i, len(want)-1)])
+		}
+	}
+	t.Logf("the demo's checker has forgotten %d records of the pulse", r.host.crowd.forgotten[pulseRoom()])
+	t.Logf("%d answers agree; the checker has %d messages, %d moves and %d breaches", len(answers), second.Acknowledged, second.Moves, second.Breached)
+}
+
+// attack has so many shards killed, frozen and drained, and adds and thaws some in between. It returns all answers with figures.
+func (r *running) attack(t *testing.T, rng *rand.Rand, commands int) (answers []string) {
+	for done := 0; done < commands; {
+		// A freeze takes longest. A name that is not there, or the last, is refused.
+		what := []verb{kill, kill, kill, drain, drain, drain, freeze, thaw, thaw, add, add, add, add, add, add}[rng.IntN(15)]
+		text := string(what)
+		if what != add && what != thaw && rng.IntN(2) == 0 {
+			text += " " + shardName(1+rng.IntN(firstShards))
+		}
+		r.say(t, text)
+		for isForAda := false; !isForAda; {
+			answer := r.hostSays()
+			if strings.HasPrefix(answer, redMark) {
+				t.Fatalf("%s: %s", text, answer)
+			}
+			hasFigures := strings.HasSuffix(answer, "messages lost.")
+			if isForAda = !hasFigures || strings.HasPrefix(answer, "ada "); hasFigures {
+				t.Log(answer)
+				answers = append(answers, answer)
+			}
+			if hasFigures && isForAda && what != add && what != thaw {
+				done++
+			}
+		}
+	}
+	return answers
+}
+
+// readBackAnew kills all processes, and returns the history of a read-back through a new shard and a new router.
+func (r *running) readBackAnew(t *testing.T) string {
+	c := r.host.cluster
+	for _, s := range c.shards {
+		s.Kill()
+	}
+	c.others[0].Kill()
+	if err := c.startShard(t.Context(), "fresh"); err != nil {
+		t.Fatal(err)
+	}
+	router, err := c.startRouter(t.Context(), "fresh-router", anyPort)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := client.Connect(t.Context(), client.Options{Routers: []string{router}, User: lastReader, EventBuffer: -1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close() //nolint:errcheck // never fails
+	var lines strings.Builder
+	history := checker.NewHistory(checker.Options{}, &lines)
+	for _, room := range r.host.crowd.rooms {
+		if _, err := people.ReadBack(t.Context(), s, room, history); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return lines.String()
+}
+
+const lastReader = "last-reader"
+
+// replay checks a written history. It also returns how many messages were acknowledged at each time at which a fault was over.
+func replay(t *testing.T, history string) (_ *checker.Report, acknowledged map[int64]int) {
+	c, acks := checker.New(checkerOptions()), 0
+	acknowledged = map[int64]int{}
+	for line := range strings.Lines(history) {
+		e := eventOf(t, line)
+		switch e.Kind {
+		case checker.Reread, checker.Forget, checker.Final, checker.Read:
+			if e.Who != lastReader {
+				continue
+			}
+		case checker.Ack:
+			acks++
+		case checker.Heal:
+			acknowledged[e.Time] = acks
+		}
+		c.Add(e)
+	}
+	return c.Finish(), acknowledged
+}
+
+// eventOf reads a line of a history.
+func eventOf(t *testing.T, line string) (e checker.Event) {
+	fields := map[string]any{"id": &e.ID, "seq": &e.Seq, "epoch": &e.Epoch, "author": &e.Author, "hash": &e.Hash, "owner": &e.Owner}
+	_, err := fmt.Sscan(line, &e.Time, &e.Kind, &e.Room, &e.Who)
+	for _, word := range strings.Fields(line)[4:] {
+		switch key, value, _ := strings.Cut(word, "="); {
+		case err != nil:
+		case key == "code":
+			e.Code, err = url.PathUnescape(value)
+		case key == "hash":
+			_, err = fmt.Sscanf(value, "%x", &e.Hash)
+		default:
+			_, err = fmt.Sscan(value, fields[key])
+		}
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", line, err)
+	}
+	return e
+}
+
+// numbersOf returns what a report has about the moves of its i-th event, a fault.
+func numbersOf(report *checker.Report, i int) string {
+	fault := report.Events[i]
+	before, now := map[string]string{}, map[string]string{}
+	for _, move := range report.Events {
+		switch {
+		case move.Name != "" || move.At > fault.Over:
+		case move.At < fault.At:
+			before[move.Room] = move.Code
+		default:
+			now[move.Room] = move.Code
+		}
+	}
+	moved := 0
+	for room, owner := range now {
+		if owner != before[room] { // else it was away for a moment only
+			moved++
+		}
+	}
+	text := fmt.Sprintf("%s: %d moved", fault.Code, moved)
+	if owner := now[Room]; owner != "" && owner != before[Room] && fault.Name != string(ended) {
+		text += ", paused for " + inWords(report.Longest(pulseRoom(), fault))
+	}
+	return text
+}
+
+// numbersIn returns the numbers of an answer in the form of numbersOf.
+func numbersIn(answer string) string {
+	find := func(pattern string) string {
+		if m := regexp.MustCompile(pattern).FindStringSubmatch(answer); m != nil {
+			return m[1]
+		}
+		return ""
+	}
+	text := fmt.Sprintf("%s: %s moved", find(`\b(s\d)\b`), cmp.Or(find(`(\d+) rooms? moved`), "0"))
+	if pause := find(`(paused for \S+ m?s)`); pause != "" {
+		text += ", " + pause
+	}
+	return text + ", " + strings.ReplaceAll(find(`(\S+ of \S+) messages lost`), ",", "") + " lost"
+}

@@ -1,0 +1,112 @@
+//go:build unix
+
+package demo
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+const freezeSignal, thawSignal = syscall.SIGSTOP, syscall.SIGCONT
+
+const (
+	dirPattern = "px-demo-*"
+	markFile   = "made-by-px-demo" // in a directory whose demo has locked it
+)
+
+// guardScript waits until its input ends, as it does with the demo, however that ends. It then removes the directory and
+// kills its process group. Unlike a signal at the parent's death, that works on all systems.
+const guardScript = `read line; rm -rf -- "$0"; kill -s KILL 0`
+
+// place is a temporary directory and a process group, of which nothing is left after the demo. Keys such as Ctrl-C
+// do not reach the group.
+type place struct {
+	dir   string
+	lock  *os.File // of dir, held as long as the demo runs
+	guard *exec.Cmd
+	alive io.Closer // the guard's input
+}
+
+// newPlace also removes what is left of demos that ended together with their guards, as in a power cut.
+func newPlace() (p *place, err error) {
+	clearAway(os.TempDir())
+	p = &place{}
+	if p.dir, err = os.MkdirTemp("", dirPattern); err != nil {
+		return nil, err
+	}
+	if err := p.open(); err != nil {
+		return nil, errors.Join(err, p.close())
+	}
+	return p, nil
+}
+
+func (p *place) open() (err error) {
+	if p.dir, err = filepath.Abs(p.dir); err != nil {
+		return err
+	}
+	if p.lock, err = lock(p.dir); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(p.dir, markFile), nil, 0o600); err != nil {
+		return err
+	}
+	guard := exec.Command("/bin/sh", "-c", guardScript, p.dir)
+	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if p.alive, err = guard.StdinPipe(); err != nil {
+		return err
+	}
+	if err := guard.Start(); err != nil {
+		return err
+	}
+	p.guard = guard
+	return nil
+}
+
+// include has a command run in the process group.
+func (p *place) include(cmd *exec.Cmd) {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: p.guard.Process.Pid}
+}
+
+// close ends the processes of the group, and removes the directory.
+func (p *place) close() error {
+	if p.guard != nil {
+		p.alive.Close() //nolint:errcheck // nothing was written
+		p.guard.Wait()  //nolint:errcheck // it kills itself
+	}
+	defer p.lock.Close() //nolint:errcheck // nothing was written
+	return os.RemoveAll(p.dir)
+}
+
+// lock locks a directory until the file is closed, or the process ends. It does not wait.
+func lock(dir string) (*os.File, error) {
+	f, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", dir, err), f.Close())
+	}
+	return f, nil
+}
+
+// clearAway removes the directories of this user's demos that run no more.
+func clearAway(tmp string) {
+	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) //nolint:errcheck // then there are none
+	for _, mark := range marks {
+		var stat unix.Stat_t
+		if unix.Lstat(mark, &stat) != nil || int(stat.Uid) != os.Getuid() {
+			continue
+		}
+		if f, err := lock(filepath.Dir(mark)); err == nil {
+			os.RemoveAll(f.Name()) //nolint:errcheck // the next demo tries again
+			f.Close()              //nolint:errcheck // nothing was written
+		}
+	}
+}

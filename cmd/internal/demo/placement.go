@@ -1,0 +1,48 @@
+package demo
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"positivity-exchange/membership"
+)
+
+// placement has the owner of each room, as the people in it were told: a shard's name, "@" and its address.
+type placement map[string]string
+
+// shardOf is the name of the shard that serves a room.
+func (p placement) shardOf(room string) string {
+	name, _, _ := strings.Cut(p[room], "@")
+	return name
+}
+
+// has reports whether an owner serves any room.
+func (p placement) has(owner string) bool {
+	return slices.Contains(slices.Collect(maps.Values(p)), owner)
+}
+
+// isAtRest reports whether each room is where the table of their owners has it. Else some are still to move.
+func (p placement) isAtRest() bool {
+	var owners []membership.Member
+	for room := range p {
+		owners = append(owners, membership.Member{Name: p.shardOf(room)})
+	}
+	table := membership.NewTable(owners)
+	for room := range p {
+		if want, _ := table.Owner(membership.Partition(room)); want.Name == "" || want.Name != p.shardOf(room) {
+			return false
+		}
+	}
+	return true
+}
+
+// movedSince counts the rooms that have another owner than before.
+func (p placement) movedSince(before placement) (n int) {
+	for room, owner := range p {
+		if owner != before[room] {
+			n++
+		}
+	}
+	return n
+}

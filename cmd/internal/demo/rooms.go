@@ -1,0 +1,60 @@
+package demo
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/membership"
+	"positivity-exchange/resources"
+)
+
+const (
+	// Room is where people give commands.
+	Room = "demo"
+	// HostName is the name under which the demo answers. It has claimed the name with a key that is in its memory alone.
+	HostName = "host"
+
+	topic           = "say kill, freeze, drain, add or help"
+	keeps           = time.Hour // what is said
+	roomCount       = 120
+	simulatedPrefix = "sim-"
+	readerName      = simulatedPrefix + "reader" // reads all rooms, and says nothing
+)
+
+// speakerNames are those of the simulated people who talk.
+func speakerNames() []string {
+	return strings.Fields("sim-bob sim-eve sim-ivo sim-mia sim-raj sim-zoe")
+}
+
+// phrases are what they say. None tells how the cluster is doing: they would not know.
+func phrases() []string {
+	return []string{
+		"good morning, all", "coffee is ready", "lunch at twelve?", "count me in", "main is green again",
+		"who has my umbrella?", "the tomatoes are ripe", "back in five minutes", "that was a good talk", "I found the typo",
+		"rain at last", "thanks, that works", "anyone for chess later?", "the cat is on my keyboard", "tea, anybody?",
+		"the notes are done", "what a sunset",
+	}
+}
+
+// pulseRoom is a room of the same partition as Room.
+func pulseRoom() string {
+	for n := 1; ; n++ {
+		if name := fmt.Sprint("pulse-", n); membership.Partition(name) == membership.Partition(Room) {
+			return name
+		}
+	}
+}
+
+// allRooms lists the rooms of the cluster: first Room and pulseRoom, then those that come with px, and more up to roomCount.
+func allRooms() ([]resources.Room, error) {
+	usual, err := resources.Rooms()
+	rooms := []resources.Room{{Name: Room, Description: topic}, {Name: pulseRoom(), Description: "Moves with #demo, whose pauses are measured here"}}
+	for _, r := range usual {
+		rooms = append(rooms, resources.Room{Name: r.Name, Description: "Simulated talk. /join demo to kill a server"})
+	}
+	for n := 1; len(rooms) < roomCount; n++ {
+		rooms = append(rooms, resources.Room{Name: fmt.Sprint("table-", n), Description: "Simulated talk"})
+	}
+	return rooms, err
+}

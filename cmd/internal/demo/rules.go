@@ -1,0 +1,83 @@
+package demo
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	firstShards = 5
+	mostShards  = 9                // they are named s1 to s9
+	frozenFor   = 10 * time.Second // until a shard thaws by itself
+)
+
+// shards is how the cluster stands. The lists are sorted.
+type shards struct {
+	Running []string `json:"running"`
+	Frozen  []string `json:"frozen,omitempty"`
+	Here    string   `json:"here"` // serves the demo's room
+}
+
+func shardName(n int) string { return fmt.Sprint("s", n) }
+
+// free lists the names that a new shard can have.
+func (s shards) free() (names []string) {
+	for n := 1; n <= mostShards; n++ {
+		if name := shardName(n); !slices.Contains(s.Running, name) && !slices.Contains(s.Frozen, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// decide returns a command with the shard that it is about, or the words that refuse it.
+func decide(s shards, c command) (_ command, refusal string) {
+	switch c.Verb {
+	case kill, freeze, drain:
+		c.Shard = cmp.Or(c.Shard, s.Here)
+		return c, s.refuseToStop(c)
+	case thaw:
+		if len(s.Frozen) == 0 {
+			return c, "No shard is frozen."
+		}
+		if c.Shard = cmp.Or(c.Shard, s.Frozen[0]); !slices.Contains(s.Frozen, c.Shard) {
+			return c, fmt.Sprintf("%s is not frozen. Try `thaw %s`.", c.Shard, s.Frozen[0])
+		}
+	case add:
+		free := s.free()
+		if len(free) == 0 {
+			return c, fmt.Sprintf("%d shards are enough for one machine. Try `kill`.", mostShards)
+		}
+		if c.Shard = cmp.Or(c.Shard, free[0]); !slices.Contains(free, c.Shard) {
+			return c, fmt.Sprintf("A new shard can be %s.", list(free, "or"))
+		}
+	}
+	return c, ""
+}
+
+// refuseToStop returns the words that refuse to kill, freeze or drain a shard; "" if that may be done.
+func (s shards) refuseToStop(c command) string {
+	isFrozen := slices.Contains(s.Frozen, c.Shard)
+	switch {
+	case isFrozen && c.Verb == kill:
+		return ""
+	case isFrozen:
+		return fmt.Sprintf("%s is frozen. Try `thaw %[1]s` or `kill %[1]s`.", c.Shard)
+	case !slices.Contains(s.Running, c.Shard):
+		return fmt.Sprintf("You can %s %s.", c.Verb, list(s.Running, "or"))
+	case len(s.Running) == 1:
+		return fmt.Sprintf("%s is the last shard that runs: without it nobody could say `add`.", c.Shard)
+	}
+	return ""
+}
+
+// list writes names as a sentence has them: "s1, s2 and s3".
+func list(names []string, last string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:len(names)-1], ", ") + " " + last + " " + names[len(names)-1]
+}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/demo"
+	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/comms"
+)
+
+// TestTheDemoSaysThatMessagesWereLost when its shards have a defect that always shows. PX_DEMO_DEFECT names another mutation:
+// "ack before append" loses a message only if a kill comes at the right moment.
+func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
+	if testing.Short() || os.Getenv("PX_LONG") == "" {
+		t.Skip("takes long: set PX_LONG=1")
+	}
+	program := buildWith(t, cmp.Or(os.Getenv("PX_DEMO_DEFECT"), "history read off by one"))
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	said := make(chan string, 100) // with a defect, ada may miss an answer
+	d, err := demo.Start(ctx, program, demo.Options{Said: func(text string) { said <- text }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	done := make(chan error, 1)
+	go func() { done <- d.Run(ctx) }()
+	defer func() {
+		cancel()
+		if err := cmp.Or(<-done, d.Close()); err != nil {
+			t.Error(err)
+		}
+	}()
+	ada, err := client.Connect(ctx, client.Options{Routers: []string{d.Router}, User: "ada", EventBuffer: -1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ada.Close() //nolint:errcheck // never fails
+	if err := ada.Join(ctx, demo.Room, nil); err != nil {
+		t.Fatal(err)
+	}
+	answer, lost := "", regexp.MustCompile(`^🔴 .*\*[1-9][\d,]* of [\d,]+ messages lost`)
+	for n := 0; !lost.MatchString(answer); n++ {
+		ada.Post(demo.Room, []string{"kill", "add"}[n%2]) //nolint:errcheck // without an answer the test fails
+		select {
+		case answer = <-said:
+			t.Log(answer)
+		case <-ctx.Done():
+			t.Fatal("the host has not said that messages were lost")
+		}
+	}
+	for isInRoom := false; !isInRoom; {
+		records, err := people.ReadRoom(ctx, ada, demo.Room)
+		if err != nil {
+			t.Fatal(err)
+		}
+		isInRoom = slices.ContainsFunc(records, func(r comms.Record) bool { return r.User == demo.HostName && r.Content == answer })
+	}
+}
+
+// buildWith builds px with the mutation of a name.
+func buildWith(t *testing.T, name string) (program string) {
+	t.Helper()
+	root, err := moduleRoot()
+	i := slices.IndexFunc(mutations, func(m mutation) bool { return m.name == name })
+	if err != nil || i < 0 {
+		t.Fatalf("there is no mutation %q: %v", name, err)
+	}
+	c, dir := &copies{root: root, text: map[string]string{}}, t.TempDir()
+	if err := c.apply(mutations[i]); err != nil {
+		t.Fatal(err)
+	}
+	overlay, err := c.write(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	program = filepath.Join(dir, "px")
+	if out, err := exec.Command("go", "build", "-ldflags=-w", "-overlay", overlay, "-o", program, "positivity-exchange/cmd/px").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return program
+}
