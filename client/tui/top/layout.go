@@ -1,0 +1,84 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+)
+
+// roomyHeight is the height from which an empty row stands between sections.
+const roomyHeight = 32
+
+// layout arranges sections in at most height rows, and shows the chosen row.
+func layout(sections []section, chosen string, width, height int) (lines []line) {
+	gap := 0
+	if height >= roomyHeight {
+		gap = 1
+	}
+	for i, share := range shares(sections, height, gap) {
+		s := sections[i]
+		if share == 0 {
+			continue
+		}
+		if gap > 0 {
+			lines = append(lines, nil)
+		}
+		at := slices.IndexFunc(s.rows, func(r row) bool { return r.id != "" && r.id == chosen })
+		from := max(0, min(at-share/2, len(s.rows)-share))
+		if s.heading != nil {
+			lines = append(lines, headingOf(s, len(s.rows)-share, width))
+		}
+		for j, r := range s.rows[from : from+share] {
+			if from+j == at {
+				r.line = reversed(r.line, width)
+			}
+			lines = append(lines, r.line.cut(width))
+		}
+	}
+	return lines
+}
+
+// shares returns how many of its rows each section shows. Each gets one, those that come first get what they need of a third of the
+// height, and then all get one after the other.
+func shares(sections []section, height, gap int) []int {
+	rows, left := make([]int, len(sections)), height
+	deal := func(until int, to func(section) bool) {
+		for dealt := true; dealt; {
+			dealt = false
+			for i, s := range sections {
+				cost := 1
+				if rows[i] == 0 {
+					cost += gap + min(1, len(s.heading))
+				}
+				if rows[i] < min(until, len(s.rows)) && cost <= left && to(s) {
+					rows[i], left, dealt = rows[i]+1, left-cost, true
+				}
+			}
+		}
+	}
+	all := func(section) bool { return true }
+	deal(1, all)
+	deal(height/3, func(s section) bool { return s.first })
+	deal(height, all)
+	return rows
+}
+
+// headingOf returns a section's heading, underlined, with the number of rows that are not shown.
+func headingOf(s section, hidden, width int) (heading line) {
+	var more span
+	if hidden > 0 {
+		more = dim(fmt.Sprintf(" +%d", hidden))
+	}
+	titles := s.heading.cut(width - more.width())
+	for _, part := range append(slices.Clone(titles), blanks(width-titles.width()-more.width()), more) {
+		heading = append(heading, span{part.text, part.style.Underline(true)})
+	}
+	return heading
+}
+
+// reversed returns a line as it looks when it is chosen.
+func reversed(l line, width int) (chosen line) {
+	for _, s := range append(slices.Clone(l), blanks(width-l.width())) {
+		chosen = append(chosen, span{s.text, s.style.Dim(false).Reverse(true)})
+	}
+	return chosen
+}

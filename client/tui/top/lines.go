@@ -1,0 +1,184 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/gdamore/tcell/v2"
+	"github.com/rivo/uniseg"
+
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
+// span is text in one style. No style says anything that the words do not.
+type span struct {
+	text  string
+	style tcell.Style
+}
+
+// line is what stands in one row of the screen.
+type line []span
+
+// plain returns text as a span. Servers have written much of it, so it cannot control the terminal or begin a line.
+func plain(text string) span { return span{text: strings.ReplaceAll(markup.Clean(text), "\n", " ")} }
+
+func dim(text string) span  { return span{plain(text).text, tcell.StyleDefault.Dim(true)} }
+func bold(text string) span { return span{plain(text).text, tcell.StyleDefault.Bold(true)} }
+func bad(text string) span {
+	return span{plain(text).text, tcell.StyleDefault.Foreground(tcell.ColorMaroon).Bold(true)}
+}
+
+// badIf is bad or plain.
+func badIf(is bool, text string) span {
+	if is {
+		return bad(text)
+	}
+	return plain(text)
+}
+
+func blanks(n int) span { return span{text: strings.Repeat(" ", max(0, n))} }
+
+func (s span) width() int {
+	if utf8.RuneCountInString(s.text) == len(s.text) { // as most are, and the library takes long
+		return len(s.text)
+	}
+	return uniseg.StringWidth(s.text)
+}
+
+func (l line) width() (width int) {
+	for _, s := range l {
+		width += s.width()
+	}
+	return width
+}
+
+func (l line) String() string {
+	var text strings.Builder
+	for _, s := range l {
+		text.WriteString(s.text)
+	}
+	return strings.TrimRight(text.String(), " ")
+}
+
+// cut returns as much of the line as fits, with a sign if that is not all.
+func (l line) cut(width int) (part line) {
+	if l.width() <= width {
+		return l
+	}
+	for _, s := range l {
+		if s.width() < width {
+			part, width = append(part, s), width-s.width()
+			continue
+		}
+		text := ""
+		for clusters := uniseg.NewGraphemes(s.text); clusters.Next() && clusters.Width() < width; width -= clusters.Width() {
+			text += clusters.Str()
+		}
+		return append(part, span{text + "…", s.style})
+	}
+	return part
+}
+
+// wrapped returns text in as many rows as it takes. Those after the first are indented.
+func wrapped(s span, width int) (rows []row) {
+	next := span{style: s.style}
+	for _, word := range strings.Fields(s.text) {
+		if next.text != "" && next.width()+1+uniseg.StringWidth(word) > width {
+			rows, next.text = append(rows, row{line: line{next}}), " "
+		}
+		if next.text != "" {
+			next.text += " "
+		}
+		next.text += word
+	}
+	return append(rows, row{line: line{next}})
+}
+
+// row is a line of a section.
+type row struct {
+	line  line
+	id    string      // the same in each picture, so that a chosen row stays chosen when the order changes; "": it cannot be chosen
+	opens comms.Focus // what Enter shows; zero: nothing
+}
+
+// section is a part of a page.
+type section struct {
+	heading line // nil: it has none
+	rows    []row
+	first   bool // it gets its rows before the others get theirs
+}
+
+// column is one of a table.
+type column struct {
+	title string
+	right bool // its cells are numbers
+	spare int  // columns with the highest are left out first where not all fit; 0: never
+}
+
+// cells is a row of a table. If it has fewer cells than there are columns, the last one takes the rest of the row.
+type cells struct {
+	row
+	cells []span
+}
+
+// minNote is how much of the last column must fit: it has text of any length.
+const minNote = 16
+
+// table arranges cells in columns that fit a width.
+func table(columns []column, all []cells, width int) section {
+	last := len(columns) - 1
+	titles := make([]span, len(columns))
+	widths := make([]int, len(columns))
+	for i, c := range columns {
+		titles[i] = bold(c.title)
+		widths[i] = titles[i].width()
+		for _, r := range all {
+			if i < len(r.cells)-1 || len(r.cells) == len(columns) {
+				widths[i] = max(widths[i], min(r.cells[i].width(), max(width/4, 22)))
+			}
+		}
+	}
+	widths[last] = min(widths[last], minNote)
+	total := len(columns) - 1
+	for _, w := range widths {
+		total += w
+	}
+	for spare := slices.MaxFunc(columns, func(a, b column) int { return a.spare - b.spare }).spare; spare > 0 && total > width; spare-- {
+		for i, c := range columns {
+			if c.spare == spare {
+				total, widths[i] = total-widths[i]-1, 0
+			}
+		}
+	}
+	gap := 1
+	if total+2*len(columns) <= width {
+		gap = 2
+	}
+	arrange := func(cells []span) (l line) {
+		for i, cell := range cells {
+			switch {
+			case i == len(cells)-1 && (i < last || !columns[i].right && widths[i] > 0):
+				l = append(l, cell)
+			case widths[i] == 0:
+			case columns[i].right:
+				l = append(l, blanks(widths[i]-cell.width()), cell, blanks(gap))
+			default:
+				fits := line{cell}.cut(widths[i])
+				l = append(append(l, fits...), blanks(widths[i]-fits.width()+gap))
+			}
+		}
+		return l
+	}
+	s, before := section{heading: arrange(titles)}, map[string]int{}
+	for _, r := range all {
+		if before[r.id]++; before[r.id] > 1 { // private rooms have one name, and so have two shards for a moment
+			r.id += fmt.Sprint(" ", before[r.id])
+		}
+		r.line = arrange(r.cells)
+		s.rows = append(s.rows, r.row)
+	}
+	return s
+}

@@ -1,0 +1,116 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// page returns the sections that are shown for a focus.
+func (p *picture) page(focus comms.Focus, width int) []section {
+	switch {
+	case focus.Room != "":
+		return p.roomPage(focus, width)
+	case focus.User != "":
+		return p.personPage(focus, width)
+	case focus.Shard != "":
+		return p.shardPage(focus, width)
+	}
+	return []section{p.ring("", width), p.faults(width), p.members("", width), p.rooms("", width), p.readers(focus, width), p.lately()}
+}
+
+// text returns a section of sentences.
+func text(heading string, width int, paragraphs ...span) section {
+	s := section{heading: line{bold(heading)}, first: true}
+	for _, paragraph := range paragraphs {
+		s.rows = append(s.rows, wrapped(paragraph, width)...)
+	}
+	return s
+}
+
+// lacking says that the report does not have something, or that it was not asked for it yet.
+func (p *picture) lacking(focus comms.Focus, words string) span {
+	if p.focus != focus {
+		return dim("asking…")
+	}
+	return plain(words)
+}
+
+// roomPage says why a room is slow, above its shard, the rooms that share that, and its readers.
+func (p *picture) roomPage(focus comms.Focus, width int) []section {
+	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
+	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
+	if i < 0 {
+		return []section{text(name, width, p.lacking(focus, "There is no such room.")), p.faults(width)}
+	}
+	r := rooms[i]
+	var why []span
+	for _, reason := range p.reasons(r) {
+		why = append(why, bad(reason.long))
+	}
+	if why == nil {
+		why = []span{plain(p.wellWords(r))}
+	}
+	heading := fmt.Sprintf("%s, partition %d", name, r.Partition)
+	return []section{text(heading, width, why...), p.faults(width), p.members(r.Shard, width), p.rooms(r.Shard, width), p.readers(focus, width)}
+}
+
+// personPage lists a person's connections, with a row for each room.
+func (p *picture) personPage(focus comms.Focus, width int) []section {
+	connections, behind := map[string]bool{}, uint64(0)
+	for _, r := range p.report.Activity.Readers {
+		if focus.Lists(&r) {
+			connections[r.From+r.Through] = true
+			behind += r.Behind
+		}
+	}
+	about := plain(count(len(connections), "connection") + ", with all that was said.")
+	switch {
+	case len(connections) == 0 || p.focus != focus:
+		about = p.lacking(focus, "Nobody of this name is in a room.")
+	case behind > 0:
+		about = bad(count(len(connections), "connection") + ", " + count(behind, "record") + " behind: the network or the program does not take what is sent.")
+	}
+	return []section{text(focus.User, width, about), p.readers(focus, width)}
+}
+
+// shardPage shows a shard's part of the ring, its rooms, and its readers that are behind.
+func (p *picture) shardPage(focus comms.Focus, width int) []section {
+	name := focus.Shard
+	s := p.shards[name]
+	if s == nil {
+		return []section{text(name, width, plain("No shard has this name."))}
+	}
+	m, isMember := p.member(name)
+	if !isMember {
+		return []section{text(name+" is "+s.gone, width, plain("To start it:"), bold(p.startOf(name))), p.lately()}
+	}
+	about := "It does not answer."
+	if !m.Unknown {
+		about = fmt.Sprintf("Since its start it has stored %s, and refused %d.", count(m.Stored, "message"), m.Refused)
+	}
+	if m.Version != "" {
+		about += " It runs px " + m.Version + "."
+	}
+	return []section{text(name+" at "+m.Client, width, plain(about)), p.ring(name, width), p.faults(width), p.members(name, width), p.rooms(name, width), p.readers(focus, width)}
+}
+
+// title is the first line of all pages: the whole cluster in numbers.
+func (p *picture) title(width int) line {
+	shards, rooms := 0, 0
+	var flow comms.Flow
+	for _, m := range p.report.Members {
+		if isShard(m) {
+			shards, rooms = shards+1, rooms+m.Rooms
+		}
+	}
+	for _, a := range p.report.Activity.Shards {
+		flow.Add(a.Flow)
+	}
+	numbers := fmt.Sprintf("  %s, %s, %s messages/s, %sB/s sent", count(shards, "shard"), count(rooms, "open room"), perSecond(flow.Messages), size(flow.BytesOut/60))
+	clock := dim(p.at.Format(" " + time.TimeOnly))
+	title := line{bold(p.report.Cluster), badIf(shards == 0, numbers)}.cut(width - clock.width())
+	return append(title, blanks(min(width, 160)-title.width()-clock.width()), clock)
+}

@@ -1,0 +1,90 @@
+package top
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+func TestEvents(t *testing.T) {
+	type step = func(*scene)
+	changed := func(change func(*comms.StatusReport)) step { return func(s *scene) { s.change = change } }
+	remove := func(s *scene) { s.remove("s2"); s.change = nil }
+	silent := changed(func(r *comms.StatusReport) {
+		memberIn(r, "s2").Unknown, r.Activity.Shards = true, slices.Delete(r.Activity.Shards, 1, 2)
+	})
+	const moved = "rooms moved from s2 to s1, s3"
+	for name, c := range map[string]struct {
+		steps []step
+		want  []string // parts of the events, the oldest first
+	}{
+		"nothing happens":                {[]step{changed(nil)}, nil},
+		"a shard is killed":              {[]step{remove, func(s *scene) { s.missing = []string{"s2"} }}, []string{"s2 is gone", moved, "s2 was killed"}},
+		"a shard is drained":             {[]step{changed(func(r *comms.StatusReport) { memberIn(r, "s2").State = "draining" }), remove}, []string{"s2 was drained", moved}},
+		"a silent shard keeps its rooms": {[]step{silent, changed(nil)}, nil},
+		"a silent shard loses them":      {[]step{silent, remove}, []string{"s2 is gone", moved}},
+		"a shard comes back":             {[]step{remove, func(s *scene) { s.shards = append(s.shards, "s2") }}, []string{"s2 is gone", moved, "s2 has joined"}},
+		"two name the same partition": {[]step{changed(func(r *comms.StatusReport) {
+			r.Activity.Shards[0].Held = append(r.Activity.Shards[0].Held, r.Activity.Shards[1].Held...)
+			r.Activity.Shards[2].Held = append(r.Activity.Shards[2].Held, r.Activity.Shards[1].Held...)
+		})}, nil},
+	} {
+		v, s := &view{}, newScene(3)
+		s.show(v)
+		for _, step := range c.steps {
+			step(s)
+			s.show(v)
+		}
+		slices.Reverse(v.events)
+		if !slices.EqualFunc(v.events, c.want, func(e event, part string) bool { return strings.Contains(e.what.text, part) }) {
+			t.Errorf("%s: got %v, want %q", name, v.events, c.want)
+		}
+	}
+}
+
+func TestWhyARoomIsSlow(t *testing.T) {
+	type report = *comms.StatusReport
+	general := func(r report) *comms.RoomActivity { return roomIn(r, "general") }
+	slowly := func(r report) { general(r).Flow.P99 = time.Second }
+	for want, change := range map[string]func(report){
+		"Nothing is slow: messages are stored in <1ms": func(report) {},
+		"No shard serves it":                           func(r report) { general(r).Shard = "" },
+		"Its shard s2 does not answer":                 func(r report) { memberIn(r, "s2").Unknown = true },
+		"s2 runs an earlier px":                        func(r report) { r.Activity.Shards = nil },
+		"Nobody is in it":                              func(r report) { general(r).Closed = true },
+		"does not take what s2 writes":                 func(r report) { general(r).Flow.Refused = 6 },
+		"not answered for 2.5s, with 3 messages":       func(r report) { general(r).Waiting, general(r).Waited = 3, 2500*time.Millisecond },
+		"look at the machine of s2":                    slowly,
+		"Look at the disk":                             func(r report) { slowly(r); r.Activity.Shards[0].Flow.P99 = time.Second },
+		"#cats keeps s2 busy, with 9000 messages": func(r report) {
+			slowly(r)
+			roomIn(r, "cats").Shard, roomIn(r, "cats").Flow.Messages = "s2", 9000*60
+		},
+		"Messages of ci, eve come faster": func(r report) { general(r).Slowed = []string{"ci", "eve"} },
+		"It is slow for 2 readers":        func(r report) { general(r).Behind = 2 },
+		"There is no such room":           func(r report) { r.Activity.Rooms = nil },
+	} {
+		v, s := &view{place: place{open: comms.Focus{Room: "general"}}}, newScene(3)
+		s.change = change
+		s.show(v)
+		if got := v.page(v.open, 300)[0].rows[0].line.String(); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestNumbers(t *testing.T) {
+	for want, got := range map[string]string{
+		"0": perSecond(0), "0.1": perSecond(1), "9.9": perSecond(594), "10": perSecond(600),
+		"999": size(999), "1.0K": size(1000), "10K": size(10200), "1.0M": size(1023 << 10), "80G": size(80 << 30),
+		"-": delay(0), "<0.2ms": delay(comms.DelayLimit(0)), "<500ms": delay(comms.DelayLimit(10)), "<5s": delay(comms.DelayLimit(13)), ">5s": delay(comms.DelayLimit(14)),
+		"1s": duration(999_990 * time.Microsecond),
+	} {
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

@@ -1,0 +1,51 @@
+package top
+
+import (
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+)
+
+// moveShown is for how long a partition stands out on the ring after it has moved.
+const moveShown = 3 * time.Second
+
+// style returns the style of a shard's mark. Its colours can be read on black and on white.
+func (s *shard) style() tcell.Style {
+	colours := [...]int{32, 166, 28, 133, 30, 136, 63, 162, 64, 95}
+	return tcell.StyleDefault.Foreground(tcell.PaletteColor(colours[s.colour%len(colours)]))
+}
+
+// ring draws all partitions, in rows of the same length. If only names a shard, those of others are faint.
+func (p *picture) ring(only string, width int) section {
+	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, first: true}
+	rows := max(1, (len(p.holders)+width-1)/width)
+	length := (len(p.holders) + rows - 1) / rows
+	for i := range p.holders {
+		if i%length == 0 {
+			s.rows = append(s.rows, row{})
+		}
+		cell, of := p.cell(i)
+		if only != "" && of != only {
+			cell = dim("·")
+		}
+		last := &s.rows[len(s.rows)-1]
+		last.line = append(last.line, cell)
+	}
+	return s
+}
+
+// cell draws one partition, and returns whose it is. It is reversed while it moves and shortly after.
+func (p *picture) cell(partition int) (cell span, of string) {
+	h, should := p.holders[partition], p.report.Activity.Table[partition]
+	if h.now {
+		s := p.shards[h.name]
+		return span{string(s.mark), s.style().Reverse(h.name != should || p.at.Sub(h.movedAt) < moveShown)}, h.name
+	}
+	if m, ok := p.member(h.name); ok && m.Unknown {
+		return bad("?"), h.name
+	}
+	if s := p.shards[should]; s != nil {
+		return span{"·", s.style()}, should
+	}
+	return bad("·"), ""
+}

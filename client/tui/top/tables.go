@@ -1,0 +1,172 @@
+package top
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// lowDisk is the part of a disk below which its free bytes stand out.
+const lowDisk = 0.1
+
+func number[N int | uint64](n N) span { return plain(fmt.Sprint(n)) }
+
+// flowCells are the columns MSG/S, IN/S, OUT/S and P99.
+func flowCells(f comms.Flow) []span {
+	return []span{plain(perSecond(f.Messages)), plain(size(f.BytesIn / 60)), plain(size(f.BytesOut / 60)), badIf(f.P99 > comms.SlowStore, delay(f.P99))}
+}
+
+// members lists the shards, and then the routers. Shards that are gone or not as usual come first, since not all may fit. If only
+// names a shard, it lists that alone.
+func (p *picture) members(only string, width int) section {
+	var unusual, usual, routers []cells
+	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
+		if s := p.shards[name]; s.gone != "" && only == "" {
+			unusual = append(unusual, cells{shardRow(name), []span{plain(""), plain(name), badIf(s.gone != stateDrained, s.gone), plain("to start it: " + p.startOf(name))}})
+		}
+	}
+	for _, m := range p.report.Members {
+		switch {
+		case only != "" && only != m.Name:
+		case !isShard(m):
+			routers = append(routers, routerCells(m))
+		case m.State != "active" || m.Unknown || m.Cut || m.Stuck:
+			unusual = append(unusual, p.shardCells(m))
+		default:
+			usual = append(usual, p.shardCells(m))
+		}
+	}
+	return table([]column{
+		{}, {title: "SHARD"}, {title: "STATE"}, {"OWNED", true, 3}, {"ROOMS", true, 0}, {"SESSIONS", true, 2},
+		{"MSG/S", true, 0}, {"IN/S", true, 4}, {"OUT/S", true, 1}, {"   P99", true, 0}, {"MEMORY", true, 1}, {"FREE", true, 1}, {"ADDRESS", false, 5},
+	}, slices.Concat(unusual, usual, routers), width)
+}
+
+// shardRow is the row that opens a shard.
+func shardRow(name string) row { return row{id: "shard " + name, opens: comms.Focus{Shard: name}} }
+
+// startOf says how a shard is started again.
+func (p *picture) startOf(name string) string {
+	return cmp.Or(p.shards[name].start, "px shard --name "+name+", with the flags that it had")
+}
+
+// shardCells has the columns of members for a shard.
+func (p *picture) shardCells(m comms.MemberStatus) cells {
+	s := p.shards[m.Name]
+	all := []span{{string(s.mark), s.style()}, plain(m.Name), plain(m.State)}
+	switch {
+	case m.Unknown:
+		return cells{shardRow(m.Name), append(all, bad("does not answer at "+m.Client))}
+	case m.Cut:
+		all[2] = bad("cut off")
+	case m.Stuck:
+		all[2] = bad("stuck")
+	}
+	all = append(all, number(m.Owned), number(m.Rooms), number(m.Sessions))
+	if a := p.activityOf(m); a != nil {
+		all = append(all, flowCells(a.Flow)...)
+	} else { // of an earlier version
+		all = append(all, slices.Repeat([]span{plain("-")}, 4)...)
+	}
+	free := plain("-")
+	if m.DiskSize > 0 {
+		free = badIf(float64(m.DiskFree) < lowDisk*float64(m.DiskSize), size(m.DiskFree))
+	}
+	return cells{shardRow(m.Name), append(all, memory(m), free, plain(m.Client))}
+}
+
+// routerCells has the columns of members for a router. Only the one that is asked tells its numbers.
+func routerCells(m comms.MemberStatus) cells {
+	none, sessions := plain(""), number(m.Sessions)
+	if m.Unknown {
+		sessions = plain("-")
+	}
+	return cells{row{id: "router " + m.Boot}, []span{none, plain(m.Name), plain("router"), none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client)}}
+}
+
+func memory(m comms.MemberStatus) span {
+	if m.Memory == 0 {
+		return plain("-")
+	}
+	return plain(size(m.Memory))
+}
+
+// rooms lists the rooms of all shards, or of one.
+func (p *picture) rooms(only string, width int) section {
+	var all []cells
+	for _, r := range p.report.Activity.Rooms {
+		if only != "" && r.Shard != only {
+			continue
+		}
+		name := row{id: "room " + r.Room, opens: comms.Focus{Room: r.Room}}
+		why := plain("")
+		if reasons := p.reasons(r); len(reasons) > 0 {
+			why = bad(reasons[0].short)
+		} else if h := p.holderOf(r.Partition); p.at.Sub(h.movedAt) < moveShown {
+			why = bold("moved from " + h.from)
+		}
+		all = append(all, cells{name, slices.Concat([]span{plain(roomName(r.Room)), plain(r.Shard), number(r.People)}, flowCells(r.Flow), []span{why})})
+	}
+	return table([]column{
+		{title: "ROOM"}, {title: "SHARD"}, {"PEOPLE", true, 1}, {"MSG/S", true, 0}, {"IN/S", true, 3}, {"OUT/S", true, 2}, {"   P99", true, 1}, {title: "NOTE"},
+	}, all, width)
+}
+
+// readers lists the connections that a focus is about. Enter opens the person, or on a person's page the room.
+func (p *picture) readers(focus comms.Focus, width int) section {
+	var all []cells
+	for _, r := range p.report.Activity.Readers {
+		if !focus.Lists(&r) {
+			continue
+		}
+		name := row{id: fmt.Sprint("reader ", r.User, r.Room, r.Member, r.From, r.Through), opens: comms.Focus{User: r.User}}
+		from := r.From
+		switch {
+		case r.Router:
+			name.opens, from = comms.Focus{}, from+", a router"
+		case r.Through != "":
+			from = "through " + r.Through
+		}
+		if focus.User != "" {
+			name.opens = comms.Focus{Room: r.Room}
+		}
+		all = append(all, cells{name, []span{plain(r.User), plain(roomName(r.Room)), badIf(r.Behind > 0, fmt.Sprint(r.Behind)), plain(r.Member), plain(from)}})
+	}
+	return table([]column{{title: "READER"}, {title: "ROOM"}, {"BEHIND", true, 0}, {"AT", false, 1}, {title: "FROM"}}, all, width)
+}
+
+// faults lists what does not work, with what to do about it.
+func (p *picture) faults(width int) section {
+	s := section{heading: line{bad("WHAT DOES NOT WORK")}, first: true}
+	for i, f := range p.report.Faults {
+		what := f.What
+		if len(f.Members) > 0 {
+			what = some(f.Members, 3) + ": " + what
+		}
+		if f.Since != 0 {
+			what += ", for " + max(time.Second, p.at.Sub(time.UnixMilli(f.Since))).Round(time.Second).String()
+		}
+		rows := wrapped(bad(what), width)
+		if f.Remedy != "" {
+			rows = append(rows, wrapped(plain("→ "+f.Remedy), width)...)
+		}
+		for j := range rows {
+			rows[j].id = fmt.Sprint("fault ", i, " ", j) // so that keys reach those that do not fit
+		}
+		s.rows = append(s.rows, rows...)
+	}
+	return s
+}
+
+// lately lists the events.
+func (p *picture) lately() section {
+	s := section{heading: line{bold("LATELY")}}
+	for _, e := range p.events {
+		s.rows = append(s.rows, row{line: line{dim(e.at.Format("15:04:05  ")), e.what}, id: fmt.Sprint("event ", e.at.UnixNano(), e.what.text)})
+	}
+	return s
+}

@@ -1,0 +1,252 @@
+package top
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/comms"
+)
+
+// view is what an operator looks at, and what keys do to that. It does nothing itself.
+type view struct {
+	picture
+	width, height int
+	mayDrain      bool
+
+	place
+	before []place // to which Esc goes back, the last one first
+
+	finding  bool   // a name is typed
+	typed    string // of that name
+	question string // name of the shard that y drains; "": nothing is asked
+	notice   span   // stands in the last row until the next key
+	outage   error  // why the newest attempt has brought no report
+}
+
+// place is a page, and the row that is chosen there.
+type place struct {
+	open   comms.Focus // without a Limit
+	chosen string      // a row's id
+}
+
+// wish is what a key asks of the caller.
+type wish struct {
+	quit  bool
+	drain string // name of a shard
+}
+
+// lines returns the whole screen.
+func (v *view) lines() []line {
+	title := v.title(v.width)
+	if v.outage != nil {
+		title = line{bad("As at " + v.at.Format("15:04:05: ") + v.outage.Error())}
+	}
+	lines := append([]line{title.cut(v.width)}, layout(v.page(v.open, v.width), v.chosen, v.width, v.height-2)...)
+	return append(append(lines, make([]line, max(0, v.height-1-len(lines)))...), v.lastLine().cut(v.width))
+}
+
+// lastLine has the question, what is typed, a notice, or else the keys.
+func (v *view) lastLine() line {
+	switch {
+	case v.question != "" && v.isLast(v.question):
+		return line{bad("Drain " + v.question + " (y/N)? No other shard is active: nobody can talk until one comes.")}
+	case v.question != "":
+		m, _ := v.member(v.question)
+		return line{bold("Drain " + v.question + " (y/N)?"), plain(" It hands " + count(m.Rooms, "open room") + " to the other shards, and ends.")}
+	case v.finding:
+		return line{bold("#room, shard or person: "), plain(v.typed), reversed(nil, 1)[0]}
+	case v.notice.text != "":
+		return line{v.notice}
+	}
+	keys := line{bold("↑↓"), dim(" choose  "), bold("Enter"), dim(" open  "), bold("/"), dim(" find  ")}
+	if v.open != (comms.Focus{}) {
+		keys = append(keys, bold("Esc"), dim(" back  "))
+	}
+	if v.shardAtHand() != "" {
+		keys = append(keys, bold("d"), dim(" drain  "))
+	}
+	return append(keys, bold("q"), dim(" quit  "), bold("Tab"), dim(" next list"))
+}
+
+// isLast reports whether no other shard is active.
+func (v *view) isLast(name string) bool {
+	return !slices.ContainsFunc(v.report.Members, func(m comms.MemberStatus) bool { return isShard(m) && m.Name != name && m.State == "active" })
+}
+
+// key takes a key.
+func (v *view) key(e *tcell.EventKey) wish {
+	key, letter := e.Key(), rune(0)
+	if key == tcell.KeyRune {
+		letter = e.Rune()
+	}
+	asked := v.question
+	v.notice, v.question = span{}, ""
+	switch {
+	case key == tcell.KeyCtrlC:
+		return wish{quit: true}
+	case asked != "" && unicode.ToLower(letter) == 'y':
+		return wish{drain: asked}
+	case asked != "":
+		v.notice = plain("Nothing was done.")
+	case v.finding:
+		v.findKey(key, letter)
+	case letter == 'q':
+		return wish{quit: true}
+	case letter == '/':
+		v.finding, v.typed = true, ""
+	case letter == '#':
+		v.finding, v.typed = true, "#"
+	case letter == 'd':
+		v.askToDrain()
+	case key == tcell.KeyEnter, key == tcell.KeyRight, letter == 'l':
+		v.enter(v.chosenRow().opens)
+	case key == tcell.KeyEscape, key == tcell.KeyLeft, key == tcell.KeyBackspace, letter == 'h':
+		v.back()
+	case key == tcell.KeyDown, letter == 'j':
+		v.choose(1)
+	case key == tcell.KeyUp, letter == 'k':
+		v.choose(-1)
+	case key == tcell.KeyPgDn:
+		v.choose(v.height / 2)
+	case key == tcell.KeyPgUp:
+		v.choose(-v.height / 2)
+	case key == tcell.KeyTab:
+		v.chooseNextList()
+	}
+	return wish{}
+}
+
+// findKey takes a key while a name is typed.
+func (v *view) findKey(key tcell.Key, letter rune) {
+	switch letters := []rune(v.typed); {
+	case letter != 0 && len(letters) <= comms.MaxRoomName:
+		v.typed += string(letter)
+	case key == tcell.KeyBackspace && len(letters) > 0:
+		v.typed = string(letters[:len(letters)-1])
+	case key == tcell.KeyEscape:
+		v.finding = false
+	case key == tcell.KeyEnter:
+		v.finding = false
+		focus, err := v.meaning(v.typed)
+		if err != nil {
+			v.notice = bad(comms.AsError(err).Message)
+			return
+		}
+		v.enter(focus)
+	}
+}
+
+// meaning returns what a name stands for: a room or a person if # or @ says so, else a shard, a room that is listed, or a person.
+func (p *picture) meaning(typed string) (focus comms.Focus, err error) {
+	typed = strings.TrimSpace(typed)
+	name := strings.ToLower(strings.TrimLeft(typed, "#@"))
+	isListed := slices.ContainsFunc(p.report.Activity.Rooms, func(r comms.RoomActivity) bool { return r.Room == name })
+	switch {
+	case p.shards[typed] != nil:
+		focus.Shard = typed
+	case strings.HasPrefix(typed, "#"), isListed && !strings.HasPrefix(typed, "@"):
+		focus.Room = name
+	default:
+		focus.User = name
+	}
+	return focus, comms.CheckCommand(comms.Status{Focus: limited(focus)})
+}
+
+// enter opens a page.
+func (v *view) enter(focus comms.Focus) {
+	if focus != (comms.Focus{}) && focus != v.open {
+		v.before, v.place = append(v.before, v.place), place{open: focus}
+	}
+}
+
+// back goes to the page before; from the first one, to that of the whole cluster.
+func (v *view) back() {
+	v.place = place{}
+	if last := len(v.before) - 1; last >= 0 {
+		v.before, v.place = v.before[:last], v.before[last]
+	}
+}
+
+// lists returns the rows of the page that can be chosen, by section.
+func (v *view) lists() (lists [][]row) {
+	for _, s := range v.page(v.open, v.width) {
+		if rows := slices.DeleteFunc(s.rows, func(r row) bool { return r.id == "" }); len(rows) > 0 {
+			lists = append(lists, rows)
+		}
+	}
+	return lists
+}
+
+func (v *view) isChosen(r row) bool { return r.id == v.chosen }
+
+// chosenRow returns the chosen row; zero: there is none.
+func (v *view) chosenRow() row {
+	rows := slices.Concat(v.lists()...)
+	if i := slices.IndexFunc(rows, v.isChosen); i >= 0 {
+		return rows[i]
+	}
+	return row{}
+}
+
+// choose chooses a row further down, or up.
+func (v *view) choose(by int) {
+	if rows := slices.Concat(v.lists()...); len(rows) > 0 {
+		v.chosen = rows[max(0, min(slices.IndexFunc(rows, v.isChosen)+by, len(rows)-1))].id
+	}
+}
+
+// chooseNextList chooses the first row of the next section.
+func (v *view) chooseNextList() {
+	if lists := v.lists(); len(lists) > 0 {
+		at := slices.IndexFunc(lists, func(rows []row) bool { return slices.ContainsFunc(rows, v.isChosen) })
+		v.chosen = lists[(at+1)%len(lists)][0].id
+	}
+}
+
+// shardAtHand returns the member whose page is open, or whose row is chosen; "": there is none.
+func (v *view) shardAtHand() string {
+	name := v.open.Shard
+	if name == "" {
+		name, _ = strings.CutPrefix(v.chosen, shardRow("").id)
+	}
+	m, _ := v.member(name)
+	return m.Name
+}
+
+// askToDrain asks whether the shard at hand is to be drained.
+func (v *view) askToDrain() {
+	switch name := v.shardAtHand(); {
+	case name == "":
+		v.notice = plain("Choose a shard that runs first, with the arrow keys.")
+	case !v.mayDrain:
+		v.notice = bad("A drain takes the cluster's secret: start px top without --user.")
+	default:
+		v.question = name
+	}
+}
+
+// listed is how many rooms and readers are asked for.
+const listed = 100
+
+// limited returns a focus as a router takes it.
+func limited(focus comms.Focus) *comms.Focus {
+	focus.Limit = listed
+	return &focus
+}
+
+// drained says how a drain has ended. No report may have shown it, since a shard with few rooms leaves within a second.
+func (v *view) drained(name string, err error) {
+	s := v.shards[name]
+	if err != nil || s == nil {
+		v.notice = bad(fmt.Sprint("drain ", name, ": ", err))
+		return
+	}
+	if s.leaves = true; s.gone == stateGone {
+		s.gone = stateDrained
+	}
+	v.notice = plain(name + " has left. To start it: " + v.startOf(name))
+}

@@ -1,0 +1,85 @@
+package top
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// count writes a number of things: "1 room", "2 rooms".
+func count[N int | uint64](n N, thing string) string {
+	if n == 1 {
+		return "1 " + thing
+	}
+	return fmt.Sprint(n, " ", thing, "s")
+}
+
+// some writes the first of several names, and how many more there are.
+func some(names []string, most int) string {
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
+// perSecond writes a number of comms.Flow for each second.
+func perSecond(perMinute uint64) string {
+	if perMinute > 0 && perMinute < 600 {
+		return fmt.Sprintf("%.1f", max(0.1, float64(perMinute)/60))
+	}
+	return fmt.Sprint((perMinute + 30) / 60)
+}
+
+// size writes bytes in at most four columns, with the units of df -h.
+func size(bytes uint64) string {
+	value, unit := float64(bytes), 0
+	for ; value >= 999.5; unit++ {
+		value /= 1024
+	}
+	switch {
+	case unit == 0:
+		return fmt.Sprint(bytes)
+	case value < 9.95:
+		return fmt.Sprintf("%.1f%c", value, " KMGTPE"[unit])
+	}
+	return fmt.Sprintf("%.0f%c", value, " KMGTPE"[unit])
+}
+
+// duration writes a time, as exactly as people care.
+func duration(d time.Duration) string {
+	switch {
+	case d < time.Millisecond:
+		return fmt.Sprintf("%.1fms", d.Seconds()*1000)
+	case d < time.Second:
+		return d.Round(time.Millisecond).String()
+	}
+	return d.Round(100 * time.Millisecond).String()
+}
+
+// delay writes a comms.Flow's P99, which is the limit of a class.
+func delay(limit time.Duration) string {
+	switch longest := comms.DelayLimit(len(comms.Delays{}.Counts) - 2); {
+	case limit == 0:
+		return "-"
+	case limit > longest:
+		return ">" + duration(longest)
+	}
+	return "<" + duration(limit)
+}
+
+// roomName writes a room's name, as a comms.Activity has it.
+func roomName(room string) string {
+	if room == "" {
+		return "(private)"
+	}
+	return "#" + room
+}
+
+// compareNames sorts names so that s9 comes before s10.
+func compareNames(a, b string) int {
+	const digits = "0123456789"
+	return cmp.Or(strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), strings.Compare(a, b))
+}
