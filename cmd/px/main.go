@@ -63,7 +63,7 @@ func newApp() *cli.App {
 		Commands: withTLS([]*cli.Command{
 			upCommand(), demoCommand(), shardCommand(), routerCommand(), sshCommand(), clientCommand(),
 			sendCommand(), tailCommand(), searchCommand(), roomsCommand(), createCommand(), whereCommand(),
-			statusCommand(), drainCommand(), secretCommand(), roomCommand(), peopleCommand(), hookCommand(), auditCommand(), reactCommand(), editCommand(), deleteCommand(), exportCommand(), importCommand(), stressCommand(), versionCommand(), manualCommand(),
+			statusCommand(), topCommand(), drainCommand(), secretCommand(), roomCommand(), peopleCommand(), hookCommand(), auditCommand(), reactCommand(), editCommand(), deleteCommand(), exportCommand(), importCommand(), stressCommand(), versionCommand(), manualCommand(),
 		}),
 		ErrWriter:      os.Stderr,
 		HideVersion:    true, // the library prints one line, and has no --json

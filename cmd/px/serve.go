@@ -229,6 +229,7 @@ func shardCommand() *cli.Command {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.Alone = c.String("name"), c.String("listen"), true
+			cfg.Start = startWords(commandLine(c, cfg.Place()))
 			log, err := app.OpenLog(cfg)
 			if err != nil {
 				return ended(c.Context, err)

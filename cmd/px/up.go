@@ -58,6 +58,7 @@ func runUp(c *cli.Context) error {
 		return err
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerName(""), c.String("listen"), c.String("http")
+	cfg.Start = "it is a part of px up: end that, and start it again"
 	silent := tellWait(c, "waiting for the rooms on "+cfg.Place()) // the log may be in a file
 	defer silent.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))

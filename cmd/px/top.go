@@ -1,0 +1,159 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/tui"
+	"positivity-exchange/client/tui/top"
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/tlsconn"
+)
+
+func topCommand() *cli.Command {
+	return &cli.Command{
+		Name: "top", Usage: "watch the cluster: its shards, what moves, and why a room is slow",
+		UsageText: "px top [OPTIONS] [ROOM | SHARD | @PERSON]\nexample: px top general",
+		Description: "Arrow keys choose a shard, a room or a reader, Enter opens it, Esc goes back, / finds one by its name, d drains\n" +
+			"a shard after a question, and q quits. Without a terminal it prints the page once.\n\n" +
+			"With --user it takes the name of an operator, else the cluster's secret. --json prints a line a second: what\n" +
+			"px status --json prints, with the field activity, which comms/PROTOCOL.md describes.",
+		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object a line"),
+			&cli.BoolFlag{Name: "once", Usage: "print it once, and end", DisableDefaultText: true},
+			&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you are an operator"}),
+		Action: runTop,
+	}
+}
+
+func runTop(c *cli.Context) error {
+	if c.NArg() > 1 {
+		return usagef("px top takes one room, shard or person at most")
+	}
+	opts := top.Options{Open: c.Args().First()}
+	if user := c.String("user"); user != "" {
+		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
+		if err != nil {
+			return err
+		}
+		defer s.Close() //nolint:errcheck // never fails
+		opts.Look = func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+			ctx, cancel := context.WithTimeout(ctx, lookWithin())
+			defer cancel()
+			return withActivity(s.Activity(ctx, focus))
+		}
+	} else {
+		routers, err := routersOf(c.String("router"))
+		if err != nil {
+			return err
+		}
+		w := &watcher{c: c, routers: routers}
+		opts.Look, opts.Drain = w.look, w.drain
+	}
+	switch {
+	case c.Bool("json"):
+		return printReports(c, opts)
+	case c.Bool("once") || noScreen() != "":
+		width, _, err := term.GetSize(int(os.Stdout.Fd()))
+		if err != nil || width == 0 {
+			width = 140 // all columns
+		}
+		return top.Print(c.Context, opts, os.Stdout, width)
+	}
+	return top.Run(c.Context, opts)
+}
+
+// printReports prints a line for each report. While no router answers, it says so and goes on.
+func printReports(c *cli.Context, opts top.Options) error {
+	out := json.NewEncoder(os.Stdout)
+	if c.Bool("once") {
+		report, _, err := top.First(c.Context, opts)
+		if err != nil {
+			return err
+		}
+		return out.Encode(report)
+	}
+	return top.Follow(c.Context, opts, func(report comms.StatusReport, err error) error {
+		if err != nil {
+			fmt.Fprintf(os.Stderr, "px: %s; trying again\n", tui.Clean(err.Error()))
+			return nil
+		}
+		return out.Encode(report)
+	})
+}
+
+// lookWithin is how long a router may take to answer px top.
+func lookWithin() time.Duration { return cmp.Or(clientPatience(), 5*time.Second) }
+
+// withActivity returns a router's answer, or says in plain words why there is none with an Activity.
+func withActivity(report comms.StatusReport, err error) (comms.StatusReport, error) {
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		err = fmt.Errorf("no router has answered within %s", lookWithin())
+	case err == nil && report.Activity == nil:
+		err = errEarlierRouter
+	}
+	return report, err
+}
+
+var errEarlierRouter = errors.New("the router runs an earlier px, which does not tell what goes on: update it, or use px status")
+
+// watcher looks at a cluster with its secret. It reads that anew each time, since it may be changed meanwhile.
+type watcher struct {
+	c       *cli.Context
+	routers []string // the one that has answered last comes first
+}
+
+// look asks the first router that answers.
+func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+	o, err := newOperator(w.c)
+	if err != nil {
+		return comms.StatusReport{}, err
+	}
+	for range w.routers {
+		addr := w.routers[0]
+		attempt, cancel := context.WithTimeout(ctx, lookWithin())
+		var answer comms.Event
+		answer, err = app.AskAsOperator(attempt, o.dial, addr, o.secret.Present, comms.Status{Focus: &focus})
+		cancel()
+		var refused *comms.Error
+		switch report, _ := answer.(comms.StatusReport); {
+		case err == nil:
+			return withActivity(report, nil)
+		case ctx.Err() != nil:
+			return report, ctx.Err()
+		case errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed: // it lets no operator in
+			err = errEarlierRouter
+		case refused != nil:
+			err = explainSecret(w.c, "the router at "+addr, err)
+		case tlsconn.Trouble(err):
+			err = fmt.Errorf("router %s: %w", addr, err)
+		default:
+			err = fmt.Errorf("no router answers at %s", w.c.String("router"))
+		}
+		w.routers = slices.Concat(w.routers[1:], w.routers[:1])
+	}
+	return comms.StatusReport{}, err
+}
+
+// drain is px drain without words.
+func (w *watcher) drain(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error {
+	o, err := newOperator(w.c)
+	if err == nil {
+		err = checkUsesData(w.c, report)
+	}
+	if err != nil {
+		return err
+	}
+	return explainSecret(w.c, shard.Name, app.Drain(ctx, o.dial, shard.Client, shard.Name, o.secret.Present, func(comms.DrainProgress) {}))
+}
