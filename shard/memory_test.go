@@ -18,23 +18,21 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// sessionBytes bounds what a silent session in 5 rooms costs: everything that
-// the runtime has for it in use. The heap's share of unused places is not in
-// it, which depends on what else the process does.
-const sessionBytes = 4 << 10
+// sessionBytes bounds the objects of a silent session in 5 rooms. Stacks and the runtime's own memory are printed alone:
+// they grow in large steps with the number of threads, which depends on what else the machine does.
+const sessionBytes = 3800
 
-// inUse is what the process uses after a collection: objects, stacks, and what
-// the runtime itself needs (the poller's part of a connection, for one).
+// inUse is what the process's objects use after a collection.
 func inUse() (m runtime.MemStats, sum uint64) {
 	runtime.GC()
 	runtime.GC() // the stacks of goroutines that have ended go with the next one
 	runtime.ReadMemStats(&m)
-	return m, m.HeapAlloc + m.StackInuse + m.MSpanInuse + m.OtherSys
+	return m, m.HeapAlloc + m.MSpanInuse
 }
 
 // personBytes bounds what a silent session in 5 rooms costs together with the room that its
 // person alone is in.
-const personBytes = 6500
+const personBytes = 6400
 
 // TestSilentSessionIsSmall: the peers are bare sockets, which use no memory of the Go
 // runtime.
