@@ -162,7 +162,8 @@ func statusCommand() *cli.Command {
 			"active, draining or leaving), client and gossip (its addresses), boot (changes at each start), owned (number of\n" +
 			"partitions), rooms (number of open ones), sessions, stored (messages and topics since it started; left out if\n" +
 			"none), unknown (true: only what gossip tells is known), cut (true: it cannot write to the room log), secrets (which\n" +
-			"it accepts). The fields faults and hooks, of the object, and others of members are described in comms/PROTOCOL.md.",
+			"it accepts), memory (in bytes), delays (counts of messages by their time until stored, and us, its sum). The fields\n" +
+			"faults and hooks, of the object, and others of members are described in comms/PROTOCOL.md.",
 		Flags: []cli.Flag{routerFlag(), jsonFlag("print an object")},
 		Action: func(c *cli.Context) error {
 			return query(c, noArgs(c), "", func(ctx context.Context, s *client.Session) error {
