@@ -78,7 +78,7 @@ func TestTheRecordingHasThePresentWords(t *testing.T) {
 	}
 }
 
-// recordDemo has ada kill the room's shard, add one, and freeze the room's and speak meanwhile. She waits in
+// recordDemo has ada kill, drain and freeze the shard of the room, and speak while it is frozen. She waits in
 // between, so that people can read the picture.
 func recordDemo(t *testing.T) recording {
 	outcomes := make(chan outcome, 10)
@@ -127,7 +127,7 @@ func recordDemo(t *testing.T) recording {
 	watch(3 * time.Second)
 	says("kill "+here, 0)
 	watch(4 * time.Second)
-	says("add", 0)
+	says("drain "+here, 0)
 	watch(4 * time.Second)
 	says("freeze "+here, time.Second)
 	says("hello?", 0)
