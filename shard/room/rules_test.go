@@ -27,7 +27,7 @@ var rules = map[string]struct{ file, text, broken string }{
 	"rights: nobody owns a room as a guest":              {"facts.go", "role == comms.RoleOwner && who.Key == \"\"", "false"},
 	"rights: strangers keep nobody out":                  {"invitations.go", "if most == from {", "if true {"},
 	"rights: who is muted only reads":                    {"rights.go", "case role == comms.RoleMuted:", "case false:"},
-	"rights: new names only read":                        {"rights.go", "who.Standing.Age(who.User) < age", "false"},
+	"rights: new names only read":                        {"rights.go", "who.Standing.Age(who.User) < age", "age < 0"},
 	"rights: a later ban does not end with an earlier":   {"ends.go", "r.facts.Set[comms.FactUntil+user] == at", "true"},
 	"descriptions: a room gets the former one back":      {"topics.go", "case !f.found && ", "case false && "},
 	"presence: who may be back has not left":             {"presence.go", "p.away[who.User] = backUntil", "r.Gone(who.User)"},

@@ -23,6 +23,8 @@ func TestMessagesKeepTheirOrderAndAppearOnce(t *testing.T) {
 
 		"an old one is repeated among those refused": {"a1 store forget a2 batch a3 a1+:full a2+ a3+ a1+ a4 a2+ refused a3+ a1+ a4+ a2+ a3+ a4+ store", "1 a-1 a-2 a-3 a=1 a-4 a-2 a-3 a-3 a-1 a-4 2 3 4"},
 
+		"an old one comes between two that were refused": {"a1 store forget a2+ a3 batch a2+ refused a1+ a3+ a2+ a3+ store", "1 a-2 a-3 a-1 a-3 2 3"},
+
 		"a stored one is repeated behind those refused": {"a1 store forget a1+:full a2 a3 a1+ a4 a2+ a3+ a4+ store", "1 a-1 a-2 a-3 a=1 a-4 2 3 4"},
 
 		"the next connection repeats what waits":          {"a1 batch b1+ b2 ok store", "a out 1 2"},
