@@ -32,7 +32,8 @@ type Report struct {
 	Lines, Rooms                          int
 	Repeated, Refused, Unknown, Unsettled int
 	Moves, Redirects, Disconnects         int
-	Events                                []Occurrence // faults and moves of rooms
+	Events                                []Occurrence  // faults and moves of rooms
+	late                                  time.Duration // by how much a message was sent after it was due, at most
 	samples                               map[string][]sample
 	served                                map[string][]Occurrence // each room's owners, the first included
 }
@@ -232,6 +233,7 @@ func (c *Checker) send(r *room, e Event) {
 	if due == 0 {
 		due = e.Time
 	}
+	c.report.late = max(c.report.late, time.Duration(e.Time-due))
 	order := r.orders[e.Who]
 	if order == nil {
 		order = &Order{}

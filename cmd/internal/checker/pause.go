@@ -95,8 +95,10 @@ func (r *Report) ownerAt(room string, at int64) (owner string) {
 }
 
 // Noise is the worst that a window without an event saw in any room, less that
-// room's base line: what the machine adds, whatever happens to the cluster.
+// room's base line: what the machine adds, whatever happens to the cluster. It is at
+// least by how much people were late to send, since a pause counts from when a message was due.
 func (r *Report) Noise() (noise time.Duration) {
+	noise = r.late
 	for room, samples := range r.samples {
 		free, _ := windows(samples, r.Events, room)
 		if len(free) > 0 {
