@@ -13,7 +13,8 @@
 // Files: serve.go, up.go and demo.go have the commands that run a cluster, client.go and plain.go the chat client,
 // send.go, tail.go, direct.go and search.go scripts' commands, change.go edit and delete, react.go reactions, private.go
 // what these do in private rooms, operate.go the commands that ask a running cluster (rooms, create, where, status,
-// drain), people.go, devices.go and room.go names and rights, door.go, arrivals.go and raid.go who comes in and who is
+// drain), top.go its live view, again.go the command that it shows beside a drained shard, people.go, devices.go and
+// room.go names and rights, door.go, arrivals.go and raid.go who comes in and who is
 // put out, audit.go what operators have done, hook.go what lets tools speak, ssh.go and visitor.go people who come over
 // ssh, secret.go and secretmembers.go the cluster's new secret, transfer.go export and import, stress.go the load, manual.go
 // the manual pages. operator.go speaks to shards with the cluster's secret.
