@@ -57,6 +57,8 @@ type Conn struct {
 	boot string        // of the shard that answered
 	done chan struct{} // closed when the connection broke
 
+	asking sync.Mutex // held by ask, which locks mu after it
+
 	mu        sync.Mutex
 	questions []question             // without an answer yet, the oldest first
 	heard     time.Time              // when the last event came
@@ -214,10 +216,7 @@ func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.
 		return nil, err
 	}
 	q := question{matches: answers(cmd), answer: make(chan comms.Event, 1), asked: time.Now()}
-	c.mu.Lock()
-	c.questions = append(c.questions, q)
-	c.mu.Unlock()
-	if err := c.conn.WriteCommand(cmd); err != nil {
+	if err := c.ask(q, cmd); err != nil {
 		return nil, fmt.Errorf("ask %s: %w", addr, err)
 	}
 	var answer comms.Event
@@ -237,6 +236,16 @@ func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.
 		return nil, &refusal
 	}
 	return answer, nil
+}
+
+// ask adds a question and writes its command. No other comes between the two: their order tells whose an answer is.
+func (c *Conn) ask(q question, cmd comms.Command) error {
+	c.asking.Lock()
+	defer c.asking.Unlock()
+	c.mu.Lock()
+	c.questions = append(c.questions, q)
+	c.mu.Unlock()
+	return c.conn.WriteCommand(cmd)
 }
 
 // giveUp marks a question whose caller does not wait any more. The question stays in

@@ -369,3 +369,27 @@ func TestConnectionThatIsBeingInterruptedIsNotShared(t *testing.T) {
 		}
 	})
 }
+
+// TestCallersAtOnceGetTheirOwnAnswers, which nothing but their order tells apart.
+func TestCallersAtOnceGetTheirOwnAnswers(t *testing.T) {
+	overTCP(t, func(t *testing.T) {
+		s := serve(t, "b", func(c comms.Command) []comms.Event {
+			return []comms.Event{comms.StatusReport{Partitions: c.(comms.Status).Focus.Limit}}
+		})
+		pool := peer.NewPool(keys, "r1", "rb", nil)
+		defer pool.Close()
+		var wg sync.WaitGroup
+		for n := 1; n <= 50; n++ {
+			wg.Go(func() {
+				for range 100 {
+					e, err := pool.Call(t.Context(), s.addr, comms.Status{Focus: &comms.Focus{Limit: n}})
+					if report, _ := e.(comms.StatusReport); report.Partitions != n {
+						t.Errorf("caller %d got the answer for %d, %v", n, report.Partitions, err)
+						return
+					}
+				}
+			})
+		}
+		wg.Wait()
+	})
+}
