@@ -43,7 +43,7 @@ func (p *picture) roomPage(focus comms.Focus, width int) []section {
 	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
 	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
 	if i < 0 {
-		return []section{text(name, width, p.lacking(focus, "There is no such room.")), p.faults(width)}
+		return []section{text(name, width, p.lacking(focus, "There is no such room. A person is found as @"+focus.Room+".")), p.faults(width)}
 	}
 	r := rooms[i]
 	var why []span

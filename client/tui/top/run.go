@@ -21,7 +21,7 @@ type Options struct {
 	// Drain returns once a shard of a report has left. nil: the operator may not drain.
 	Drain func(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error
 
-	Open string // #room, shard or person; "": the whole cluster
+	Open string // room, shard or @person; "": the whole cluster
 }
 
 // First returns the first report, and the focus that Open stands for.
@@ -39,28 +39,28 @@ func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, 
 	return report, focus, err
 }
 
-// Pause is the time between two reports of a cluster. Each asks all shards, so it is longer where there are many.
-func Pause(report comms.StatusReport) time.Duration {
+// pause is the time between two reports of a cluster. Each asks all shards, so it is longer where there are many.
+func pause(report comms.StatusReport) time.Duration {
 	return max(time.Second, time.Duration(len(report.Members))*time.Second/50)
 }
 
-// Follow calls take with the first report, and with one after each Pause, until it returns an error or ctx ends.
+// Follow calls take with the first report, and with one after each pause, until it returns an error or ctx ends.
 func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, error) error) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {
 		return err
 	}
-	for {
+	for ctx.Err() == nil {
 		if err := take(report, err); err != nil {
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(Pause(report)):
+		case <-time.After(pause(report)):
+			report, err = opts.Look(ctx, *limited(focus))
 		}
-		report, err = opts.Look(ctx, *limited(focus))
 	}
+	return ctx.Err()
 }
 
 // Print writes the page once, whole, as text of a width.
@@ -123,7 +123,7 @@ func (s *shell) run(ctx context.Context) error {
 	defer cancel()
 	events := make(chan tcell.Event)
 	s.wg.Go(func() { s.screen.ChannelEvents(events, ctx.Done()) })
-	s.due = time.NewTimer(Pause(s.view.report))
+	s.due = time.NewTimer(pause(s.view.report))
 	defer s.due.Stop()
 	for {
 		s.view.width, s.view.height = s.screen.Size()
@@ -184,7 +184,7 @@ func (s *shell) ask(ctx context.Context) {
 			if s.asking, v.outage = false, err; err == nil {
 				v.take(report, focus, time.Now())
 			}
-			s.due.Reset(Pause(v.report) - time.Since(began))
+			s.due.Reset(pause(v.report) - time.Since(began))
 			if v.open != focus {
 				s.ask(ctx)
 			}

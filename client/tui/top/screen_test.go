@@ -44,7 +44,7 @@ func screenOf(t *testing.T, v *view) string {
 }
 
 func TestScreens(t *testing.T) {
-	for name, keys := range map[string]string{"cluster": "", "room": "/general Enter", "shard": "/s4 Enter d", "drained": "/s3 Enter", "person": "/bob Enter Down"} {
+	for name, keys := range map[string]string{"cluster": "", "room": "/general Enter", "shard": "/s4 Enter d", "drained": "/s3 Enter", "person": "@bob Enter Down"} {
 		for _, size := range [][2]int{{80, 24}, {160, 50}} {
 			v, s := badDay(size[0], size[1])
 			if press(v, keys); keys != "" {

@@ -58,7 +58,7 @@ func (v *view) lastLine() line {
 		m, _ := v.member(v.question)
 		return line{bold("Drain " + v.question + " (y/N)?"), plain(" It hands " + count(m.Rooms, "open room") + " to the other shards, and ends.")}
 	case v.finding:
-		return line{bold("#room, shard or person: "), plain(v.typed), reversed(nil, 1)[0]}
+		return line{bold("room, shard or @person: "), plain(v.typed), reversed(nil, 1)[0]}
 	case v.notice.text != "":
 		return line{v.notice}
 	}
@@ -98,8 +98,8 @@ func (v *view) key(e *tcell.EventKey) wish {
 		return wish{quit: true}
 	case letter == '/':
 		v.finding, v.typed = true, ""
-	case letter == '#':
-		v.finding, v.typed = true, "#"
+	case letter == '#', letter == '@':
+		v.finding, v.typed = true, string(letter)
 	case letter == 'd':
 		v.askToDrain()
 	case key == tcell.KeyEnter, key == tcell.KeyRight, letter == 'l':
@@ -140,18 +140,16 @@ func (v *view) findKey(key tcell.Key, letter rune) {
 	}
 }
 
-// meaning returns what a name stands for: a room or a person if # or @ says so, else a shard, a room that is listed, or a person.
+// meaning returns what a name stands for: a shard if one has it, a person if it begins with @, and else a room.
 func (p *picture) meaning(typed string) (focus comms.Focus, err error) {
 	typed = strings.TrimSpace(typed)
-	name := strings.ToLower(strings.TrimLeft(typed, "#@"))
-	isListed := slices.ContainsFunc(p.report.Activity.Rooms, func(r comms.RoomActivity) bool { return r.Room == name })
-	switch {
+	switch name := strings.ToLower(typed); {
 	case p.shards[typed] != nil:
 		focus.Shard = typed
-	case strings.HasPrefix(typed, "#"), isListed && !strings.HasPrefix(typed, "@"):
-		focus.Room = name
+	case strings.HasPrefix(name, "@"):
+		focus.User = name[1:]
 	default:
-		focus.User = name
+		focus.Room = strings.TrimPrefix(name, "#")
 	}
 	return focus, comms.CheckCommand(comms.Status{Focus: limited(focus)})
 }
