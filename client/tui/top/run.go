@@ -39,12 +39,12 @@ func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, 
 	return report, focus, err
 }
 
-// pause is the time between two reports of a cluster. Each asks all shards, so it is longer where there are many.
-func pause(report comms.StatusReport) time.Duration {
-	return max(time.Second, time.Duration(len(report.Members))*time.Second/50)
+// Pause is the time between two reports of a cluster. Each asks all shards, so it is longer where there are many.
+func Pause(report comms.StatusReport) time.Duration {
+	return max(time.Second, time.Duration(len(report.Members))*time.Second/30)
 }
 
-// Follow calls take with the first report, and with one after each pause, until it returns an error or ctx ends.
+// Follow calls take with the first report, and with one after each Pause, until it returns an error or ctx ends.
 func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, error) error) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {
@@ -56,7 +56,7 @@ func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, err
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause(report)):
+		case <-time.After(Pause(report)):
 			report, err = opts.Look(ctx, *limited(focus))
 		}
 	}
@@ -123,7 +123,7 @@ func (s *shell) run(ctx context.Context) error {
 	defer cancel()
 	events := make(chan tcell.Event)
 	s.wg.Go(func() { s.screen.ChannelEvents(events, ctx.Done()) })
-	s.due = time.NewTimer(pause(s.view.report))
+	s.due = time.NewTimer(Pause(s.view.report))
 	defer s.due.Stop()
 	for {
 		s.view.width, s.view.height = s.screen.Size()
@@ -184,7 +184,7 @@ func (s *shell) ask(ctx context.Context) {
 			if s.asking, v.outage = false, err; err == nil {
 				v.take(report, focus, time.Now())
 			}
-			s.due.Reset(pause(v.report) - time.Since(began))
+			s.due.Reset(Pause(v.report) - time.Since(began))
 			if v.open != focus {
 				s.ask(ctx)
 			}

@@ -80,16 +80,11 @@ type large struct {
 	missing int       // rooms and routers that people have lost, and not got again
 }
 
-// TestLargeCluster prints the simulated figures of cmd/LARGE-CLUSTERS.md, for PX_SIM_MEMBERS members
-// and PX_SIM_PEOPLE people. One member in 25 is a router, and at least two are.
-func TestLargeCluster(t *testing.T) {
+// simulateLarge runs f once a cluster of PX_SIM_MEMBERS members is at rest. One member in 25 is a router, and at least two are.
+func simulateLarge(t *testing.T, f func(*large)) {
 	size, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS"))
 	if err != nil || size < 5 {
 		t.Skip("set PX_SIM_MEMBERS to 5 or more; 200 take 7 minutes and 4 GB")
-	}
-	people, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
-	if err != nil || people < 1 {
-		t.Fatal("PX_SIM_PEOPLE must be 1 or more")
 	}
 	simulate(t, func(t *testing.T, c *cluster) {
 		l := &large{cluster: c}
@@ -108,6 +103,18 @@ func TestLargeCluster(t *testing.T) {
 			time.Sleep(time.Second)
 			return c.network.Traffic().PacketBytes-was < int64(size)<<10
 		})
+		f(l)
+	})
+}
+
+// TestLargeCluster prints the simulated figures of cmd/LARGE-CLUSTERS.md, with PX_SIM_PEOPLE people.
+func TestLargeCluster(t *testing.T) {
+	people, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
+	if err != nil || people < 1 {
+		t.Fatal("PX_SIM_PEOPLE must be 1 or more")
+	}
+	simulateLarge(t, func(l *large) {
+		t, c := l.t, l.cluster
 		links := c.network.OpenConnections()
 		t.Logf("at rest: %d connections between members; a second: %s", links, l.count(time.Second, func() { time.Sleep(comms.PingAfter) }))
 

@@ -1,0 +1,61 @@
+package app
+
+import (
+	"context"
+	"io"
+	"net"
+	"os"
+	"testing"
+	"time"
+
+	"positivity-exchange/client/tui/top"
+	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/comms"
+)
+
+// TestCostOfTop prints how much more processor time a silent cluster of PX_SIM_MEMBERS members takes while px top is open, its
+// own included. One look is less than the noise of a turn. So every second turn has many, and the difference is divided.
+func TestCostOfTop(t *testing.T) {
+	const turns, looks = 5, 50
+	simulateLarge(t, func(l *large) {
+		l.admit(200)
+		host, router := l.network.Host(), l.members[l.routers[0]].client
+		dial := func(ctx context.Context, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }
+		var report comms.StatusReport
+		opts := top.Options{Look: func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+			answer, err := AskAsOperator(ctx, dial, router, make([]byte, 32), comms.Status{Focus: &focus})
+			report, _ = answer.(comms.StatusReport)
+			return report, err
+		}}
+		look := func() {
+			if err := top.Print(context.Background(), opts, io.Discard, 160); err != nil || len(report.Activity.Shards) != len(l.shards) {
+				l.t.Fatalf("not all shards are shown: %v", err)
+			}
+		}
+		look()
+		pause := top.Pause(report)
+		spend := func(looks int) time.Duration {
+			end := time.Now().Add(pause)
+			before, _ := stress.UsageOf([]int{os.Getpid()}) //nolint:errcheck // the next call tells
+			for range looks {
+				look()
+			}
+			if time.Now().After(end) {
+				l.t.Fatal("the looks do not fit into a turn")
+			}
+			time.Sleep(time.Until(end))
+			after, err := stress.UsageOf([]int{os.Getpid()})
+			if err != nil {
+				l.t.Skip(err)
+			}
+			return after.CPU - before.CPU
+		}
+		var without, with time.Duration // sums: a turn with a collection of garbage takes twice as long as one without
+		for range turns {
+			closed, open := spend(0), spend(looks)
+			without, with = without+closed, with+open
+			l.t.Logf("%s of the cluster take %s, and with %d looks %s", pause, closed, looks, open)
+		}
+		l.t.Logf("%d shards: a look takes %s, and px top costs %.1f %% more", len(l.shards), (with-without)/turns/looks, 100*float64(with-without)/looks/float64(without))
+	})
+}
