@@ -9,6 +9,9 @@ import (
 // moveShown is for how long a partition stands out on the ring after it has moved.
 const moveShown = 3 * time.Second
 
+// maxRingRows is how many rows the ring may take. A narrower screen needs them for the lists, and has none.
+const maxRingRows = 4
+
 // style returns the style of a shard's mark. Its colours can be read on black and on white.
 func (s *shard) style() tcell.Style {
 	colours := [...]int{32, 166, 28, 133, 30, 136, 63, 162, 64, 95}
@@ -19,6 +22,9 @@ func (s *shard) style() tcell.Style {
 func (p *picture) ring(only string, width int) section {
 	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, first: true}
 	rows := max(1, (len(p.holders)+width-1)/width)
+	if rows > maxRingRows {
+		return s
+	}
 	length := (len(p.holders) + rows - 1) / rows
 	for i := range p.holders {
 		if i%length == 0 {
