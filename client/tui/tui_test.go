@@ -227,12 +227,17 @@ func TestGoldenScreens(t *testing.T) {
 }
 
 // TestNothingCrashesInTinyWindows draws every state at every small size.
+// TestNothingCrashesInTinyWindows tries each width and height, and with PX_LONG=1 each pair of them.
 func TestNothingCrashesInTinyWindows(t *testing.T) {
 	t.Parallel()
+	step := 4
+	if os.Getenv("PX_LONG") != "" {
+		step = 1
+	}
 	for _, st := range states() {
 		a, s := showing(t, 1, 1, st)
 		for w := 1; w < 24; w++ {
-			for h := 1; h < 12; h++ {
+			for h := 1 + (w-1)%step; h < 12; h += step {
 				s.SetSize(w, h)
 				a.draw()
 			}

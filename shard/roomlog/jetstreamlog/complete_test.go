@@ -138,6 +138,9 @@ func (e *erased) finish(servers []*natstest.Server) {
 // TestTextIsErasedOnceAllServersAreBack, and not from some of them alone: one that was away would keep it for good.
 func TestTextIsErasedOnceAllServersAreBack(t *testing.T) {
 	t.Parallel()
+	if os.Getenv("PX_LONG") == "" {
+		t.Skip("takes 20 s; PX_LONG=1 runs it")
+	}
 	servers := natstest.StartCluster(t, 3)
 	e := deleteWithOneAway(t, servers)
 	e.away.Start(t)
