@@ -17,6 +17,7 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 		defer stop()
 		r.opts.Names = accounts.Unread()
 		r.wg.Go(func() { r.watchNames(r.ctx) })
+		synctest.Wait() // it has noted the secret that will change
 		keys, former, present := r.opts.Keys, make([]byte, 32), []byte("present")
 		name := keys.Cluster()
 		enter := func(hello comms.Hello) (*comms.Conn, comms.Event) {
