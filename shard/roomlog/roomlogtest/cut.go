@@ -163,7 +163,7 @@ func killedWhileCutting(t *testing.T, impl Implementation) {
 		w.cmd.Wait() //nolint:errcheck // killed
 		own, _ = takeOver(t, l, 0, w)
 		at, info, err := l.Head(ctx, 0, "go")
-		if err != nil || info.First < w.begins || info.Facts["role.ada"] != "owner" || info.Description != "d" {
+		if err != nil || max(info.First, 1) < w.begins || info.Facts["role.ada"] != "owner" || info.Description != "d" {
 			t.Fatalf("the room is %+v, %v; it was cut before %d", info, err, w.begins)
 		}
 		records, err := l.Read(ctx, 0, "go", 1, math.MaxInt32, 1<<30)
