@@ -170,7 +170,11 @@ func (h *Handler) take(w http.ResponseWriter, req *http.Request) (n notice.Notic
 	} else if err != nil {
 		return n, errBroken
 	}
-	n = notice.Read(req, body)
+	if n, err = notice.Read(req, body); errors.Is(err, notice.ErrTooLarge) {
+		return n, &refusal{http.StatusRequestEntityTooLarge, err.Error()}
+	} else if err != nil {
+		return n, &refusal{http.StatusBadRequest, err.Error()}
+	}
 	if from == nil {
 		if from, err = h.find(req, n.Topic); err != nil {
 			return n, err

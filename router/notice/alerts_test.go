@@ -24,7 +24,7 @@ func TestAlertsAreOneLine(t *testing.T) {
 			"✅ *Lag* job=api · http://am:9093/#/alerts?receiver=ops"},
 	} {
 		t.Run(test.about, func(t *testing.T) {
-			n := Read(post("/hook/S"), []byte(test.body))
+			n := read(t, post("/hook/S"), []byte(test.body))
 			if n.Text != test.want || len(n.Group) != 16 || n.Fires != strings.HasPrefix(test.want, "🔥") {
 				t.Errorf("Group %q, Fires %v, and people see\n%s\nwant\n%s", n.Group, n.Fires, n.Text, test.want)
 			}

@@ -12,6 +12,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
@@ -32,11 +33,15 @@ type Notice struct {
 	over time.Time // alerts: when the last of them ended, if none fires
 }
 
+// ErrTooLarge is wrapped by the errors for a body that has too many parts or is nested too deeply.
+var ErrTooLarge = errors.New("the request is too large")
+
 // deliveryHeaders name a delivery. X-Request-ID is none of them: proxies write a new one at each attempt.
 var deliveryHeaders = []string{"Idempotency-Key", "X-GitHub-Delivery", "X-Gitea-Delivery", "X-Forgejo-Delivery", "X-Gitlab-Event-UUID", "Request-ID"}
 
 // Read returns what a request says. Text has none of its Secrets: some tools write theirs into the message.
-func Read(req *http.Request, body []byte) (n Notice) {
+// An error is permanent, and its text is meant for the sender.
+func Read(req *http.Request, body []byte) (n Notice, err error) {
 	text := content(req, body)
 	if object := []byte(strings.TrimSpace(text)); !bytes.HasPrefix(object, []byte("{")) || !json.Valid(object) {
 		n.Text = plainText(req, text)
@@ -52,7 +57,7 @@ func Read(req *http.Request, body []byte) (n Notice) {
 	agent, _, _ := strings.Cut(req.UserAgent(), "/")
 	n.Repeats = agent == "Alertmanager" || agent == "healthchecks.io"
 	n.AsJSON = n.Topic != "" || mayBeSecret(strings.TrimPrefix(req.URL.Path, "/"))
-	return n
+	return n, nil
 }
 
 // hash returns a short name for a long one, in twice as many letters as bytes.

@@ -24,6 +24,16 @@ func post(head string) *http.Request {
 	return req
 }
 
+// read is Read for requests that must be accepted.
+func read(tb testing.TB, req *http.Request, body []byte) Notice {
+	tb.Helper()
+	n, err := Read(req, body)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return n
+}
+
 const form = "\nContent-Type: application/x-www-form-urlencoded"
 
 // samples has a row for each tool: what it sends, and what people see.
@@ -84,7 +94,7 @@ func samples() []struct{ tool, head, body, want string } {
 func TestWhatPeopleSee(t *testing.T) {
 	for _, test := range samples() {
 		t.Run(test.tool, func(t *testing.T) {
-			if n := Read(post(test.head), []byte(test.body)); n.Text != test.want {
+			if n := read(t, post(test.head), []byte(test.body)); n.Text != test.want {
 				t.Errorf("people see\n%s\nwant\n%s", n.Text, test.want)
 			}
 		})
@@ -105,17 +115,17 @@ func TestSecretsStandWhereToolsPutThem(t *testing.T) {
 
 func TestDeliveriesHaveNames(t *testing.T) {
 	const body = `{"text":"x"}`
-	first, again := Read(post("/hook/S\nX-GitHub-Delivery: 1"), []byte(body)), Read(post("/hook/S\nX-GitHub-Delivery: 1\nX-Request-ID: 7"), []byte(body))
+	first, again := read(t, post("/hook/S\nX-GitHub-Delivery: 1"), []byte(body)), read(t, post("/hook/S\nX-GitHub-Delivery: 1\nX-Request-ID: 7"), []byte(body))
 	if first.Delivery != again.Delivery || comms.CheckID(first.Delivery) != nil || first.Repeats {
 		t.Errorf("got %+v and %+v", first, again)
 	}
-	if n := Read(post("/hook/S\nUser-Agent: Alertmanager/0.35.1\nX-Request-ID: 7"), []byte(body)); n.Delivery != "" || !n.Repeats {
+	if n := read(t, post("/hook/S\nUser-Agent: Alertmanager/0.35.1\nX-Request-ID: 7"), []byte(body)); n.Delivery != "" || !n.Repeats {
 		t.Errorf("Alertmanager: got %+v", n)
 	}
 }
 
 func TestLongTextIsCut(t *testing.T) {
-	n := Read(httptest.NewRequest("POST", "/"+secret, nil), []byte(strings.Repeat("ü", comms.MaxContent)))
+	n := read(t, httptest.NewRequest("POST", "/"+secret, nil), []byte(strings.Repeat("ü", comms.MaxContent)))
 	if comms.CheckContent(n.Text) != nil || !strings.HasSuffix(n.Text, "ü\n… (cut)") || !n.AsJSON {
 		t.Errorf("got %d bytes, AsJSON %v, an error %v", len(n.Text), n.AsJSON, comms.CheckContent(n.Text))
 	}
@@ -129,8 +139,8 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add("", `{"groupKey":"g","alerts":[{"status":"firing","startsAt":"2026-12-22T08:41:00Z"}]}`)
 	f.Fuzz(func(t *testing.T, headers, body string) {
-		n := Read(post("/hook/"+secret+"\n"+headers), []byte(body))
-		if n.Text == "" {
+		n, err := Read(post("/hook/"+secret+"\n"+headers), []byte(body))
+		if err != nil || n.Text == "" {
 			return
 		}
 		for _, text := range []string{n.Text, n.TakenBy("ada"), n.Replacing(n.TakenBy("ada"), n.Since.Add(-1))} {
@@ -155,7 +165,7 @@ func BenchmarkRead(b *testing.B) {
 		body := []byte(unit[0] + strings.Repeat(unit[1], (size-len(unit[0])-len(unit[2]))/len(unit[1])) + unit[2])
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				Read(post("/hook/S"), body)
+				read(b, post("/hook/S"), body)
 			}
 		})
 	}
