@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/comms/server/idle"
+	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/comms/tlsconn"
 )
 
@@ -29,7 +30,7 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 		}).Leave
 		var err error
 		if nc, err = tlsconn.Accept(c.ctx, nc, r.opts.TLS, "router"); err != nil {
-			r.logger.Debug("a connection was not taken", "err", err)
+			r.logger.Debug("a connection was not taken", redact.Error(err))
 			c.leave()
 			c.cancel()
 			r.places.Free(c.from)
@@ -37,7 +38,7 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 		}
 		if c.binding, err = tlsconn.Binding(nc); err != nil {
 			c.unbound = true
-			r.warnUnbound.Do(func() { r.logger.Warn("some clients cannot log in with a key", "addr", c.from, "err", err) })
+			r.warnUnbound.Do(func() { r.logger.Warn("some clients cannot log in with a key", "err", err) })
 		}
 		if descriptor := fanout.Descriptor(nc); descriptor != nil {
 			c.place, c.canPark = idle.NewPlace(c, descriptor), true
@@ -46,7 +47,7 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle time yet: the lobby limits the time until the hello
 	c.out = r.pool.NewOutlet(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
-			r.logger.Debug("a connection does not read", "addr", nc.RemoteAddr())
+			r.logger.Debug("a connection does not read")
 		}
 		c.cancel()
 		close(c.closed)

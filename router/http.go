@@ -4,10 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"strings"
 	"time"
+
+	"positivity-exchange/comms/server/redact"
 )
 
 // serveHTTP answers health checks, status and metrics until ctx ends.
@@ -25,7 +26,7 @@ func (r *Router) serveHTTP(ctx context.Context) {
 		report := r.Status(req.Context())
 		writeMetrics(w, report, r.missingShards(), r.unready() == "")
 	})
-	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: slog.NewLogLogger(r.logger.Handler(), slog.LevelDebug)}
+	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(r.logger)}
 	stop := context.AfterFunc(ctx, func() { server.Close() }) //nolint:errcheck // it is over
 	defer stop()
 	if err := server.Serve(r.opts.HTTP); err != nil && ctx.Err() == nil {

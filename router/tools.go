@@ -3,7 +3,6 @@ package router
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/router/hooks"
 )
 
@@ -50,7 +50,7 @@ func newToolServer(r *Router) *toolServer {
 	s := &toolServer{router: r, answers: map[netip.Addr]int{}}
 	s.Handler, s.Protocols, s.ConnState = r.refusePages(mux), protocols, s.follow
 	s.ReadTimeout, s.MaxHeaderBytes = sentWithin, 16<<10
-	s.ErrorLog = slog.NewLogLogger(r.logger.Handler(), slog.LevelDebug)
+	s.ErrorLog = redact.ErrorLog(r.logger)
 	s.SetKeepAlivesEnabled(false) // else a post could come just as its connection is closed at a stop
 	if r.opts.TLS != nil {
 		s.TLSConfig = r.opts.TLS.Clone()

@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/client/tui"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/peer"
+	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/membership"
 )
 
@@ -102,14 +103,14 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	defer nc.Close() //nolint:errcheck // it is over either way
 	conn, channels, requests, err := g.letIn(stopping, nc, host)
 	if err != nil {
-		g.logger.Debug("somebody did not come in", "addr", nc.RemoteAddr(), "err", err)
+		g.logger.Debug("SSH login failed", redact.Error(err))
 		return
 	}
 	who := conn.Permissions.ExtraData[whoKey{}].(*person)
 	began := time.Now()
-	g.logger.Info("came", "user", who.name, "guest", who.key.id == "", "addr", who.from)
+	g.logger.Info("came", "user", who.name, "guest", who.key.id == "")
 	defer func() {
-		g.logger.Info("went", "user", who.name, "addr", who.from, "took", time.Since(began).Round(time.Second))
+		g.logger.Info("went", "user", who.name, "took", time.Since(began).Round(time.Second))
 	}()
 	ctx, hangUp := context.WithCancel(stopping)
 	defer hangUp()

@@ -64,7 +64,7 @@ func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 		ServerVersion: "SSH-2.0-px", MaxAuthTries: maxKeys,
 		PublicKeyCallback: l.offer, KeyboardInteractiveCallback: l.question,
 	}
-	config.AddHostKey(host)
+	restrictAlgorithms(config, host)
 	return config
 }
 

@@ -193,7 +193,8 @@ func (a *addresses) tell(addr netip.Addr, refused string) {
 	a.toldAt = now
 	what := refused + " from " + addr.String() + " are refused, since there were too many"
 	const remedy = "if many people share the address, as behind a proxy, name it with --shared-address"
-	a.logger.Warn(what + "; " + remedy)
+	// The log is stored, so only the fault, which is in memory, contains the address.
+	a.logger.Warn(refused + " from one address are refused, since there were too many; px status shows the address for a minute; " + remedy)
 	a.board.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
 	if a.untell == nil {
 		a.untell = time.AfterFunc(faultFor, func() { a.board.Set(probeAddresses) })
