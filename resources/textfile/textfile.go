@@ -4,6 +4,7 @@
 // Open looks at the first bytes and returns a reader of plain UTF-8. What is no text in a
 // Unicode encoding is refused with the number of its line. Line ends stay as they are:
 // every parser here takes CR LF, and a last line without an end.
+// ConvertCR and NewCRReader convert text whose lines end with CR only.
 package textfile
 
 import (
