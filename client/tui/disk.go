@@ -143,7 +143,7 @@ func (a *app) save(end bool) (err error) {
 
 // saved returns what is to be there at the next start.
 func (a *app) saved() state.Saved {
-	saved := a.st.Save()
+	saved := a.received().Save()
 	if a.opts.Terminal != nil {
 		saved.Settings = a.opts.Config.Text()
 	}

@@ -78,9 +78,15 @@ func (a *app) takeUnread(fact comms.Fact) {
 
 // endUnread tells the user's other clients that the open room, which counted as unread, was shown again.
 func (a *app) endUnread() {
-	if r := a.st.Current(); r.Joined && !r.LeftUnread && r.Unread() == 0 && a.st.Personal.LeavesUnread(r.Name) {
-		a.shareUnread([]comms.Fact{{Key: comms.FactUnread + r.Name}})
+	if endsUnread(a.st) {
+		a.shareUnread([]comms.Fact{{Key: comms.FactUnread + a.st.Active}})
 	}
+}
+
+// endsUnread reports whether the open room is marked as unread and has now been read.
+func endsUnread(st state.State) bool {
+	r := st.Current()
+	return r.Joined && !r.LeftUnread && r.Unread() == 0 && st.Personal.LeavesUnread(r.Name)
 }
 
 // readAll marks all rooms as read. Soon after that, or if nothing is new since, it undoes that.

@@ -70,6 +70,7 @@ func (a *app) run(ctx context.Context) error {
 			a.st.Now = a.opts.Now()
 			if !a.editor.open {
 				a.draw()
+				a.noteFrame()
 			}
 			if inTurn {
 				a.opts.Terminal.endTurn()
@@ -104,6 +105,7 @@ func (a *app) afterDraw() {
 	a.askRole()
 	a.tellWhole()
 	a.shareRead()
+	a.requestReceipt()
 	a.save(false) //nolint:errcheck // it says so itself
 	a.storeVisit()
 }

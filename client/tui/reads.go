@@ -29,6 +29,8 @@ type readMarks struct {
 	phone    bool      // the user has a phone, which hears of what came while no client was looked at
 	calledAt time.Time // when the last message came that the phone may hear of
 	lookedAt time.Time // when somebody was last seen to sit here
+
+	receipts receipts // what a remote terminal has confirmed
 }
 
 // note notes how far the user has read, as this client or another one has told or stored it.
@@ -65,7 +67,11 @@ func (a *app) takeRead(fact comms.Fact, mark func(state.State, comms.Marks) stat
 // shareRead tells the user's other clients how far the user has read, and has it stored: once the user
 // pauses, or after a while in any case.
 func (a *app) shareRead() {
-	a.endUnread()
+	if !a.needsReceipts() {
+		a.endUnread()
+	} else if endsUnread(a.st) {
+		a.reads.receipts.stale = true
+	}
 	if !a.st.Personal.Known {
 		return
 	}
@@ -78,15 +84,15 @@ func (a *app) shareRead() {
 	}
 	sawCall := r.phone && r.calledAt.After(r.toldAt) && !r.calledAt.After(r.lookedAt)
 	if tells {
-		for room, mark := range a.st.Marks() {
+		for room, mark := range a.received().Marks() {
 			if !r.told[room].Covers(mark) {
 				news[room] = mark
 			}
 		}
 	}
 	paused := len(news) == 0 && r.toldAt.After(r.keptAt) && now.Sub(r.toldAt) >= readPause
-	switch {
-	case len(news) > 0, tells && sawCall:
+	switch tell := len(news) > 0 || tells && sawCall; {
+	case tell && (!r.phone || a.mayCancelPush()):
 		a.tellRead(news)
 	case r.unkept.IsZero():
 	case paused && now.Sub(r.keptAt) >= keepReadEvery, now.Sub(r.unkept) >= keepReadWithin:
@@ -128,7 +134,7 @@ func (a *app) tellRead(news comms.Marks) {
 // keepRead returns the function that stores how far the user has read. It may run after the state has
 // gone on.
 func (a *app) keepRead() func(ctx context.Context) error {
-	a.reads.note(a.st.Marks(), a.opts.Now()) // the newest may not be told yet
+	a.reads.note(a.received().Marks(), a.opts.Now()) // the newest may not be told yet
 	if !a.st.Personal.Known {
 		return func(context.Context) error { return nil }
 	}

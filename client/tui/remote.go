@@ -42,6 +42,10 @@ func ServeTerminals() *Terminals {
 // Terminal is the terminal of somebody at another computer. A client that is shown there leaves the process alone: its
 // environment, signals, terminal and home are somebody else's.
 type Terminal struct {
+	// Ping returns nil once the other end has responded, and so has received everything written before the call. It
+	// blocks until then, or until the connection ends. If Ping is nil, messages are read as soon as they are drawn.
+	Ping func() error
+
 	all  *Terminals
 	conn *connection
 	vars map[string]string

@@ -161,7 +161,7 @@ func (s *sshServer) run(ctx context.Context, tell func(ready string)) (err error
 // runScript carries out a command that somebody gives over ssh.
 func runScript(ctx context.Context, s gateway.Script) (exit int) {
 	v := &visitor{user: s.User, logIn: s.LogIn, in: s.In, out: s.Out, errs: s.Errs, zone: s.Zone}
-	return v.run(ctx, s.Args)
+	return v.run(ctx, splitRemoteCommand(s.Line))
 }
 
 // openSSH lets people in at px up's --ssh, if there is one, until ctx ends and the returned function is called.

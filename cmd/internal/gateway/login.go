@@ -56,6 +56,7 @@ type login struct {
 	ctx       context.Context
 	from      string
 	applicant *applicant // nil until the first key, or the first answer
+	offered   bool       // the client has tried public key authentication
 }
 
 // config returns how ssh finds out who somebody is.
@@ -63,6 +64,9 @@ func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 	config := &ssh.ServerConfig{
 		ServerVersion: "SSH-2.0-px", MaxAuthTries: maxKeys,
 		PublicKeyCallback: l.offer, KeyboardInteractiveCallback: l.question,
+		AuthLogCallback: func(_ ssh.ConnMetadata, method string, _ error) { // also sees keys that never reach offer
+			l.offered = l.offered || method == "publickey"
+		},
 	}
 	restrictAlgorithms(config, host)
 	return config
@@ -72,7 +76,12 @@ func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 type whoKey struct{}
 
 func permissions(p person) *ssh.Permissions {
-	return &ssh.Permissions{ExtraData: map[any]any{whoKey{}: &p}}
+	return &ssh.Permissions{
+		ExtraData: map[any]any{whoKey{}: &p},
+		// A FIDO public key does not show whether it was created with no-touch-required. Without this extension the
+		// library drops the connection at the first signature made without a touch.
+		Extensions: map[string]string{"no-touch-required": ""},
+	}
 }
 
 // errOtherName is why a second name is not looked up: each connection would tell of many whether they are taken.
@@ -110,6 +119,7 @@ func (l *login) person() person {
 // offer answers whether a key may let somebody in. Whoever offers it need not have it: the library returns these
 // permissions from NewServerConn only once that is proven.
 func (l *login) offer(conn ssh.ConnMetadata, offered ssh.PublicKey) (*ssh.Permissions, error) {
+	l.offered = true
 	key, err := newKey(offered)
 	if err != nil {
 		return nil, err
@@ -134,7 +144,9 @@ func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChall
 	}
 	p := l.person()
 	guest := p
+	guest.keyRejected = l.offered
 	if a.known.Claimed {
+		guest.wanted = a.name
 		guest.name, guest.news = "", a.name+" belongs to somebody, who has an ssh key for it: you are a guest"
 	}
 	if !a.mayHaveCode() {

@@ -21,6 +21,29 @@ type person struct {
 	proven bool   // they have the private key. Else a device code has let the key in, for this name alone
 	from   string // IP address
 	news   string // what they are told first
+
+	keyRejected bool   // the user is a guest because none of the offered keys was accepted
+	wanted      string // the account that a guest asked for; empty if the name is not registered
+}
+
+// refusal returns why the user may not run a command, or "". A script cannot notice that it has become a guest, so
+// it fails instead of acting under another identity.
+func (p *person) refusal(command string) string {
+	words := strings.Fields(command)
+	switch {
+	case p.key.id != "" && p.name == "":
+		return p.news
+	case p.keyRejected && p.wanted != "":
+		return fmt.Sprintf("authentication as %s failed: no SSH key was accepted. Use a key of that account (ssh -i FILE), "+
+			"or add this key: log in once from a terminal and enter a code from /device", p.wanted)
+	case p.keyRejected:
+		return "authentication failed: the SSH key is of an unsupported type or could not sign. Use an Ed25519, ECDSA or RSA key " +
+			"that needs no passphrase prompt, or connect as a guest with ssh -o PubkeyAuthentication=no"
+	case p.wanted != "" && len(words) > 0 && words[0] == "send":
+		return fmt.Sprintf("authentication as %s failed: no SSH key was offered. Use a key of that account (ssh -i FILE), "+
+			"or an unregistered name to send as a guest", p.wanted)
+	}
+	return ""
 }
 
 // keyFor returns the key with which the person logs in under a name, which may be another one than they came for. A

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strings"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -17,7 +16,7 @@ import (
 
 // Script is a command that somebody gives without a terminal, as in ssh chat.example.org send ci.
 type Script struct {
-	Args  []string
+	Line  string // the command exactly as the SSH client sent it
 	User  string // empty: a guest's
 	LogIn func(context.Context, client.Options) (*client.Session, error)
 
@@ -140,10 +139,10 @@ func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
 		return s.fail("commands need no terminal here: leave out -t")
 	}
-	if s.person.key.id != "" && s.person.name == "" {
-		return s.fail("%s", s.person.news)
+	if why := s.person.refusal(line); why != "" {
+		return s.fail("%s", why)
 	}
-	script := Script{Args: strings.Fields(line), LogIn: s.gateway.logIn(s.person), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
+	script := Script{Line: line, LogIn: s.gateway.logIn(s.person), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
 	if s.person.key.id != "" {
 		script.User = s.person.name
 	}
@@ -164,7 +163,7 @@ func (s *session) chat() func(context.Context) int {
 	if err != nil {
 		return func(context.Context) int { return s.fail("%v", err) }
 	}
-	s.terminal = terminal
+	s.terminal, terminal.Ping = terminal, s.ping
 	s.terminal.Resize(s.columns, s.rows)
 	return func(ctx context.Context) int {
 		g := s.gateway
@@ -180,6 +179,13 @@ func (s *session) chat() func(context.Context) int {
 		}
 		return 0
 	}
+}
+
+// ping returns once the SSH client has responded. The request follows the channel's data, so any reply, including
+// the usual refusal, proves that the client has received the data.
+func (s *session) ping() error {
+	_, err := s.channel.SendRequest("keepalive@openssh.com", true, nil)
+	return err
 }
 
 // later has work done for a client that may have ended: within a while, or until the gateway has stopped.

@@ -1,0 +1,150 @@
+package tui
+
+import (
+	"slices"
+	"time"
+
+	"positivity-exchange/client/state"
+)
+
+// receipts records what a remote terminal is known to have received. Writes to a dead connection succeed until a
+// keep-alive times out, so drawing a message does not prove that the user saw it. After drawing, the client pings the
+// terminal. Only read positions from before an answered ping are shared with other clients or stored.
+type receipts struct {
+	confirmed map[string]state.Reading // by room
+	calledAt  time.Time                // readMarks.calledAt as of the last confirmed frame
+
+	frame     frame // drawn last
+	stale     bool  // the next ping is due even if the frame has nothing new
+	pinging   bool  // a ping is unanswered
+	responded bool  // a ping has been answered this instant
+}
+
+// frame is the state of the client at the moment when it was drawn.
+type frame struct {
+	st       state.State
+	calledAt time.Time
+}
+
+// needsReceipts reports whether the terminal must confirm what is drawn.
+func (a *app) needsReceipts() bool { return a.opts.Terminal != nil && a.opts.Terminal.Ping != nil }
+
+// noteFrame records that the current state has been written to the terminal.
+func (a *app) noteFrame() {
+	if a.needsReceipts() {
+		a.reads.receipts.frame = frame{a.st, a.reads.calledAt}
+	}
+}
+
+// noteJoined sets the read position that applies to a room until its first frame is confirmed: that of the last
+// visit, or on a first visit the position at which the room was joined.
+func (a *app) noteJoined(before state.State, room string) {
+	if _, known := a.reads.receipts.confirmed[room]; known || !a.needsReceipts() {
+		return
+	}
+	r := before.Room(room)
+	if r == nil || !r.Visited {
+		r = a.st.Room(room)
+	}
+	a.reads.receipts.confirm(r)
+}
+
+func (r *receipts) confirm(room *state.Room) {
+	if r.confirmed == nil {
+		r.confirmed = map[string]state.Reading{}
+	}
+	r.confirmed[room.Name] = room.Reading
+}
+
+// needsPing reports whether confirming the last frame would change anything.
+func (r *receipts) needsPing() bool {
+	return r.stale || !r.frame.calledAt.Equal(r.calledAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
+		return room.Joined && !samePosition(room.Reading, r.confirmed[room.Name])
+	})
+}
+
+// samePosition reports whether two readings agree on what has been read. Unread messages after that do not count.
+func samePosition(a, b state.Reading) bool {
+	return a.Read == b.Read && a.Unseen.Count(1, a.Read) == b.Unseen.Count(1, a.Read) &&
+		a.Calls.Count(1, a.Read) == b.Calls.Count(1, a.Read) && slices.Equal(a.Before, b.Before)
+}
+
+// requestReceipt pings the terminal if the last frame needs confirmation. One ping is outstanding at a time.
+func (a *app) requestReceipt() {
+	r := &a.reads.receipts
+	if !a.needsReceipts() || a.session == nil || r.pinging || !r.needsPing() {
+		return
+	}
+	r.pinging, r.stale = true, false
+	session, shown := a.session, r.frame
+	go func() { // Not among the effects, which Run waits for: only the end of the connection interrupts a ping.
+		if a.opts.Terminal.Ping() != nil {
+			return
+		}
+		a.effects.deliver(func() {
+			if a.session != session {
+				return
+			}
+			r.pinging = false
+			a.takeReceipt(shown)
+			if shown.st.Active == a.st.Active && endsUnread(shown.st) {
+				a.endUnread()
+			}
+			r.responded = true
+			a.shareRead()
+			r.responded = false
+		})
+	}()
+}
+
+// takeReceipt records that the terminal has received a frame.
+func (a *app) takeReceipt(shown frame) {
+	r := &a.reads.receipts
+	r.calledAt = shown.calledAt
+	for _, room := range shown.st.Rooms {
+		if room.Joined {
+			r.confirm(room)
+		}
+	}
+}
+
+// awaitReceipt waits briefly for confirmation of the last frame, so that quitting does not leave it unread.
+func (a *app) awaitReceipt() {
+	r := &a.reads.receipts
+	if !a.needsReceipts() || !r.needsPing() {
+		return
+	}
+	answer := make(chan error, 1)
+	go func() { answer <- a.opts.Terminal.Ping() }()
+	select {
+	case err := <-answer:
+		if err == nil {
+			a.takeReceipt(r.frame)
+		}
+	case <-time.After(keepReadTime):
+	}
+}
+
+// mayCancelPush reports whether the user's read positions may be sent now, which cancels all pending push
+// notifications. A remote terminal must have just responded, and must have received every mention.
+func (a *app) mayCancelPush() bool {
+	r := &a.reads.receipts
+	if !a.needsReceipts() || r.responded && r.calledAt.Equal(a.reads.calledAt) {
+		return true
+	}
+	r.stale = !r.pinging
+	return false
+}
+
+// received returns the state without the reading that the terminal has not confirmed.
+func (a *app) received() state.State {
+	st := a.st
+	for _, room := range a.st.Rooms {
+		confirmed, known := a.reads.receipts.confirmed[room.Name]
+		// The position moves back when the user marks messages as unread, or the store loses messages.
+		if known && confirmed.Read <= room.Read && !samePosition(confirmed, room.Reading) {
+			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
+		}
+	}
+	return st
+}
