@@ -11,14 +11,15 @@ import (
 // A fact says something about a room, or about a person in it. It has a key and a value,
 // and stays until somebody sets another value. These are the keys:
 const (
-	FactRole   = "role."  // followed by a user's name: one of the Role constants
-	FactUntil  = "until." // followed by a user's name: when the user's ban or silence ends, in Unix milliseconds. It is set as "+" and milliseconds from then on. A new role takes it away
-	FactGuests = "guests" // who may speak besides owners and members; see the Speak constants
-	FactSlow   = "slow"   // how many seconds pass between two messages of the same person; not of owners and members
-	FactTopics = "topics" // "owners": they alone may change the description
-	FactKeeps  = "keeps"  // for how long the room keeps what is said, in milliseconds; older records are removed. "0": for ever. Without it, a private room keeps all, and others do what the cluster does
-	FactPage   = "page"   // whether everybody can read the room on the web, as a page of the routers; see the Page constants
-	FactClosed = "closed" // "yes": nobody enters the room any more, no list has it, and its text is deleted
+	FactRole   = "role."   // followed by a user's name: one of the Role constants
+	FactUntil  = "until."  // followed by a user's name: when the user's ban or silence ends, in Unix milliseconds. It is set as "+" and milliseconds from then on. A new role takes it away
+	FactStatus = "status." // followed by a user's name: the role and the mute that FactRole does not show; see PROTOCOL.md. Only shards set it
+	FactGuests = "guests"  // who may speak besides owners and members; see the Speak constants
+	FactSlow   = "slow"    // how many seconds pass between two messages of the same person; not of owners and members
+	FactTopics = "topics"  // "owners": they alone may change the description
+	FactKeeps  = "keeps"   // for how long the room keeps what is said, in milliseconds; older records are removed. "0": for ever. Without it, a private room keeps all, and others do what the cluster does
+	FactPage   = "page"    // whether everybody can read the room on the web, as a page of the routers; see the Page constants
+	FactClosed = "closed"  // "yes": nobody enters the room any more, no list has it, and its text is deleted
 )
 
 // These are the keys in a PersonalRoom, which has no others. There is one fact for each room and
@@ -36,6 +37,13 @@ const (
 	RoleMember = "member" // may speak even where guests may not
 	RoleMuted  = "muted"  // may read, but not speak
 	RoleBanned = "banned" // may neither enter, read nor speak
+)
+
+// Values that a command can set for FactRole to lift one sanction. The user keeps the role and the other sanction, whereas
+// the value "" removes all three. They are never stored. Older servers reject them with CodeBadField.
+const (
+	LiftBan  = "unban"
+	LiftMute = "unmute"
 )
 
 // Values of FactGuests.
@@ -103,7 +111,7 @@ func CheckFact(f Fact) error {
 		if err := CheckUserName(user); err != nil {
 			return err
 		}
-		values = []string{"", RoleOwner, RoleMember, RoleMuted, RoleBanned}
+		values = []string{"", RoleOwner, RoleMember, RoleMuted, RoleBanned, LiftBan, LiftMute}
 	case strings.HasPrefix(f.Key, FactUntil):
 		f.Value = strings.TrimPrefix(f.Value, "+")
 		return cmp.Or(CheckUserName(f.Key[len(FactUntil):]), checkNumber(f, MaxSeq))

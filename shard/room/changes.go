@@ -3,7 +3,6 @@ package room
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -133,12 +132,12 @@ func (r *Room) DecideFact(who *Person, fact comms.Fact, claimed bool, now time.T
 	if err := r.facts.Allowed(who, ActSet); err != nil {
 		return false, err
 	}
-	if r.facts.has(fact) {
-		return false, nil
+	if err := r.facts.checkOwnMute(who, fact); err != nil {
+		return false, err
 	}
-	if after, is := strings.CutPrefix(fact.Value, "+"); is && strings.HasPrefix(fact.Key, comms.FactUntil) {
-		ms, _ := strconv.ParseInt(after, 10, 64) //nolint:errcheck // comms.CheckFact has seen it
-		fact.Value = strconv.FormatInt(now.UnixMilli()+ms, 10)
+	content := r.plan(who, fact, now)
+	if content == "" {
+		return false, nil
 	}
 	if err := r.facts.allowedToSet(who, fact, claimed); err != nil {
 		return false, err
@@ -146,13 +145,23 @@ func (r *Room) DecideFact(who *Person, fact comms.Fact, claimed bool, now time.T
 	if !r.maySetFact(who, now) {
 		return false, errTooManyFacts
 	}
+	record.Content = content
+	return true, nil
+}
+
+// plan returns the content of the record that sets a fact, or "" if nothing would change.
+func (r *Room) plan(who *Person, fact comms.Fact, now time.Time) (content string) {
+	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
+		return r.facts.planRole(who, user, fact.Value, now)
+	}
+	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {
+		return r.facts.planUntil(user, fact.Value, now)
+	}
+	if r.facts.Set[fact.Key] == fact.Value {
+		return ""
+	}
 	if fact.Key == comms.FactVisit {
 		fact = r.newVisit(who, fact.Value)
 	}
-	words := factWords(&r.facts, who.User, fact)
-	if user, at, isEnd := end(fact.Key, fact.Value); isEnd {
-		words = r.facts.endWords(user, at, now)
-	}
-	record.Content = roomlog.SetContent(words, fact)
-	return true, nil
+	return roomlog.SetContent(factWords(who.User, fact), fact)
 }

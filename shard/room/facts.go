@@ -29,13 +29,13 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 		f.Topic = r.Content
 		return true
 	}
-	fact, ok := r.RoomFact()
-	if ok {
+	for _, fact := range r.RoomFacts() {
 		f.Set = roomlog.WithFact(f.Set, fact)
 		f.nextEnd = f.firstEnd()
 		f.noteVisit(fact, r)
+		listed = fact.Key == comms.FactClosed
 	}
-	return ok && fact.Key == comms.FactClosed
+	return listed
 }
 
 // Closed reports whether the room is closed.
@@ -50,7 +50,7 @@ func (f *Facts) Keeps(limits Limits) time.Duration {
 	return comms.Keeps(own)
 }
 
-// role returns the role that a user's name has in the room, "" for none.
+// role returns what is in effect for a user's name in the room: a ban, else a mute, else the role; "" for none.
 func (f *Facts) role(user string) string { return f.Set[comms.FactRole+user] }
 
 // roleOf returns the role that somebody has in the room, "" for none. Nobody owns a room as a guest: others may
@@ -63,7 +63,7 @@ func (f *Facts) roleOf(who *Person) string {
 	return role
 }
 
-// owners returns the names of the room's owners, sorted.
+// owners returns the names of the room's owners who are neither banned nor muted, sorted.
 func (f *Facts) owners() (names []string) {
 	for key, value := range f.Set {
 		if user, isRole := strings.CutPrefix(key, comms.FactRole); isRole && value == comms.RoleOwner {
@@ -120,10 +120,8 @@ func (f *Facts) whoCould(do string) string {
 	return "; " + strings.Join(owners, ", ") + " could " + do
 }
 
-// factWords returns the words in which people read that author has set a fact. f are the room's
-// facts before that.
-func factWords(f *Facts, author string, fact comms.Fact) string {
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+// factWords returns the words in which people read that author has set a fact. For roles, see statusWords.
+func factWords(author string, fact comms.Fact) string {
 	ignored, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored)
 	switch {
 	case ignores && fact.Value != "":
@@ -174,25 +172,6 @@ func factWords(f *Facts, author string, fact comms.Fact) string {
 		return "lets everybody read the room on the web"
 	case fact.Key == comms.FactPage:
 		return "took the room off the web"
-	case !isRole:
-		return "changed " + fact.Key
 	}
-	switch before := f.role(user); {
-	case fact.Value == comms.RoleOwner:
-		return "made " + user + " an owner of the room"
-	case fact.Value == comms.RoleMember:
-		return "made " + user + " a member of the room"
-	case fact.Value == comms.RoleBanned:
-		return "banned " + user
-	case fact.Value == comms.RoleMuted:
-		return "lets " + user + " only read here"
-	case before == comms.RoleMuted:
-		return "lets " + user + " speak again"
-	case before == comms.RoleBanned:
-		return "lifted the ban on " + user
-	case user == author:
-		return "is no " + before + " of the room any more"
-	default:
-		return "took from " + user + " the role of " + before
-	}
+	return "changed " + fact.Key
 }

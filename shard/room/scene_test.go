@@ -145,7 +145,7 @@ func (s *scene) act(name byte, what string) {
 	who := s.people[name]
 	if who == nil {
 		who = &Person{User: users[name], Handle: name, Operator: name == 'o', Standing: s}
-		if name != 'g' && name != 'h' {
+		if name != 'g' && name != 'h' && name != 'o' {
 			who.Key = "key of " + who.User
 		}
 		if name == 'p' || name == 'q' {

@@ -58,6 +58,12 @@ func (f *Facts) hasOthersVisit(names Standing) bool {
 func (r *Room) EndVisit(names Standing) {
 	if !r.endsVisit && r.facts.hasOthersVisit(names) {
 		r.endsVisit = true
-		r.queue = append(r.queue, r.takeAway(comms.Fact{Key: comms.FactVisit}, &r.endsVisit, func() bool { return r.facts.hasOthersVisit(names) }))
+		r.queue = append(r.queue, r.ownRecord(&r.endsVisit, func() string {
+			if !r.facts.hasOthersVisit(names) {
+				return ""
+			}
+			over := comms.Fact{Key: comms.FactVisit}
+			return roomlog.SetContent(factWords(comms.NoticeUser, over), over)
+		}))
 	}
 }

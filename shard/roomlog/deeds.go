@@ -67,11 +67,14 @@ func FindDeeds(ctx context.Context, log Log, partition int, by func(user string)
 func (d *Deeds) findFacts(facts map[string]string, by func(user string) bool) {
 	for key, value := range facts {
 		user, isRole := strings.CutPrefix(key, comms.FactRole)
+		if name, isStatus := strings.CutPrefix(key, comms.FactStatus); isStatus && facts[comms.FactRole+name] == "" {
+			user, isRole = name, true // An older shard removed the role and left the status behind.
+		}
 		switch {
 		case strings.HasPrefix(key, comms.FactInvited) && by(value):
 			d.Invitations = append(d.Invitations, comms.Fact{Key: key})
 		case isRole && by(user):
-			d.Roles = append(d.Roles, comms.Fact{Key: key})
+			d.Roles = append(d.Roles, comms.Fact{Key: comms.FactRole + user})
 		}
 	}
 }

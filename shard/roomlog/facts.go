@@ -3,7 +3,6 @@ package roomlog
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -19,13 +18,6 @@ func (r *Record) Fact() (fact comms.Fact, ok bool) {
 		return fact, false
 	}
 	return r.content()
-}
-
-// RoomFact returns the fact that the room has by a KindSet record. It is not ok for other records, nor for those that
-// change messages or react to one: nothing of these is kept as a fact.
-func (r *Record) RoomFact() (fact comms.Fact, ok bool) {
-	fact, ok = r.Fact()
-	return fact, ok && !strings.HasPrefix(fact.Key, comms.FactMessage)
 }
 
 // Name returns the entry of a name that a KindName record sets, as accounts.Directory takes it.
@@ -97,8 +89,8 @@ func readNames(ctx context.Context, log Log, partition int, d *accounts.Director
 // WithFact returns facts after a record of their room has set one. facts may be nil, and may
 // be changed.
 func WithFact(facts map[string]string, set comms.Fact) map[string]string {
-	if user, isRole := strings.CutPrefix(set.Key, comms.FactRole); isRole {
-		delete(facts, comms.FactUntil+user) // else a later ban would end with an earlier one
+	for _, key := range ResetBy(set) {
+		delete(facts, key)
 	}
 	if set.Value == "" {
 		delete(facts, set.Key)

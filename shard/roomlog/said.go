@@ -94,7 +94,7 @@ func (s *Said) read(ctx context.Context, log Log, user string, until time.Time) 
 // or a ban. What other people's own rooms have stays theirs, such as whom they ignore.
 func (i *RoomInfo) factsOf(user string) (facts []comms.Fact) {
 	for _, key := range slices.Sorted(maps.Keys(i.Facts)) {
-		if i.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactUntil+user {
+		if i.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactStatus+user || key == comms.FactUntil+user {
 			facts = append(facts, comms.Fact{Key: key, Value: i.Facts[key]})
 		}
 	}

@@ -39,8 +39,8 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 	changed, hadVisit := map[string]map[string]string{}, map[string]bool{}
 	for i := range records {
 		r := &records[i]
-		fact, ok := r.RoomFact()
-		if !ok {
+		set := r.RoomFacts()
+		if len(set) == 0 {
 			continue
 		}
 		facts, known := changed[r.Room]
@@ -54,7 +54,10 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 			}
 			hadVisit[r.Room] = facts[comms.FactVisit] != ""
 		}
-		changed[r.Room] = roomlog.WithFact(facts, fact)
+		for _, fact := range set {
+			facts = roomlog.WithFact(facts, fact)
+		}
+		changed[r.Room] = facts
 	}
 	for room, facts := range changed {
 		m, err := encodeFacts(p, room, facts)

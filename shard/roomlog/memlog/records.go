@@ -66,7 +66,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 		if r.Kind == roomlog.KindTopic {
 			room.info.Description = r.Content
 		}
-		if fact, ok := r.RoomFact(); ok {
+		for _, fact := range r.RoomFacts() {
 			room.info.Facts = roomlog.WithFact(room.info.Facts, fact)
 		}
 	}

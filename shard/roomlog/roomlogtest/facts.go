@@ -91,6 +91,8 @@ func facts(t *testing.T, impl Implementation) {
 	}
 	with["tea"] = nil
 	have("after one that cannot be read", with)
+	suspended := set("tea", 7, "role.bob", "muted")
+	suspended.Content = roomlog.RoleChange{User: "bob", Role: "muted", Status: "muted owner", Until: "9"}.Content("mutes bob")
 	for _, step := range []struct {
 		when    string
 		records []roomlog.Record
@@ -98,6 +100,8 @@ func facts(t *testing.T, impl Implementation) {
 	}{
 		{"after a ban that ends", []roomlog.Record{set("tea", 3, "role.bob", "banned"), set("tea", 4, "until.bob", "5")}, map[string]string{"role.bob": "banned", "until.bob": "5"}},
 		{"after the next ban, which does not", []roomlog.Record{set("tea", 5, "role.bob", ""), set("tea", 6, "role.bob", "banned")}, map[string]string{"role.bob": "banned"}},
+		{"after a role with a status and an end", []roomlog.Record{suspended}, map[string]string{"role.bob": "muted", "status.bob": "muted owner", "until.bob": "9"}},
+		{"after a role without them", []roomlog.Record{set("tea", 8, "role.bob", "owner")}, map[string]string{"role.bob": "owner"}},
 	} {
 		if err := l.Append(ctx, 4, own.Epoch, step.records); err != nil {
 			t.Fatal(err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
@@ -20,8 +19,8 @@ func (w *writer) setFact(room int64, fact comms.Fact) error {
 	if err := w.conn.Exec(createFacts); err != nil {
 		return err
 	}
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
-		if err := w.setFact(room, comms.Fact{Key: comms.FactUntil + user}); err != nil {
+	for _, key := range roomlog.ResetBy(fact) {
+		if err := w.setFact(room, comms.Fact{Key: key}); err != nil {
 			return err
 		}
 	}

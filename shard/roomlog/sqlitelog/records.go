@@ -64,7 +64,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 					return err
 				}
 			}
-			if fact, ok := r.RoomFact(); ok {
+			for _, fact := range r.RoomFacts() {
 				if err := w.setFact(room, fact); err != nil {
 					return err
 				}

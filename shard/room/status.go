@@ -1,0 +1,249 @@
+package room
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog"
+)
+
+// status is a user's role in a room and, independently, the user's sanctions.
+//
+// It is stored in three facts, which one record sets together. comms.FactRole has the value that is in effect: a ban,
+// else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only these
+// two, so they enforce the sanction. comms.FactStatus has the rest.
+type status struct {
+	role      string // comms.RoleOwner, comms.RoleMember or ""
+	delegated bool   // the ownership comes from an appointed operator, directly or through other owners
+	ban, mute sanction
+	muteLast  bool // the user was muted while banned, so a command for comms.FactUntil refers to the mute
+}
+
+// sanction is a ban or a mute.
+type sanction struct {
+	on    bool
+	until int64 // Unix milliseconds; 0: permanent
+}
+
+// Words in the value of comms.FactStatus, besides roles.
+const (
+	wordDelegated = "delegated"
+	wordMuteLast  = "mute-last"
+)
+
+// statusOf returns a user's status.
+func (f *Facts) statusOf(user string) (s status) {
+	effective := f.role(user)
+	until, _ := parseMillis(f.Set[comms.FactUntil+user])
+	switch effective {
+	case comms.RoleBanned:
+		s.ban = sanction{true, until}
+	case comms.RoleMuted:
+		s.mute = sanction{true, until}
+	default:
+		s.role = effective
+	}
+	storedWith, words, _ := strings.Cut(f.Set[comms.FactStatus+user], " ")
+	if storedWith != effective { // An older shard has changed the role and left the status behind.
+		return s
+	}
+	for word := range strings.FieldsSeq(words) {
+		switch word, end, _ := strings.Cut(word, ":"); word {
+		case comms.RoleOwner, comms.RoleMember:
+			s.role = word
+		case comms.RoleMuted:
+			s.mute.on = true
+			s.mute.until, _ = parseMillis(end)
+		case wordDelegated:
+			s.delegated = true
+		case wordMuteLast:
+			s.muteLast = true
+		}
+	}
+	return s
+}
+
+// parseMillis parses a time or a duration in milliseconds. It returns 0 for "".
+func parseMillis(text string) (ms int64, ok bool) {
+	ms, err := strconv.ParseInt(text, 10, 64)
+	return ms, err == nil
+}
+
+// end returns the sanction's end as a fact's value, "" if it has none.
+func (s sanction) end() string {
+	if s.until == 0 {
+		return ""
+	}
+	return strconv.FormatInt(s.until, 10)
+}
+
+// isOver reports whether a timed sanction has expired.
+func (s sanction) isOver(now time.Time) bool { return s.until != 0 && s.until <= now.UnixMilli() }
+
+// effective returns the values of comms.FactRole and comms.FactUntil.
+func (s status) effective() (role, until string) {
+	switch {
+	case s.ban.on:
+		return comms.RoleBanned, s.ban.end()
+	case s.mute.on:
+		return comms.RoleMuted, s.mute.end()
+	}
+	return s.role, ""
+}
+
+// stored returns the status as it is stored.
+func (s status) stored(user string) roomlog.RoleChange {
+	c := roomlog.RoleChange{User: user}
+	c.Role, c.Until = s.effective()
+	var words []string
+	if s.role != "" && s.role != c.Role {
+		words = append(words, s.role)
+	}
+	if s.delegated {
+		words = append(words, wordDelegated)
+	}
+	if s.ban.on && s.mute.on {
+		words = append(words, strings.TrimSuffix(comms.RoleMuted+":"+s.mute.end(), ":"))
+	}
+	if s.muteLast {
+		words = append(words, wordMuteLast)
+	}
+	if len(words) > 0 {
+		c.Status = c.Role + " " + strings.Join(words, " ")
+	}
+	return c
+}
+
+// at returns the status without the sanctions that have expired.
+func (s status) at(now time.Time) status {
+	if s.ban.isOver(now) {
+		s.ban, s.muteLast = sanction{}, false
+	}
+	if s.mute.isOver(now) {
+		s.mute, s.muteLast = sanction{}, false
+	}
+	return s
+}
+
+// statusAfter returns a user's status after who has set comms.FactRole to a value. It does not check permissions.
+func (f *Facts) statusAfter(who *Person, user, value string) status {
+	s := f.statusOf(user)
+	switch value {
+	case comms.RoleBanned:
+		s.ban, s.muteLast = sanction{on: true}, false
+	case comms.RoleMuted:
+		s.mute, s.muteLast = sanction{on: true}, s.ban.on
+	case comms.LiftBan:
+		s.ban, s.muteLast = sanction{}, false
+	case comms.LiftMute:
+		s.mute, s.muteLast = sanction{}, false
+	case "":
+		if who.dropsOwnRole(user, value) {
+			s.role, s.delegated = "", false
+		} else {
+			s = status{}
+		}
+	default:
+		keepsFull := s.role == comms.RoleOwner && !s.delegated
+		s.role, s.delegated = value, value == comms.RoleOwner && !keepsFull && !f.hasFullOwnership(who)
+		if comms.IsPrivate(f.Room) { // A ban is how a member is removed there, and a new invitation undoes it.
+			s.ban = sanction{}
+		}
+	}
+	return s
+}
+
+// dropsOwnRole reports whether setting a user's comms.FactRole to a value gives up the person's own role.
+func (who *Person) dropsOwnRole(user, value string) bool {
+	return user == who.User && value == "" && who.Key != "" && !who.Operator
+}
+
+// hasFullOwnership reports whether who may close the room: with the cluster secret, or as an owner whose role does not
+// come from an appointed operator.
+func (f *Facts) hasFullOwnership(who *Person) bool {
+	return who.Operator && who.Key == "" || f.roleOf(who) == comms.RoleOwner && !f.IsDelegatedOwner(who)
+}
+
+// IsDelegatedOwner reports whether who owns the room through an appointed operator.
+func (f *Facts) IsDelegatedOwner(who *Person) bool {
+	return f.roleOf(who) == comms.RoleOwner && f.statusOf(who.User).delegated
+}
+
+// planRole returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.
+func (f *Facts) planRole(who *Person, user, value string, now time.Time) (content string) {
+	before, after := f.statusOf(user), f.statusAfter(who, user, value)
+	leftBehind := value == "" && f.Set[comms.FactStatus+user] != before.stored(user).Status
+	if after == before && !leftBehind {
+		return ""
+	}
+	return after.at(now).stored(user).Content(statusWords(who.User, user, before, after, value))
+}
+
+// planUntil returns the content of the record that sets the end of a user's latest sanction, or "" if nothing would
+// change. value is as in comms.FactUntil.
+func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
+	s := f.statusOf(user)
+	timed, words := &s.ban, "lifts the ban on "+user
+	if s.muteLast || !s.ban.on {
+		timed, words = &s.mute, "lets "+user+" speak again"
+	}
+	at, isTimed := parseMillis(value)
+	if strings.HasPrefix(value, "+") {
+		at += now.UnixMilli()
+	}
+	if timed.until == at {
+		return ""
+	}
+	if timed.until = at; isTimed {
+		words += " in " + comms.InWords(time.Duration(at-now.UnixMilli())*time.Millisecond)
+	} else {
+		words = "removed the time limit for " + user
+	}
+	if s.muteLast { // comms.FactUntil belongs to the ban.
+		return s.stored(user).Content(words + stillWords(user, s))
+	}
+	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.end()})
+}
+
+// statusWords describes a change of a user's status for the room's history. value is what author has set.
+func statusWords(author, user string, before, after status, value string) string {
+	var words string
+	switch {
+	case value == comms.RoleBanned:
+		return "banned " + user
+	case value == comms.RoleMuted && !after.ban.on:
+		return "lets " + user + " only read here"
+	case value == comms.RoleMuted:
+		words = "muted " + user
+	case value == comms.RoleOwner:
+		words = "made " + user + " an owner of the room"
+	case value == comms.RoleMember:
+		words = "made " + user + " a member of the room"
+	case before.role != after.role && user == author:
+		words = "is no " + before.role + " of the room any more"
+	case before.role != after.role:
+		words = "took from " + user + " the role of " + before.role
+		if before.ban.on || before.mute.on {
+			words += ", and lifted the ban or mute"
+		}
+	case before.ban.on && !after.ban.on:
+		words = "lifted the ban on " + user
+	case before.mute.on && after.ban.on:
+		words = "unmuted " + user
+	case before.mute.on:
+		words = "lets " + user + " speak again"
+	default:
+		words = "removed the former role of " + user
+	}
+	return words + stillWords(user, after)
+}
+
+// stillWords names the sanction that remains after a change.
+func stillWords(user string, s status) string {
+	if effective, _ := s.effective(); effective != s.role {
+		return "; " + user + " is still " + effective
+	}
+	return ""
+}
