@@ -5,14 +5,22 @@ import (
 	"time"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // receipts records what a remote terminal is known to have received. Writes to a dead connection succeed until a
 // keep-alive times out, so drawing a message does not prove that the user saw it. After drawing, the client pings the
 // terminal. Only read positions from before an answered ping are shared with other clients or stored.
+//
+// A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
+// user's other clients until the user presses a key.
 type receipts struct {
 	confirmed map[string]state.Reading // by room
 	calledAt  time.Time                // readMarks.calledAt as of the last confirmed frame
+
+	mentions comms.Spans // that have appeared in the open room since the last key press
+	room     string      // that was open then
+	keys     int         // attention.keys at that time
 
 	frame     frame // drawn last
 	stale     bool  // the next ping is due even if the frame has nothing new
@@ -32,6 +40,7 @@ func (a *app) needsReceipts() bool { return a.opts.Terminal != nil && a.opts.Ter
 // noteFrame records that the current state has been written to the terminal.
 func (a *app) noteFrame() {
 	if a.needsReceipts() {
+		a.noteMentions()
 		a.reads.receipts.frame = frame{a.st, a.reads.calledAt}
 	}
 }
@@ -47,6 +56,23 @@ func (a *app) noteJoined(before state.State, room string) {
 		r = a.st.Room(room)
 	}
 	a.reads.receipts.confirm(r)
+}
+
+// noteMentions records the mentions that have arrived since the last frame in the room that the user is watching.
+func (a *app) noteMentions() {
+	r := &a.reads.receipts
+	last := r.frame.st.Room(a.st.Active)
+	if last == nil || !last.Joined || !r.frame.st.Watches(last) {
+		return
+	}
+	if r.keys != a.attention.keys || r.room != last.Name {
+		r.mentions, r.room, r.keys = nil, last.Name, a.attention.keys
+	}
+	for _, line := range a.st.Current().ForYou {
+		if line.Seq > last.Last && a.st.Mentioned(line.Content) {
+			r.mentions = r.mentions.Add(line.Seq, line.Seq)
+		}
+	}
 }
 
 func (r *receipts) confirm(room *state.Room) {
@@ -145,6 +171,13 @@ func (a *app) received() state.State {
 		if known && confirmed.Read <= room.Read && !samePosition(confirmed, room.Reading) {
 			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
 		}
+	}
+	if r := &a.reads.receipts; len(r.mentions) > 0 && r.keys == a.attention.keys && st.Room(r.room) != nil {
+		st = st.Update(r.room, func(room *state.Room) {
+			for _, span := range r.mentions.Remove(room.Read+1, comms.MaxSeq) {
+				room.Unseen, room.Calls = room.Unseen.Add(span[0], span[1]), room.Calls.Add(span[0], span[1])
+			}
+		})
 	}
 	return st
 }
