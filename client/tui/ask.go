@@ -99,8 +99,7 @@ func (a *app) SetFact(room string, fact comms.Fact, only string, then ...comms.F
 	seen := isRole && a.st.HasSeen(room, user) // before a ban puts the user out
 	a.effects.askWithin(within, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
-		var refused *client.RefusedError
-		if a.opts.BecomeOperator != nil && takesOwner && s.Own() && errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed && a.opts.BecomeOperator(ctx, s) == nil {
+		if takesOwner && a.becameOperator(ctx, s, err) {
 			err = setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		}
 		notice := ""
@@ -126,6 +125,14 @@ func (a *app) SetFact(room string, fact comms.Fact, only string, then ...comms.F
 	})
 }
 
+// becameOperator grants the operator role to the user who runs the cluster, if err is a refusal for lack of
+// permission or one of the given codes. It reports whether the request should be repeated.
+func (a *app) becameOperator(ctx context.Context, s *client.Session, err error, codes ...string) bool {
+	var refused *client.RefusedError
+	return a.opts.BecomeOperator != nil && s.Own() && errors.As(err, &refused) &&
+		(refused.Code == comms.CodeNotAllowed || slices.Contains(codes, refused.Code)) && a.opts.BecomeOperator(ctx, s) == nil
+}
+
 // Report tells the owners of a room of a message there.
 func (a *app) Report(room string, seq uint64, why string) {
 	s := a.session
@@ -145,6 +152,9 @@ func (a *app) Clean(room, user string, lately time.Duration) {
 	s := a.session
 	a.effects.askWithin(rewriteWithin, func(ctx context.Context) func() {
 		text, err := clean(ctx, s, room, user, lately)
+		if a.becameOperator(ctx, s, err) {
+			text, err = clean(ctx, s, room, user, lately)
+		}
 		return a.orWhy(err, func() { a.Say("%s", text) })
 	})
 }

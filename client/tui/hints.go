@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 
@@ -15,14 +14,6 @@ var asksRouter = regexp.MustCompile(`\bpx (?:room|people|status|where|create|del
 // commandsAt adds to the commands in a notice the flags with which they reach some routers.
 func commandsAt(routers, trust, notice string) string {
 	return asksRouter.ReplaceAllStringFunc(notice, func(command string) string { return commandAt(routers, trust, command) })
-}
-
-// clientElsewhere returns the command with which a client is started on another computer.
-func (a *app) clientElsewhere() string {
-	if a.opts.Terminal != nil {
-		return cmp.Or(a.opts.Command, "px client")
-	}
-	return commandAt(a.st.Connect.Router.String(), a.opts.Trust, "px client")
 }
 
 // commandAt returns a command of px with the flags with which it reaches some routers, but for those that it

@@ -147,17 +147,17 @@ func (a *app) Device(args string) bool {
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	start, st := a.clientElsewhere(), a.st
+	start, st := a.entrance().withCode(s.User()), a.st
 	var question func(context.Context) (text string, err error)
 	switch {
 	case args == "":
 		question = func(ctx context.Context) (string, error) {
 			code, err := s.NewDeviceCode(ctx)
-			how := "Start " + start + " on the other computer, and type this there as your name: " + s.User() + " " + code
+			prompt := "type this there as your name: " + s.User() + " " + code
 			if a.opts.Terminal != nil {
-				how = "Come in as " + s.User() + " on the other computer, with " + start + ", and type this code there: " + code
+				prompt = "type this code there: " + code
 			}
-			return how + ". It is good once, for 10 minutes.", err
+			return "On the other computer, run " + start + ", and " + prompt + ". It is good once, for 10 minutes.", err
 		}
 	case args == "list":
 		question = func(ctx context.Context) (string, error) {
@@ -220,10 +220,14 @@ func (a *app) Newcomer(args string) bool {
 	case s == nil:
 		a.Say(noConnection)
 	default:
-		start := a.clientElsewhere()
+		start := a.entrance().withCode(anyUser)
 		a.tellAnswer(func(ctx context.Context) (string, error) {
 			code, err := s.NewInvitation(ctx, places)
-			return "Who is new starts " + start + ", and types a name and this code there: " + code + ". It is good for a week, and for so many new names: " + strconv.Itoa(places) + ".", err
+			if a.becameOperator(ctx, s, err, comms.CodeTooMany) {
+				code, err = s.NewInvitation(ctx, places)
+			}
+			return "New users run " + start + ", type /connect if it does not ask for a name, and type a name and this code there: " + code +
+				". It is good for a week, and for so many new names: " + strconv.Itoa(places) + ".", err
 		})
 		return true
 	}

@@ -106,14 +106,14 @@ func TestVisitorsGoToNoOtherServer(t *testing.T) {
 	f.code = "k7m2-9qxe-hz3t"
 	var dialled sync.Map
 	opts := Options{
-		Routers: []string{f.addr()}, Command: "ssh chat.example.org", LogIn: withKey(t),
+		Routers: []string{f.addr()}, SSH: "chat.example.org", LogIn: withKey(t),
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			dialled.Store(addr, true)
 			return new(net.Dialer).DialContext(ctx, "tcp", addr)
 		},
 	}
 	guest := comes(t, ServeTerminals(), map[string]string{"TERM": "xterm"}, opts)
-	guest.sees("ssh chat.example.org")
+	guest.sees("ssh NAME@chat.example.org")
 	guest.says(f, "as a guest")
 	const elsewhere = "127.0.0.1:9"
 	guest.types("/connect " + elsewhere + "\r")

@@ -32,6 +32,7 @@ type Options struct {
 	Public  string      // address at which people on other computers reach it; empty: that of Routers
 	Beside  string      // address of a server to name if none answers at Routers; empty: none
 	Command string      // how px is started here, such as ./px; empty: px
+	SSH     string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
 
 	Demo *Demo // the cluster is that of px demo; nil: it is not
 
@@ -41,8 +42,7 @@ type Options struct {
 	BecomeOperator func(ctx context.Context, s *client.Session) error
 
 	// Terminal is where somebody at another computer sees the client; nil: the terminal that the process was started in.
-	// The client goes to no other server for them, and has no editor. Command is how people come here then, such as
-	// "ssh chat.example.org".
+	// The client goes to no other server for them, and has no editor.
 	Terminal *Terminal
 	// LogIn is client.Connect with what shows who is at Terminal. It may be called for another name than User, with a
 	// device code, and with Claim if a name is free. Its error then says why that cannot become the user's.

@@ -1,14 +1,12 @@
 package tui
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"strings"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 )
 
@@ -32,35 +30,6 @@ func (a *app) welcome() []string {
 // guestNews tells somebody without a name what that means.
 func guestNews(name string) string {
 	return "You are a guest this time, as " + name + ": your name has no colour, and private rooms are closed to you. /connect asks for a name of your own."
-}
-
-// howIn says how other people come into the cluster: with a command for their computers, if they can reach it.
-func howIn(opts Options, routers string, own []net.Addr) string {
-	if opts.Terminal != nil {
-		return "Others come in with " + opts.Command
-	}
-	if opts.Demo != nil {
-		return opts.Demo.HowIn
-	}
-	px, address := cmp.Or(opts.Command, "px"), cmp.Or(opts.Public, routers)
-	if !onlyHere(address) {
-		client := px + " client --router " + address
-		switch opts.Trust {
-		case "":
-			return "Others come in with " + client
-		case profile.TrustSystem:
-			return "Others come in with " + client + " --tls"
-		}
-		return "Others come in with " + client + " --tls-ca ca.pem, and a copy of " + opts.Trust + " as ca.pem"
-	}
-	here := "On this computer, others come in with " + commandAt(address, opts.Trust, px+" client --user NAME")
-	_, port, _ := net.SplitHostPort(address) //nolint:errcheck // the server listens there
-	reached := addressForOthers(own)
-	if !opts.Serves || reached == "" || opts.Trust != "" { // a certificate is for certain addresses
-		return here
-	}
-	there := net.JoinHostPort(reached, port)
-	return here + ". For other computers, start " + px + " up --listen " + there + " here, and there " + px + " client --router " + there
 }
 
 // onlyHere reports whether no other computer reaches any of some addresses.
@@ -94,8 +63,7 @@ func addressForOthers(own []net.Addr) (best string) {
 
 // noteHowIn notes how others come into the cluster.
 func (a *app) noteHowIn() {
-	own, _ := net.InterfaceAddrs() //nolint:errcheck // without them the advice is shorter
-	a.st.HowIn = howIn(a.opts, a.st.Connect.Router.String(), own)
+	a.st.HowIn = a.entrance().howIn()
 }
 
 // lookBeside looks for a server at opts.Beside, since none answers where the user was last: that may be gone for good.

@@ -31,9 +31,14 @@ func TestHowOthersComeIn(t *testing.T) {
 		"with a certificate of one's own": {Options{Trust: "/etc/px/ca.pem"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80 --tls-ca ca.pem, and a copy of /etc/px/ca.pem as ca.pem"},
 		"certificates on this computer":   {Options{Serves: true, Trust: "/ca.pem"}, "localhost:8080", own, "On this computer, others come in with px client --user NAME --tls-ca /ca.pem"},
 		"px client":                       {Options{Command: "go run ./cmd/px"}, "localhost", own, "On this computer, others come in with go run ./cmd/px client --user NAME"},
+		"px up --ssh":                     {Options{Serves: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", own, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
+		"SSH on all addresses":            {Options{Serves: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5. On this computer, others come in with px client --user NAME"},
+		"SSH on loopback":                 {Options{Serves: true, SSH: "127.0.0.1:2222"}, "127.0.0.1:8080", nil, "On this computer, others come in with ssh -p 2222 NAME@127.0.0.1 or px client --user NAME"},
+		"over SSH":                        {Options{Terminal: &Terminal{}, SSH: "[::1]:2222"}, "10.0.0.7:80", own, "Others come in with ssh -p 2222 NAME@::1"},
+		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80"},
 		"some of several":                 {Options{}, "localhost:1,s2:8080", own, "Others come in with px client --router localhost:1,s2:8080"},
 	} {
-		if got := howIn(c.opts, c.routers, c.own); got != c.want {
+		if got := newEntrance(c.opts, c.routers, c.own).howIn(); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, c.want)
 		}
 	}

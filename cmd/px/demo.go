@@ -98,11 +98,8 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 	if d.Public != "" {
 		ways = append(ways, fmt.Sprintf("px client --router %s --room %s", d.Public, demo.Room))
 	}
-	if host, port, err := net.SplitHostPort(d.SSH); err == nil {
-		if net.ParseIP(host).IsUnspecified() {
-			host = "THIS-MACHINE"
-		}
-		ways = append(ways, fmt.Sprintf("ssh -p %s NAME@%s and /join %s", port, host, demo.Room))
+	if d.SSH != "" {
+		ways = append(ways, tui.SSHCommand(publicSSH(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
 	}
 	hints := tui.Demo{
 		HowIn:      "Friends come in with " + strings.Join(ways, ", or with "),
@@ -119,7 +116,8 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Demo) error {
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
-		Config: config, Routers: []string{d.Router}, Room: demo.Room, Serves: true, Demo: &hints, Command: ownCommand(), NoColor: os.Getenv("NO_COLOR"),
+		Config: config, Routers: []string{d.Router}, Room: demo.Room, Serves: true, Demo: &hints, Public: d.Public, SSH: publicSSH(d.SSH, d.Public),
+		Command: ownCommand(), NoColor: os.Getenv("NO_COLOR"),
 		User: cmp.Or(user, config.User, profile.LastUser(), loginName()),
 	}
 	if err != nil {

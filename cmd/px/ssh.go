@@ -165,19 +165,20 @@ func runScript(ctx context.Context, s gateway.Script) (exit int) {
 }
 
 // openSSH lets people in at px up's --ssh, if there is one, until ctx ends and the returned function is called.
-func openSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string, tell func(ready string)) (wait func(), err error) {
+// address is where users reach the gateway; it is empty without --ssh.
+func openSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string, tell func(ready string)) (address string, wait func(), err error) {
 	if c.String("ssh") == "" {
-		return func() {}, nil
+		return "", func() {}, nil
 	}
 	dial, err := memberDial(c)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
 	server, err := newSSHServer(c, c.String("ssh"), gateway.Options{
 		Routers: []string{router}, Dial: dialHere(dial, cfg.Public, router), Places: sshPlaces, Shared: cfg.Shared, Logger: cfg.Logger,
 	})
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
 	ended := make(chan struct{})
 	go func() {
@@ -186,7 +187,18 @@ func openSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string,
 			cfg.Logger.Error("nobody comes in over ssh", "err", err)
 		}
 	}()
-	return func() { <-ended }, nil
+	return publicSSH(server.listener.Addr().String(), cfg.Public), func() { <-ended }, nil
+}
+
+// publicSSH returns the address of a gateway beside a router with a public address. A gateway that listens on all
+// interfaces is reached at the router's public host.
+func publicSSH(listening, public string) string {
+	host, port, err := net.SplitHostPort(listening)
+	publicHost, _, noPublic := net.SplitHostPort(public)
+	if err != nil || noPublic != nil || !net.ParseIP(host).IsUnspecified() {
+		return listening
+	}
+	return net.JoinHostPort(publicHost, port)
 }
 
 // dialHere returns dial for somebody beside a router: its public address may lead here only from outside.

@@ -91,7 +91,7 @@ func runUp(c *cli.Context) error {
 		tellSystemd()
 	}
 	opts := clientOptions(c, up.Router.Addr())
-	sshEnded, err := openSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {
+	sshAddress, sshEnded, err := openSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {
 		if withClient {
 			cfg.Logger.Info(ready)
 			return
@@ -112,7 +112,7 @@ func runUp(c *cli.Context) error {
 	if !withClient {
 		return ended(c.Context, <-done)
 	}
-	opts.Serves = true
+	opts.Serves, opts.SSH = true, sshAddress
 	opts.BecomeOperator = func(ctx context.Context, s *client.Session) error {
 		self, err := newOperator(c) // with the secret as it is then
 		if err != nil {

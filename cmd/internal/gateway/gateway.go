@@ -177,7 +177,7 @@ func (g *Gateway) letIn(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	l := &login{gateway: g, ctx: ctx, from: from.Addr().Unmap().WithZone("").String()}
+	l := &login{gateway: g, local: nc.LocalAddr(), ctx: ctx, from: from.Addr().Unmap().WithZone("").String()}
 	return ssh.NewServerConn(nc, l.config(host))
 }
 
@@ -205,15 +205,5 @@ func awaitEnd(conn ssh.Conn) {
 	conn.Wait() //nolint:errcheck // the error only says who has closed it
 }
 
-// sshCommand returns how others come in. local is the address at which somebody has reached the gateway.
-func (g *Gateway) sshCommand(local net.Addr) string {
-	address := cmp.Or(g.opts.Public, local.String())
-	host, port, err := net.SplitHostPort(address)
-	switch {
-	case err != nil:
-		return "ssh " + address
-	case port == "22":
-		return "ssh " + host
-	}
-	return "ssh -p " + port + " " + host
-}
+// address returns where users reach the gateway. local is the address at which a connection has arrived.
+func (g *Gateway) address(local net.Addr) string { return cmp.Or(g.opts.Public, local.String()) }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/comms"
 )
@@ -55,6 +57,7 @@ type login struct {
 	gateway   *Gateway
 	ctx       context.Context
 	from      string
+	local     net.Addr   // at which the connection has arrived
 	applicant *applicant // nil until the first key, or the first answer
 	offered   bool       // the client has tried public key authentication
 }
@@ -111,7 +114,7 @@ func (l *login) about(name string) (*applicant, error) {
 func (l *login) person() person {
 	p := person{name: l.applicant.name, from: l.from}
 	if err := comms.CheckUserName(p.name); err != nil {
-		p.name, p.news = "", err.Error()+", as in ssh ada@HOST"
+		p.name, p.news = "", err.Error()+", as in "+tui.SSHCommand(l.gateway.address(l.local), "ada")
 	}
 	return p
 }
@@ -168,6 +171,8 @@ func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChall
 			return nil, err
 		}
 	}
+	// /device in px client prints the name before the code.
+	code[0] = strings.TrimPrefix(strings.TrimSpace(code[0]), a.name+" ")
 	// The answer to this alone lets the key in. A login with the key would also work without the code, if the key has
 	// become the name's since it was offered: somebody could offer the owner's next key, and wait here.
 	_, err = l.gateway.ask(l.ctx, comms.ChangeName{User: a.name, Do: comms.AdmitKey, Key: p.key.id, Device: p.key.device, Code: comms.HashDeviceCode(a.name, code[0])})

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,7 +157,7 @@ func (s *session) command(ctx context.Context, line string) int {
 func (s *session) chat() func(context.Context) int {
 	if s.vars["TERM"] == "" {
 		return func(context.Context) int {
-			return s.fail("the chat needs a terminal: ssh -t. Scripts give a command: ssh HOST help lists them")
+			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", tui.SSHCommand(s.gateway.address(s.local), cmp.Or(s.person.name, "NAME")))
 		}
 	}
 	terminal, err := s.gateway.terminals.Open(s.channel, s.vars)
@@ -168,7 +169,7 @@ func (s *session) chat() func(context.Context) int {
 	return func(ctx context.Context) int {
 		g := s.gateway
 		err := tui.Run(ctx, tui.Options{
-			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.person.name, Warning: s.person.news, Terminal: terminal, Command: g.sshCommand(s.local),
+			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.person.name, Warning: s.person.news, Terminal: terminal, SSH: g.address(s.local),
 			LogIn: g.logIn(s.person), Later: s.later,
 		})
 		switch {

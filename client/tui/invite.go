@@ -1,0 +1,126 @@
+package tui
+
+import (
+	"cmp"
+	"net"
+	"strings"
+
+	"positivity-exchange/client/profile"
+)
+
+// This file builds the commands with which other users, and the user's other devices, connect.
+
+// anyUser stands for the username that the reader of a command chooses.
+const anyUser = "NAME"
+
+// SSHCommand returns the command that logs in as user at the SSH gateway with an address: a host, or host:port.
+func SSHCommand(address, user string) string {
+	return sshCommand(reachable(address, ownAddresses()), user)
+}
+
+// ownAddresses returns this machine's network addresses.
+func ownAddresses() []net.Addr {
+	own, _ := net.InterfaceAddrs() //nolint:errcheck // without them the advice is shorter
+	return own
+}
+
+func sshCommand(address, user string) string {
+	host, port, err := net.SplitHostPort(address)
+	switch {
+	case err != nil:
+		return "ssh " + user + "@" + strings.Trim(address, "[]")
+	case port == "22":
+		return "ssh " + user + "@" + host
+	}
+	return "ssh -p " + port + " " + user + "@" + host
+}
+
+// reachable replaces a wildcard host, which only a listener can use, with one of this machine's addresses.
+func reachable(address string, own []net.Addr) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
+		return address
+	}
+	return net.JoinHostPort(cmp.Or(addressForOthers(own), "localhost"), port)
+}
+
+// entrance is how a cluster is reached.
+type entrance struct {
+	opts    Options
+	routers string     // addresses for px client
+	ssh     string     // address of the SSH gateway; empty: none is known
+	own     []net.Addr // of this machine
+}
+
+func newEntrance(opts Options, routers string, own []net.Addr) entrance {
+	return entrance{opts, reachable(cmp.Or(opts.Public, routers), own), reachable(opts.SSH, own), own}
+}
+
+// entrance returns how the user's cluster is reached.
+func (a *app) entrance() entrance {
+	return newEntrance(a.opts, a.st.Connect.Router.String(), ownAddresses())
+}
+
+// remote returns the commands that work on other computers. flags are added to px client.
+func (e entrance) remote(user, flags string) (commands []string) {
+	if e.ssh != "" && (e.opts.Terminal != nil || !onlyHere(e.ssh)) {
+		commands = append(commands, sshCommand(e.ssh, user))
+	}
+	if e.opts.Terminal != nil || onlyHere(e.routers) {
+		return commands
+	}
+	client := "px client" + flags + " --router " + e.routers
+	switch e.opts.Trust {
+	case "":
+	case profile.TrustSystem:
+		client += " --tls"
+	default:
+		client += " --tls-ca ca.pem, and a copy of " + e.opts.Trust + " as ca.pem"
+	}
+	return append(commands, client)
+}
+
+// local returns the commands that work only on this computer. flags are added to px client.
+func (e entrance) local(user, flags string) (commands []string) {
+	if e.opts.Terminal != nil {
+		return nil
+	}
+	if e.ssh != "" && onlyHere(e.ssh) {
+		commands = append(commands, sshCommand(e.ssh, user))
+	}
+	if onlyHere(e.routers) {
+		commands = append(commands, commandAt(e.routers, e.opts.Trust, cmp.Or(e.opts.Command, "px")+" client"+flags))
+	}
+	return commands
+}
+
+// howIn tells how other users connect.
+func (e entrance) howIn() string {
+	if e.opts.Demo != nil {
+		return e.opts.Demo.HowIn
+	}
+	var sentences []string
+	remote := e.remote(anyUser, "")
+	if len(remote) > 0 {
+		sentences = append(sentences, "Others come in with "+strings.Join(remote, " or "))
+	}
+	if local := e.local(anyUser, " --user "+anyUser); len(local) > 0 {
+		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
+	}
+	_, port, _ := net.SplitHostPort(e.routers) //nolint:errcheck // px up listens there
+	// A certificate is only valid for certain addresses.
+	if host := addressForOthers(e.own); len(remote) == 0 && e.opts.Serves && host != "" && e.opts.Trust == "" {
+		there := net.JoinHostPort(host, port)
+		sentences = append(sentences, "For other computers, start "+cmp.Or(e.opts.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
+	}
+	return strings.Join(sentences, ". ")
+}
+
+// withCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log
+// in under the last name that was used on that computer.
+func (e entrance) withCode(user string) string {
+	if remote := e.remote(user, " --connect"); len(remote) > 0 {
+		return strings.Join(remote, " or ")
+	}
+	return strings.Join(e.local(user, " --connect"), " or ") + " (only this computer can reach the server)"
+}
