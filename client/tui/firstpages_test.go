@@ -19,7 +19,7 @@ func connectPages() map[string]state.State {
 		return st
 	}
 	taken := func(c *state.Connect) { c.Taken, c.Error = "ada", "the name ada belongs to somebody" }
-	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: howIn(Options{Serves: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")})}}
+	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: newEntrance(Options{Serves: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")}).howIn()}}
 	welcome = welcome.Apply(client.Joined{Room: "general", Users: []string{"ada"}, Count: 1, Description: "Everything and nothing"}).WithRooms([]comms.Room{{Name: "go"}, {Name: "music"}}).Open("general")
 	return map[string]state.State{
 		"welcome":     welcome,

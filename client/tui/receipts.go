@@ -22,14 +22,14 @@ type receipts struct {
 	room     string      // that was open then
 	keys     int         // attention.keys at that time
 
-	frame     frame // drawn last
-	stale     bool  // the next ping is due even if the frame has nothing new
-	pinging   bool  // a ping is unanswered
-	responded bool  // a ping has been answered this instant
+	frame     drawnFrame // drawn last
+	stale     bool       // the next ping is due even if the frame has nothing new
+	pinging   bool       // a ping is unanswered
+	responded bool       // a ping has been answered this instant
 }
 
-// frame is the state of the client at the moment when it was drawn.
-type frame struct {
+// drawnFrame is the state of the client at the moment when it was drawn.
+type drawnFrame struct {
 	st       state.State
 	calledAt time.Time
 }
@@ -41,7 +41,7 @@ func (a *app) needsReceipts() bool { return a.opts.Terminal != nil && a.opts.Ter
 func (a *app) noteFrame() {
 	if a.needsReceipts() {
 		a.noteMentions()
-		a.reads.receipts.frame = frame{a.st, a.reads.calledAt}
+		a.reads.receipts.frame = drawnFrame{a.st, a.reads.calledAt}
 	}
 }
 
@@ -124,7 +124,7 @@ func (a *app) requestReceipt() {
 }
 
 // takeReceipt records that the terminal has received a frame.
-func (a *app) takeReceipt(shown frame) {
+func (a *app) takeReceipt(shown drawnFrame) {
 	r := &a.reads.receipts
 	r.calledAt = shown.calledAt
 	for _, room := range shown.st.Rooms {
