@@ -27,7 +27,8 @@ type InputLine struct {
 
 // ReadLines sends the lines of from to lines, until from or ctx ends. Whatever from holds, each
 // line can be sent: it is what a terminal would show, without colours and with the last state of
-// a progress line, in valid UTF-8. Its error names the line that could not be read.
+// a progress line, in valid UTF-8. In an input without any LF, CR ends a line. The error names the line
+// that could not be read.
 func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) error {
 	in := bufio.NewReader(from)
 	// Only a byte that begins no text makes this wait for a second one.
@@ -38,7 +39,7 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
 		in = bufio.NewReader(textfile.NewReader(in)) // it is UTF-16
 	}
-	shown := shownLines{in: in}
+	shown := shownLines{in: bufio.NewReader(textfile.NewCRReader(in))}
 	for line := (InputLine{Number: 1}); ; {
 		if err == nil {
 			line.Text, line.More, err = shown.next()

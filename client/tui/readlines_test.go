@@ -42,6 +42,8 @@ func TestLinesAreReadAsATerminalShowsThem(t *testing.T) {
 		"sequences in one character":     {"\u009b31mred\u009b0m\n\u009d0;title\u009cback\n", "red|back"},
 		"a sequence without an end":      {"\x1b[31\nnext\n\x1b]0;title\nnext\n\x1b\nnext\x1b[", "|next|0;title|next||next"},
 		"a sequence in a sequence":       {"\x1b[3\x1b[31mred\n", "red"},
+		"CR-only line ends":              {"one\rtwo\r\x1b[1mthree\r", "one|two|three"},
+		"CR-only, last line unended":     {"one\rtwo", "one|two"},
 		"progress":                       {" 10%\r 50%\r100%\n", "100%"},
 		"progress with an end":           {" 10%\r100%\r\n 10%\r100%\r", "100%|100%"},
 		"progress that is erased":        {"load 10%\r\x1b[Kload 99%\r\x1b[2Kdone\nload\r\x1b[K", "done"},
