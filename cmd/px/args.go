@@ -10,19 +10,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// flagsFirst moves a command's flags in front of its arguments. People write flags
-// after arguments, too, where the library does not find them. Unknown flags
-// stay where they are. The text of a message has no flags: a word in it that is one
-// of px send's flags is an error, since it may be meant as either. A request for help
-// prints the command's help, whatever else stands on the line; the library would take
-// the first argument for the name of a command. A comment is left out, unless the command takes a
-// text: zsh, the shell of macOS, passes comments on that are typed or pasted.
+// flagsFirst moves a command's flags in front of its arguments, because the library stops parsing flags at the first
+// argument. Unknown flags move too, so that the library rejects them, unless they are part of free text (see isFreeText).
+// A known flag in the text of a message is an error, since it may be meant as either.
+//
+// A request for help prints the command's help, whatever else is on the line; the library would take the first argument
+// for the name of a command. A comment is dropped unless the command takes text: zsh, the shell of macOS, passes on
+// comments that are typed or pasted.
 func flagsFirst(app *cli.App, args []string) ([]string, error) {
 	if len(args) < 3 {
 		return args, nil
 	}
 	if args[1] == "help" || args[1] == "h" { // the library's help command has its own error and exit code for an unknown command
 		return []string{args[0], args[2], "--help"}, nil
+	}
+	if looksLikeFlag(args[1]) { // A flag of px itself, none of which takes a value, may precede the command.
+		rest, err := flagsFirst(app, args[1:])
+		return append(args[:1:1], rest...), err
 	}
 	command := app.Command(args[1])
 	if command == nil {
@@ -37,6 +41,9 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 		case args[i] == "#" && i+1 < len(args) && !takesText:
 			i = len(args)
 		case args[i] == "--":
+			if len(rest) > 0 && (!takesText || !isFreeText(command, len(rest))) {
+				i++ // After an argument, the library would treat the separator as another argument.
+			}
 			rest = append(rest, args[i:]...)
 			i = len(args)
 		case text && known && flagName(args[i]) == "id": // scripts send texts that have it
@@ -48,9 +55,11 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 			rest = append(rest, args[i])
 		case isHelp(args[i]):
 			return append(head, "--help"), nil
-		case known || len(rest) == 0 && strings.HasPrefix(args[i], "-") && args[i] != "-":
+		case takesValue && (i+1 == len(args) || args[i+1] == "--dry-run"): // An empty shell variable must not cancel a dry run.
+			return nil, usagef("%s requires a value; px %s --help lists the flags", args[i], command.Name)
+		case known || looksLikeFlag(args[i]) && !isFreeText(command, len(rest)):
 			flags = append(flags, args[i])
-			if takesValue && i+1 < len(args) {
+			if takesValue {
 				i++
 				flags = append(flags, args[i])
 			}
@@ -62,6 +71,21 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 		rest = nil // read standard input, as without a text; "-- -" sends a dash
 	}
 	return slices.Concat(head, flags, rest), nil
+}
+
+// looksLikeFlag reports whether arg begins with a dash. A single dash is an argument: it names a standard stream.
+func looksLikeFlag(arg string) bool { return strings.HasPrefix(arg, "-") && arg != "-" }
+
+// isFreeText reports whether the command's argument at index is text, which may begin with a dash: a message, search text,
+// or an emoji name such as -1. No command's first argument may.
+func isFreeText(command *cli.Command, index int) bool {
+	switch command.Name {
+	case "send", "search":
+		return index >= 1
+	case "edit", "react":
+		return index >= 2
+	}
+	return false
 }
 
 // knownFlag tells whether arg is a flag of the command, and whether its value
