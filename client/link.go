@@ -62,7 +62,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 	conn.SetIdle(silentFor)
 	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // ends the reads
 	switch {
-	case hello.Ticket == "" && (s.opts.Key != nil || s.opts.Vouch != nil): // a router's: shards take its ticket for a signature
+	case hello.Ticket == "" && hello.Client == "" && (s.opts.Key != nil || s.opts.Vouch != nil): // Only routers send a greeting to sign.
 		if hello, err = signed(conn, nc, hello, &s.opts); err != nil {
 			return err
 		}

@@ -16,7 +16,9 @@ func (c *conn) handle(command comms.Command, tag string) {
 	case comms.Hello:
 		c.hello(command, tag)
 	case comms.Locate:
-		c.answer(c.locate(command), tag)
+		if !c.endIfShardsReject() {
+			c.answer(c.locate(command), tag)
+		}
 	case comms.ListRooms:
 		c.answer(c.router.list(command), tag)
 	case comms.Renew:
@@ -131,6 +133,20 @@ func (c *conn) introduce(user, key string) error {
 	}
 	c.key, c.aware = key, true
 	return nil
+}
+
+// endIfShardsReject closes the connection of a client whose name every shard would reject, and reports whether it did. While
+// registration is closed, a guest without a name can log in to read the cluster's status, but cannot enter a room. Clients
+// treat a shard's rejection as temporary, so only the router can stop them from retrying.
+func (c *conn) endIfShardsReject() bool {
+	c.mu.Lock()
+	exempt, err := !c.aware || c.isOwn || c.hasSecret, c.router.opts.Names.CheckLogin(c.user, c.key)
+	c.mu.Unlock()
+	if exempt || err == nil || comms.Retryable(comms.AsError(err).Code) {
+		return false
+	}
+	c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.AsError(err).Code}), goodbyeWithin)
+	return true
 }
 
 // locate answers where a room should be served by now, and has the connection told when the shard

@@ -61,14 +61,11 @@ func printJSON(acts []comms.Act) error {
 
 // readActs returns the newest acts of operators, oldest first.
 func readActs(c *cli.Context, last int) (acts []comms.Act, err error) {
-	user := c.String("user")
-	var operator *operator
-	if user == "" {
-		if operator, err = newOperator(c); err != nil {
-			return nil, err
-		}
+	s, operator, err := logIn(c, c.String("user"))
+	if err != nil {
+		return nil, err
 	}
-	err = queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
+	err = askAndClose(c, s, "", func(ctx context.Context, s *client.Session) error {
 		for len(acts) < last {
 			ask := comms.ListActs{Limit: min(last-len(acts), comms.MaxPage)}
 			if len(acts) > 0 {

@@ -51,7 +51,7 @@ func deleteCommand() *cli.Command {
 			"The text is gone for all readers at once, and from the cluster's files within a day, but not from backups.\n" +
 			"With --user it is deleted in that name: by its author, or an owner of the room. Otherwise it takes the cluster's\n" +
 			"secret.",
-		Flags: append(secretFlags(), routerFlag(), authorFlag(), keyFlag(),
+		Flags: append(slices.Concat(secretFlags(), confirmFlags()), routerFlag(), authorFlag(), keyFlag(),
 			flag("from", "", "`NAME` of the person whose messages are deleted"),
 			timeFlag("last", 0, "delete what --from has said in this `TIME`, such as 10m or 2d")),
 		Action: runDelete,
@@ -76,12 +76,11 @@ func messageOf(c *cli.Context) (room string, seq uint64, err error) {
 func runDelete(c *cli.Context) error {
 	from, last, user := c.String("from"), c.Duration("last"), c.String("user")
 	var room string
-	var seqs []uint64
+	var seq uint64
 	var err error
 	switch {
 	case c.Args().Len() == 2 && from == "" && last == 0:
-		seqs = make([]uint64, 1)
-		room, seqs[0], err = messageOf(c)
+		room, seq, err = messageOf(c)
 	case c.Args().Len() == 1 && from != "" && last > 0:
 		room, err = roomName(c.Args().First())
 	default:
@@ -90,27 +89,17 @@ func runDelete(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if from != "" {
-		if err := confirm(c.Context, fmt.Sprintf("delete all that %s said in #%s in the last %s?", from, room, last)); err != nil {
-			return err
-		}
-	}
-	var operator *operator
-	if user == "" {
-		if operator, err = newOperator(c); err != nil {
-			return err
-		}
-	}
-	s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
+	s, operator, err := logIn(c, user)
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
 	d := deletion{c, s, operator, room}
+	var seqs []uint64
 	if from != "" {
-		seqs, err = client.SaidBy(room, from, time.Now().Add(-last), d.history)
+		seqs, err = d.confirmRecent(from, last)
 	} else {
-		seqs, err = d.parts(seqs[0])
+		seqs, err = d.confirmMessage(seq)
 	}
 	if err != nil {
 		return err
@@ -147,13 +136,33 @@ func (d *deletion) history(q comms.History) (page comms.HistoryPage, err error) 
 	return page, err
 }
 
-// parts returns the sequences of all parts of a message.
-func (d *deletion) parts(seq uint64) (seqs []uint64, err error) {
+// confirmRecent returns the sequence numbers of a user's recent messages, once their deletion is confirmed.
+func (d *deletion) confirmRecent(user string, last time.Duration) ([]uint64, error) {
+	since := time.Now().Add(-last)
+	seqs, err := client.SaidBy(d.room, user, since, d.history)
+	if err == nil {
+		err = confirm(d.c, "Do it?", fmt.Sprintf("this deletes all that %s posted in #%s in the last %s: %s", user, d.room, comms.InWords(last), count(len(seqs), "message")))
+	}
+	if err == nil && prompts(d.c) { // A flood continues while the prompt is open.
+		return client.SaidBy(d.room, user, since, d.history)
+	}
+	return seqs, err
+}
+
+// confirmMessage returns the sequence numbers of all parts of a message, once its deletion is confirmed.
+func (d *deletion) confirmMessage(seq uint64) (seqs []uint64, err error) {
 	records, err := client.PartsOf(d.room, seq, d.history)
+	if err != nil {
+		return nil, err
+	}
+	effect := fmt.Sprintf("#%s has no message %d to delete", d.room, seq)
+	if len(records) > 0 && records[0].User != "" {
+		effect = fmt.Sprintf("this deletes message %d in #%s, from %s: %.60q", seq, d.room, records[0].User, records[0].Content)
+	}
 	for _, rec := range records {
 		seqs = append(seqs, rec.Seq)
 	}
-	return seqs, err
+	return seqs, confirm(d.c, "Do it?", effect)
 }
 
 // delete deletes messages of the room.

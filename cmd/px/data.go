@@ -36,7 +36,7 @@ func findData(c *cli.Context) error {
 // arguments are. The others call findData, or readSecret, when they do.
 func findDataFirst(c *cli.Context) error {
 	switch c.Command.Name {
-	case "room", "people", "delete", "top":
+	case "room", "people", "delete", "top", "where":
 		return nil
 	case "drain", "secret":
 		if hasOtherSecret(c) {

@@ -48,7 +48,7 @@ func withRooms(c *cli.Context, since time.Time, do func(context.Context, *undoin
 	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), u.names); err != nil {
 		return err
 	}
-	if u.session, err = dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1}); err != nil {
+	if u.session, err = operator.connect(); err != nil {
 		return err
 	}
 	defer u.session.Close() //nolint:errcheck // never fails

@@ -36,7 +36,7 @@ func addDevice(c *cli.Context, name string) error {
 // giveCode prints a code for somebody who has lost all devices, as an operator. Their keys are taken off
 // the name at once: somebody may have found one of them.
 func giveCode(c *cli.Context, name string) error {
-	if err := confirm(c.Context, "Put out all devices and programs that log in as "+name+"?"); err != nil {
+	if err := confirm(c, "Remove them?", "this removes all devices of "+name+", and prints a recovery code"); err != nil {
 		return err
 	}
 	code := comms.NewDeviceCode()
@@ -121,7 +121,7 @@ func onName(c *cli.Context, name string, do func(context.Context, nameChanger) e
 	if err != nil {
 		return fmt.Errorf("this computer has no key for %s, and without one only operators can do that: %w", name, err)
 	}
-	return query(c, nil, "", func(ctx context.Context, s *client.Session) error {
+	return operator.query("", func(ctx context.Context, s *client.Session) error {
 		devices := func(ctx context.Context) ([]comms.Device, error) {
 			answer, err := operator.ask(ctx, s, comms.ListDevices{User: name})
 			list, _ := answer.(comms.DeviceList)

@@ -106,9 +106,25 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	}
 	var unreachable *client.UnreachableError
 	if errors.As(err, &unreachable) {
-		return nil, fmt.Errorf("%w (px up starts a cluster on this machine)", err)
+		return nil, fmt.Errorf("%w (%s)", err, routerHint(opts.Routers))
 	}
 	return s, err
+}
+
+// routerHint tells the user what to do when none of the tried routers answers. Only px client returns to its last router by
+// itself, because a script must not depend on where a user last chatted.
+func routerHint(tried []string) string {
+	hint := "select a router with --router ADDR, or start a cluster with px up"
+	last, trust := profile.LastRouters()
+	switch {
+	case last == "" || last == strings.Join(tried, ","):
+		return hint
+	case trust == profile.TrustSystem:
+		return hint + "; px client last used --router " + last + " --tls"
+	case trust != "":
+		return hint + "; px client last used --router " + last + " --tls-ca " + quoted(trust)
+	}
+	return hint + "; px client last used --router " + last
 }
 
 // explainLogin adds to the refusal of a login what to do if the name is the user's own.
@@ -160,6 +176,43 @@ func queryAs(c *cli.Context, user, room string, ask func(context.Context, *clien
 	if err != nil {
 		return err
 	}
+	return askAndClose(c, s, room, ask)
+}
+
+// queryPublic is query for a question that any guest may ask while registration is open. It logs in as --user if that is
+// set. Otherwise it falls back to the cluster secret if guests are rejected.
+func queryPublic(c *cli.Context, room string, ask func(context.Context, *client.Session) error) error {
+	err := queryAs(c, c.String("user"), room, ask)
+	if c.String("user") != "" || !isLoginRejected(err) {
+		return err
+	}
+	operator, noSecret := newOperator(c)
+	if noSecret != nil {
+		return err
+	}
+	return operator.query(room, ask)
+}
+
+// isLoginRejected reports whether a router rejected the login's name. For a generated guest name, that means that
+// registration is closed.
+func isLoginRejected(err error) bool {
+	var refused *client.RefusedError
+	return errors.As(err, &refused) && refused.Code == comms.CodeNameTaken
+}
+
+// withGuestHint adds the fix to the error of a command that was rejected because it logged in as a guest.
+func withGuestHint(action cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		err := action(c)
+		if c.String("user") == "" && isLoginRejected(err) {
+			return fmt.Errorf("%w (to log in with an account, add --user NAME)", err)
+		}
+		return err
+	}
+}
+
+// askAndClose runs the question of a query, then closes the session.
+func askAndClose(c *cli.Context, s *client.Session, room string, ask func(context.Context, *client.Session) error) error {
 	defer s.Close() //nolint:errcheck // never fails
 	wait := "waiting for the router's answer"
 	if room != "" {

@@ -137,7 +137,7 @@ func TestSendSaysWhatWasWrong(t *testing.T) {
 		want string
 	}{
 		"no shard":  {[]string{"--router", router, "--timeout", "4s"}, "px: #go could not be joined within 4s: nothing was sent: no shard serves just now; try again\n"},
-		"no router": {[]string{"--router", "127.0.0.1:1", "--timeout", "1s"}, "px: could not reach 127.0.0.1:1: connection refused (px up starts a cluster on this machine)\n"},
+		"no router": {[]string{"--router", "127.0.0.1:1", "--timeout", "1s"}, "px: could not reach 127.0.0.1:1: connection refused (select a router with --router ADDR, or start a cluster with px up)\n"},
 	} {
 		start := time.Now() // of one command: together they leave a busy machine little time
 		out, errs, code := px(append(append([]string{"send", "--room", "go"}, c.args...), "hello")...)

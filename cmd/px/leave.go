@@ -31,8 +31,8 @@ func deletePerson(c *cli.Context, name string) error {
 	case user != name:
 		return usagef("px people delete takes the cluster's secret for other people's names, and no --user")
 	}
-	fmt.Fprintf(os.Stderr, "px: this asks the operators to delete all that %[1]s has said, and all that px knows about %[1]s; "+whatStays+"\n", name)
-	if err := confirm(c.Context, "Ask for it?"); err != nil {
+	effect := fmt.Sprintf("this asks the operators to delete all that %[1]s has said, and all that px knows about %[1]s; "+whatStays, name)
+	if err := logAndConfirm(c, "Ask for it?", effect); err != nil {
 		return err
 	}
 	err = queryAs(c, name, "", func(ctx context.Context, s *client.Session) error {
@@ -67,11 +67,11 @@ func (u *undoing) deletePerson(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "px: this deletes %s for ever, with all computers, hooks and roles, and %s, those of guests under that name, too; "+whatStays+"\n", name, sumOf(deeds))
+	effects := []string{fmt.Sprintf("this deletes %s for ever, with all computers, hooks and roles, and %s, those of guests under that name, too; "+whatStays, name, sumOf(deeds))}
 	if entry.Leaves == 0 && !entry.Gone {
-		fmt.Fprintf(os.Stderr, "px: %s has not asked for it\n", name)
+		effects = append(effects, name+" has not asked for it")
 	}
-	if err := confirm(ctx, "Do it?"); err != nil {
+	if err := logAndConfirm(u.operator.c, "Do it?", effects...); err != nil {
 		return err
 	}
 	if err := u.deleteEntry(ctx, name); err != nil {

@@ -42,7 +42,7 @@ func main() {
 // exitCode returns the exit code of a command that has ended with an error, and prints the error.
 func exitCode(ctx context.Context, err error, to io.Writer) int {
 	switch {
-	case err == nil:
+	case err == nil, errors.Is(err, errDryRun):
 		return 0
 	case errors.Is(err, errInterrupted), errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return exitInterrupted
@@ -82,6 +82,9 @@ func newApp() *cli.App {
 		OnUsageError: usageError,
 	}
 	withChecks(app.Commands)
+	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These log in as a guest by default.
+		app.Command(name).Action = withGuestHint(app.Command(name).Action)
+	}
 	return app
 }
 

@@ -130,10 +130,14 @@ func whereCommand() *cli.Command {
 		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
 		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (goes up\n" +
 			"each time a shard takes over the room).",
-		Flags: []cli.Flag{routerFlag(), jsonFlag("print an object")},
+		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object"),
+			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)
-			return query(c, err, room, func(ctx context.Context, s *client.Session) error {
+			if err != nil {
+				return err
+			}
+			return queryPublic(c, room, func(ctx context.Context, s *client.Session) error {
 				at, err := s.Where(ctx, room)
 				if err != nil {
 					return err
@@ -287,7 +291,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		return m.Role == string(membership.RoleShard) && m.Name != name && m.State == string(membership.StateActive)
 	}) {
 		fmt.Fprintln(os.Stderr, "px: no other shard is active: the rooms wait until one comes")
-		if err := confirm(c.Context, "Drain "+name+" all the same, and end the service?"); err != nil {
+		if err := confirmInteractive(c.Context, "Drain "+name+" all the same, and end the service?"); err != nil {
 			return err
 		}
 	}

@@ -25,7 +25,8 @@ type operator struct {
 	secret membership.Secret
 	dial   peer.Dial // to shards
 
-	answered atomic.Value // address of the shard that has answered last, a string; nil: none has
+	present  atomic.Pointer[[]byte] // secret.Present, for the goroutines of a session
+	answered atomic.Value           // address of the shard that has answered last, a string; nil: none has
 }
 
 // operatorFlags are those of commands for operators. --user has no variable: scripts that set PX_USER for px send use the
@@ -44,7 +45,51 @@ func newOperator(c *cli.Context) (*operator, error) {
 		return nil, err
 	}
 	toShards, err := memberDial(c)
-	return &operator{c: c, secret: secret, dial: toShards}, err
+	o := &operator{c: c, dial: toShards}
+	o.setSecret(secret)
+	return o, err
+}
+
+// setSecret replaces the secret, also for the connections that an open session makes later.
+func (o *operator) setSecret(secret membership.Secret) {
+	o.secret = secret
+	o.present.Store(&secret.Present)
+}
+
+// connect opens a session that authenticates with the secret, so that the registration policy does not apply to it and
+// it is not listed among recent logins. If the router rejects that, it logs in as a guest: older routers accept no operator,
+// and a wrong secret is reported by the first shard that is asked.
+func (o *operator) connect() (*client.Session, error) {
+	c := o.c
+	hello := func(comms.Hello, string, []byte) comms.Hello { return app.OperatorHello(*o.present.Load()) }
+	s, err := dial(c.Context, c, c.String("router"), client.Options{Vouch: hello, Dial: o.dial, EventBuffer: -1})
+	if refused := (*client.RefusedError)(nil); errors.As(err, &refused) {
+		return dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
+	}
+	return s, err
+}
+
+// query is like the function query, but authenticates with the secret.
+func (o *operator) query(room string, ask func(context.Context, *client.Session) error) error {
+	s, err := o.connect()
+	if err != nil {
+		return err
+	}
+	return askAndClose(o.c, s, room, ask)
+}
+
+// logIn opens a session as user, or with the cluster secret if user is empty. Only then is the operator not nil.
+func logIn(c *cli.Context, user string) (*client.Session, *operator, error) {
+	if user != "" {
+		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
+		return s, nil, err
+	}
+	o, err := newOperator(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	s, err := o.connect()
+	return s, o, err
 }
 
 // decidesWithin is how long a shard may take to carry out a command before another one is asked: it

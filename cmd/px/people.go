@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,11 @@ func peopleCommand() *cli.Command {
 		Action: func(c *cli.Context) error {
 			do := c.Args().First()
 			run, takesName := ofName[do]
+			if !slices.Contains([]string{"out", "delete", "code", "on"}, do) {
+				if err := rejectDryRun(c, "out, delete, code and on"); err != nil {
+					return err
+				}
+			}
 			switch {
 			case do == "on" && c.Args().Len() == 1:
 				return turnPeopleOn(c)
@@ -143,7 +149,7 @@ func changeName(c *cli.Context, change comms.ChangeName) error {
 	if err != nil {
 		return err
 	}
-	return query(c, nil, "", func(ctx context.Context, s *client.Session) error { return operator.change(ctx, s, change) })
+	return operator.query("", func(ctx context.Context, s *client.Session) error { return operator.change(ctx, s, change) })
 }
 
 // listPeople prints all names that belong to somebody, are kept or blocked.

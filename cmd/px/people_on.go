@@ -33,7 +33,7 @@ func turnPeopleOn(c *cli.Context) error {
 		if err := tellReserved(c, log); err != nil {
 			return err
 		}
-		if err := confirm(c.Context, "Have you made a backup? The first release cannot open these data afterwards. Go on?"); err != nil {
+		if err := confirm(c, "Have you made a backup? Go on?", "this enables accounts; the first release cannot open these data afterwards"); err != nil {
 			return err
 		}
 		if err := log.SetVersion(c.Context, roomlog.VersionFacts); err != nil {

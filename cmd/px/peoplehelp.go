@@ -55,6 +55,7 @@ func peopleFlags() []cli.Flag {
 		under("For claim:",
 			&cli.StringFlag{Name: "code", Usage: "`CODE` that another computer of yours shows, or that of an invitation"},
 			&cli.StringFlag{Name: "same-as", Usage: "`ADDRESS` at which px knows this cluster: the name is yours there. Be sure: a stranger's router could speak in your name"}),
+		under("For code, delete, on and out:", confirmFlags()...),
 		under("For door:", doorFlags()...),
 		under("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}),
 		under("For operators:", operatorFlags()...),

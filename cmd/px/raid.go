@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -38,14 +37,14 @@ func putOut(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(os.Stderr, "px: this puts out %s (%s), and deletes what they did in the last %s: %s\n", count(len(names), "name"), some(names), comms.InWords(c.Duration("last")), sumOf(deeds)+alone(deeds))
+		effects := []string{fmt.Sprintf("this puts out %s (%s), and deletes what they did in the last %s: %s", count(len(names), "name"), some(names), comms.InWords(c.Duration("last")), sumOf(deeds)+alone(deeds))}
 		if len(older) > 0 {
-			fmt.Fprintf(os.Stderr, "px: %s came, too, with older names, and stay (%s); name them to put them out\n", count(len(older), "other"), some(older))
+			effects = append(effects, fmt.Sprintf("%s came, too, with older names, and stay (%s); name them to put them out", count(len(older), "other"), some(older)))
 		}
 		if len(typed) == 0 {
-			fmt.Fprintln(os.Stderr, "px: in a young cluster, friends' names are new, too; px people out eve puts out eve alone")
+			effects = append(effects, "in a young cluster, friends' names are new, too; px people out eve puts out eve alone")
 		}
-		if err := confirm(ctx, "Do it?"); err != nil {
+		if err := logAndConfirm(c, "Do it?", effects...); err != nil {
 			return err
 		}
 		if err := u.block(ctx, names); err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -44,18 +45,27 @@ func roomCommand() *cli.Command {
 		Name: "room", Usage: "show or change who owns a room, who is banned and who speaks",
 		UsageText:   "px room [OPTIONS] ROOM [WORD ...]\nexample: px room general ban eve 2d",
 		Description: roomHelp,
-		Flags:       append(append(secretFlags(), routerFlag(), jsonFlag("print an object")), operatorFlags()...),
+		Flags:       slices.Concat(secretFlags(), []cli.Flag{routerFlag(), jsonFlag("print an object")}, operatorFlags(), confirmFlags()),
 		Action: func(c *cli.Context) error {
 			if !c.Args().Present() {
 				return usagef("px room takes a room; px room --help shows an example")
 			}
 			room, err := roomName(c.Args().First())
-			if err != nil || c.Args().Len() == 1 {
-				return query(c, err, room, func(ctx context.Context, s *client.Session) error { return showRoom(ctx, c, s, room) })
+			if err != nil {
+				return err
+			}
+			if c.Args().Len() == 1 {
+				if err := rejectDryRun(c, roomDryRuns); err != nil {
+					return err
+				}
+				return showRoom(c, room)
 			}
 			facts, err := state.OwnerFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
 			if err != nil {
 				return usagef("%s; px room --help lists what can be done", err)
+			}
+			if err := confirmRoomChange(c, room, facts[0]); err != nil {
+				return err
 			}
 			for _, fact := range facts {
 				if err := changeRoom(c, room, fact); err != nil {
@@ -68,8 +78,8 @@ func roomCommand() *cli.Command {
 }
 
 // showRoom prints what is known about a room.
-func showRoom(ctx context.Context, c *cli.Context, s *client.Session, room string) error {
-	facts, err := factsOf(ctx, c, s, room)
+func showRoom(c *cli.Context, room string) error {
+	facts, err := factsOf(c, room)
 	if err != nil {
 		return err
 	}
@@ -133,27 +143,54 @@ func speakWords(value string) string {
 	return "everybody"
 }
 
-// factsOf returns the facts about a room. Those of a private one are for operators.
-func factsOf(ctx context.Context, c *cli.Context, s *client.Session, room string) ([]comms.Fact, error) {
-	if !comms.IsPrivate(room) {
-		return s.Facts(ctx, room)
+// factsOf returns the settings of a room. For a private room it uses the cluster secret, or --user if there is no secret.
+func factsOf(c *cli.Context, room string) (facts []comms.Fact, err error) {
+	if comms.IsPrivate(room) {
+		operator, err := newOperator(c)
+		if err == nil {
+			err = operator.query(room, func(ctx context.Context, s *client.Session) error {
+				answer, err := operator.ask(ctx, s, comms.ListFacts{Room: room})
+				list, _ := answer.(comms.RoomFacts)
+				facts = list.Facts
+				return err
+			})
+			return facts, err
+		}
+		if c.String("user") == "" {
+			return nil, err
+		}
 	}
-	operator, err := newOperator(c)
-	if err != nil {
-		return nil, err
+	err = queryPublic(c, room, func(ctx context.Context, s *client.Session) (err error) {
+		facts, err = s.Facts(ctx, room)
+		return err
+	})
+	return facts, err
+}
+
+// roomDryRuns names the actions of px room that delete data.
+const roomDryRuns = "close and history TIME"
+
+// confirmRoomChange calls confirm if setting the fact deletes messages.
+func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
+	var effect string
+	switch removes := state.Removes(fact); {
+	case fact.Key == comms.FactClosed:
+		effect = "this closes #" + room + " permanently and deletes all its messages"
+	case removes != "":
+		effect = "in #" + room + ", " + removes
+	default:
+		return rejectDryRun(c, roomDryRuns)
 	}
-	answer, err := operator.ask(ctx, s, comms.ListFacts{Room: room})
-	facts, _ := answer.(comms.RoomFacts)
-	return facts.Facts, err
+	if c.Bool("dry-run") { // A dry run fails like the real one if the room does not exist.
+		if _, err := factsOf(c, room); err != nil {
+			return err
+		}
+	}
+	return confirm(c, "Do it?", effect)
 }
 
 // changeRoom sets a fact about a room, in the name of --user or with the cluster's secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
-	if removes := state.Removes(fact); removes != "" {
-		if err := confirm(c.Context, "In #"+room+", "+removes+". Do it?"); err != nil {
-			return err
-		}
-	}
 	if user := c.String("user"); user != "" {
 		return queryAs(c, user, room, func(ctx context.Context, s *client.Session) error {
 			if err := s.SetFactBecause(ctx, room, fact, c.String("why")); err != nil {
@@ -166,12 +203,7 @@ func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 	if err != nil {
 		return err
 	}
-	if fact.Key == comms.FactClosed {
-		if err := confirm(c.Context, "Close #"+room+" for ever? Nobody can enter it then, and all that was said there is deleted."); err != nil {
-			return err
-		}
-	}
-	return query(c, nil, room, func(ctx context.Context, s *client.Session) error {
+	return operator.query(room, func(ctx context.Context, s *client.Session) error {
 		if err := operator.setFact(ctx, s, room, fact); err != nil {
 			return err
 		}

@@ -22,13 +22,12 @@ func exportPerson(c *cli.Context, name string) error {
 	if user != "" && user != name {
 		return usagef("px people export takes the cluster's secret for other people's names, and no --user")
 	}
-	var operator *operator
 	if user == "" {
-		if operator, err = newOperator(c); err != nil {
+		if _, err := readSecret(c); err != nil {
 			return fmt.Errorf("this computer has no key for %s, and without one it takes the cluster's secret: %w", name, err)
 		}
 	}
-	s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
+	s, operator, err := logIn(c, user)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func searchCommand() *cli.Command {
 			"--json prints the same objects as px tail. A text that has a flag of px search goes behind a --, as\n" +
 			"in px search -- general --json.",
 		Flags: []cli.Flag{
-			routerFlag(), flag("user", "", "`NAME` to use in a private room (default: the one in px client)"), keyFlag(),
+			routerFlag(), flag("user", "", "`NAME` to use (default: a guest name; in a private room, the one in px client)"), keyFlag(),
 			&cli.BoolFlag{Name: "all", Usage: "search all rooms", EnvVars: []string{env("all")}},
 			&cli.IntFlag{Name: "limit", Usage: "stop after `N` messages", DefaultText: "all", EnvVars: []string{env("limit")}},
 			jsonFlag("print an object for each message"),
@@ -46,7 +46,7 @@ func runSearch(c *cli.Context) error {
 	if err := comms.CheckSearchText(text); err != nil {
 		return usagef("%s", err)
 	}
-	s, err := connectFor(c.Context, c, room, client.Options{EventBuffer: -1})
+	s, err := connectFor(c.Context, c, room, client.Options{User: c.String("user"), EventBuffer: -1})
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func secretCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			s, err := dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
+			s, err := o.connect()
 			if err != nil {
 				return err
 			}
@@ -202,7 +202,7 @@ func (s *secretChange) save(step string, secret membership.Secret) error {
 		err = secret.Save(s.file)
 	}
 	if err == nil {
-		s.secret = secret
+		s.setSecret(secret)
 	}
 	return err
 }

@@ -27,14 +27,19 @@ func dialAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []b
 	}
 	conn = comms.NewClientConn(nc)
 	stop = context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends the reads
-	ticket, _ := comms.NewKeys(secret).Issue(comms.AsOperator, comms.OperatorUser, time.Now())
-	err = conn.WriteCommand(comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: thisAccount()}, command)
+	err = conn.WriteCommand(OperatorHello(secret), command)
 	if err != nil {
 		stop()
 		conn.Close() //nolint:errcheck // the first error counts
 		return nil, nil, err
 	}
 	return conn, stop, nil
+}
+
+// OperatorHello returns the hello that authenticates with the cluster secret at a router or shard.
+func OperatorHello(secret []byte) comms.Hello {
+	ticket, _ := comms.NewKeys(secret).Issue(comms.AsOperator, comms.OperatorUser, time.Now())
+	return comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: thisAccount()}
 }
 
 // thisAccount tells apart who uses the cluster's secret: comms.Act has it as Device.
