@@ -14,15 +14,15 @@ import (
 // maxTold is how many people hear of a report.
 const maxTold = 3
 
-// Report tells the owners of a room of a message there, each alone, or the cluster's operators if the room has no owner.
-// why may be "". It returns who was told. The session is in a conversation with them then, where they can answer.
+// Report tells the owners of a room of a message there, each alone, or the cluster's operators if the room has no owner who
+// can log in. why may be "". It returns who was told. The session is in a conversation with them then, where they can answer.
 func (s *Session) Report(ctx context.Context, room string, seq uint64, why string) (told []string, err error) {
 	facts, err := s.facts(ctx, room, comms.Person{})
 	if err != nil {
 		return nil, err
 	}
 	for _, fact := range facts.Facts {
-		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner {
+		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner && !slices.Contains(facts.Unreachable, user) {
 			told = append(told, user)
 		}
 	}
@@ -32,7 +32,7 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	}
 	switch {
 	case len(told) == 0:
-		return nil, errors.New("nobody is there to tell: the room has no owner, and the cluster no operator with a name")
+		return nil, errors.New("nobody is there to tell: the room has no owner who can log in, and the cluster no operator with a name")
 	case !slices.ContainsFunc(told, isOther):
 		return nil, errors.New("reports from here go to you alone")
 	}

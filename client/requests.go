@@ -70,6 +70,8 @@ func subject(e comms.Event) (room, tag string) {
 		return "", e.Tag
 	case comms.ActList:
 		return "", e.Tag
+	case comms.InvitationList:
+		return "", e.Tag
 	case comms.SaidPage:
 		return "", e.Tag
 	case comms.Error:

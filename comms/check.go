@@ -244,7 +244,7 @@ func CheckCommand(c Command) error {
 		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite) && len(hash) != sha256.Size {
 			return errorf(CodeBadField, "\"code\" is no hash of a device code")
 		}
-		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
+		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
 			return errorf(CodeBadField, "nothing that can be done to a name is called %q", clip(c.Do))
 		}
 		if lasts, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && lasts <= 0 { //nolint:errcheck // 0, too
@@ -287,6 +287,8 @@ func CheckCommand(c Command) error {
 		return optionalID(c.Tag)
 	case Call:
 		return cmp.Or(CheckOwnName(c.User), CheckUserName(c.By), CheckRoomName(c.Room), CheckDescription(c.Text), optionalID(c.Tag))
+	case ListInvitations:
+		return optionalID(c.Tag)
 	case ListDevices:
 		return cmp.Or(CheckOwnName(c.User), optionalID(c.Tag))
 	case ListSaid:

@@ -221,6 +221,8 @@ type RoomFacts struct {
 
 	Operators []string `json:"operators,omitempty"` // some of the cluster's, whom people can ask
 
+	Unreachable []string `json:"unreachable,omitempty"` // owners of the room who cannot log in, such as blocked ones
+
 	Tag string `json:"tag,omitempty"`
 }
 

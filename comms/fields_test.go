@@ -64,7 +64,7 @@ func TestAnswerRepeatsTheTagOfAnyCommand(t *testing.T) {
 	for _, c := range commands {
 		line := string(AppendCommand(nil, c))
 		switch c.(type) {
-		case History, ListRooms, SearchRoom, SetFact, ListFacts, ChangeName, ListDevices, ListActs, ListArrivals, Call, ListSaid:
+		case History, ListRooms, SearchRoom, SetFact, ListFacts, ChangeName, ListDevices, ListActs, ListArrivals, Call, ListSaid, ListInvitations:
 			continue // they have a field for it
 		}
 		line = strings.Replace(line, "}\r\n", `,"tag":"q.1"}`, 1)

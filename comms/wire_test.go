@@ -38,6 +38,7 @@ func samples() (commands []Command, events []Event) {
 		Call{User: "ada", Room: "go", By: "bob", Time: 1700000000000, Text: "ada: lunch?", Joins: true, Tag: "t"},
 		Hello{Version: 1, User: "ada", Key: "k", Sig: "x", Claim: true, Device: "ssh-ed25519-k7m2", From: "192.0.2.7"}, Hello{Version: 1, User: "ada", Ticket: "t", Sig: "x", From: "192.0.2.7", Client: "c"},
 		ListSaid{User: "ada", Tag: "t"}, ListSaid{User: "ada", From: Place{Partition: 3, Room: "go", Seq: 9}},
+		ListInvitations{Tag: "t"}, ChangeName{User: "ada", Do: RevokeInvitation, Value: "3f9c02b7e1", Tag: "t"},
 		ListKeys{User: "ada"}, ChangeName{User: OperatorUser, Do: SetHostKey, Value: "sealed", Tag: "t"},
 		ChangeName{User: OperatorUser, Do: ChangeSecret, Code: "u7RkUD8js21g5VjU", Value: SecretUse + " k3f9q2x7 p8ndZ4wc", Tag: "t"},
 	}
@@ -57,6 +58,7 @@ func samples() (commands []Command, events []Event) {
 		HistoryPage{Room: "go", Records: []Record{{Kind: KindMessage, Seq: 1, Epoch: 1, User: "ada", ID: "x.1", Time: 5, Content: "hi"}}, Head: 1, Epoch: 2, More: true, Tag: "t"},
 		HistoryPage{Room: "go", Records: []Record{{Kind: KindMessage, Seq: 1, Epoch: 1, User: "ada", ID: "x.3", Time: 5, Content: "asks: lunch?", Fields: `"kind":"poll","ends":5`}}, Head: 1, Epoch: 2},
 		SearchPage{Room: "go", Records: []Record{{Kind: KindMessage, Seq: 4, Epoch: 1, User: "ada", ID: "x.1", Time: 5, Content: "Lunch?"}}, From: 2, Time: 3, Epoch: 2, Tag: "t"},
+		InvitationList{[]Invitation{{ID: "3f9c02b7e1", By: "eve", Uses: 5, Used: 1, Expires: 1700000000000, Suspended: "its author is blocked"}}, "t"},
 		HistoryCut{Room: "go", At: 7},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "shard", Name: "s1", Boot: "b", Ticket: "t", Expires: 5},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c"},

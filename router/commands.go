@@ -31,6 +31,8 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.answer(c.changeName(command), tag)
 	case comms.ListDevices:
 		c.answer(c.listDevices(command), tag)
+	case comms.ListInvitations:
+		c.answer(c.listInvitations(), tag)
 	case comms.ListKeys:
 		c.answer(c.listKeys(command), tag)
 	case comms.ListActs:

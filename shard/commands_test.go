@@ -61,6 +61,8 @@ func TestAnswersRepeatTheTag(t *testing.T) {
 		{"", nil, comms.ListDevices{User: "eve"}, []string{"error"}},
 		{comms.AsOperator, nil, comms.ListActs{Limit: 1}, []string{"act_list"}},
 		{"", nil, comms.ListActs{Limit: 1}, []string{"error"}},
+		{comms.AsOperator, nil, comms.ListInvitations{}, []string{"invitation_list"}},
+		{"", nil, comms.ListInvitations{}, []string{"error"}},
 		{"", nil, comms.ListFacts{Room: "go"}, []string{"room_facts"}},
 		{comms.AsMember, nil, comms.Yield{Partition: 3, Name: "s2", Boot: "b"}, []string{"yielded"}},
 		{comms.AsMember, nil, comms.Offer{Partition: 3}, []string{"offered"}},

@@ -56,6 +56,8 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	switch {
 	case !e.Claimed:
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
+	case e.isBlocked() && c.Key != "" && !adds: // The owner asks. Blocking voids the code, so only an operator's later one adds a device.
+		return e.refuse(c.User)
 	case c.Do == comms.AdmitKey && known: // anybody can offer the key: to take it for proven would let them in without a code
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
 	case c.Do == comms.AddKey && known: // again, as the answer was lost

@@ -203,11 +203,11 @@ func (d *Directory) IsOperator(name, key string) bool {
 	return d.isOperator(name, key)
 }
 
-// Operators returns up to so many names of operators, sorted.
+// Operators returns up to so many names of operators who can log in, sorted.
 func (d *Directory) Operators(most int) (names []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	names = slices.Sorted(maps.Keys(d.operators))
+	names = slices.DeleteFunc(slices.Sorted(maps.Keys(d.operators)), func(name string) bool { return !d.canLogIn(name) })
 	return names[:min(most, len(names))]
 }
 
@@ -223,6 +223,8 @@ func (d *Directory) checkBy(c comms.ChangeName, e *Entry) error {
 	case !d.isOperator(c.By, c.Key):
 		return ErrNotOperator
 	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // else a bad one could remove all others
+		return nil
+	case c.Do == comms.RevokeInvitation:
 		return nil
 	case aboutHooks && (e.Tool || e.free()): // else one could speak as anybody
 		return nil
@@ -259,6 +261,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return changeDoor(c.Value, now)
 	case c.Do == comms.Invite:
 		return d.invite(c, now)
+	case c.Do == comms.RevokeInvitation:
+		return d.revokeInvitation(c)
 	case c.Do == comms.SetHostKey:
 		return d.changeHostKey(c)
 	case c.Do == comms.ChangeSecret:
@@ -284,7 +288,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.DeleteName && !e.Claimed:
 		err = &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
 	case c.Do == comms.DeleteName:
-		e.delete()
+		e.delete(d.isLive(d.invitations[e.via], now))
 	case c.Do == comms.UseName:
 		err = e.use(c.Key)
 	case c.Do == comms.UnclaimName:
@@ -300,9 +304,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		e.add(c.Key, c.Device, now)
 	case c.Do == comms.BlockName && c.Value != "":
 		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // comms has seen it
-		e.Closed = now.Add(lasts).UnixMilli()
+		e.Closed, e.code = now.Add(lasts).UnixMilli(), ""
 	case c.Do == comms.BlockName:
-		e.Blocked = true
+		e.Blocked, e.code = true, ""
 	case c.Do == comms.UnblockName:
 		e.Blocked, e.Closed = false, 0
 	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:

@@ -172,10 +172,10 @@ func errNobodyNew(now time.Time, door Door) error {
 func (d *Directory) checkNew(name, code string, now time.Time) error {
 	door := d.doorNow(now)
 	switch {
-	case code != "":
-		return d.checkInvitation(code, now)
 	case door.State == DoorShut:
 		return errNobodyNew(now, door)
+	case code != "":
+		return d.checkInvitation(code, now)
 	case door.State == DoorInvited:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is free, but new people need an invitation here: ask somebody who is in for a code"}
 	}

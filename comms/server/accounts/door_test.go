@@ -42,7 +42,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 		{"known", "bot old olga", " bad_code "},
 		{"known young:600000", "bot old hour-old olga", " bad_code "},
 		{"invited", "bot old invited olga", "name_taken bad_code "},
-		{"shut", "bot old olga", "name_taken bad_code "},
+		{"shut", "bot old olga", "name_taken name_taken "},
 		{fmt.Sprint("shut until:", now.Add(-time.Minute).UnixMilli()), "guest bot old hour-old invited olga", " bad_code "},
 	} {
 		if err := steps(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.SetDoor, Value: test.door}); err != nil {
@@ -50,10 +50,13 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 		}
 		invited := fmt.Sprint("invited-", i)
 		got := claim(fmt.Sprint("new-", i), "", 0) + " " + claim(fmt.Sprint("late-", i), "long ago", 0) + " "
-		if d.invitations["good"] = (invitation{by: "old", places: i + 1, until: now.Add(time.Hour)}); claim(invited, "good", 0) != "" {
-			t.Errorf("%s: a good invitation is refused", test.door)
+		d.invitations["good"] = invitation{by: comms.OperatorUser, places: d.cameBy("good") + 1, until: now.Add(time.Hour)}
+		if code := claim(invited, "good", 0); (code == "") == (test.door == DoorShut) {
+			t.Errorf("%s: a good invitation is answered %q", test.door, code)
 		}
-		if code := claim(invited+"-too", "good", 0); code != comms.CodeBadCode {
+		if test.door == DoorShut {
+			invited = "invited-3" // registered before the door was shut
+		} else if code := claim(invited+"-too", "good", 0); code != comms.CodeBadCode {
 			t.Errorf("%s: two come in with an invitation for one: %q", test.door, code)
 		}
 		if got != test.new {

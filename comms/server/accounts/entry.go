@@ -112,7 +112,10 @@ func (e *Entry) value() string {
 		words = append(words, fmt.Sprint(since, e.Since))
 	}
 	if e.InvitedBy != "" {
-		words = append(words, by+e.InvitedBy, via+e.via)
+		words = append(words, by+e.InvitedBy)
+	}
+	if e.via != "" {
+		words = append(words, via+e.via)
 	}
 	if e.code != "" {
 		words = append(words, fmt.Sprint(code, e.code, ":", e.codeUntil.Unix()))

@@ -23,6 +23,8 @@ type invitation struct {
 	by     string
 	places int
 	until  time.Time
+
+	revoked bool
 }
 
 // invitationMark begins the key of the fact that is an invitation; the hash of its code follows.
@@ -32,16 +34,23 @@ const invitationMark = "+"
 const (
 	by     = "by:"
 	places = "places:"
+
+	revoked = "revoked"
 )
 
 // String returns an invitation as records have it.
 func (i invitation) String() string {
-	return fmt.Sprint(by, i.by, " ", places, i.places, " ", until, i.until.UnixMilli())
+	text := fmt.Sprint(by, i.by, " ", places, i.places, " ", until, i.until.UnixMilli())
+	if i.revoked {
+		text += " " + revoked
+	}
+	return text
 }
 
 // parseInvitation reads what String has written. What it cannot read is good for nobody.
 func parseInvitation(text string) (i invitation) {
 	for _, word := range strings.Fields(text) {
+		i.revoked = i.revoked || word == revoked
 		kind, rest, _ := strings.Cut(word, ":")
 		number, _ := strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: nobody, or it has expired
 		switch kind + ":" {
@@ -60,12 +69,45 @@ func parseInvitation(text string) (i invitation) {
 func (d *Directory) checkInvitation(code string, now time.Time) error {
 	i, known := d.invitations[code]
 	switch {
-	case !known || now.After(i.until) || d.byFolded[Fold(i.by)].Gone:
+	case i.revoked, known && d.suspension(i, now) != "":
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended; ask for another one"}
+	case !known || !d.isLive(i, now):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "nobody has this name, and the code is no invitation that is good: one is good for a week. Check both"}
 	case d.cameBy(code) >= i.places:
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was used; ask for another one"}
 	}
 	return nil
+}
+
+// isLive reports whether an invitation has not ended permanently by expiry, revocation or the deletion of its author.
+func (d *Directory) isLive(i invitation, now time.Time) bool {
+	return !i.revoked && !now.After(i.until) && !d.byFolded[Fold(i.by)].Gone
+}
+
+// suspension returns why the author of an invitation has no right to it at present, or "". An invitation that only an
+// operator could make works only while its author is an operator.
+func (d *Directory) suspension(i invitation, now time.Time) string {
+	author := d.byFolded[Fold(i.by)]
+	switch {
+	case i.by == comms.OperatorUser, author.Gone:
+		return ""
+	case author.isBlocked():
+		return "its author is blocked"
+	case !author.Operator && (author.age(i.until.Add(-invitedFor)) < invitedFor || d.invitedBy(i.by, now) > maxInvited):
+		return "its author is no longer an operator"
+	}
+	return ""
+}
+
+// invitedBy returns how much of the weekly quota a user has spent. A revoked invitation counts with the uses that it had,
+// and at least as one, so that revoking cannot be used to store invitations without bound.
+func (d *Directory) invitedBy(user string, now time.Time) (count int) {
+	for _, i := range d.invitations {
+		if i.by == user && now.Before(i.until) {
+			count += max(i.places, 1)
+		}
+	}
+	return count
 }
 
 // cameBy counts the names that people have got with an invitation.
@@ -82,25 +124,22 @@ func (d *Directory) cameBy(code string) (n int) {
 // themselves invite nobody: else one troublemaker would bring in fifty, and each of them fifty more.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	e := d.byFolded[Fold(c.User)]
-	inCharge := c.Key == "" || d.isOperator(c.User, c.Key)
-	count := c.Places
-	for _, i := range d.invitations {
-		if i.by == c.User && now.Before(i.until) {
-			count += i.places
-		}
+	if c.Key == "" { // Its validity must not depend on the rights of whatever name came with the cluster's secret.
+		c.User = comms.OperatorUser
 	}
+	inCharge := c.Key == "" || d.isOperator(c.User, c.Key)
 	switch _, known := d.invitations[c.Code]; {
 	case c.Places < 1 || c.Places > MaxPlaces:
 		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation is for 1 to %d people", MaxPlaces)}
 	case known: // again, as the answer was lost
 		return fact, nil
 	case inCharge:
-	case e.indexOf(c.Key) < 0 || e.Name != c.User:
+	case e.indexOf(c.Key) < 0 || e.Name != c.User || e.isBlocked():
 		return fact, e.refuse(c.User)
 	case e.age(now) < invitedFor:
 		return fact, notAllowed("your name is less than a week old, and cannot invite others yet; ask an operator")
-	case count > maxInvited:
+	case d.invitedBy(c.User, now)+c.Places > maxInvited:
 		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d people a week; ask an operator for more", maxInvited)}
 	}
-	return comms.Fact{Key: invitationMark + c.Code, Value: invitation{c.User, c.Places, now.Add(invitedFor)}.String()}, nil
+	return comms.Fact{Key: invitationMark + c.Code, Value: invitation{by: c.User, places: c.Places, until: now.Add(invitedFor)}.String()}, nil
 }

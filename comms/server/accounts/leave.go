@@ -22,9 +22,13 @@ func (e *Entry) leave(c comms.ChangeName, now time.Time) error {
 	return nil
 }
 
-// delete leaves nothing of the entry but that the name is used up. Earlier versions know it as blocked.
-func (e *Entry) delete() {
-	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Gone: true}
+// delete leaves nothing of the entry but that the name is used up. Earlier versions know it as blocked. If the user's
+// invitation is still live, the entry keeps counting as one of its uses; otherwise the code would work again.
+func (e *Entry) delete(invitationIsLive bool) {
+	if !invitationIsLive {
+		e.via = ""
+	}
+	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Gone: true, via: e.via}
 }
 
 // IsGone reports whether the owner of a name was deleted.

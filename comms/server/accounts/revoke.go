@@ -1,0 +1,67 @@
+package accounts
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// maxListed is how many invitations a list has at most, so that it fits into comms.MaxEventFrame.
+const maxListed = 5000
+
+// InvitationID returns the identifier of the invitation whose code has this hash. It is short enough to type, and does
+// not reveal the code.
+func InvitationID(hash string) string {
+	sum := sha256.Sum256([]byte(hash))
+	return hex.EncodeToString(sum[:5])
+}
+
+// Invitations lists the unexpired invitations that have uses left, oldest first: those of one author, or all if author is "".
+func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	used := map[string]int{}
+	for _, e := range d.byFolded {
+		used[e.via]++
+	}
+	list := []comms.Invitation{}
+	for code, i := range d.invitations {
+		if author != "" && i.by != author || !d.isLive(i, now) || used[code] >= i.places {
+			continue
+		}
+		suspended := d.suspension(i, now)
+		if d.doorNow(now).State == DoorShut {
+			suspended = cmp.Or(suspended, "registration is closed")
+		}
+		list = append(list, comms.Invitation{ID: InvitationID(code), By: i.by, Uses: i.places, Used: used[code], Expires: i.until.UnixMilli(), Suspended: suspended})
+	}
+	slices.SortFunc(list, func(a, b comms.Invitation) int {
+		return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ID, b.ID))
+	})
+	return list[max(0, len(list)-maxListed):]
+}
+
+// revokeInvitation decides about a comms.RevokeInvitation, and returns the fact that its record sets. Without a key, the
+// change comes from an operator.
+func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err error) {
+	isOperator := c.Key == "" || d.isOperator(c.User, c.Key)
+	if e := d.byFolded[Fold(c.User)]; !isOperator && (e.Name != c.User || e.indexOf(c.Key) < 0 || e.isBlocked()) {
+		return fact, e.refuse(c.User)
+	}
+	for code, i := range d.invitations {
+		if code != c.Code && InvitationID(code) != c.Value || !isOperator && i.by != c.User {
+			continue
+		}
+		if i.revoked { // A retry after a lost response.
+			return fact, nil
+		}
+		// Older versions ignore the flag, and see an invitation without uses left.
+		i.revoked, i.places = true, d.cameBy(code)
+		return comms.Fact{Key: invitationMark + code, Value: i.String()}, nil
+	}
+	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation that you may revoke has this ID or code; list the invitations to find the ID"}
+}

@@ -1,0 +1,22 @@
+package router
+
+import (
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// listInvitations answers with the user's own invitations, or with all of them if the user is an operator.
+func (c *conn) listInvitations() comms.Event {
+	c.mu.Lock()
+	user, key := c.user, c.key
+	c.mu.Unlock()
+	if key == "" {
+		return comms.Error{Code: comms.CodeNotAllowed, Message: "only registered users have invitations; register a name first"}
+	}
+	c.router.readNames(c.ctx) // the user may have changed them just now
+	if c.router.opts.Names.IsOperator(user, key) {
+		user = ""
+	}
+	return comms.InvitationList{Invitations: c.router.opts.Names.Invitations(user, time.Now())}
+}
