@@ -5,8 +5,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"log/slog"
-
-	"positivity-exchange/resources/textfile"
 )
 
 // Authorities are the certificate authorities that a member trusts when it dials. When
@@ -38,13 +36,17 @@ func Roots(caFile string) (*tls.Config, error) {
 	if caFile == "" {
 		return config, nil
 	}
-	pem, err := textfile.ReadPEM(caFile)
+	file, err := readPEM(caFile)
 	if err != nil {
 		return nil, fmt.Errorf("TLS authorities: %w", err)
 	}
+	certs, err := file.certificates()
+	if len(certs) == 0 { // one unusable entry does not invalidate a bundle
+		return nil, fmt.Errorf("TLS authorities: %s holds no certificate in PEM: %w", caFile, err)
+	}
 	config.RootCAs = x509.NewCertPool()
-	if !config.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("TLS authorities: %s holds no certificate in PEM", caFile)
+	for _, cert := range certs {
+		config.RootCAs.AddCert(cert)
 	}
 	return config, nil
 }
