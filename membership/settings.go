@@ -50,7 +50,7 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 		for port := firstPort; port < firstPort+1000; port++ {
 			ports = append(ports, port)
 		}
-		return "127.0.0.1", ports, nil
+		return Loopback(), ports, nil
 	}
 	host, text, err := net.SplitHostPort(bind)
 	if err != nil {
@@ -60,7 +60,7 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 	if err != nil || port < 0 || port > 65535 {
 		return "", nil, fmt.Errorf("gossip address %q: the port must be 0 to 65535", bind)
 	}
-	if host == "" {
+	if host = bindHost(host); host == "" {
 		return "0.0.0.0", []int{port}, nil
 	}
 	if host, err = address(host, nil); err != nil {
@@ -80,7 +80,7 @@ func address(host string, like net.IP) (string, error) {
 }
 
 // addresses are the IP addresses of a host. If it has both IPv4 and IPv6 addresses,
-// they are those of like's family; without like, IPv4.
+// they are those of like's family; without like, IPv4, except on an IPv6-only host.
 func addresses(ctx context.Context, host string, like net.IP) ([]string, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []string{ip.String()}, nil
@@ -95,7 +95,7 @@ func addresses(ctx context.Context, host string, like net.IP) ([]string, error) 
 	for _, ip := range found {
 		ip = ip.Unmap()
 		all = append(all, ip.String())
-		if ip.Is4() == (like == nil || like.To4() != nil) {
+		if ip.Is4() == (like == nil && !ipv6Only() || like.To4() != nil) {
 			alike = append(alike, ip.String())
 		}
 	}

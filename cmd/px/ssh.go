@@ -110,7 +110,7 @@ func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer
 		}
 		s.former = former.Present
 	}
-	if s.listener, err = net.Listen("tcp", addr); err != nil {
+	if s.listener, err = membership.Listen(addr); err != nil {
 		return nil, fmt.Errorf("%w: name another address, or port 0 for any free one", err)
 	}
 	opts.Command = runScript

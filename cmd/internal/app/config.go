@@ -163,7 +163,7 @@ func (c Config) bind(addr string) (net.Listener, error) { return c.listenOn("--h
 
 // listenOn listens on the address that a flag names.
 func (c Config) listenOn(flag, addr string) (net.Listener, error) {
-	listen := func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+	listen := membership.Listen
 	if c.Network != nil {
 		listen = c.Network.Listen
 	}
@@ -186,7 +186,7 @@ func (c Config) listen(addr string) (net.Listener, string, error) {
 	}
 	advertise := c.Advertise
 	if host, _, err := net.SplitHostPort(ln.Addr().String()); err == nil && isUnspecified(host) && c.Public != "" && advertise == "" {
-		advertise = cmp.Or(advertiseHost(c.Gossip), "127.0.0.1") // people come to Public, and other members reach this one where it gossips
+		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // people come to Public, and other members reach this one where it gossips
 	}
 	public, err := publicAddr(addr, ln.Addr().String(), advertise)
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"positivity-exchange/membership"
 )
 
 // Options configures a Demo. Without them it listens on this machine alone.
@@ -127,7 +129,7 @@ func (d *Demo) open(ctx context.Context) (err error) {
 
 // withPort returns an address with a free port in the place of port 0: a router must know its public address before it listens.
 func withPort(addr string) (string, error) {
-	ln, err := net.Listen("tcp", addr)
+	ln, err := membership.Listen(addr)
 	if err != nil {
 		return "", fmt.Errorf("%w: name another address, or port 0 for any free one", err)
 	}
