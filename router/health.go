@@ -99,6 +99,9 @@ func (r *Router) unready() string {
 	case <-r.ready:
 		return ""
 	default:
+		if r.watches.waitsForUnreachable(r.opts.Gossip) {
+			return "" // one usable shard is enough, and a fault names the other
+		}
 		return "the shards have not reported all rooms yet, " + r.missing()
 	}
 }

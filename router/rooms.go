@@ -12,8 +12,14 @@ import (
 
 // watchShard has a shard report its rooms, until ctx ends.
 func (r *Router) watchShard(ctx context.Context, m membership.Member) {
+	defer r.watches.forget(m.Boot)
+	report := func(p comms.RoomReport) {
+		r.report(p)
+		r.watches.note(m.Boot, true)
+	}
 	for ctx.Err() == nil {
-		if err := r.opts.Peers.Watch(ctx, m.Client, whole(r.report)); err != nil {
+		if err := r.opts.Peers.Watch(ctx, m.Client, whole(report)); err != nil {
+			r.watches.note(m.Boot, false)
 			r.logger.Debug("watch rooms", "shard", m.Name, "err", err)
 		}
 		select {

@@ -95,7 +95,8 @@ type Router struct {
 	outdated map[int][]comms.Room // partitions reported since the directory was made, with the rooms that it has of them
 	failed   map[int]string       // why no shard can list the rooms of a partition, by partition
 
-	shards shardReports // what the shards last said of themselves
+	shards  shardReports // what the shards last said of themselves
+	watches watches
 }
 
 // conn is one connection to the router. One goroutine at a time is its reader.
