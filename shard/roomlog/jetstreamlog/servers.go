@@ -73,6 +73,8 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 		return err
 	}
 	warnOfErasing(nc, o.Logger)
+	warnIfAnonymous := o.anonymousWarner()
+	warnIfAnonymous(nc)
 	opts, err := o.credentials(urls)
 	if err != nil {
 		return err
@@ -92,6 +94,7 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 			defer other.Close()
 			errs[i] = checkConnected(other)
 			warnOfErasing(other, o.Logger)
+			warnIfAnonymous(other)
 		})
 	}
 	wg.Wait()
