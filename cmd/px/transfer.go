@@ -66,8 +66,10 @@ func importCommand() *cli.Command {
 	return &cli.Command{
 		Name: "import", Usage: "load an export into a new, empty cluster", UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --without-rest\nexample: px import rooms.jsonl",
 		Description: "FILE may be - for standard input. No shard of the cluster may run meanwhile. Everything that was loaded is\n" +
-			"read back and compared. If it is interrupted, the same command continues. px serves the rooms only once it has ended.",
-		Flags: append(transferFlags(), &cli.BoolFlag{
+			"read back and compared. If it is interrupted, the same command continues. px serves the rooms only once it has ended.\n\n" +
+			"If the backup's secret is given and the restored cluster gets another one, the cluster keeps its identity and its SSH\n" +
+			"host key, and all operator roles are revoked.",
+		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
 			Name: "without-rest", Usage: "end an interrupted import with the rooms that it has loaded",
 		}),
 		Action: func(c *cli.Context) error {
@@ -85,7 +87,7 @@ func importCommand() *cli.Command {
 				}
 				defer in.Close() //nolint:errcheck // only read
 			}
-			return runTransfer(c, "imported", openToImport(app.OpenLog), func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+			return runImport(c, "imported", app.OpenLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 				return transfer.Import(ctx, log, in, opts)
 			})
 		},
@@ -97,7 +99,7 @@ func endImport(c *cli.Context) error {
 	if err := noArgs(c); err != nil {
 		return err
 	}
-	return runTransfer(c, "imported, without the rest:", openToImport(openStored), func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+	return runImport(c, "imported, without the rest:", openStored, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 		return transfer.EndWithoutRest(ctx, log, opts)
 	})
 }

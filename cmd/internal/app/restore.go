@@ -1,0 +1,97 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+)
+
+// ErrNoAccounts is returned by Rekey for the first release's data, which has no place for the cluster's identity.
+var ErrNoAccounts = errors.New("the backup was made before accounts were enabled")
+
+// Rekeyed describes what Rekey has done.
+type Rekeyed struct {
+	Revoked     []string // users who had the operator role
+	HostKeyLost bool     // the backup has an SSH host key that neither secret decrypts
+}
+
+// Reseal returns the stored SSH host key encrypted with secret instead of one of the former secrets.
+type Reseal func(stored string, former membership.Secret, secret []byte) (string, error)
+
+// Rekey rotates the secret of a log that was just imported and that no node uses yet, so that the restored cluster
+// never accepts the secret of the backup. The cluster keeps its identity and its SSH host key. All operator roles are
+// revoked, because the backup does not show who has left since.
+func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secret, reseal Reseal) (done Rekeyed, err error) {
+	names := accounts.New()
+	if err := roomlog.ReadNames(ctx, log, membership.Partition(accounts.Room), names); err != nil {
+		return done, err
+	}
+	if !names.Given() {
+		return done, ErrNoAccounts
+	}
+	var records []roomlog.Record
+	add := func(did string, change comms.ChangeName) error {
+		now := time.Now()
+		fact, err := names.Change(change, now)
+		if err == nil && fact.Key != "" {
+			records = append(records, roomlog.Record{
+				Room: accounts.Room, Seq: names.UpTo().Seq + uint64(len(records)) + 1, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(), Time: now.UnixMilli(),
+				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: thisAccount(), Did: did, Why: "restore from a backup"}),
+			})
+		}
+		return err
+	}
+
+	formerKeys := KeysOf(former)
+	err = add("replaced the backup's secret", comms.ChangeName{
+		User: comms.OperatorUser, Do: comms.ChangeSecret,
+		Code: cmp.Or(names.Cluster(formerKeys.Secrets()), formerKeys.Cluster()), Value: comms.SecretDrop + " " + KeysOf(secret).Secrets(),
+	})
+	keys, keysErr := names.Keys(comms.OperatorUser)
+	if err = errors.Join(err, keysErr); keys.Host != "" {
+		sealed, sealErr := reseal(keys.Host, former, secret.Present)
+		if done.HostKeyLost = sealErr != nil; !done.HostKeyLost {
+			err = errors.Join(err, add("encrypted the SSH host key with the new secret",
+				comms.ChangeName{User: comms.OperatorUser, Do: comms.SetHostKey, Value: sealed, Code: comms.HashHostKey(keys.Host)}))
+		}
+	}
+	for _, entry := range names.All() {
+		if entry.Operator {
+			done.Revoked = append(done.Revoked, entry.Name)
+			err = errors.Join(err, add(comms.DismissName+" "+entry.Name, comms.ChangeName{User: entry.Name, Do: comms.DismissName}))
+		}
+	}
+	if err != nil {
+		return done, err
+	}
+	return done, appendNames(context.WithoutCancel(ctx), log, records)
+}
+
+// appendNames stores records of accounts.Room in one transaction, and creates the room if necessary.
+func appendNames(ctx context.Context, log roomlog.Log, records []roomlog.Record) error {
+	if len(records) == 0 {
+		return nil
+	}
+	partition := membership.Partition(accounts.Room)
+	if _, _, err := log.Head(ctx, partition, accounts.Room); errors.Is(err, roomlog.ErrNoRoom) {
+		records = append([]roomlog.Record{{Room: accounts.Room, Kind: roomlog.KindCreated, Time: records[0].Time}}, records...)
+	} else if err != nil {
+		return err
+	}
+	before, err := log.Owner(ctx, partition)
+	if err != nil {
+		return err
+	}
+	own, err := log.Acquire(ctx, partition, before, roomlog.Owner{Epoch: roomlog.NewEpoch(before.Epoch, time.Now()), Name: "restore", Boot: membership.NewBoot()})
+	if err != nil {
+		return err
+	}
+	err = log.Append(ctx, partition, own.Epoch, records)
+	return errors.Join(err, log.Release(ctx, partition, own.Epoch, roomlog.Release{}))
+}

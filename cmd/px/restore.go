@@ -1,0 +1,102 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/transfer"
+)
+
+// restoreFlags are the flags with which px import moves a backup to another secret.
+func restoreFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the export (default: the export's name plus .secret, if that file exists)"},
+		flag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else DIR/secret, which is generated if it is missing)"),
+	}
+}
+
+// importer is the part of px import that loads the rooms.
+type importer = func(context.Context, roomlog.Log, string, transfer.Options) (transfer.Summary, error)
+
+// runImport runs load. If the backup's secret is known, it then moves the cluster to the secret that it will use.
+func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, error), load importer) error {
+	former, err := readBackupSecret(c)
+	if err != nil {
+		return err
+	}
+	return runTransfer(c, done, openToImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+		sum, err := load(ctx, log, path, opts)
+		if err != nil || former.Present == nil {
+			return sum, err
+		}
+		if err := rekey(c, log, former, opts.Note); err != nil {
+			return sum, fmt.Errorf("the rooms were imported, but the secret cannot be replaced: %w; do not start px there, and repeat the import into an empty store", err)
+		}
+		return sum, nil
+	})
+}
+
+// readBackupSecret returns the secret that belongs to the export, or the zero Secret if there is none. It also checks
+// the new secret, so that a mistake is reported before a long import.
+func readBackupSecret(c *cli.Context) (membership.Secret, error) {
+	file, export := c.String("backup-secret"), c.Args().First()
+	if file == "" {
+		file = export + ".secret"
+		if _, err := os.Stat(file); export == "" || export == "-" || errors.Is(err, fs.ErrNotExist) {
+			return membership.Secret{}, nil
+		}
+	}
+	former, err := membership.ReadSecret("", file, "")
+	if err != nil {
+		return former, err
+	}
+	_, err = membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
+	if errors.Is(err, fs.ErrNotExist) && !hasOtherSecret(c) {
+		if err = nil; c.String("log") != "" { // a generated secret would not reach the other hosts
+			err = usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
+		}
+	}
+	return former, err
+}
+
+// rekey moves an imported cluster from the former secret to the one that the flags name, unless they are the same.
+func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(string, ...any)) error {
+	data, file, env := c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET")
+	secret, created, err := membership.LoadSecret(data, file, env)
+	if err != nil {
+		return err
+	}
+	if bytes.Equal(secret.Present, former.Present) {
+		note("the restored cluster has the backup's secret and operators; if an operator has left since, import again with a new secret")
+		return nil
+	}
+	if created {
+		note("generated a new secret in %s; do not overwrite it with an older one", membership.SecretFile(data, file, env))
+	}
+	done, err := app.Rekey(c.Context, log, former, secret, gateway.ResealHostKey)
+	if errors.Is(err, app.ErrNoAccounts) {
+		note("%v, so clients will see a different cluster unless its nodes use the backup's secret", err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if done.HostKeyLost {
+		note("the backup's secret does not decrypt its SSH host key; start px ssh with the right one as --former-secret, or with a new --host-key")
+	}
+	if len(done.Revoked) > 0 {
+		note("revoked the operator role of %s; grant it again to current operators with px people appoint NAME", strings.Join(done.Revoked, ", "))
+	}
+	return nil
+}
