@@ -1,10 +1,8 @@
 package shard
 
 import (
-	"maps"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"positivity-exchange/comms"
@@ -14,20 +12,23 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// An operator has shown the cluster's secret, or has a key of a name with that role. What operators do in rooms and to
-// names is kept in the room of the names, before it is done: see comms.Act.
+// An operator has shown the cluster's secret, or has a key of a name with that role. audit.go records what operators do.
 
 // takeCharge returns a function that carries out a command with the rights of an operator, for somebody who has that
 // role. It returns nil for all others, and for what takes the secret: private rooms stay private, and closing one
 // cannot be undone. Whoever edits or reacts says something, and operators do that like everybody else.
 func (q request) takeCharge(c comms.SetFact) func() {
 	inCharge := q.speaker.inCharge(c.Room)
-	_, deletes := comms.Fact{Key: c.Key}.Messages()
-	saysSomething := strings.HasPrefix(c.Key, comms.FactMessage) && !(deletes && c.Value == "")
-	if inCharge == nil || c.Key == comms.FactClosed || saysSomething {
+	if inCharge == nil || c.Key == comms.FactClosed || saysSomething(c) {
 		return nil
 	}
 	return func() { request{session: q.session, speaker: inCharge, tag: q.tag}.setFact(c) }
+}
+
+// saysSomething reports whether a command edits a message or reacts to one.
+func saysSomething(c comms.SetFact) bool {
+	_, deletes := comms.Fact{Key: c.Key}.Messages()
+	return strings.HasPrefix(c.Key, comms.FactMessage) && !(deletes && c.Value == "")
 }
 
 // inCharge returns the speaker with the rights of an operator in a room, or nil if the speaker has no such role there, or
@@ -55,50 +56,6 @@ func (who *speaker) whileOperator(c *room.Change) {
 	}
 }
 
-// noteAct keeps what somebody is about to do as an operator. Its error is one to refuse the command with.
-func (who *speaker) noteAct(c comms.SetFact) error {
-	s, did := who.session.server, actWords(c)
-	deletes := strings.HasPrefix(c.Key, comms.FactMessage)
-	if s.opts.ChangeName == nil || deletes && s.deletions.goesOn(who.User+did, time.Now()) {
-		return nil
-	}
-	err := s.opts.ChangeName(who.session.ctx, comms.ChangeName{User: who.User, Do: comms.NoteAct, Device: who.session.device, Did: did, Why: c.Why})
-	switch {
-	case err != nil && comms.AsError(err).Code == comms.CodeBadField:
-		s.logger.Warn("an older shard does not keep what operators do: update all", "did", did)
-	case err != nil:
-		return err
-	case deletes:
-		s.deletions.begin(who.User+did, time.Now())
-	}
-	return nil
-}
-
-// deletions are those that operators have begun within the last minute, by whom and where. One takes a command for each
-// hundred messages, and is kept as one act.
-type deletions struct {
-	mu sync.Mutex
-	at map[string]time.Time
-}
-
-// goesOn reports whether a deletion has begun lately.
-func (d *deletions) goesOn(which string, now time.Time) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	maps.DeleteFunc(d.at, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
-	return !d.at[which].IsZero()
-}
-
-// begin notes that a deletion begins.
-func (d *deletions) begin(which string, now time.Time) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.at == nil {
-		d.at = map[string]time.Time{}
-	}
-	d.at[which] = now
-}
-
 // placeWords says where something was done. Of a private room it does not: more people read that than may know who talks
 // to whom.
 func placeWords(room string) string {
@@ -111,6 +68,9 @@ func placeWords(room string) string {
 // actWords says what a command does, for comms.Act.
 func actWords(c comms.SetFact) string {
 	where := placeWords(c.Room)
+	if _, reacts := (comms.Fact{Key: c.Key}).Reaction(); reacts {
+		return "changed reactions" + where
+	}
 	if strings.HasPrefix(c.Key, comms.FactMessage) {
 		return "deleted messages" + where
 	}
@@ -146,6 +106,10 @@ func roleWords(user, role string) string {
 	switch role {
 	case comms.RoleBanned, comms.RoleMuted:
 		return role + " " + user
+	case comms.LiftBan:
+		return "unbanned " + user
+	case comms.LiftMute:
+		return "unmuted " + user
 	case comms.RoleMember:
 		return "made " + user + " a member"
 	case comms.RoleOwner:

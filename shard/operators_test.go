@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
@@ -22,7 +23,7 @@ func TestOnlyActsOfOperatorsAreKept(t *testing.T) {
 	opts.ChangeName = func(_ context.Context, c comms.ChangeName) error {
 		mu.Lock()
 		defer mu.Unlock()
-		if c.Do == comms.NoteAct {
+		if c.Do == comms.NoteAct && c.Value == string(roomlog.OutcomeDone) {
 			acts = append(acts, c.Did)
 		}
 		return nil

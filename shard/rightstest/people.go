@@ -14,12 +14,12 @@ const invited = "zoe"
 
 // users has the people by role. Those in owners have names of their own.
 var (
-	users  = map[string]string{"owner": "ada", "member": "meg", "person": "pia", "guest": "gus", "banned": "eve", "operator": "operator", "appointed": "olga"}
-	owners = []string{"ada", "pia", "eve", "olga", invited}
+	users  = map[string]string{"owner": "ada", "member": "meg", "person": "pia", "guest": "gus", "banned": "eve", "operator": "operator", "appointed": "olga", "muted": "max", "delegated": "dan"}
+	owners = []string{"ada", "pia", "eve", "olga", "max", "dan", invited}
 )
 
 // given is what an operator gives the people for their roles: values of comms.FactRole.
-var given = map[string]string{"owner": comms.RoleOwner, "member": comms.RoleMember, "banned": comms.RoleBanned}
+var given = map[string]string{"owner": comms.RoleOwner, "member": comms.RoleMember, "banned": comms.RoleBanned, "muted": comms.RoleMuted}
 
 // People are persons of all roles, and an operator that gives the roles.
 type People struct {
@@ -56,12 +56,19 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 		by.own = []uint64{by.say(), by.say()}
 		by.others = []uint64{victim.say(), victim.say(), victim.say()}
 		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(""), Value: comms.RoleMember})
+		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftBan), Value: comms.RoleBanned})
+		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftMute), Value: comms.RoleMuted})
 	}
-	for _, by := range p.byRole {
-		for _, room := range Rooms() {
+	for _, room := range Rooms() {
+		p.give(p.byRole["muted"], room, comms.RoleOwner)
+		for _, by := range p.byRole {
 			p.give(by, room, given[by.role])
 		}
+		if code := p.byRole["appointed"].do(comms.SetFact{Room: room, Key: comms.FactRole + users["delegated"], Value: comms.RoleOwner}); code != "" {
+			t.Fatalf("the appointed operator makes an owner of #%s: %s", room, code)
+		}
 	}
+	p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + invited, Value: comms.RoleOwner}) // so that all others can leave
 	p.do(comms.SetFact{Room: quiet, Key: comms.FactGuests, Value: "no"})
 	p.do(comms.SetFact{Room: closed, Key: comms.FactClosed, Value: "yes"})
 	return p
@@ -103,7 +110,7 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			by := p.byRole[role]
 			command := p.commandOf(row.act, by)
 			room := roomIfStored(command)
-			if !slices.Contains(Rooms(), room) || room == closed || role == "operator" {
+			if !slices.Contains(Rooms(), room) || room == closed || role == "operator" || role == "delegated" || row.afterDrop {
 				by.enter(room)
 				p.compare(row, role, by.do(command))
 				continue
@@ -115,6 +122,7 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			if opposite == given[role] {
 				opposite = ""
 			}
+			p.give(by, room, "") // A role does not lift a sanction.
 			p.give(by, room, opposite)
 			by.enter(room)
 			release := hold(room)

@@ -10,46 +10,56 @@ import (
 //
 // The owner, the person and the banned one have names of their own; the member and the guest do not.
 // Guests may not speak in the room, unless the act says otherwise. The operator has the cluster's secret, the appointed one
-// that role alone.
+// that role alone. The muted one is an owner who is muted. The delegated one is an owner whose role comes from the
+// appointed operator.
 const table = `
-                           owner        member       person       guest        banned       operator     appointed
-join                       yes          yes          yes          yes          no           yes          yes
-read the history           yes          yes          yes          yes          no           yes          yes
-search                     yes          yes          yes          yes          no           yes          yes
-list the roles             yes          yes          yes          yes          no           yes          yes
-locate                     yes          yes          yes          yes          yes          yes          yes
-create it again            room_exists  room_exists  room_exists  room_exists  no           room_exists  room_exists
-say                        yes          yes          yes          no           not_joined   yes          yes
-set the topic              yes          yes          yes          no           not_joined   yes          yes
-say where guests speak     yes          yes          yes          yes          not_joined   yes          yes
-set the topic there        yes          yes          yes          yes          not_joined   yes          yes
-react                      yes          yes          yes          no           no           yes          yes
-edit one's own             yes          no           yes          no           no           no           yes
-edit another's             no           no           no           no           no           no           no
-delete one's own           yes          no           yes          no           no           yes          yes
-delete another's           yes          no           no           no           no           yes          yes
-delete all of a person     yes          no           no           no           no           yes          yes
-make an owner              yes          no           no           no           no           yes          yes
-make a member              yes          no           no           no           no           yes          yes
-ban                        yes          no           no           no           no           yes          yes
-take a role                yes          no           no           no           no           yes          yes
-take a role that is none   yes          yes          yes          yes          no           yes          yes
-silence guests             yes          no           no           no           no           yes          yes
-publish it                 yes          no           no           no           no           yes          yes
-invite a person            yes          no_room      yes          no_room      yes          yes          yes
-close                      yes          no           no           no           no           yes          no
-join a closed room         no           no           no           no           no           no           no
-read a closed room         no           no           no           no           no           no           no
-search a closed room       no           no           no           no           no           no           no
-list a closed room's roles no           no           no           no           no           no           no
-locate a closed room       yes          yes          yes          yes          yes          yes          yes
-create a closed room       no           no           no           no           no           no           no
-say in a closed room       not_joined   not_joined   not_joined   not_joined   not_joined   not_joined   not_joined
-set a closed room's topic  not_joined   not_joined   not_joined   not_joined   not_joined   not_joined   not_joined
-ban in a closed room       no           no           no           no           no           no           no
-open a closed room         bad_field    bad_field    bad_field    bad_field    bad_field    bad_field    bad_field
-leave a closed room        not_joined   not_joined   not_joined   not_joined   not_joined   not_joined   not_joined
-leave                      yes          yes          yes          yes          not_joined   yes          yes
+                           owner       member      person      guest       banned      operator    appointed   muted       delegated
+join                       yes         yes         yes         yes         no          yes         yes         yes         yes
+read the history           yes         yes         yes         yes         no          yes         yes         yes         yes
+search                     yes         yes         yes         yes         no          yes         yes         yes         yes
+list the roles             yes         yes         yes         yes         no          yes         yes         yes         yes
+locate                     yes         yes         yes         yes         yes         yes         yes         yes         yes
+create it again            room_exists room_exists room_exists room_exists no          room_exists room_exists room_exists room_exists
+say                        yes         yes         yes         no          not_joined  yes         yes         no          yes
+set the topic              yes         yes         yes         no          not_joined  yes         yes         no          yes
+say where guests speak     yes         yes         yes         yes         not_joined  yes         yes         no          yes
+set the topic there        yes         yes         yes         yes         not_joined  yes         yes         no          yes
+react                      yes         yes         yes         no          no          yes         yes         no          yes
+edit one's own             yes         no          yes         no          no          no          yes         no          yes
+edit another's             no          no          no          no          no          no          no          no          no
+delete one's own           yes         no          yes         no          no          yes         yes         yes         yes
+delete another's           yes         no          no          no          no          yes         yes         no          yes
+delete all of a person     yes         no          no          no          no          yes         yes         no          yes
+make an owner              yes         no          no          no          no          yes         yes         no          yes
+make a member              yes         no          no          no          no          yes         yes         no          yes
+ban                        yes         no          no          no          no          yes         yes         no          yes
+mute                       yes         no          no          no          no          yes         yes         no          yes
+unban                      yes         no          no          no          no          yes         yes         no          yes
+unmute                     yes         no          no          no          no          yes         yes         no          yes
+take a role                yes         no          no          no          no          yes         yes         no          yes
+take a role that is none   yes         yes         yes         yes         no          yes         yes         yes         yes
+silence guests             yes         no          no          no          no          yes         yes         no          yes
+publish it                 yes         no          no          no          no          yes         yes         no          yes
+invite a person            yes         no_room     yes         no_room     yes         yes         yes         yes         yes
+close                      yes         no          no          no          no          yes         no          no          no
+join a closed room         no          no          no          no          no          no          no          no          no
+read a closed room         no          no          no          no          no          no          no          no          no
+search a closed room       no          no          no          no          no          no          no          no          no
+list a closed room's roles no          no          no          no          no          no          no          no          no
+locate a closed room       yes         yes         yes         yes         yes         yes         yes         yes         yes
+create a closed room       no          no          no          no          no          no          no          no          no
+say in a closed room       not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined
+set a closed room's topic  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined
+ban in a closed room       no          no          no          no          no          no          no          no          no
+open a closed room         bad_field   bad_field   bad_field   bad_field   bad_field   bad_field   bad_field   bad_field   bad_field
+leave a closed room        not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined  not_joined
+unmute oneself             yes         yes         yes         yes         no          yes         yes         no          yes
+limit one's own sanction   bad_field   bad_field   bad_field   bad_field   no          bad_field   bad_field   no          bad_field
+drop one's own role        yes         no          yes         yes         no          yes         yes         yes         yes
+drop it again              yes         no          yes         yes         no          yes         yes         no          yes
+say without the role       yes         yes         yes         no          not_joined  yes         yes         no          yes
+ban without the role       no          no          no          no          no          yes         yes         no          no
+leave                      yes         yes         yes         yes         not_joined  yes         yes         yes         yes
 `
 
 // Rooms that the acts are about. Each role has another one to silence and close: see closes.
@@ -81,6 +91,8 @@ func Rooms() []string {
 type row struct {
 	act  string
 	want map[string]string // code of the refusal by role; "" where the act is allowed
+
+	afterDrop bool // the act depends on the user having dropped the role
 }
 
 // rows parses the table.
@@ -90,7 +102,7 @@ func rows() (all []row) {
 			continue
 		}
 		act, answers := strings.TrimSpace(line[:27]), strings.Fields(line[27:])
-		r := row{act, map[string]string{}}
+		r := row{act: act, want: map[string]string{}, afterDrop: act == "drop it again" || strings.HasSuffix(act, "without the role")}
 		for i, role := range roles() {
 			switch answers[i] {
 			case "yes":
@@ -141,6 +153,15 @@ func (p *People) commandOf(act string, by *person) comms.Command {
 		"make an owner":              role(comms.RoleOwner),
 		"make a member":              role(comms.RoleMember),
 		"ban":                        role(comms.RoleBanned),
+		"mute":                       role(comms.RoleMuted),
+		"unban":                      role(comms.LiftBan),
+		"unmute":                     role(comms.LiftMute),
+		"unmute oneself":             set(quiet, comms.FactRole+by.user, comms.LiftMute),
+		"limit one's own sanction":   set(quiet, comms.FactUntil+by.user, "+1"),
+		"drop one's own role":        set(quiet, comms.FactRole+by.user, ""),
+		"drop it again":              set(quiet, comms.FactRole+by.user, ""),
+		"say without the role":       say(quiet),
+		"ban without the role":       set(quiet, comms.FactRole+by.target("late"), comms.RoleBanned),
 		"take a role":                role(""),
 		"take a role that is none":   set(quiet, comms.FactRole+"nobody", ""),
 		"silence guests":             set(closes(by.role), comms.FactGuests, "no"),

@@ -163,12 +163,13 @@ func (who *Person) dropsOwnRole(user, value string) bool {
 // hasFullOwnership reports whether who may close the room: with the cluster secret, or as an owner whose role does not
 // come from an appointed operator.
 func (f *Facts) hasFullOwnership(who *Person) bool {
-	return who.Operator && who.Key == "" || f.roleOf(who) == comms.RoleOwner && !f.IsDelegatedOwner(who)
+	return who.Operator && who.Key == "" || f.roleOf(who) == comms.RoleOwner && !f.statusOf(who.User).delegated
 }
 
-// IsDelegatedOwner reports whether who owns the room through an appointed operator.
-func (f *Facts) IsDelegatedOwner(who *Person) bool {
-	return f.roleOf(who) == comms.RoleOwner && f.statusOf(who.User).delegated
+// IsAudited reports whether the audit log records who setting a fact with this key. It records what operators do, what
+// owners do whose role comes from an appointed operator, and every close.
+func (f *Facts) IsAudited(who *Person, key string) bool {
+	return who.Operator || f.roleOf(who) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(who.User).delegated)
 }
 
 // planRole returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.

@@ -17,6 +17,11 @@ func NameContent(entry comms.Fact, act comms.Act) string {
 	if entry.Key != "" {
 		fields = entry.Fields()
 	}
+	return actContent(fields, act)
+}
+
+// actContent returns the Content of a KindName record with these fields and those of an audit entry.
+func actContent(fields comms.Fields, act comms.Act) string {
 	for _, field := range [][2]string{{"by", act.By}, {"device", act.Device}, {"why", act.Why}} {
 		if field[1] != "" {
 			fields = fields.With(field[0], field[1])
@@ -67,10 +72,14 @@ func FormerEntries(ctx context.Context, log Log, partition int, name string, mos
 }
 
 // ReadActs returns the newest acts of operators below a sequence of accounts.Room, which lies in that partition, oldest
-// first. With before 0 it begins at the end.
+// first. With before 0 it begins at the end. An action in a room appears once if it was done or its outcome is unknown.
 func ReadActs(ctx context.Context, log Log, partition int, before uint64, limit int) (acts []comms.Act, err error) {
 	if before == 0 {
 		before = comms.MaxSeq
+	}
+	notes, err := newNoteFilter(ctx, log, partition, before)
+	if err != nil {
+		return nil, err
 	}
 	for r, err := range EachBack(ctx, log, partition, accounts.Room, before) {
 		if errors.Is(err, ErrNoRoom) {
@@ -79,7 +88,7 @@ func ReadActs(ctx context.Context, log Log, partition int, before uint64, limit 
 		if err != nil {
 			return nil, err
 		}
-		if act, ok := r.Act(); ok {
+		if act, ok := r.Act(); ok && notes.shows(r) {
 			acts = append(acts, act)
 		}
 		if len(acts) == limit {

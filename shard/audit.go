@@ -1,0 +1,142 @@
+package shard
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
+
+// The audit log is part of accounts.Room, and request.changeName writes all its entries. A change of an account and its
+// entry are one record. An action in any other room is stored in another partition, so it takes two notes: one before the
+// action, without which the action is rejected, and one with the outcome. If the second is lost, the log shows the action
+// with an unknown outcome; see roomlog.ReadActs.
+
+// audit follows one SetFact command to its outcome.
+type audit struct {
+	who      *speaker
+	command  comms.SetFact
+	id       string // links the two notes
+	required bool   // the outcome must be recorded
+	changed  bool   // the command has produced a record
+}
+
+// beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, the
+// first note is stored on return.
+func (who *speaker) beginAudit(c comms.SetFact) (*audit, error) {
+	s := who.session.server
+	mayModerate := !comms.IsPrivate(c.Room) && !who.Hook && !saysSomething(c)
+	if s.opts.ChangeName == nil || c.Live || !who.Operator && c.Key != comms.FactClosed && !mayModerate {
+		return nil, nil
+	}
+	p, r, _, err := who.enterRoom(c.Room, room.ActSet) // A command that is redirected must leave no note here.
+	if err != nil {
+		return nil, err
+	}
+	a := &audit{who: who, command: c}
+	a.required = r.Facts().IsAudited(&who.Person, c.Key)
+	p.mu.Unlock()
+	if a.required && s.deletions.continues(a.series(), a.expectsMore(), time.Now()) {
+		return nil, nil
+	}
+	if a.required {
+		if err := a.note(who.session.ctx, roomlog.OutcomePending); err != nil {
+			return nil, err
+		}
+	}
+	return a, nil
+}
+
+// proposeFact queues the record of a SetFact command, and lets its audit see the decision. The caller holds p.mu.
+func (q request) proposeFact(p *partition, r *openRoom, c *room.Change) {
+	if a, decide := q.audit, c.Decide; a != nil {
+		c.Decide = func(record *roomlog.Record) (changes bool, err error) {
+			// The user may have become an owner while the command was queued.
+			a.required = a.required || r.Facts().IsAudited(&a.who.Person, a.command.Key)
+			a.changed, err = decide(record)
+			return a.changed, err
+		}
+	}
+	p.propose(q.speaker, r, roomlog.KindSet, c)
+}
+
+// finish records the outcome of a command that has ended with err. It does so even if the client has disconnected.
+func (a *audit) finish(err error) {
+	s, outcome := a.who.session.server, roomlog.OutcomeNone
+	switch {
+	case err == nil && a.changed:
+		outcome = roomlog.OutcomeDone
+	case err != nil && comms.AsError(err).Code == comms.CodeUnknownFate:
+		return
+	}
+	if err := a.note(s.ctx, outcome); err != nil {
+		s.logger.Warn("cannot record an outcome in the audit log", "user", a.who.User, "action", actWords(a.command), "outcome", outcome, "err", err)
+	} else if outcome == roomlog.OutcomeDone && a.expectsMore() {
+		s.deletions.begin(a.series(), time.Now())
+	}
+}
+
+// note stores one note in the audit log.
+func (a *audit) note(ctx context.Context, outcome roomlog.Outcome) error {
+	if a.id == "" {
+		a.id = base64.RawURLEncoding.EncodeToString([]byte(rand.Text()[:12])) // ChangeName.Code must be base64.
+	}
+	s, did := a.who.session.server, outcome.Label(actWords(a.command))
+	err := s.opts.ChangeName(ctx, comms.ChangeName{
+		User: a.who.User, Do: comms.NoteAct, Device: a.who.session.device, Did: did, Why: a.command.Why, Code: a.id, Value: string(outcome),
+	})
+	if err != nil && comms.AsError(err).Code == comms.CodeBadField {
+		s.logger.Warn("cannot write to the audit log, because an older shard owns it: upgrade all shards", "action", did)
+		return nil
+	}
+	return err
+}
+
+// series identifies the commands that may share one audit entry.
+func (a *audit) series() string {
+	return strings.Join([]string{a.who.User, a.who.session.device, a.command.Room, actWords(a.command), a.command.Why}, "\n")
+}
+
+// expectsMore reports whether the command may be one of many in a bulk deletion: it names as many messages as one
+// command can, or it concerns a reaction.
+func (a *audit) expectsMore() bool {
+	fact := comms.Fact{Key: a.command.Key}
+	seqs, _ := fact.Messages()
+	_, reacts := fact.Reaction()
+	return len(seqs) == comms.MaxChanged || reacts
+}
+
+// deletions are the bulk deletions that have begun within the last minute. Each has one audit entry.
+type deletions struct {
+	mu sync.Mutex
+	at map[string]time.Time // by audit.series
+}
+
+// continues reports whether a command belongs to a deletion that has begun. Unless more is true, the deletion ends.
+func (d *deletions) continues(series string, more bool, now time.Time) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.DeleteFunc(d.at, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
+	_, begun := d.at[series]
+	if !more {
+		delete(d.at, series)
+	}
+	return begun
+}
+
+// begin notes that a deletion has begun.
+func (d *deletions) begin(series string, now time.Time) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.at == nil {
+		d.at = map[string]time.Time{}
+	}
+	d.at[series] = now
+}
