@@ -272,7 +272,11 @@ func CheckCommand(c Command) error {
 				return err
 			}
 		}
-		return cmp.Or(CheckOwnName(c.User), optionalDevice(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), optionalID(c.Tag))
+		checkName := CheckOwnName
+		if c.Do == BlockName || c.Do == UnblockName { // Guests may use names that no account can have.
+			checkName = func(name string) error { return cmp.Or(CheckNotReserved(name), CheckUserName(name)) }
+		}
+		return cmp.Or(checkName(c.User), optionalDevice(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), optionalID(c.Tag))
 	case Status:
 		return c.Focus.check()
 	case ListActs:
