@@ -290,6 +290,9 @@ func CheckCommand(c Command) error {
 		}
 		return optionalID(c.Tag)
 	case Call:
+		if c.Room == "" {
+			return cmp.Or(CheckOwnName(c.User), CheckDescription(c.Failure), optionalID(c.Tag))
+		}
 		return cmp.Or(CheckOwnName(c.User), CheckUserName(c.By), CheckRoomName(c.Room), CheckDescription(c.Text), optionalID(c.Tag))
 	case ListInvitations:
 		return optionalID(c.Tag)

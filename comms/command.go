@@ -265,7 +265,12 @@ type Call struct {
 	Time  int64  `json:"t"`               // when it was stored, Unix milliseconds
 	Text  string `json:"c,omitempty"`     // the beginning of what was said, on one line
 	Joins bool   `json:"joins,omitempty"` // the person is in the room just now, with some client
+	Seq   uint64 `json:"seq,omitempty"`   // of the message, which is read again before the notification is posted; 0 from older shards
 	Tag   string `json:"tag,omitempty"`
+
+	// Failure is used in a Call without Room, which reports the result of a push notification instead of a message: why it
+	// failed, or "" for success. Older shards reject such a Call.
+	Failure string `json:"failure,omitempty"`
 }
 
 // WatchRooms asks a shard to report the rooms of the partitions its table

@@ -13,6 +13,10 @@ type Phone struct {
 	Text bool   // the phone also hears what was said, and the names of private rooms
 }
 
+// FactPushFailure is the key of a FactTold in a PersonalRoom. Its value says why the user's last push notification
+// failed, or is empty once that is over. Only shards send it, and it is never stored.
+const FactPushFailure = "push"
+
 // withText follows the address of a phone that hears what was said.
 const withText = "text"
 
@@ -22,6 +26,28 @@ func (p Phone) String() string {
 		return p.URL + " " + withText
 	}
 	return p.URL
+}
+
+// Redacted returns the phone for display, with the credentials in its URL replaced by asterisks.
+func (p Phone) Redacted() Phone {
+	p.URL = redactURL(p.URL)
+	return p
+}
+
+// redactURL hides the user information and the query of a URL, either of which can hold an ntfy access token. The URL need
+// not be valid.
+func redactURL(address string) string {
+	if at := strings.LastIndex(address, "@"); at >= 0 {
+		start := 0
+		if scheme := strings.Index(address[:at], "://"); scheme >= 0 {
+			start = scheme + len("://")
+		}
+		address = address[:start] + "***" + address[at:]
+	}
+	if before, _, hasQuery := strings.Cut(address, "?"); hasQuery {
+		return before + "?***"
+	}
+	return address
 }
 
 // topicPath matches the path of an ntfy topic. A host may have others, which people are not to have px post to.
@@ -36,11 +62,11 @@ func ParsePhone(text string) (Phone, error) {
 	case text == "":
 		return Phone{}, nil
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Host == "", !topicPath.MatchString(u.EscapedPath()), strings.ContainsFunc(address, foreign):
-		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", clip(address))
+		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", clip(redactURL(address)))
 	case len(address) > MaxDescription:
 		return Phone{}, errorf(CodeTooLong, "the address of the topic has %d bytes; %d are allowed", len(address), MaxDescription)
 	case more != "" && more != withText:
-		return Phone{}, errorf(CodeBadField, "behind the address of a topic stands %q or nothing, and not %q", withText, clip(more))
+		return Phone{}, errorf(CodeBadField, "behind the address of a topic stands %q or nothing; an access token goes into the address: https://:TOKEN@ntfy.sh/TOPIC", withText)
 	}
 	return Phone{URL: address, Text: more != ""}, nil
 }

@@ -96,6 +96,7 @@ func reachFlags() []cli.Flag {
 func phoneFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{env("phones")}},
+		flag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
 		&cli.DurationFlag{Name: "phone-pause", Value: app.PhonePause, Usage: "`TIME` for which a message waits to be seen before a phone hears of it", EnvVars: []string{env("phone-pause")}},
 	}
 }
@@ -141,6 +142,11 @@ func config(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	var bad string
 	if cfg.Phones, bad = phone.ParseHosts(c.StringSlice("phones")); bad != "" {
 		return app.Config{}, usagef("--phones %q: give a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
+	}
+	if path := c.String("push-token-file"); path != "" {
+		if err := readPushTokens(path, &cfg.Phones); err != nil {
+			return app.Config{}, err
+		}
 	}
 	if cfg.PhonePause = c.Duration("phone-pause"); cfg.PhonePause < 0 {
 		return app.Config{}, usagef("--phone-pause %s: it cannot be below 0", cfg.PhonePause)

@@ -5,5 +5,6 @@
 // cluster's operators. Who calls whom, and which shard collects it, is not its job.
 //
 // Nobody hears of a message twice: Calls is in memory alone, and whoever takes something out of it, to post it or to
-// pass it on to another shard, tries that once.
+// pass it on to another shard, tries that once. A notification is retried only if it certainly was not delivered: the
+// server rate limited it, or it was never posted.
 package phone

@@ -15,6 +15,8 @@ import (
 type Hosts struct {
 	names    []string       // "ntfy.sh", or with a port "ntfy.sh:2586", in small letters
 	networks []netip.Prefix // of addresses that are not public, to which the names may lead
+
+	tokens map[string]string // the operator's access tokens, by originOf their server
 }
 
 // ParseHosts reads a list of hosts, each perhaps with a port, and of networks to which their names may lead although
@@ -43,13 +45,20 @@ func (h Hosts) Check(topic string) error {
 	if err != nil {
 		return &comms.Error{Code: comms.CodeBadField, Message: "the address of the topic cannot be read"}
 	}
-	usual := map[string]string{"http": "80", "https": "443"}[u.Scheme]
-	host := strings.ToLower(strings.TrimSuffix(u.Host, ":"+usual))
-	if slices.Contains(h.names, host) || slices.Contains(h.names, host+":"+usual) {
+	host := hostOf(u)
+	if slices.Contains(h.names, host) || slices.Contains(h.names, host+defaultPort(u)) {
 		return nil
 	}
 	return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster posts nothing to " + host + "; an operator could allow it: --phones " + host + " at every shard"}
 }
+
+// defaultPort returns the default port of a URL's scheme, with a leading colon.
+func defaultPort(u *url.URL) string {
+	return ":" + map[string]string{"http": "80", "https": "443"}[u.Scheme]
+}
+
+// hostOf returns a URL's host in lower case, with the port unless it is the default.
+func hostOf(u *url.URL) string { return strings.ToLower(strings.TrimSuffix(u.Host, defaultPort(u))) }
 
 // special are networks that are not public, beside those that package netip knows.
 var special = []netip.Prefix{

@@ -26,7 +26,7 @@ func Notice(calls []comms.Call, withText bool) string {
 	var lines []string
 	times := map[string]int{}
 	for _, call := range calls {
-		line := words(call, withText)
+		line := words(call, withText && call.Text != "")
 		if times[line]++; times[line] == 1 {
 			lines = append(lines, line)
 		}

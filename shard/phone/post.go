@@ -3,12 +3,13 @@ package phone
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/url"
 	"strings"
 	"time"
+
+	"positivity-exchange/comms"
 )
 
 // postWithin is how long a host may take for one notice.
@@ -16,39 +17,77 @@ const postWithin = 10 * time.Second
 
 // Poster posts notices. The zero value posts nothing.
 type Poster struct {
-	Hosts  // to which it posts
-	client *http.Client
+	Hosts    // to which it posts
+	client   *http.Client
+	backoff  *backoff
+	failures *failures
 }
 
 // NewPoster returns a Poster for these hosts. It knows no proxy: with one, nobody could tell where a name leads.
 func NewPoster(hosts Hosts) Poster {
 	dialer := net.Dialer{Timeout: postWithin, Control: hosts.control}
-	return Poster{Hosts: hosts, client: &http.Client{
+	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: &http.Client{
 		Transport:     &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Timeout:       postWithin,
 	}}
 }
 
-// Post posts a notice to a topic, once. What people have written stands in the body alone, which ntfy takes as it is.
-// The error does not name the topic.
+// Post makes at most one attempt to post a notice to a topic, and none while the sender is rate limited. Text from users
+// goes only into the body, which ntfy does not interpret. The error is a *Failure, and contains neither the topic nor
+// credentials.
 func (p Poster) Post(ctx context.Context, topic, notice string) error {
-	if err := p.Check(topic); err != nil {
-		return err
-	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, topic, strings.NewReader(notice))
 	if err != nil {
-		return errors.New("the address of the topic cannot be read")
+		return &Failure{Host: "the push server", Reason: "the topic URL is invalid"}
+	}
+	failure := p.send(request)
+	if p.failures != nil {
+		p.failures.note(request.URL, failure, time.Now())
+	}
+	if failure != nil {
+		return failure
+	}
+	return nil
+}
+
+// send sends the request unless its host is not allowed or its sender is rate limited. It returns nil on success.
+func (p Poster) send(request *http.Request) *Failure {
+	host := hostOf(request.URL)
+	if err := p.Check(request.URL.String()); err != nil {
+		return &Failure{Host: host, Reason: "the host is not allowed", cause: err}
 	}
 	request.Header.Set("Content-Type", "text/plain; charset=utf-8")
 	request.Header.Set("Title", "px")
-	answer, err := p.client.Do(request)
-	if failed := (*url.Error)(nil); errors.As(err, &failed) {
-		return fmt.Errorf("post to %s: %w", request.URL.Host, failed.Err)
+	p.authorize(request)
+
+	// ntfy counts messages per account, or per IP address for requests without one.
+	sender := host + " " + request.Header.Get("Authorization")
+	wait, probe := p.backoff.admit(sender, time.Now())
+	if !wait.IsZero() {
+		return rateLimited(host, wait)
 	}
-	answer.Body.Close() //nolint:errcheck // nobody reads it
-	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("post to %s: it answers %s", request.URL.Host, answer.Status)
+	if probe {
+		defer p.backoff.endProbe(sender)
+	}
+	response, err := p.client.Do(request)
+	if failed := (*url.Error)(nil); errors.As(err, &failed) {
+		return unreachable(host, failed.Err) // failed itself contains the URL
+	}
+	defer response.Body.Close()
+	switch {
+	case response.StatusCode == http.StatusTooManyRequests:
+		return rateLimited(host, p.backoff.pause(sender, response.Header.Get("Retry-After"), time.Now()))
+	case response.StatusCode/100 != 2:
+		return rejected(host, response.StatusCode)
 	}
 	return nil
+}
+
+// Faults lists recent delivery failures by host and reason. Cluster status is public, so they name no user or topic.
+func (p Poster) Faults(now time.Time) []comms.Fault {
+	if p.failures == nil {
+		return nil
+	}
+	return p.failures.faults(now)
 }

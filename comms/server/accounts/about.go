@@ -42,7 +42,7 @@ func (d *Directory) About(name string) (facts []comms.Fact) {
 		}
 		add("hook "+h.Device, does+" in #"+h.Room+", added "+timeWords(h.added))
 	}
-	add("phone", e.Phone.String())
+	add("phone", e.Phone.Redacted().String())
 	return facts
 }
 

@@ -1,0 +1,22 @@
+package main
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+
+	"positivity-exchange/shard/phone"
+)
+
+// readPushTokens gives the hosts the access tokens of --push-token-file. Errors omit the path, which may be a token that
+// was passed by mistake.
+func readPushTokens(path string, hosts *phone.Hosts) error {
+	text, err := os.ReadFile(path)
+	if failed, is := errors.AsType[*fs.PathError](err); is {
+		return usagef("cannot read --push-token-file: %v; give the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
+	}
+	if err := hosts.SetTokens(string(text)); err != nil {
+		return usagef("--push-token-file: %v", err)
+	}
+	return nil
+}

@@ -1,0 +1,98 @@
+package phone
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+)
+
+const (
+	// minBackoff and maxBackoff bound the pause after a 429 without Retry-After. ntfy sends no such header, and ntfy.sh bans
+	// addresses that keep exceeding its limits.
+	minBackoff = time.Minute
+	maxBackoff = time.Hour
+	// maxRetryAfter bounds the pause that a server can request. Daily quotas reset within that time.
+	maxRetryAfter = 24 * time.Hour
+	// probeWait is how long other posts wait before they check again whether a probe has finished.
+	probeWait = time.Second
+)
+
+// backoff tracks the senders that a server has rate limited. When a pause ends, a single request probes whether the limit
+// still applies.
+type backoff struct {
+	mu     sync.Mutex
+	paused map[string]pause // by sender
+}
+
+// pause is the rate limit state of one sender.
+type pause struct {
+	since   time.Time // first 429 of the series
+	until   time.Time
+	probing bool
+}
+
+// admit returns the time until which the sender must wait, or zero if it may post now. If probe is true, the caller must
+// call endProbe after the request.
+func (b *backoff) admit(sender string, now time.Time) (wait time.Time, probe bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p, paused := b.paused[sender]
+	switch {
+	case !paused:
+		return time.Time{}, false
+	case now.Before(p.until):
+		return p.until, false
+	case p.probing:
+		return now.Add(probeWait), false
+	}
+	p.probing = true
+	b.paused[sender] = p
+	return time.Time{}, true
+}
+
+// endProbe lifts the sender's pause, unless the probe has renewed it.
+func (b *backoff) endProbe(sender string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.paused[sender].probing {
+		delete(b.paused, sender)
+	}
+}
+
+// pause records a 429 and returns when the sender may post again. Without a valid Retry-After header, the pause is as long
+// as the series of rejections so far, so the total doubles with each one.
+func (b *backoff) pause(sender, retryAfter string, now time.Time) (until time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	maps.DeleteFunc(b.paused, func(_ string, p pause) bool { return now.Sub(p.until) > maxBackoff })
+	p, known := b.paused[sender]
+	if !known {
+		p.since = now
+	}
+	delay, ok := parseRetryAfter(retryAfter, now)
+	if !ok {
+		delay = min(max(now.Sub(p.since), minBackoff), maxBackoff)
+	}
+	if until = now.Add(delay); until.Before(p.until) { // a concurrent request was told to wait longer
+		until = p.until
+	}
+	if b.paused == nil {
+		b.paused = map[string]pause{}
+	}
+	b.paused[sender] = pause{since: p.since, until: until}
+	return until
+}
+
+// parseRetryAfter reads a Retry-After header, which holds seconds or an HTTP date. It is not ok unless the time is in the
+// future.
+func parseRetryAfter(value string, now time.Time) (delay time.Duration, ok bool) {
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		delay = time.Duration(seconds) * time.Second
+	} else if at, err := http.ParseTime(value); err == nil {
+		delay = at.Sub(now)
+	}
+	return min(delay, maxRetryAfter), delay > 0
+}

@@ -1,0 +1,111 @@
+package phone
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// failureShown is how long a failure stays in the cluster status if no later post shows that it is fixed.
+const failureShown = time.Hour
+
+// Failure describes a push notification that was not delivered.
+type Failure struct {
+	Host    string
+	Reason  string    // safe to show to anyone: it contains no text from the server, and no network addresses
+	RetryAt time.Time // set if the sender is rate limited; the notification was not accepted, so a retry is no duplicate
+
+	remedy     string // for operators
+	serverDown bool   // the failure affects all topics of the host
+	cause      error  // details for the log; may be nil
+}
+
+// Summary returns the failure without the details that only the log should have.
+func (f *Failure) Summary() string { return "push notifications to " + f.Host + " fail: " + f.Reason }
+
+// Error implements error.
+func (f *Failure) Error() string {
+	if f.cause == nil {
+		return f.Summary()
+	}
+	return f.Summary() + ": " + f.cause.Error()
+}
+
+// Unwrap returns the underlying error, if any.
+func (f *Failure) Unwrap() error { return f.cause }
+
+func rateLimited(host string, retryAt time.Time) *Failure {
+	return &Failure{
+		Host: host, Reason: "the server's rate limit is reached (HTTP 429)", RetryAt: retryAt,
+		remedy: "px retries later; for a higher limit, use an access token (--push-token-file) or your own ntfy server",
+	}
+}
+
+func rejected(host string, status int) *Failure {
+	f := &Failure{Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), remedy: "check the push server", serverDown: status >= 500}
+	if status == http.StatusUnauthorized || status == http.StatusForbidden {
+		f.Reason = fmt.Sprintf("the access token is missing, wrong, or not valid for the topic (HTTP %d)", status)
+		f.remedy = "check --push-token-file, unless the user's topic URL has its own token"
+	}
+	return f
+}
+
+func unreachable(host string, cause error) *Failure {
+	f := &Failure{Host: host, Reason: "the server cannot be reached", remedy: "see the shard's log for details", serverDown: true, cause: cause}
+	if _, is := errors.AsType[*tls.CertificateVerificationError](cause); is {
+		f.Reason = "the server's TLS certificate is not trusted"
+	} else if _, is := errors.AsType[*net.AddrError](cause); is {
+		f.Reason = "the server has a private address that --phones does not allow"
+	}
+	return f
+}
+
+// failures holds the latest failure of each topic.
+type failures struct {
+	mu      sync.Mutex
+	byTopic map[string]recentFailure
+}
+
+// recentFailure is a failure with the time until which the cluster status shows it.
+type recentFailure struct {
+	*Failure
+	expires time.Time
+}
+
+// note records the result of a post to a topic. A nil failure means success.
+func (f *failures) note(topic *url.URL, failure *Failure, now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	host := hostOf(topic)
+	if failure == nil {
+		delete(f.byTopic, host+topic.Path)
+		maps.DeleteFunc(f.byTopic, func(_ string, r recentFailure) bool { return r.Host == host && r.serverDown })
+		return
+	}
+	if f.byTopic == nil {
+		f.byTopic = map[string]recentFailure{}
+	}
+	f.byTopic[host+topic.Path] = recentFailure{failure, now.Add(max(failureShown, failure.RetryAt.Sub(now)))}
+}
+
+// faults drops expired failures, and returns one fault for each host and reason.
+func (f *failures) faults(now time.Time) (faults []comms.Fault) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	maps.DeleteFunc(f.byTopic, func(_ string, r recentFailure) bool { return now.After(r.expires) })
+	for _, r := range f.byTopic {
+		faults = append(faults, comms.Fault{What: r.Summary(), Remedy: r.remedy})
+	}
+	slices.SortFunc(faults, func(a, b comms.Fault) int { return strings.Compare(a.What, b.What) })
+	return slices.CompactFunc(faults, func(a, b comms.Fault) bool { return a.What == b.What })
+}
