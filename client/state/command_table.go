@@ -45,7 +45,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "msg", Also: []string{"query"}, Args: "NAME or #ROOM TEXT", Does: "write to one person alone", split: markedRoomAndText, complete: correspondent, run: runMsg},
 			{Name: "private", Args: "ROOM [DESCRIPTION]", Does: "make a private room", Needs: NeedsRouter, split: roomAndText, run: runPrivate},
 			{Name: "invite", Args: "NAME ...", Does: "let people in", Needs: NeedsRoom, run: runInvite},
-			{Name: "newcomer", Args: "[COUNT]", Does: "invite somebody new", Needs: NeedsScreen, run: onScreen(Screen.Newcomer)},
+			{Name: "newcomer", Args: "[COUNT, list, revoke ID]", Does: "invite somebody new", Needs: NeedsScreen, run: onScreen(Screen.Newcomer)},
 			{Name: "report", Args: "[#NUMBER] [WHY]", Does: "tell owners of a message", Needs: NeedsRoom, run: runReport},
 			{Name: "ignore", Args: "[NAME]", Does: "hear nothing of somebody", Needs: NeedsRouter, run: runIgnore("yes")},
 			{Name: "unignore", Args: "NAME", Does: "hear somebody again", Needs: NeedsRouter, run: runIgnore("")},

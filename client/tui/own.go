@@ -211,12 +211,18 @@ func (a *app) tellAnswer(question func(context.Context) (text string, err error)
 	})
 }
 
-// Newcomer shows a code with which new people come in where new names take an invitation.
+// Newcomer shows a code with which new people come in where new names take an invitation. It also lists and
+// revokes invitations.
 func (a *app) Newcomer(args string) bool {
 	places, err := strconv.Atoi(cmp.Or(args, "1"))
+	words := strings.Fields(args)
 	switch s := a.session; {
+	case args == "list":
+		return a.listInvitations()
+	case len(words) == 2 && words[0] == "revoke":
+		return a.revokeInvitation(words[1])
 	case err != nil || places < 1:
-		a.Say("/newcomer takes nothing, or for how many people the code is to be good")
+		a.Say("use /newcomer, /newcomer COUNT, /newcomer list or /newcomer revoke ID")
 	case s == nil:
 		a.Say(noConnection)
 	default:

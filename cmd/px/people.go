@@ -44,11 +44,11 @@ func peopleCommand() *cli.Command {
 				return listArrivals(c)
 			case do == "out":
 				return putOut(c)
-			case do == "invite" && c.Args().Len() == 1:
-				return invite(c)
+			case do == "invite":
+				return runInvite(c)
 			case do == "list" && c.Args().Len() == 1:
 				return listPeople(c)
-			case do == "on" || do == "list" || do == "arrivals" || do == "invite":
+			case do == "on" || do == "list" || do == "arrivals":
 				return usagef("px people %s takes no name", do)
 			case !takesName:
 				return usagef("px people takes claim, unclaim, device, devices, remove, export, delete, undelete, list, keep, unkeep, block, unblock, appoint, dismiss, door, invite, arrivals, out, code or on; px people --help shows an example")
@@ -138,7 +138,7 @@ func useKnownKey(name string, routers []string, known string) error {
 // changeName changes the rights of a name, as an operator: in the name of --user, or with the cluster's secret.
 func changeName(c *cli.Context, change comms.ChangeName) error {
 	change.Why = c.String("why")
-	if user := c.String("user"); user != "" && !accounts.OperatorsMay(change.Do) && change.Do != comms.Invite {
+	if user := c.String("user"); user != "" && !accounts.OperatorsMay(change.Do) && change.Do != comms.Invite && change.Do != comms.RevokeInvitation {
 		return usagef("px people %s takes the cluster's secret, and no --user", c.Args().First())
 	} else if user != "" {
 		return queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {

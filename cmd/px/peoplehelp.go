@@ -19,11 +19,15 @@ const peopleHelp = `Your own name:
   unclaim NAME                give a mistyped name back, within an hour and before you have used it
   --user NAME invite          print a code that lets new people in where the door is not open. Your name must be a
                               week old
+  --user NAME invite list     list your invitations that can still be used
+  --user NAME invite revoke ID
+                              revoke one, by its ID or its code
 
 For operators, with --user and a name of their own, or with the cluster's secret:
   keep NAME, unkeep NAME      let programs without a key use a free name, which nobody can claim then; end that
   block NAME, unblock NAME    put out who uses a name, and let nobody use it; end that
   invite                      as above, with a name of any age
+  invite list, revoke ID      as above, for the invitations of all users
   door                        show who may come in
   door open                   everybody may, and speak
   door known                  guests only read, and so do people whose names are new (--young)
@@ -57,7 +61,7 @@ func peopleFlags() []cli.Flag {
 			&cli.StringFlag{Name: "same-as", Usage: "`ADDRESS` at which px knows this cluster: the name is yours there. Be sure: a stranger's router could speak in your name"}),
 		under("For code, delete, on and out:", confirmFlags()...),
 		under("For door:", doorFlags()...),
-		under("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}),
+		under("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}, jsonFlag("with list: print one object per line")),
 		under("For operators:", operatorFlags()...),
 		under("Where the cluster's secret and its rooms are:", append(transferFlags(), secretFileFlag())...),
 	)

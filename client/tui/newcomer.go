@@ -1,0 +1,66 @@
+package tui
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// maxInvitationsShown is how many invitations /newcomer list prints.
+const maxInvitationsShown = 50
+
+// Revocation returns the change with which a user revokes the invitation that has this ID or code.
+func Revocation(user, idOrCode string) comms.ChangeName {
+	idOrCode = strings.ToLower(idOrCode)
+	change := comms.ChangeName{User: user, Do: comms.RevokeInvitation}
+	if len(strings.ReplaceAll(idOrCode, "-", "")) == len("k7m29qxehz3t") { // IDs are shorter. Never send a code in clear text.
+		change.Code = comms.HashInvitation(idOrCode)
+	} else {
+		change.Value = idOrCode
+	}
+	return change
+}
+
+// listInvitations carries out /newcomer list.
+func (a *app) listInvitations() bool {
+	if !a.hasOwnName() {
+		return false
+	}
+	s, active := a.session, a.st.Active
+	a.effects.ask(func(ctx context.Context) func() {
+		list, err := s.Invitations(ctx)
+		return a.orWhy(err, func() {
+			if len(list) == 0 {
+				a.tellIn(active, "No invitations are open.")
+				return
+			}
+			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
+				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, a.local(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
+				if i.Suspended != "" {
+					line += ", suspended: " + i.Suspended
+				}
+				a.tellIn(active, oneLine(line))
+			}
+			if len(list) > maxInvitationsShown {
+				a.tellIn(active, fmt.Sprintf("These are the newest of %d; px people invite list prints all.", len(list)))
+			}
+			a.tellIn(active, "/newcomer revoke ID revokes an invitation.")
+		})
+	})
+	return true
+}
+
+// revokeInvitation carries out /newcomer revoke.
+func (a *app) revokeInvitation(idOrCode string) bool {
+	if !a.hasOwnName() {
+		return false
+	}
+	s := a.session
+	a.tellAnswer(func(ctx context.Context) (string, error) {
+		return "The invitation is revoked.", s.ChangeName(ctx, Revocation(s.User(), idOrCode))
+	})
+	return true
+}
