@@ -74,10 +74,10 @@ func CommandGroups() []CommandGroup {
 		}},
 		{ForOwners, []Command{
 			{Name: "ban", Args: "NAME [TIME]", Does: "keep somebody out", Needs: NeedsRoom, run: notBetweenTwo(runOwner("ban", ""))},
-			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom, run: notBetweenTwo(runOwner("none", comms.RoleBanned))},
+			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom, run: notBetweenTwo(runOwner("unban", comms.RoleBanned))},
 			{Name: "clean", Args: "NAME [TIME]", Does: "delete what somebody said", Needs: NeedsRoom, run: runClean},
 			{Name: "mute", Args: "NAME [TIME]", Does: "let somebody only read", Needs: NeedsRoom, run: notBetweenTwo(runMute)},
-			{Name: "unmute", Args: "NAME", Does: "let somebody speak again", Needs: NeedsRoom, run: notBetweenTwo(runOwner("none", comms.RoleMuted))},
+			{Name: "unmute", Args: "NAME", Does: "let somebody speak again", Needs: NeedsRoom, run: notBetweenTwo(runOwner("unmute", comms.RoleMuted))},
 			{Name: "member", Args: "NAME", Does: "always let somebody speak", Needs: NeedsRoom, run: runMember},
 			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "make somebody an owner", Needs: NeedsRoom, run: notBetweenTwo(runOwner("owner", ""))},
 			{Name: "speak", Also: []string{"guests"}, Args: "WHO", Does: "who may speak here", Needs: NeedsRoom, run: notBetweenTwo(runOwner("speak", ""))},

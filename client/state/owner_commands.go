@@ -12,7 +12,10 @@ import (
 )
 
 // roleWords are the words with which OwnerFacts gives somebody a role, or takes it away.
-var roleWords = map[string]string{"owner": comms.RoleOwner, "member": comms.RoleMember, "mute": comms.RoleMuted, "ban": comms.RoleBanned, "none": ""}
+var roleWords = map[string]string{
+	"owner": comms.RoleOwner, "member": comms.RoleMember, "none": "",
+	"mute": comms.RoleMuted, "unmute": comms.LiftMute, "ban": comms.RoleBanned, "unban": comms.LiftBan,
+}
 
 // OwnerFacts returns the facts that an owner asks for with a word, such as ban or speak, and what stands after it. They are
 // to be set one after another. Errors name the word as the owner has typed it.
@@ -147,7 +150,7 @@ func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }
 
-// runOwner carries out a command for owners of the active room. With only, the person must have that role before.
+// runOwner carries out a command for owners of the active room. With only, the user must have that sanction.
 func runOwner(do, only string) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		facts, err := OwnerFacts("/"+line.Command, do, strings.Fields(line.Args))

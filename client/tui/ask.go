@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -177,16 +178,18 @@ func published(ctx context.Context, s *client.Session, room string) string {
 	return "everybody reads it at " + address
 }
 
-// setFact changes facts about a room. With only, it does so if the first has that value.
+// setFact changes facts about a room. With only, it does so if the user that the first names has that sanction.
 func setFact(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error {
 	if only != "" {
 		facts, err := s.Facts(ctx, room)
-		if err != nil || !slices.Contains(facts, comms.Fact{Key: changes[0].Key, Value: only}) {
-			return cmp.Or(err, fmt.Errorf("%s is not %s here; px room %s lists who is", strings.TrimPrefix(changes[0].Key, comms.FactRole), only, room))
+		if user := strings.TrimPrefix(changes[0].Key, comms.FactRole); err != nil || !state.HasSanction(facts, user, only) {
+			return cmp.Or(err, fmt.Errorf("%s is not %s here; px room %s lists who is", user, only, room))
 		}
 	}
+	set := func(fact comms.Fact) error { return s.SetFact(ctx, room, fact) }
+	list := func() ([]comms.Fact, error) { return s.Facts(ctx, room) }
 	for _, fact := range changes {
-		if err := s.SetFact(ctx, room, fact); err != nil {
+		if err := state.SetWithFallback(fact, set, list); err != nil {
 			return err
 		}
 	}

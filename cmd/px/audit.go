@@ -18,7 +18,9 @@ func auditCommand() *cli.Command {
 	return &cli.Command{
 		Name: "audit", Usage: "show what operators have done", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
 		Description: "Each line says when, who, what and why. operator is somebody with the cluster's secret, with the account and the\n" +
-			"computer behind it. What owners of a room do there stands in the room alone.\n\n" +
+			"computer behind it. Rejected commands and commands without effect are not listed. \"outcome unknown\" marks an action\n" +
+			"whose result could not be recorded: check the room. Room owners are listed when they close a room, or if their role\n" +
+			"comes from an appointed operator.\n\n" +
 			"With --user it takes the name of an operator, else the cluster's secret. --json prints an object a line: seq, t\n" +
 			"(milliseconds since 1970), u, device, c (what was done), why.",
 		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object a line"),

@@ -22,7 +22,8 @@ const roomHelp = `Without a word it shows the room. A TIME is one like 10m, 1h o
   owner NAME, member NAME     give somebody that role
   ban NAME [TIME]             put somebody out, for good or for that time
   mute NAME [TIME]            let somebody only read
-  none NAME                   take a role away, and end a ban or a silence
+  unban NAME, unmute NAME     lift that sanction only; the user keeps the role
+  none NAME                   remove the user's role, ban and mute
   speak everybody             let all speak
   speak names                 all but guests: people with names of their own (px people)
   speak known [TIME]          those of them whose names are that old, or a day
@@ -35,10 +36,12 @@ const roomHelp = `Without a word it shows the room. A TIME is one like 10m, 1h o
   close                       for ever: nobody enters the room, no list has it, and what was said there is deleted
 
 Changes take --user, with an owner's or an operator's name that is yours on this computer, or the cluster's secret.
-Private rooms and close take the secret.
+In a private room, operators need the secret. close requires the secret or an owner, but not an owner whose role comes
+from an appointed operator, directly or through other owners. A ban or mute suspends the user's role until it ends.
 
 --json prints an object: room, owners, members, muted, banned, guests (true: all may speak), speak, page
-(yes, or search if search engines may find it), keeps (milliseconds after which messages are removed).`
+(yes, or search if search engines may find it), keeps (milliseconds after which messages are removed),
+suspended (by user: the role and mute that apply again after the sanction), delegated (owners who cannot close).`
 
 func roomCommand() *cli.Command {
 	return &cli.Command{
@@ -68,7 +71,8 @@ func roomCommand() *cli.Command {
 				return err
 			}
 			for _, fact := range facts {
-				if err := changeRoom(c, room, fact); err != nil {
+				set := func(fact comms.Fact) error { return changeRoom(c, room, fact) }
+				if err := state.SetWithFallback(fact, set, func() ([]comms.Fact, error) { return factsOf(c, room) }); err != nil {
 					return err
 				}
 			}
@@ -84,10 +88,18 @@ func showRoom(c *cli.Context, room string) error {
 		return err
 	}
 	names := map[string][]string{comms.RoleOwner: {}, comms.RoleMember: {}, comms.RoleMuted: {}, comms.RoleBanned: {}}
-	others := map[string]string{}
+	others, suspended := map[string]string{}, map[string][]string{}
+	var delegated, suspensions []string
 	for _, f := range facts {
 		if user, isRole := strings.CutPrefix(f.Key, comms.FactRole); isRole {
 			names[f.Value] = append(names[f.Value], user)
+			roles, isDelegated := state.StatusOf(facts, user)
+			if len(roles) > 0 {
+				suspended[user], suspensions = roles, append(suspensions, user+" ("+strings.Join(roles, ", ")+")")
+			}
+			if isDelegated {
+				delegated = append(delegated, user)
+			}
 		}
 		others[f.Key] = f.Value
 	}
@@ -103,10 +115,19 @@ func showRoom(c *cli.Context, room string) error {
 			Speak   string   `json:"speak"`
 			Page    string   `json:"page,omitempty"`
 			Keeps   int64    `json:"keeps,omitempty"`
-		}{room, names[comms.RoleOwner], names[comms.RoleMember], names[comms.RoleMuted], names[comms.RoleBanned], others[comms.FactGuests] == "", speak, others[comms.FactPage], comms.Keeps(others[comms.FactKeeps]).Milliseconds()})
+
+			Suspended map[string][]string `json:"suspended,omitempty"`
+			Delegated []string            `json:"delegated,omitempty"`
+		}{room, names[comms.RoleOwner], names[comms.RoleMember], names[comms.RoleMuted], names[comms.RoleBanned], others[comms.FactGuests] == "", speak, others[comms.FactPage], comms.Keeps(others[comms.FactKeeps]).Milliseconds(), suspended, delegated})
 	}
 	people := func(role string) string { return cmp.Or(strings.Join(names[role], " "), "nobody") }
 	rows := [][2]string{{"owners", people(comms.RoleOwner)}, {"members", people(comms.RoleMember)}, {"muted", people(comms.RoleMuted)}, {"banned", people(comms.RoleBanned)}, {"may speak", speak}}
+	if len(suspensions) > 0 {
+		rows = append(rows, [2]string{"suspended", strings.Join(suspensions, " ")})
+	}
+	if len(delegated) > 0 {
+		rows = append(rows, [2]string{"cannot close", strings.Join(delegated, " ")})
+	}
 	if slow := others[comms.FactSlow]; slow != "" {
 		rows = append(rows, [2]string{"slow", "one message every " + slow + " s"})
 	}

@@ -1,0 +1,64 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// StatusOf returns what a room's facts say about a user besides comms.FactRole: the role and the mute that are
+// suspended, and whether an ownership comes from an appointed operator.
+func StatusOf(facts []comms.Fact, user string) (suspended []string, delegated bool) {
+	i := slices.IndexFunc(facts, func(f comms.Fact) bool { return f.Key == comms.FactStatus+user })
+	if i < 0 {
+		return nil, false
+	}
+	storedWith, words, _ := strings.Cut(facts[i].Value, " ")
+	if !slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: storedWith}) {
+		return nil, false // An older shard has changed the role since.
+	}
+	for word := range strings.FieldsSeq(words) {
+		switch word, _, _ = strings.Cut(word, ":"); word {
+		case comms.RoleOwner, comms.RoleMember, comms.RoleMuted:
+			suspended = append(suspended, word)
+		case "delegated":
+			delegated = true
+		}
+	}
+	return suspended, delegated
+}
+
+// HasSanction reports whether a user is comms.RoleBanned or comms.RoleMuted. A banned user may be muted, too.
+func HasSanction(facts []comms.Fact, user, sanction string) bool {
+	suspended, _ := StatusOf(facts, user)
+	return slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: sanction}) || slices.Contains(suspended, sanction)
+}
+
+// SetWithFallback calls set with a fact. Older servers reject comms.LiftBan and comms.LiftMute. For them it removes the
+// user's role instead, if list shows that this lifts the sanction and nothing else.
+func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([]comms.Fact, error)) error {
+	err := set(fact)
+	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	sanction, lifts := map[string]string{comms.LiftBan: comms.RoleBanned, comms.LiftMute: comms.RoleMuted}[fact.Value]
+	if !isRole || !lifts || !isBadField(err) {
+		return err
+	}
+	facts, err := list()
+	if err != nil || !HasSanction(facts, user, sanction) {
+		return err
+	}
+	if suspended, _ := StatusOf(facts, user); len(suspended) > 0 {
+		return fmt.Errorf("cannot %s %s: an older server would also remove the user's role or mute; upgrade it, or run px room ROOM none %[2]s", fact.Value, user)
+	}
+	return set(comms.Fact{Key: fact.Key})
+}
+
+// isBadField reports whether a server has rejected a command with comms.CodeBadField.
+func isBadField(err error) bool {
+	var refused *client.RefusedError
+	return errors.As(err, &refused) && refused.Code == comms.CodeBadField || comms.AsError(err).Code == comms.CodeBadField
+}
