@@ -224,8 +224,6 @@ func (d *Directory) checkBy(c comms.ChangeName, e *Entry) error {
 		return ErrNotOperator
 	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // else a bad one could remove all others
 		return nil
-	case c.Do == comms.RevokeInvitation:
-		return nil
 	case aboutHooks && (e.Tool || e.free()): // else one could speak as anybody
 		return nil
 	}

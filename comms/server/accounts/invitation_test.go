@@ -53,7 +53,7 @@ func TestInvitationIsCheckedWhenUsed(t *testing.T) {
 		return comms.ChangeName{User: user, Do: do, Value: value}
 	}
 	revoke := func(user string) comms.ChangeName {
-		return comms.ChangeName{User: user, Key: user, Do: comms.RevokeInvitation, Value: InvitationID("code")}
+		return comms.ChangeName{User: user, Key: user, Do: comms.RevokeInvitation, Value: invitationID("code")}
 	}
 	const valid, unlisted = "valid", "unlisted"
 	for name, c := range map[string]struct {

@@ -13,11 +13,19 @@ import (
 // maxListed is how many invitations a list has at most, so that it fits into comms.MaxEventFrame.
 const maxListed = 5000
 
-// InvitationID returns the identifier of the invitation whose code has this hash. It is short enough to type, and does
+// invitationID returns the identifier of the invitation whose code has this hash. It is short enough to type, and does
 // not reveal the code.
-func InvitationID(hash string) string {
+func invitationID(hash string) string {
 	sum := sha256.Sum256([]byte(hash))
 	return hex.EncodeToString(sum[:5])
+}
+
+// RevokedID returns the ID of the invitation that a comms.RevokeInvitation names, by code or by ID.
+func RevokedID(c comms.ChangeName) string {
+	if c.Code != "" {
+		return invitationID(c.Code)
+	}
+	return c.Value
 }
 
 // Invitations lists the unexpired invitations that have uses left, oldest first: those of one author, or all if author is "".
@@ -37,7 +45,7 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 		if d.doorNow(now).State == DoorShut {
 			suspended = cmp.Or(suspended, "registration is closed")
 		}
-		list = append(list, comms.Invitation{ID: InvitationID(code), By: i.by, Uses: i.places, Used: used[code], Expires: i.until.UnixMilli(), Suspended: suspended})
+		list = append(list, comms.Invitation{ID: invitationID(code), By: i.by, Uses: i.places, Used: used[code], Expires: i.until.UnixMilli(), Suspended: suspended})
 	}
 	slices.SortFunc(list, func(a, b comms.Invitation) int {
 		return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ID, b.ID))
@@ -53,7 +61,7 @@ func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err e
 		return fact, e.refuse(c.User)
 	}
 	for code, i := range d.invitations {
-		if code != c.Code && InvitationID(code) != c.Value || !isOperator && i.by != c.User {
+		if invitationID(code) != RevokedID(c) || !isOperator && i.by != c.User {
 			continue
 		}
 		if i.revoked { // A retry after a lost response.
