@@ -6,15 +6,18 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/router/notice"
 )
 
 // repeatedWithin is how long a tool that got no "ok" may take to send the same again. Later, it says it anew.
 const repeatedWithin = time.Minute
+
+// DeliveryPrefix begins the id of a message that its sender may deliver again, perhaps to another router.
+const DeliveryPrefix = "in."
 
 // delivery is a message on its way into a room.
 type delivery struct {
@@ -25,21 +28,23 @@ type delivery struct {
 
 // deliver has a message stored. It returns when ctx ends, or sender, which ends when the sender hangs up; the
 // message goes on all the same. If it comes again, deliver waits for the one that is under way.
-func (h *Handler) deliver(ctx, sender context.Context, from *caller, n notice.Notice, body []byte) error {
-	hash := sha256.Sum256(body)
-	key := from.key + cmp.Or(n.Delivery, string(hash[:]))
+func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) error {
+	textHash := sha256.Sum256([]byte(n.Text)) // Headers and the URL contribute to the text, too.
+	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
 	h.mu.Lock()
 	d := h.deliveries[key]
 	if d == nil || d.awaited { // two senders may say the same
-		select {
-		case from.kept <- struct{}{}:
-		default:
+		kept, ok := acquire(nil, slices.Repeat([]slots{from.kept}, 1+len(n.Text)/comms.MaxContent)...)
+		if !ok {
 			h.mu.Unlock()
 			return errBusy
 		}
 		d = &delivery{done: make(chan struct{})}
 		h.deliveries[key] = d
-		h.Go(func() { h.store(d, key, from, n, hash[:]) })
+		h.Go(func() {
+			defer kept.release()
+			h.store(d, key, from, n)
+		})
 	}
 	d.awaited = true
 	h.mu.Unlock()
@@ -61,14 +66,13 @@ func (h *Handler) deliver(ctx, sender context.Context, from *caller, n notice.No
 }
 
 // store has a delivery stored under an id by which the room recognises it if it comes again.
-func (h *Handler) store(d *delivery, key string, from *caller, n notice.Notice, hash []byte) {
-	defer func() { <-from.kept }()
+func (h *Handler) store(d *delivery, key string, from *caller, n post) {
 	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage}
 	switch {
 	case n.Delivery != "":
-		p.ID = "in." + n.Delivery
+		p.ID = DeliveryPrefix + n.Delivery
 	case n.Repeats: // perhaps to another router
-		p.ID = fmt.Sprint("in.", hex.EncodeToString(hash[:12]), ".", time.Now().Unix()/60)
+		p.ID = fmt.Sprint(DeliveryPrefix, hex.EncodeToString(n.bodyHash[:12]), ".", time.Now().Unix()/60)
 	default:
 		p.ID = comms.NewSessionID()
 	}

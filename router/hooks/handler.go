@@ -2,34 +2,36 @@ package hooks
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"io"
 	"log/slog"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/router/notice"
 )
 
 const (
-	maxBody      = 1 << 20         // bytes of a request: Alertmanager sends hundreds of alerts at once
-	maxRequests  = 100             // that are under way with the secret of a hook
+	maxRequests  = 100             // that are under way with the secret of a hook, apart from slow uploads
 	maxOfName    = 25              // of those, for one name
 	maxStrangers = 500             // that are under way without one; only ntfy's form may have it in the body
-	maxTopicBody = 64 << 10        // bytes of such a request
-	maxKept      = 500             // messages of one name that are not stored yet
+	maxParsing   = 4               // bodies that are decoded and parsed at once, which takes many times their size in memory
+	maxKept      = 500             // messages of one name that are not stored yet; a long one counts once for each comms.MaxContent bytes
 	storedWithin = 4 * time.Second // that a sender waits: Gitea gives up after 5 s
 )
 
 // Rooms are the rooms of the cluster. The router reaches them.
 type Rooms interface {
-	// Say has a message stored, and returns once it is. again tells whether it may be stored already.
+	// Say has a message of up to parts.MaxText bytes stored, and returns once it is. again tells whether it may be stored already.
 	Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error
 	// Edit gives a message of the same name another text.
 	Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error
@@ -53,8 +55,10 @@ type Options struct {
 type Handler struct {
 	Options
 	ctx       context.Context
-	requests  chan struct{} // has a value for each request under way with a hook's secret
-	strangers chan struct{} // and for each other one
+	requests  slots // requests under way with a hook's secret
+	slow      slots // slow uploads, which no longer count as requests
+	strangers slots // requests without a secret in the URL or a header
+	parsing   slots
 
 	mu         sync.Mutex
 	shares     map[string]*share    // by name; a name that has hooks keeps its own for ever
@@ -65,7 +69,8 @@ type Handler struct {
 // New makes a Handler, which serves until ctx ends.
 func New(ctx context.Context, opts Options) *Handler {
 	return &Handler{
-		Options: opts, ctx: ctx, requests: make(chan struct{}, maxRequests), strangers: make(chan struct{}, maxStrangers),
+		Options: opts, ctx: ctx,
+		requests: make(slots, maxRequests), slow: make(slots, maxSlow), strangers: make(slots, maxStrangers), parsing: make(slots, maxParsing),
 		shares: map[string]*share{}, deliveries: map[string]*delivery{}, boards: map[string]*board{},
 	}
 }
@@ -73,8 +78,9 @@ func New(ctx context.Context, opts Options) *Handler {
 // share is what the hooks of one name have under way. It is bounded, so that a tool which says too much, or whose room
 // stores nothing, keeps no others from posting.
 type share struct {
-	requests chan struct{} // has a value for each request
-	kept     chan struct{} // and for each message that is not stored yet
+	requests slots
+	slow     slots
+	kept     slots // messages that are not stored yet
 }
 
 // shareOf returns the share of a name.
@@ -83,7 +89,7 @@ func (h *Handler) shareOf(name string) *share {
 	defer h.mu.Unlock()
 	s := h.shares[name]
 	if s == nil {
-		s = &share{make(chan struct{}, maxOfName), make(chan struct{}, maxKept)}
+		s = &share{make(slots, maxOfName), make(slots, maxSlowOfName), make(slots, maxKept)}
 		h.shares[name] = s
 	}
 	return s
@@ -100,16 +106,14 @@ type caller struct {
 func (c *caller) person() comms.Person { return comms.Person{User: c.User, Key: c.key} }
 
 var (
-	errBusy    = errors.New("there is too much to do")
-	errUnread  = errors.New("it is not known yet which hooks there are")
-	errNoHook  = &refusal{http.StatusNotFound, "no such hook: its address is wrong, or was taken back"}
-	errReads   = &refusal{http.StatusForbidden, "this hook reads, and does not post: px hook makes one that does"}
-	errTooLong = &refusal{http.StatusRequestEntityTooLarge, "more than 1 MiB, or than 64 KiB without a secret in the address or a header"}
-	errBroken  = &refusal{http.StatusBadRequest, "the request broke off, or took too long"}
-	errEmpty   = &refusal{http.StatusBadRequest, "there is nothing in it that could be shown"}
+	errBusy   = errors.New("there is too much to do")
+	errUnread = errors.New("it is not known yet which hooks there are")
+	errNoHook = &refusal{http.StatusNotFound, "no such hook: its address is wrong, or was taken back"}
+	errReads  = &refusal{http.StatusForbidden, "this hook reads, and does not post: px hook makes one that does"}
+	errEmpty  = &refusal{http.StatusBadRequest, "there is nothing in it that could be shown"}
 )
 
-// refusal is an answer to what would fail again.
+// refusal is the answer to a request of which nothing is stored.
 type refusal struct {
 	status int
 	why    string
@@ -122,6 +126,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	n, err := h.take(w, req)
 	var refused *refusal
 	var byRoom *client.RefusedError
+	answer := "ok" // Slack's senders take nothing else for a success, not even a line end.
+	if n.omitted > 0 {
+		answer = "stored without its middle, " + omission(n.omitted) + "\n"
+	}
 	switch {
 	case errors.As(err, &refused):
 		http.Error(w, refused.why, refused.status)
@@ -133,66 +141,120 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "not stored yet; send it again", http.StatusServiceUnavailable)
 	case n.AsJSON:
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(map[string]any{"id": comms.NewSessionID(), "time": time.Now().Unix(), "event": "message", "topic": "px", "message": "ok"}) //nolint:errcheck // the tool went away
+		json.NewEncoder(w).Encode(map[string]any{"id": comms.NewSessionID(), "time": time.Now().Unix(), "event": "message", "topic": "px", "message": answer}) //nolint:errcheck // the tool went away
 	default:
 		w.Header().Set("Content-Type", "text/plain")
-		io.WriteString(w, "ok") //nolint:errcheck // the tool went away. Slack's senders take nothing else for a success, not even a line end
+		io.WriteString(w, answer) //nolint:errcheck // the tool went away
 	}
 }
 
+// post is a parsed request. It does not hold the body.
+type post struct {
+	notice.Notice
+	bodyHash [sha256.Size]byte
+	omitted  int64 // bytes that are missing from the middle of Text
+}
+
 // take reads a request, and returns what it says once that is stored.
-func (h *Handler) take(w http.ResponseWriter, req *http.Request) (n notice.Notice, err error) {
+func (h *Handler) take(w http.ResponseWriter, req *http.Request) (p post, err error) {
 	began := time.Now()
 	from, err := h.find(req, "")
-	var bounds []chan struct{}
-	most := int64(maxBody)
+	var pools []slots
 	switch {
 	case err == nil:
-		bounds = []chan struct{}{from.requests, h.requests}
+		pools = []slots{from.requests, h.requests}
 	case err == errNoHook && strings.Trim(req.URL.Path, "/") == "":
-		bounds, most = []chan struct{}{h.strangers}, maxTopicBody
+		pools = []slots{h.strangers}
 	default:
-		return n, err
+		return p, err
 	}
-	tooLate := time.After(storedWithin)
-	for _, underWay := range bounds {
-		select {
-		case underWay <- struct{}{}:
-			defer func() { <-underWay }()
-		case <-tooLate:
-			return n, errBusy
-		}
+	held, ok := acquire(time.After(storedWithin), pools...)
+	if !ok {
+		return p, errBusy
 	}
+	defer held.release()
 	waited := time.Since(began)
-	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, most))
-	if tooLong := (*http.MaxBytesError)(nil); errors.As(err, &tooLong) {
-		return n, errTooLong
-	} else if err != nil {
-		return n, errBroken
+	var u upload
+	inBody := from == nil
+	if !inBody {
+		u, err = h.receive(w, req, from, &held)
+	} else {
+		u, from, err = h.receiveWithTopic(req)
 	}
-	if n, err = notice.Read(req, body); errors.Is(err, notice.ErrTooLarge) {
-		return n, &refusal{http.StatusRequestEntityTooLarge, err.Error()}
-	} else if err != nil {
-		return n, &refusal{http.StatusBadRequest, err.Error()}
-	}
-	if from == nil {
-		if from, err = h.find(req, n.Topic); err != nil {
-			return n, err
-		}
-	}
-	switch {
-	case n.Quiet:
-		return n, nil
-	case n.Text == "":
-		return n, errEmpty
+	if err != nil {
+		return p, err
 	}
 	// The request's own context would end with a sender that hangs up, and the message goes on.
 	ctx, cancel := context.WithTimeout(h.ctx, storedWithin-waited)
 	defer cancel()
-	if n.Group != "" {
-		return n, h.tellAlerts(ctx, from, n)
+	// Waiting has no timeout: the request holds a slot, and most senders would not repeat it.
+	h.parsing <- struct{}{}
+	p, err = func() (post, error) {
+		defer func() { <-h.parsing }()
+		return parse(req, u)
+	}()
+	switch {
+	case err != nil:
+		return p, err
+	case inBody && comms.HookKey(p.Topic) != from.key: // The token is elsewhere in the body, and the message might show it.
+		return p, errNoHook
+	case p.Quiet:
+		return p, nil
+	case p.Text == "":
+		return p, errEmpty
+	case p.Group != "":
+		return p, h.tellAlerts(ctx, from, p.Notice)
 	}
-	return n, h.deliver(ctx, req.Context(), from, n, body)
+	return p, h.deliver(ctx, req.Context(), from, p)
+}
+
+// topicField matches a token in the field topic of JSON, a form or a multipart form.
+var topicField = regexp.MustCompile(`(?:"(?i:topic)"\s*:\s*"|(?:^|&)topic=|name="topic"\s+)([a-z0-9]{26})\b`)
+
+// receiveWithTopic reads and authenticates a request in ntfy's format, whose topic is the token. The body is small, and is
+// only searched, not parsed.
+func (h *Handler) receiveWithTopic(req *http.Request) (upload, *caller, error) {
+	u, err := readWhole(req, maxTopicBody)
+	if err != nil {
+		return u, nil, readFailure(err, errBroken)
+	}
+	text, err := decode(req, u, maxTopicBody)
+	if err != nil {
+		return u, nil, err
+	}
+	match := topicField.FindSubmatch(text)
+	if match == nil {
+		return u, nil, errNoHook
+	}
+	from, err := h.find(req, string(match[1]))
+	return u, from, err
+}
+
+// parse returns the message in an upload. Plain text that is too long for a message is shortened. JSON is rejected
+// instead, because its middle is no less important than its end.
+func parse(req *http.Request, u upload) (p post, err error) {
+	body, err := decode(req, u, maxBody)
+	if err != nil {
+		return p, err
+	}
+	if u.omitted > 0 {
+		var short string
+		short, p.omitted = shorten(string(body), u.omitted)
+		body = []byte(short)
+	}
+	p.bodyHash = sha256.Sum256(body)
+	p.Notice, err = notice.Read(req, body)
+	switch {
+	case errors.Is(err, notice.ErrTooLarge):
+		return p, &refusal{http.StatusRequestEntityTooLarge, err.Error()}
+	case err != nil:
+		return p, &refusal{http.StatusBadRequest, err.Error()}
+	case len(p.Text) > parts.MaxText && json.Valid(body):
+		return p, &refusal{http.StatusRequestEntityTooLarge, parts.TooLong(len(p.Text)).Message}
+	case len(p.Text) > parts.MaxText:
+		p.Text, p.omitted = shorten(p.Text, p.omitted)
+	}
+	return p, nil
 }
 
 // find returns the hook whose secret a request has. topic is as in notice.Secrets.

@@ -1,0 +1,42 @@
+package hooks
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"positivity-exchange/client/parts"
+)
+
+// What is kept of a text that is longer than parts.MaxText. A build's error is at the end. The rest of parts.MaxText is
+// for the notice of the omission, and for a title from the request's headers.
+const (
+	logStart = 8 << 10
+	logEnd   = parts.MaxText - logStart - 24<<10
+)
+
+// shorten replaces the middle of a text by a line that states how much is omitted, and returns that number of bytes.
+// dropped is how many bytes were removed from the middle earlier.
+func shorten(text string, dropped int64) (short string, omitted int64) {
+	from := min(logStart, len(text))
+	to := max(from, len(text)-logEnd)
+	if i := strings.LastIndexByte(text[:from], '\n'); i >= logStart/2 {
+		from = i
+	}
+	if i := strings.IndexByte(text[to:], '\n'); i >= 0 && i < logStart {
+		to += i + 1
+	}
+	for from > 0 && from < len(text) && !utf8.RuneStart(text[from]) {
+		from--
+	}
+	for to < len(text) && !utf8.RuneStart(text[to]) {
+		to++
+	}
+	omitted = dropped + int64(to-from)
+	return fmt.Sprintf("%s\n… (%s)\n%s", text[:from], omission(omitted), text[to:]), omitted
+}
+
+// omission tells readers and the sender that a text was shortened.
+func omission(bytes int64) string {
+	return fmt.Sprintf("%d KiB omitted: a message holds at most %d KiB", (bytes+1023)>>10, parts.MaxText>>10)
+}

@@ -1,0 +1,127 @@
+package hooks
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+)
+
+const (
+	maxBody      = 1 << 20  // bytes of a request, before and after decompression: Alertmanager sends hundreds of alerts at once
+	maxTopicBody = 64 << 10 // the same for a request whose token is in the body
+	maxLog       = 1 << 30  // bytes of an uploaded log; only its beginning and its end are kept
+	keptStart    = 32 << 10 // bytes kept of a long log's beginning; enough for logStart in any charset
+
+	slowAfter     = time.Second   // an upload that takes longer counts as slow
+	slowTimeout   = 6 * time.Hour // for the whole of a slow upload; other requests have the server's read timeout
+	maxSlow       = 64            // slow uploads at once
+	maxSlowOfName = 32            // of those, for one name
+)
+
+var (
+	errTooLong     = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 1 MiB, or more than 64 KiB with the token in it; upload a long log uncompressed, with curl -T"}
+	errLogTooLong  = &refusal{http.StatusRequestEntityTooLarge, "nothing was stored: the log has more than 1 GiB; pipe it through tail"}
+	errBroken      = &refusal{http.StatusBadRequest, "nothing was stored: the request was interrupted or took too long"}
+	errTooSlow     = &refusal{http.StatusRequestTimeout, "nothing was stored: the upload took more than 6 hours; write the log to a file and send that"}
+	errTooManySlow = &refusal{http.StatusServiceUnavailable, "nothing was stored: too many slow uploads are in progress; write the log to a file and send that"}
+)
+
+// upload is the body of a request, as it was sent.
+type upload struct {
+	data    []byte
+	isLog   bool  // see isLog
+	omitted int64 // bytes of a log that are missing after the first keptStart
+}
+
+// isLog reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe. Running the build
+// again to get a log that px accepts is expensive, so a log is shortened where other bodies are rejected.
+func isLog(req *http.Request) bool {
+	kind, _, _ := strings.Cut(strings.ToLower(req.Header.Get("Content-Type")), ";")
+	isText := kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "text/")
+	return isText && len(contentEncodings(req)) == 0 && (req.Method == http.MethodPut || req.ContentLength < 0)
+}
+
+// receive reads the body of an authenticated request. A slow upload, such as a running build's output, exchanges its
+// slots for those of slow uploads and gets more time. So it never keeps quick requests waiting.
+func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller, held *lease) (u upload, err error) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if isLog(req) {
+			u, err = readLog(req.Body)
+		} else {
+			u, err = readWhole(req, maxBody)
+		}
+	}()
+	select {
+	case <-done:
+		return u, readFailure(err, errBroken)
+	case <-time.After(slowAfter):
+	}
+	timedOut := errTooManySlow
+	if slow, ok := acquire(nil, from.slow, h.slow); ok {
+		held.release()
+		*held, timedOut = slow, errTooSlow
+		if err := http.NewResponseController(w).SetReadDeadline(time.Now().Add(slowTimeout)); err != nil {
+			h.Logger.Debug("cannot extend the timeout of a slow upload", "err", err)
+		}
+	}
+	<-done
+	return u, readFailure(err, timedOut)
+}
+
+// readFailure returns the answer to an error from reading a body, or nil if there was none.
+func readFailure(err error, timedOut *refusal) error {
+	var refused *refusal
+	switch {
+	case err == nil, errors.As(err, &refused):
+		return err
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return timedOut
+	}
+	return errBroken
+}
+
+// readWhole reads a body of up to limit bytes.
+func readWhole(req *http.Request, limit int64) (upload, error) {
+	if req.ContentLength > limit && req.Header.Get("Expect") != "" { // Other senders read no answer while they write.
+		return upload{}, errTooLong
+	}
+	data, err := readAtMost(req.Body, limit)
+	return upload{data: data}, err
+}
+
+// readAtMost reads all of r. It returns errTooLong if that is more than limit bytes.
+func readAtMost(r io.Reader, limit int64) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if int64(len(data)) > limit {
+		return nil, errTooLong
+	}
+	return data, err
+}
+
+// readLog reads a log, and keeps up to maxBody bytes of it: the beginning and the end.
+func readLog(r io.Reader) (upload, error) {
+	const drop = maxBody / 4 // a multiple of 4, which keeps UTF-16 aligned
+	u := upload{isLog: true}
+	chunk := make([]byte, 16<<10)
+	for {
+		n, err := r.Read(chunk)
+		if len(u.data)+n > maxBody {
+			u.data = append(u.data[:keptStart], u.data[keptStart+drop:]...)
+			u.omitted += drop
+		}
+		u.data = append(u.data, chunk[:n]...)
+		switch {
+		case u.omitted+int64(len(u.data)) > maxLog:
+			return upload{}, errLogTooLong
+		case err == io.EOF:
+			return u, nil
+		case err != nil:
+			return upload{}, err
+		}
+	}
+}
