@@ -1,42 +1,52 @@
 package router
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/router/hooks"
 )
 
 const (
-	repeatedAfter = 2000                   // records of a room before a message comes again: a repeat is looked for among them
+	repeatedAfter = 2000                   // records in which the owner searches for a repeat that is not in a deliveryIndex
 	seatAgain     = 100 * time.Millisecond // pause before a message gets its next seat
 )
 
 // toolRooms lets tools into rooms, through the relay. It implements hooks.Rooms.
-type toolRooms struct{ router *Router }
+type toolRooms struct {
+	router     *Router
+	deliveries *deliveryIndexes
+}
 
 // toolSeat is a hook in a room. It implements holder.
 type toolSeat struct {
-	in    chan uint64        // gets a sequence once the hook is in: a repeat is looked for after that
-	over  chan error         // gets why the seat has ended, or what became of the message that the hook has said
-	heard func(comms.Record) // gets the room's records; may be nil
+	in    chan comms.UserJoinedRoom // gets the owner's answer once the hook is in
+	over  chan error                // gets why the seat has ended, or what became of the message that the hook has said
+	heard func(comms.Record)        // gets the room's records; may be nil
 }
 
 func (s *toolSeat) seated(a *audience, answer comms.UserJoinedRoom) {
 	if s.heard != nil {
 		a.followers[s] = s.heard
 	}
-	s.in <- max(answer.Head-min(answer.Head, repeatedAfter), max(answer.First, 1)-1) // tools repeat at once: what is removed is older
+	s.in <- answer
 }
 
 func (s *toolSeat) unseated(a *audience, err error) {
 	if a != nil {
 		delete(a.followers, s)
 	}
-	s.end(err)
+	s.end(cmp.Or(err, errSeatLost))
 }
+
+// errSeatLost ends a seat for which the relay gives no reason. A nil error would mean that the message is stored.
+var errSeatLost = errors.New("the webhook has lost its seat in the room")
 
 func (s *toolSeat) said(e client.Said) { s.end(e.Err) }
 
@@ -49,35 +59,39 @@ func (s *toolSeat) end(err error) {
 }
 
 // enter asks the room's owner for a seat, and waits until the hook is in. leave ends the seat.
-func (t toolRooms) enter(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (s *toolSeat, seat *client.Seat, seen uint64, err error) {
+func (t toolRooms) enter(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (s *toolSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
 	if err := refuseByName(room, who); err != nil {
-		return nil, nil, 0, err
+		return nil, nil, joined, err
 	}
-	s = &toolSeat{in: make(chan uint64, 1), over: make(chan error, 1), heard: heard}
+	s = &toolSeat{in: make(chan comms.UserJoinedRoom, 1), over: make(chan error, 1), heard: heard}
 	seat = &client.Seat{Room: room, User: who.User, Key: who.Key, Data: s}
 	session := t.router.relay().session
 	session.Join(seat) //nolint:errcheck // fails if the router ends
 	select {
-	case seen = <-s.in:
-		return s, seat, seen, nil
+	case joined = <-s.in:
+		return s, seat, joined, nil
 	case err = <-s.over:
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
 	session.Leave(seat) //nolint:errcheck // it may have ended
-	return nil, nil, 0, err
+	return nil, nil, joined, err
 }
 
 // Say implements hooks.Rooms. Each message has a seat of its own: if the same one comes through another router, the
 // room's owner ends one of the two seats, and with it whatever waits there.
 func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
+	unstored, err := p.Parts()
+	if err != nil {
+		return err
+	}
 	for {
-		err := t.sayOnce(ctx, who, p, again)
+		stored, err := t.sayOnce(ctx, who, unstored, again)
 		var refused *client.RefusedError
 		if err == nil || ctx.Err() != nil || errors.As(err, &refused) && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // the room may have removed more just now
 			return err
 		}
-		again = true
+		unstored, again = unstored[stored:], true
 		select {
 		case <-time.After(seatAgain):
 		case <-ctx.Done():
@@ -86,23 +100,36 @@ func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, 
 	}
 }
 
-func (t toolRooms) sayOnce(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
-	s, seat, seen, err := t.enter(ctx, who, p.Room, nil)
+// sayOnce posts the parts of a message from one seat, in order, and returns how many of them are stored.
+func (t toolRooms) sayOnce(ctx context.Context, who comms.Person, parts []client.Pending, again bool) (stored int, err error) {
+	s, seat, joined, err := t.enter(ctx, who, parts[0].Room, nil)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	session := t.router.relay().session
 	defer session.Leave(seat) //nolint:errcheck // it may have ended
-	p.Seen = seen
-	if err := session.Post(seat, p, again); err != nil {
-		return err
+	for i, p := range parts {
+		p.Seen = joined.Head - min(joined.Head, repeatedAfter)
+		if strings.HasPrefix(p.ID, hooks.DeliveryPrefix) {
+			room := archive{relay: session, room: p.Room}
+			if p.Seen, err = t.deliveries.of(p.Room, who.User).seen(ctx, room.page, p.ID); err != nil {
+				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped: the message itself is not rejected.
+			}
+		}
+		p.Seen = max(p.Seen, max(joined.First, 1)-1) // What retention has removed cannot be searched.
+		if err = session.Post(seat, p, again); err != nil {
+			return i, err
+		}
+		select {
+		case err = <-s.over:
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+		if err != nil {
+			return i, err
+		}
 	}
-	select {
-	case err = <-s.over:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return len(parts), nil
 }
 
 // Edit implements hooks.Rooms.

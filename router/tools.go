@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"path"
 	"strings"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 )
 
 const (
-	sentWithin  = 10 * time.Second // that a tool has for sending a request
+	sentWithin  = 10 * time.Second // that a tool has for sending a request; package hooks extends it for slow uploads
 	answeredAll = 5 * time.Second  // that FinishTools waits for answers
 
 	maxAnswers = 50 // to one address at the same time, of those that take memory until they are read
@@ -32,7 +33,8 @@ type toolServer struct {
 }
 
 func newToolServer(r *Router) *toolServer {
-	posts := hooks.New(r.ctx, hooks.Options{Names: r.opts.Names, ReadNames: r.readNames, Rooms: toolRooms{r}, Go: r.wg.Go, Logger: r.logger})
+	rooms := toolRooms{r, &deliveryIndexes{indexes: map[[2]string]*deliveryIndex{}}}
+	posts := hooks.New(r.ctx, hooks.Options{Names: r.opts.Names, ReadNames: r.readNames, Rooms: rooms, Go: r.wg.Go, Logger: r.logger})
 	mux := http.NewServeMux()
 	mux.Handle("POST /", posts)
 	mux.Handle("PUT /", posts)
@@ -48,7 +50,7 @@ func newToolServer(r *Router) *toolServer {
 	protocols := &http.Protocols{}
 	protocols.SetHTTP1(true) // alone: a reader's connection is taken out of the server
 	s := &toolServer{router: r, answers: map[netip.Addr]int{}}
-	s.Handler, s.Protocols, s.ConnState = r.refusePages(mux), protocols, s.follow
+	s.Handler, s.Protocols, s.ConnState = r.refusePages(withCleanPaths(mux)), protocols, s.follow
 	s.ReadTimeout, s.MaxHeaderBytes = sentWithin, 16<<10
 	s.ErrorLog = redact.ErrorLog(r.logger)
 	s.SetKeepAlivesEnabled(false) // else a post could come just as its connection is closed at a stop
@@ -56,6 +58,22 @@ func newToolServer(r *Router) *toolServer {
 		s.TLSConfig = r.opts.TLS.Clone()
 	}
 	return s
+}
+
+// withCleanPaths serves a path such as //hook/SECRET, which results from a base URL that ends with a slash. ServeMux would
+// redirect it, and most senders take a redirect for success. Pages keep the redirect, since their links are relative.
+func withCleanPaths(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		clean := path.Clean("/" + req.URL.Path)
+		if strings.HasSuffix(req.URL.Path, "/") && clean != "/" {
+			clean += "/"
+		}
+		if clean != req.URL.Path && !strings.HasPrefix(clean, "/pages/") {
+			req = req.Clone(req.Context())
+			req.URL.Path, req.URL.RawPath = clean, ""
+		}
+		next.ServeHTTP(w, req)
+	})
 }
 
 // start answers tools until the listener is closed.

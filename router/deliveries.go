@@ -1,0 +1,151 @@
+package router
+
+import (
+	"context"
+	"hash/maphash"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/router/hooks"
+)
+
+// A room's owner recognises a repeated message by its id, and searches the log for it from the sequence that the sender
+// has seen. A webhook's sender has seen nothing, and searching a day of records for each new delivery would stall the
+// router's connection to the shard. So the router reads each record once, and tells the owner where to search. The index
+// holds nothing that is not in the room, so it works across routers, restarts and failover.
+
+const (
+	deliveriesKept = 24 * time.Hour // how long a delivery's id is recognised at least
+	maxDeliveries  = 100_000        // unless the same name has posted this many others to the room since
+	// oldRun is how many consecutive records must be older than deliveriesKept to end the search. One is not enough,
+	// because a clock may have been wrong.
+	oldRun = 2000
+)
+
+// deliveryIndexes has a deliveryIndex for each name and room with recent deliveries.
+type deliveryIndexes struct {
+	mu      sync.Mutex
+	indexes map[[2]string]*deliveryIndex // by room and user
+	sweptAt time.Time
+}
+
+// of returns the index of a user's deliveries to a room.
+func (d *deliveryIndexes) of(room, user string) *deliveryIndex {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := time.Now()
+	if now.Sub(d.sweptAt) > time.Hour {
+		d.sweptAt = now
+		maps.DeleteFunc(d.indexes, func(_ [2]string, x *deliveryIndex) bool { return now.Sub(x.usedAt) > deliveriesKept })
+	}
+	x := d.indexes[[2]string{room, user}]
+	if x == nil {
+		x = newDeliveryIndex(user, maxDeliveries)
+		d.indexes[[2]string{room, user}] = x
+	}
+	x.usedAt = now
+	return x
+}
+
+// historyFunc returns a page of one room's records.
+type historyFunc func(context.Context, comms.History) (comms.HistoryPage, error)
+
+// deliveryIndex knows at which sequences a user's deliveries are in a room.
+type deliveryIndex struct {
+	user   string
+	limit  int // size of a generation
+	seed   maphash.Seed
+	usedAt time.Time // deliveryIndexes.mu guards it
+
+	turn         chan struct{}     // holds a value while the fields below are in use
+	newer, older map[uint64]uint64 // two generations of sequences, by the hash of the id; newer is nil before the first read
+	upTo         comms.Position    // of the newest record that was read
+}
+
+func newDeliveryIndex(user string, limit int) *deliveryIndex {
+	return &deliveryIndex{user: user, limit: limit, seed: maphash.MakeSeed(), turn: make(chan struct{}, 1)}
+}
+
+// seen returns a sequence up to which the room does not have the id, as comms.SendMessage.Seen. If the id is stored, it
+// is the sequence just before it.
+func (x *deliveryIndex) seen(ctx context.Context, history historyFunc, id string) (uint64, error) {
+	select {
+	case x.turn <- struct{}{}:
+		defer func() { <-x.turn }()
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	if err := x.update(ctx, history); err != nil {
+		return 0, err
+	}
+	key := maphash.String(x.seed, id)
+	if seq := max(x.newer[key], x.older[key]); seq > 0 {
+		return seq - 1, nil
+	}
+	return x.upTo.Seq, nil
+}
+
+// update reads the records that were stored since the last call.
+func (x *deliveryIndex) update(ctx context.Context, history historyFunc) error {
+	for x.newer != nil && x.upTo.Seq > 0 {
+		// The last known record is read again. If it has changed, the store has lost its end, or retention has passed it.
+		page, err := history(ctx, comms.History{From: x.upTo.Seq, Limit: comms.MaxPage})
+		if err != nil {
+			return err
+		}
+		if len(page.Records) == 0 || positionOf(page.Records[0]) != x.upTo {
+			break
+		}
+		for _, r := range page.Records[1:] {
+			if x.isDelivery(r) {
+				if len(x.newer) == x.limit {
+					x.newer, x.older = map[uint64]uint64{}, x.newer
+				}
+				x.newer[maphash.String(x.seed, r.ID)] = r.Seq
+			}
+			x.upTo = positionOf(r)
+		}
+		if !page.More || len(page.Records) == 1 { // The owner searches whatever follows upTo.
+			return nil
+		}
+	}
+	return x.rebuild(ctx, history)
+}
+
+// rebuild reads the room from its end back to the oldest delivery that must be recognised.
+func (x *deliveryIndex) rebuild(ctx context.Context, history historyFunc) error {
+	found, cutoff := map[uint64]uint64{}, time.Now().Add(-deliveriesKept).UnixMilli()
+	var newest comms.Position
+	for before, old := uint64(comms.MaxSeq), 0; old < oldRun && len(found) < x.limit; {
+		page, err := history(ctx, comms.History{Before: before, Limit: comms.MaxPage})
+		if err != nil {
+			return err
+		}
+		for i := len(page.Records) - 1; i >= 0; i-- {
+			r := page.Records[i]
+			if before = r.Seq; newest.Seq == 0 {
+				newest = positionOf(r)
+			}
+			if old++; r.Time >= cutoff {
+				old = 0
+			}
+			if x.isDelivery(r) {
+				found[maphash.String(x.seed, r.ID)] = r.Seq
+			}
+		}
+		if !page.More || len(page.Records) == 0 {
+			break
+		}
+	}
+	x.newer, x.older, x.upTo = map[uint64]uint64{}, found, newest
+	return nil
+}
+
+func (x *deliveryIndex) isDelivery(r comms.Record) bool {
+	return r.User == x.user && strings.HasPrefix(r.ID, hooks.DeliveryPrefix)
+}
+
+func positionOf(r comms.Record) comms.Position { return comms.Position{Seq: r.Seq, Epoch: r.Epoch} }
