@@ -16,18 +16,23 @@ type feed struct {
 	*audience
 	events bool           // it has server-sent events
 	ring   *fanout.Ring   // numbered by the records' sequences
+	newest comms.Position // of the ring's newest record
+	gate   *tokenGate     // nil if the feed is for anonymous readers
 	early  []*reader      // have read on elsewhere: they wait for a record that this router has yet to get
 	rested comms.Position // audience.head at the last call of rest
 }
 
-// feedOf returns the room's feed of a form. Only relay.run calls it.
-func (a *audience) feedOf(events bool) *feed {
+// feedOf returns the room's feed of a form, for readers with or without tokens. Only relay.run calls it.
+func (a *audience) feedOf(events, tokens bool) *feed {
 	for _, f := range a.feeds {
-		if f.events == events {
+		if f.events == events && (f.gate != nil) == tokens {
 			return f
 		}
 	}
-	f := &feed{audience: a, events: events}
+	f := &feed{audience: a, events: events, newest: a.head}
+	if tokens {
+		f.gate = &tokenGate{feed: f, readers: map[*reader]struct{}{}}
+	}
 	end := "\n"
 	if events {
 		end = "\n\n"
@@ -37,13 +42,25 @@ func (a *audience) feedOf(events bool) *feed {
 	return f
 }
 
-// hear passes a record on.
+// hear passes a record on, through the gate if the feed has one.
 func (f *feed) hear(r comms.Record) {
+	fact, _ := r.Fields.Fact()
+	f.endReadersAfter(fact)
+	if f.gate != nil {
+		f.gate.hold(r)
+	} else {
+		f.publish(r)
+	}
+}
+
+// publish gives a record to the readers.
+func (f *feed) publish(r comms.Record) {
 	var event []byte
 	if f.ring.Members() > 0 {
 		event = f.encode(nil, r)
 	}
 	f.ring.Append(r.Seq, event)
+	f.newest = positionOf(r)
 	early := f.early
 	f.early = nil
 	for _, l := range early {
@@ -53,19 +70,11 @@ func (f *feed) hear(r comms.Record) {
 
 // admit lets a reader have the records after those that it has.
 func (f *feed) admit(l *reader) {
-	after := f.head
-	if l.after != nil {
-		after = *l.after
-	}
-	if after.Seq > f.head.Seq {
+	if l.after.Seq > f.newest.Seq {
 		f.early = append(f.early, l)
 		return
 	}
-	first := l.first
-	if first == nil && f.events { // a browser that comes back before anything was said names this position
-		first = []byte("id: " + after.String() + "\n\n")
-	}
-	l.out.Attach(f.ring, after.Seq, first)
+	l.out.Attach(f.ring, l.after.Seq, nil)
 	l.out.Flush()
 }
 
@@ -87,6 +96,14 @@ func appendObject(to []byte, o comms.RecordObject, event bool) []byte {
 		return append(append(append(to, "id: "+o.Pos+"\ndata: "...), text...), "\n\n"...)
 	}
 	return append(append(to, text...), '\n')
+}
+
+// startEvent returns the first server-sent event of a stream that begins after a position. It has data because some
+// clients ignore the id of an event without any, and would reconnect with no position. It has its own type so that
+// handlers of messages do not get it.
+func startEvent(room string, after comms.Position) []byte {
+	start := comms.RecordObject{Kind: "start", Room: room, Seq: after.Seq, Epoch: after.Epoch, Pos: after.String(), Time: time.Now().UnixMilli()}
+	return appendObject([]byte("event: start\n"), start, true)
 }
 
 // cutObject tells a reader why the room goes on after a position.

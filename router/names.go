@@ -245,7 +245,7 @@ func (r *Router) watchNames(ctx context.Context) {
 		if now := r.opts.Names.State(); now != seen {
 			seen = now
 			r.endForbidden()
-			r.endReaders(func(l *reader) bool { return r.opts.Names.CheckLogin(l.who.User, l.who.Key) != nil })
+			r.endReaders((*reader).isRevoked)
 		}
 	}
 }

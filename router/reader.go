@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -21,8 +22,10 @@ type reader struct {
 	router *Router
 	seat   client.Seat
 	events bool            // it gets server-sent events, and not lines
-	after  *comms.Position // of the last record that it has; nil: it gets only new ones
+	after  *comms.Position // of the last record that it has; nil: it has none
 	first  []byte          // goes before all records
+	head   uint64          // the room's newest sequence when the reader's access was checked
+	feed   *feed           // nil until the reader is seated; only relay.run uses it
 
 	nc      net.Conn
 	out     *fanout.Outlet
@@ -87,23 +90,61 @@ func (l *reader) hangUp() { l.out.Close(nil, goodbyeWithin) }
 
 // seated implements holder.
 func (l *reader) seated(a *audience, _ comms.UserJoinedRoom) {
-	a.feedOf(l.events).admit(l)
-	if l.who.Key == "" {
+	l.feed = a.feedOf(l.events, l.hasToken())
+	l.feed.gate.add(l)
+	if !l.hasToken() && a.head.Seq <= l.head {
+		l.feed.admit(l)
 		return
 	}
-	// Whoever loses the right to read from now on is disconnected. It may have happened since the right was checked.
-	l.router.wg.Go(func() {
-		if _, err := l.newest(l.router.ctx, 1); err != nil {
-			l.hangUp()
+	// The reader may have lost access since the request was checked. Later losses end the stream as they happen.
+	r := l.router
+	r.wg.Go(func() {
+		if l.hasToken() {
+			r.refreshTokens()
 		}
+		if _, err := l.newest(r.ctx, 1); err != nil || l.isRevoked() {
+			l.hangUp()
+			return
+		}
+		a.relay.do(func() { l.feed.admit(l) })
 	})
 }
 
 // unseated implements holder.
-func (l *reader) unseated(*audience, error) { l.hangUp() }
+func (l *reader) unseated(*audience, error) {
+	l.hangUp()
+	if l.feed != nil {
+		l.feed.gate.remove(l)
+	}
+}
+
+// hasToken reports whether the reader has authenticated with a webhook's token.
+func (l *reader) hasToken() bool { return l.who.Key != "" }
+
+// isRevoked reports whether the accounts known to the router shut the reader out: its token is revoked, its user is
+// blocked or deleted, or guests are no longer admitted.
+func (l *reader) isRevoked() bool {
+	names := l.router.opts.Names
+	if _, valid := names.Hook(l.who.Key); l.hasToken() && !valid {
+		return true
+	}
+	return names.CheckLogin(l.who.User, l.who.Key) != nil
+}
 
 // said implements holder.
 func (l *reader) said(client.Said) {}
+
+// endReadersAfter disconnects the readers that lose access to the room through a fact. A reader has no seat of its own,
+// so the room's owner cannot do that.
+func (a *audience) endReadersAfter(fact comms.Fact) {
+	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	switch {
+	case fact.Key == comms.FactClosed, isRole && comms.IsPrivate(a.room):
+		a.endReaders()
+	case isRole && fact.Value == comms.RoleBanned:
+		a.relay.router.endReaders(func(l *reader) bool { return l.room == a.room && l.who.User == user })
+	}
+}
 
 // endReaders disconnects those of the room.
 func (a *audience) endReaders() {

@@ -15,7 +15,7 @@ import (
 func (r *Router) letFollow(nc net.Conn, who comms.Person) {
 	r.places.Add()
 	r.wg.Add(1)
-	go (&reader{router: r, archive: archive{r.relay().session, "go", who}, events: true}).follow(nc)
+	go (&reader{router: r, archive: archive{r.relay().session, "go", who}, events: true, after: &comms.Position{}}).follow(nc)
 }
 
 func (r *Router) countReaders() int {
@@ -34,7 +34,7 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 		r.letFollow(theirs, comms.Person{})
 		lines := bufio.NewScanner(ours)
 		heard := time.Now()
-		for _, want := range []string{"id: 0@0", "", ":", "", ":", "", ":", ""} {
+		for _, want := range []string{":", "", ":", "", ":", ""} {
 			if !lines.Scan() || lines.Text() != want {
 				t.Fatalf("got %q, %v, want %q", lines.Text(), lines.Err(), want)
 			}
@@ -71,8 +71,8 @@ func TestReaderHangsUpInSilence(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.letFollow(theirs, comms.Person{})
-	if lines := bufio.NewScanner(ours); !lines.Scan() || r.countReaders() != 1 {
-		t.Fatalf("got %q, %v, and there are %d readers", lines.Text(), lines.Err(), r.countReaders())
+	for r.countReaders() != 1 && t.Context().Err() == nil {
+		time.Sleep(time.Millisecond)
 	}
 	time.Sleep(parkAfter + parkAfter/2) // else its reader may still be there, which notices it, too
 	ours.Close()

@@ -30,9 +30,9 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 	}
 	who, err := r.whoReads(req, room)
 	l := &reader{router: r, archive: archive{r.relay().session, room, who}, events: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
-	var head uint64
+	follows := l.events || query.Has("follow")
 	if err == nil {
-		head, err = l.begin(req.Context(), since)
+		err = l.begin(req.Context(), since, follows)
 	}
 	if err != nil {
 		refuseReading(w, err, l.events)
@@ -49,16 +49,21 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 	h.Set("X-Robots-Tag", "noindex") // search engines may have the room's pages, if its owners want that
 	switch {
 	case req.Method == http.MethodHead:
-	case l.events || query.Has("follow"):
-		l.follow(takeOver(w))
+	case follows:
+		if l.events && l.first == nil {
+			l.first = startEvent(room, *l.after)
+		}
+		nc := takeOver(w, l.first)
+		l.first = nil
+		l.follow(nc)
 	default:
-		r.fairly(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w, head) })(w, req)
+		r.fairly(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w) })(w, req)
 	}
 }
 
 // takeOver begins an answer that has no end, and takes its connection out of the server, which would keep buffers
-// for it.
-func takeOver(w http.ResponseWriter) net.Conn {
+// for it. first is sent with the headers, so that a client which sees the stream open also has its position.
+func takeOver(w http.ResponseWriter, first []byte) net.Conn {
 	h := w.Header()
 	h.Set("Connection", "close")
 	h.Set("X-Accel-Buffering", "no") // nginx would keep messages until it has many
@@ -70,6 +75,7 @@ func takeOver(w http.ResponseWriter) net.Conn {
 	head.WriteString("HTTP/1.1 200 OK\r\n")
 	h.Write(&head) //nolint:errcheck // never fails
 	head.WriteString("\r\n")
+	head.Write(first)
 	nc.Write(head.Bytes()) //nolint:errcheck // then the next write fails, too
 	return nc
 }
@@ -110,14 +116,20 @@ func (r *Router) whoReads(req *http.Request, room string) (comms.Person, error) 
 	return guest(), nil
 }
 
-// begin finds out where the reader begins, and returns the sequence of the room's newest record. since is the position of
-// the last record that the reader has; nil: it has none.
-func (l *reader) begin(ctx context.Context, since *comms.Position) (head uint64, err error) {
+// begin checks the reader's access and finds out where it begins. since is the position of the last record that the reader
+// has. Without one, a reader that follows the room begins at the end.
+func (l *reader) begin(ctx context.Context, since *comms.Position, follows bool) error {
 	newest, err := l.newest(ctx, 1)
-	if err != nil || since == nil {
-		return newest.Head, err
+	if err != nil {
+		return err
 	}
-	switch l.after = since; {
+	switch l.head, l.after = newest.Head, since; {
+	case since == nil && follows:
+		l.after = &comms.Position{Seq: newest.Head}
+		if len(newest.Records) > 0 {
+			l.after.Epoch = newest.Records[0].Epoch
+		}
+	case since == nil:
 	case since.Seq > newest.Head && since.Epoch == 0:
 		err = &client.RefusedError{Code: comms.CodeBadRange, Message: fmt.Sprintf("since: the newest in #%s is %d", l.room, newest.Head)}
 	case since.Seq+1 < newest.First:
@@ -128,7 +140,7 @@ func (l *reader) begin(ctx context.Context, since *comms.Position) (head uint64,
 	case since.Seq > 0 && since.Seq >= newest.First && since.Epoch != 0:
 		err = l.tellLoss(ctx, *since, newest.First)
 	}
-	return newest.Head, err
+	return err
 }
 
 // tellLoss has the reader begin earlier if the store has lost the last record that it has, and tells it so. first is the
@@ -154,19 +166,19 @@ func (l *reader) tellLoss(ctx context.Context, since comms.Position, first uint6
 	return err
 }
 
-// copyTo writes the room's records up to a sequence.
-func (l *reader) copyTo(ctx context.Context, w http.ResponseWriter, head uint64) {
+// copyTo writes the room's records up to l.head.
+func (l *reader) copyTo(ctx context.Context, w http.ResponseWriter) {
 	next, lines := uint64(1), l.first
 	if l.after != nil {
 		next = l.after.Seq + 1
 	}
-	for next <= head {
+	for next <= l.head {
 		page, err := l.page(ctx, comms.History{From: next, Limit: comms.MaxPage})
 		if err != nil || len(page.Records) == 0 {
 			panic(http.ErrAbortHandler) // so that the reader notices that something is missing
 		}
 		for _, rec := range page.Records {
-			if rec.Seq <= head && rec.Kind != "" {
+			if rec.Seq <= l.head && rec.Kind != "" {
 				lines = appendObject(lines, rec.Object(l.room), false)
 			}
 			next = rec.Seq + 1

@@ -120,7 +120,7 @@ func readSome(t *testing.T, url, since string, events bool, most int) (got []com
 	for lines := bufio.NewScanner(answer.Body); len(got) < most && lines.Scan(); {
 		text := strings.TrimPrefix(lines.Text(), "data: ")
 		var o comms.RecordObject
-		if strings.HasPrefix(text, "{") && json.Unmarshal([]byte(text), &o) == nil { // else it may be cut off
+		if strings.HasPrefix(text, "{") && json.Unmarshal([]byte(text), &o) == nil && o.Kind != "start" { // else it may be cut off
 			got = append(got, o)
 		}
 		if o.Content == "message 3000" {

@@ -1,0 +1,86 @@
+package router
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+)
+
+// refreshTimeout bounds how long records wait for the accounts. After it, the router uses what it knows, as all nodes do.
+const refreshTimeout = 2 * time.Second
+
+// tokenGate holds a feed's records back until the router has read the accounts again. Accounts are otherwise polled, and a
+// reader whose token was just revoked would get what is posted before the next poll. All records that arrive during one
+// read share the next one. Only relay.run uses a tokenGate. A nil one does nothing in add and remove.
+type tokenGate struct {
+	feed    *feed
+	readers map[*reader]struct{}
+	held    []comms.Record // not empty exactly while the accounts are being read
+	checked accounts.State // the accounts against which the readers were last checked
+}
+
+func (g *tokenGate) add(l *reader) {
+	if g != nil {
+		g.readers[l] = struct{}{}
+	}
+}
+
+// remove forgets a reader. The feed ends with its last one, so that the room's records cause no more reads.
+func (g *tokenGate) remove(l *reader) {
+	if g == nil {
+		return
+	}
+	if delete(g.readers, l); len(g.readers) == 0 {
+		a := g.feed.audience
+		a.feeds = slices.DeleteFunc(a.feeds, func(f *feed) bool { return f == g.feed })
+	}
+}
+
+// hold queues a record for the feed.
+func (g *tokenGate) hold(r comms.Record) {
+	if g.held = append(g.held, r); len(g.held) == 1 {
+		g.refresh()
+	}
+}
+
+// refresh reads the accounts in the background, then releases the records that are held now.
+func (g *tokenGate) refresh() {
+	relay, n := g.feed.relay, len(g.held)
+	relay.router.wg.Go(func() {
+		relay.router.refreshTokens()
+		relay.do(func() { g.release(n) })
+	})
+}
+
+// release disconnects revoked readers, and publishes the oldest n records to the others.
+func (g *tokenGate) release(n int) {
+	f := g.feed
+	if now := f.relay.router.opts.Names.State(); now != g.checked {
+		g.checked = now
+		for l := range g.readers {
+			if l.isRevoked() {
+				l.hangUp()
+			}
+		}
+	}
+	for _, r := range g.held[:n] {
+		if r.Fields.ChangesMessages() { // The former text may have been held when audience.hear emptied the ring.
+			f.ring.Forget()
+		}
+		f.publish(r)
+	}
+	f.noteChange()
+	if g.held = slices.Clone(g.held[n:]); len(g.held) > 0 {
+		g.refresh()
+	}
+}
+
+// refreshTokens brings the accounts, and so the valid tokens, up to date.
+func (r *Router) refreshTokens() {
+	ctx, cancel := context.WithTimeout(r.ctx, refreshTimeout)
+	defer cancel()
+	r.readNames(ctx)
+}
