@@ -159,7 +159,7 @@ func (c *conn) changeName(command comms.ChangeName) comms.Event {
 		return *accounts.ErrNotOperator
 	case forOperators:
 		command.By = user
-	case command.Do == comms.Invite && key != "" && command.User == user:
+	case (command.Do == comms.Invite || command.Do == comms.RevokeInvitation) && key != "" && command.User == user:
 	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
 		return errNotOwnName
 	}
