@@ -27,6 +27,7 @@ require (
 
 require (
 	github.com/nats-io/nkeys v0.4.16
+	golang.org/x/crypto/x509roots/fallback v0.0.0-20261202032733-168022f7de66
 	golang.org/x/text v0.45.0
 )
 
