@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // panelsOfFaults names the panels that are empty, or zero, in a cluster that is well and has neither TLS nor NATS. The
@@ -30,7 +31,7 @@ func dashboard(t *testing.T, job string) map[string][]string {
 	if err := json.Unmarshal([]byte(readMonitoring(t, "dashboard.json")), &file); err != nil {
 		t.Fatal(err)
 	}
-	variables := strings.NewReplacer("$job", job, "$__rate_interval", "1m")
+	variables := strings.NewReplacer("$job", job, "$__rate_interval", "4m")
 	queries := map[string][]string{}
 	for _, panel := range file.Panels {
 		for _, target := range panel.Targets {
@@ -106,6 +107,28 @@ func TestDashboardHasThePanelsOfFaults(t *testing.T) {
 		for _, title := range titles {
 			if alerts[alert] == "" || len(panels[title]) == 0 {
 				t.Errorf("there is no alert %s, or no panel %q", alert, title)
+			}
+		}
+	}
+}
+
+// TestDashboardRatesSpanFourSlowScrapes checks each panel's minimum interval. Grafana makes $__rate_interval four times
+// that, and otherwise assumes 15 s; a range of one minute never contains the two samples that rate needs.
+func TestDashboardRatesSpanFourSlowScrapes(t *testing.T) {
+	t.Parallel()
+	var file struct {
+		Panels []struct {
+			Title   string
+			Targets []struct{ Expr, Interval string }
+		}
+	}
+	if err := json.Unmarshal([]byte(readMonitoring(t, "dashboard.json")), &file); err != nil {
+		t.Fatal(err)
+	}
+	for _, panel := range file.Panels {
+		for _, target := range panel.Targets {
+			if step, _ := time.ParseDuration(target.Interval); strings.Contains(target.Expr, "[") && step < time.Minute {
+				t.Errorf("%s: minimum step = %q, want at least 1m", panel.Title, target.Interval)
 			}
 		}
 	}
