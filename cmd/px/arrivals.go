@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/netip"
 	"os"
 	"slices"
@@ -12,7 +14,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -31,49 +32,87 @@ type newcomer struct {
 	comms.Arrival
 	invitedBy string
 	since     int64 // when the name was claimed, in Unix milliseconds; 0: it is a guest's, or older than that was kept
+	lost      bool  // no router has the login: Time is that of the registration or first message, and the address is unknown
 }
 
 // isNew reports whether the name is none that people have had for longer.
 func (n *newcomer) isNew(since time.Time) bool { return !n.Own || n.since >= since.UnixMilli() }
 
-// newcomers returns who has come in the time of --last, from the addresses of --address, by name.
-func (o *operator) newcomers(ctx context.Context, s *client.Session, names *accounts.Directory) ([]newcomer, error) {
-	networks, err := networksOf(o.c.StringSlice("address"))
+// logins is what the routers have recorded about logins.
+type logins struct {
+	byName     map[string][]comms.Arrival // the newest login at each router
+	lastStart  time.Time                  // when the most recently started router began to record
+	incomplete bool                       // a router did not answer
+}
+
+// readLogins collects the logins of all routers. It prints a warning for each router that does not answer.
+func (u *undoing) readLogins(ctx context.Context) (known logins, err error) {
+	report, err := u.session.Status(ctx)
 	if err != nil {
-		return nil, err
+		return known, err
 	}
-	report, err := s.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	since := time.Now().Add(-o.c.Duration("last"))
-	entries := map[string]accounts.Entry{}
-	for _, e := range names.All() {
-		entries[e.Name] = e
-	}
-	byName := map[string]newcomer{}
+	known.byName = map[string][]comms.Arrival{}
 	for _, m := range report.Members {
 		if m.Role != string(membership.RoleRouter) {
 			continue
 		}
-		arrivals, err := o.arrivalsAt(ctx, m.Client, since)
+		arrivals, err := u.operator.arrivalsAt(ctx, m.Client)
 		if err != nil {
 			fmt.Fprintf(os.Stderr, "px: %s does not tell who came there: %v\n", m.Name, err)
-			continue
+			known.incomplete = true
 		}
 		for _, a := range arrivals {
-			e := entries[a.User]
-			if isFrom(a, networks) && a.Time >= byName[a.User].Time && !e.Keyless && !e.Operator {
-				byName[a.User] = newcomer{a, e.InvitedBy, e.Since}
+			known.byName[a.User] = append(known.byName[a.User], a)
+		}
+		if started := membership.BootTime(m.Boot); started.After(known.lastStart) {
+			known.lastStart = started
+		}
+	}
+	return known, nil
+}
+
+// newcomers returns the users who logged in within --last from an --address, oldest first. uncertain are the new accounts
+// and guests for whom that cannot be decided, because their login is lost.
+func (u *undoing) newcomers(ctx context.Context) (all []newcomer, uncertain []string, err error) {
+	networks, err := networksOf(u.operator.c.StringSlice("address"))
+	if err != nil {
+		return nil, nil, err
+	}
+	known, err := u.readLogins(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	lost, uncertain, err := u.lostLogins(ctx, known)
+	if err != nil {
+		return nil, nil, err
+	}
+	byName := map[string]newcomer{}
+	for _, n := range lost {
+		if len(networks) == 0 {
+			byName[n.User] = n
+		} else {
+			uncertain = append(uncertain, n.User)
+		}
+	}
+	entries := map[string]accounts.Entry{}
+	for _, e := range u.names.All() {
+		entries[e.Name] = e
+	}
+	for name, arrivals := range known.byName {
+		e := entries[name]
+		for _, a := range arrivals {
+			if isFrom(a, networks) && a.Time >= max(byName[name].Time, u.since.UnixMilli()) && !e.Keyless && !e.Operator {
+				byName[name] = newcomer{Arrival: a, invitedBy: e.InvitedBy, since: e.Since}
 			}
 		}
 	}
-	all := make([]newcomer, 0, len(byName))
-	for _, n := range byName {
-		all = append(all, n)
-	}
-	slices.SortFunc(all, func(a, b newcomer) int { return int(a.Time - b.Time) })
-	return all, nil
+	slices.Sort(uncertain)
+	return slices.SortedFunc(maps.Values(byName), func(a, b newcomer) int { return cmp.Compare(a.Time, b.Time) }), uncertain, nil
+}
+
+// describeUncertain explains why users are left out of the newcomers. It lists all names, to be passed to px people out.
+func describeUncertain(names []string) string {
+	return fmt.Sprintf("no router has recorded when or from where %s logged in, as after a router restart: %s", count(len(names), "user"), strings.Join(names, " "))
 }
 
 // networksOf reads the addresses and networks of --address.
@@ -96,10 +135,10 @@ func isFrom(a comms.Arrival, networks []netip.Prefix) bool {
 	return len(networks) == 0 || err == nil && slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) })
 }
 
-// arrivalsAt returns who has come to the router at addr since some time.
-func (o *operator) arrivalsAt(ctx context.Context, addr string, since time.Time) (all []comms.Arrival, err error) {
+// arrivalsAt returns all logins that the router at addr has recorded.
+func (o *operator) arrivalsAt(ctx context.Context, addr string) (all []comms.Arrival, err error) {
 	for {
-		ask := comms.ListArrivals{Since: since.UnixMilli(), Limit: comms.MaxPage}
+		ask := comms.ListArrivals{Limit: comms.MaxPage}
 		if len(all) > 0 {
 			ask.After = all[len(all)-1].User
 		}
@@ -117,9 +156,12 @@ func (o *operator) arrivalsAt(ctx context.Context, addr string, since time.Time)
 // listArrivals prints who has come lately.
 func listArrivals(c *cli.Context) error {
 	return withRooms(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, u *undoing) error {
-		all, err := u.operator.newcomers(ctx, u.session, u.names)
+		all, uncertain, err := u.newcomers(ctx)
 		if err != nil {
 			return err
+		}
+		if len(uncertain) > 0 {
+			fmt.Fprintf(os.Stderr, "px: not listed: %s\n", describeUncertain(uncertain))
 		}
 		return table(os.Stdout, func(w io.Writer) {
 			for _, n := range all {
@@ -132,6 +174,9 @@ func listArrivals(c *cli.Context) error {
 				}
 				if n.invitedBy != "" {
 					notes = append(notes, "invited by "+n.invitedBy)
+				}
+				if n.lost {
+					notes = append(notes, "login not recorded")
 				}
 				fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", time.UnixMilli(n.Time).Format("2006-01-02 15:04:05"), n.User, n.From, strings.Join(notes, ", "))
 			}

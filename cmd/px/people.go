@@ -58,12 +58,21 @@ func peopleCommand() *cli.Command {
 				return usagef("px people %s takes one name", do)
 			}
 			name := strings.ToLower(c.Args().Get(1)) // all names have small letters
-			if err := comms.CheckOwnName(name); err != nil {
+			checkName := comms.CheckOwnName
+			if do == "block" || do == "unblock" { // Guests may use names that no account can have.
+				checkName = checkBlockable
+			}
+			if err := checkName(name); err != nil {
 				return usagef("%s", err)
 			}
 			return run(c, name)
 		},
 	}
+}
+
+// checkBlockable returns an error unless name is one that an account or a guest may use.
+func checkBlockable(name string) error {
+	return cmp.Or(comms.CheckNotReserved(name), comms.CheckUserName(name))
 }
 
 // ofName has what px people does with one name. Its argument name has been checked.

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -24,22 +26,32 @@ func putOut(c *cli.Context) error {
 	typed := c.Args().Tail()
 	for i, name := range typed {
 		typed[i] = strings.ToLower(name) // all names have small letters
-		if err := comms.CheckUserName(typed[i]); err != nil {
+		if err := checkBlockable(typed[i]); err != nil {
 			return usagef("%s", err)
 		}
 	}
 	return withRooms(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, u *undoing) error {
-		names, older, err := u.choose(ctx, typed)
-		if err != nil || len(names) == 0 {
-			return cmp.Or(err, errors.New("nobody has come whom that would put out; px people arrivals lists who came"))
+		names, older, uncertain, err := u.choose(ctx, typed)
+		if err != nil {
+			return err
+		}
+		var skipped error
+		if len(uncertain) > 0 {
+			skipped = fmt.Errorf("skipped: %s; to remove any of them, name them after px people out", describeUncertain(uncertain))
+		}
+		if len(names) == 0 {
+			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px people arrivals lists recent logins"))
 		}
 		deeds, err := u.deeds(ctx, names)
 		if err != nil {
 			return err
 		}
-		effects := []string{fmt.Sprintf("this puts out %s (%s), and deletes what they did in the last %s: %s", count(len(names), "name"), some(names), comms.InWords(c.Duration("last")), sumOf(deeds)+alone(deeds))}
+		effects := []string{fmt.Sprintf("this puts out %s (%s), and deletes what they did in the last %s: %s", count(len(names), "name"), some(c, names), comms.InWords(c.Duration("last")), sumOf(deeds)+alone(deeds))}
 		if len(older) > 0 {
-			effects = append(effects, fmt.Sprintf("%s came, too, with older names, and stay (%s); name them to put them out", count(len(older), "other"), some(older)))
+			effects = append(effects, fmt.Sprintf("%s came, too, with older names, and stay (%s); name them to put them out", count(len(older), "other"), some(c, older)))
+		}
+		if skipped != nil {
+			effects = append(effects, describeUncertain(uncertain)+"; they stay")
 		}
 		if len(typed) == 0 {
 			effects = append(effects, "in a young cluster, friends' names are new, too; px people out eve puts out eve alone")
@@ -47,64 +59,77 @@ func putOut(c *cli.Context) error {
 		if err := logAndConfirm(c, "Do it?", effects...); err != nil {
 			return err
 		}
-		if err := u.block(ctx, names); err != nil {
+		rejected, err := u.block(ctx, names)
+		if err != nil {
 			return err
 		}
 		if err := u.undo(ctx, names, endRaid); err != nil {
 			return err
 		}
-		fmt.Printf("%s put out\n", count(len(names), "name"))
-		return nil
+		fmt.Printf("%s put out\n", count(len(names)-len(rejected), "name"))
+		return errors.Join(append(rejected, skipped)...)
 	})
 }
 
-// choose returns whom to put out: those that are typed, else all who came lately. Older names among these stay.
-func (u *undoing) choose(ctx context.Context, typed []string) (names map[string]bool, older map[string]bool, err error) {
-	names, older = map[string]bool{}, map[string]bool{} // by name: it belongs to somebody
-	all, err := u.operator.newcomers(ctx, u.session, u.names)
+// choose returns the users to remove: the typed ones, or else all newcomers. names maps each to whether it is an account.
+// Older accounts among the newcomers stay, and so do the uncertain ones (see newcomers).
+func (u *undoing) choose(ctx context.Context, typed []string) (names, older map[string]bool, uncertain []string, err error) {
+	names, older = map[string]bool{}, map[string]bool{}
+	if len(typed) > 0 {
+		for _, name := range typed {
+			names[name] = u.names.Claimed(name)
+		}
+		_, err := networksOf(u.operator.c.StringSlice("address"))
+		return names, nil, nil, err
+	}
+	all, uncertain, err := u.newcomers(ctx)
 	for _, n := range all {
-		switch {
-		case slices.Contains(typed, n.User):
+		if n.isNew(u.since) {
 			names[n.User] = n.Own
-		case len(typed) > 0:
-		case n.isNew(u.since):
-			names[n.User] = n.Own
-		default:
+		} else {
 			older[n.User] = true
 		}
 	}
-	for _, name := range typed {
-		if _, known := names[name]; !known {
-			names[name] = u.names.Claimed(name)
-		}
-	}
-	return names, older, err
+	return names, older, uncertain, err
 }
 
-// some names a few people.
-func some(names map[string]bool) string {
-	var few []string
-	for name := range names {
-		if few = append(few, name); len(few) == 5 && len(names) > 5 {
-			slices.Sort(few)
-			return strings.Join(few, ", ") + " ..."
-		}
+// some lists the first few names, or all in a dry run.
+func some(c *cli.Context, names map[string]bool) string {
+	const few = 5
+	sorted := slices.Sorted(maps.Keys(names))
+	if len(sorted) > few && !c.Bool("dry-run") {
+		return strings.Join(sorted[:few], ", ") + " ..."
 	}
-	slices.Sort(few)
-	return strings.Join(few, ", ")
+	return strings.Join(sorted, ", ")
 }
 
-// block has nobody use the names any more: those of guests for a day.
-func (u *undoing) block(ctx context.Context, names map[string]bool) error {
+// block blocks the names, those of guests for a day. A name that the cluster refuses to block does not stop the others:
+// rejected has an error for each.
+func (u *undoing) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
+	var mu sync.Mutex
 	var tasks []func() error
 	for name, own := range names {
 		change := comms.ChangeName{User: name, Do: comms.BlockName, Why: u.operator.c.String("why")}
 		if !own {
 			change.Value = outFor.String()
 		}
-		tasks = append(tasks, func() error { return u.operator.change(ctx, u.session, change) })
+		tasks = append(tasks, func() error {
+			err := u.operator.change(ctx, u.session, change)
+			var refused *comms.Error
+			if !errors.As(err, &refused) {
+				return err
+			}
+			// These two codes mean that a look-alike name is blocked or registered, which makes this one unusable too.
+			if refused.Code != comms.CodeNameBlocked && refused.Code != comms.CodeNameTaken {
+				mu.Lock()
+				defer mu.Unlock()
+				rejected = append(rejected, fmt.Errorf("the messages of %s are deleted, but the name cannot be blocked: %w", name, err))
+			}
+			return nil
+		})
 	}
-	return together(tasks)
+	err = together(tasks)
+	return rejected, err
 }
 
 // endRaid returns the facts that undo what was done in a raid. They close rooms that nobody else has used.

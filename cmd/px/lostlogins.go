@@ -1,0 +1,88 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Routers keep recent logins in memory only, so a router that restarts or fails loses them. Storage still shows which
+// accounts are new and which guests have posted, but not their addresses.
+
+// lostLogins returns the new accounts and the posting guests whose login no router has recorded. recent are those who
+// count as having logged in during the period. A guest is uncertain unless a router's restart explains the missing login:
+// the guest may have been connected for longer than routers keep logins, or through a router that does not answer.
+func (u *undoing) lostLogins(ctx context.Context, known logins) (recent []newcomer, uncertain []string, err error) {
+	guests, err := u.postingGuests(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, e := range u.names.All() {
+		if e.Claimed || e.Keyless {
+			delete(guests, e.Name)
+		}
+		if _, recorded := known.byName[e.Name]; !recorded && e.Claimed && !e.Tool && !e.Gone && !e.Operator && !e.Keyless && e.Since >= u.since.UnixMilli() {
+			recent = append(recent, newcomer{Arrival: comms.Arrival{User: e.Name, Time: e.Since, Own: true}, invitedBy: e.InvitedBy, since: e.Since, lost: true})
+		}
+	}
+	for name, posted := range guests {
+		switch _, recorded := known.byName[name]; {
+		case recorded:
+		case !known.incomplete && time.UnixMilli(posted).Before(known.lastStart):
+			recent = append(recent, newcomer{Arrival: comms.Arrival{User: name, Time: posted}, lost: true})
+		default:
+			uncertain = append(uncertain, name)
+		}
+	}
+	return recent, uncertain, nil
+}
+
+// postingGuests returns the guests who have messages or topics from the period that are not deleted, each with the time of
+// the oldest one in Unix milliseconds.
+func (u *undoing) postingGuests(ctx context.Context) (map[string]int64, error) {
+	var mu sync.Mutex
+	guests := map[string]int64{}
+	note := func(r *roomlog.Record) {
+		if _, isText := r.Text(); !isText || r.Own || r.IsDeleted() || r.User == "" || accounts.CheckNotReserved(r.User) != nil {
+			return
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if oldest, seen := guests[r.User]; !seen || r.Time < oldest {
+			guests[r.User] = r.Time
+		}
+	}
+	var tasks []func() error
+	for partition := range membership.Partitions {
+		tasks = append(tasks, func() error { return u.eachRecent(ctx, partition, note) })
+	}
+	return guests, together(tasks)
+}
+
+// eachRecent calls visit for each record from the period in a partition's public rooms. Guests cannot enter private ones.
+func (u *undoing) eachRecent(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
+	for room, err := range roomlog.EachRoom(ctx, u.log, partition, "") {
+		if err != nil {
+			return err
+		}
+		if room.IsClosed() || comms.IsPrivate(room.Name) {
+			continue
+		}
+		for r, err := range roomlog.EachBack(ctx, u.log, partition, room.Name, comms.MaxSeq) {
+			if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+				return err
+			}
+			if err != nil || r.Time < u.since.UnixMilli() {
+				break
+			}
+			visit(r)
+		}
+	}
+	return nil
+}
