@@ -1,0 +1,74 @@
+package main
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+)
+
+// parseOnly parses a command line as main does, and returns the arguments that the command would receive.
+func parseOnly(t *testing.T, line ...string) (args []string, err error) {
+	app := newApp()
+	app.Writer, app.ErrWriter = io.Discard, io.Discard
+	for _, command := range app.Commands {
+		command.Before = nil
+		command.Action = func(c *cli.Context) error {
+			args = c.Args().Slice()
+			return nil
+		}
+	}
+	line, err = flagsFirst(app, append([]string{"px"}, line...))
+	if err == nil {
+		err = app.RunContext(t.Context(), line)
+	}
+	return args, err
+}
+
+func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
+	freeTextFrom := map[string]int{"send": 1, "search": 1, "edit": 2, "react": 2}
+	for _, command := range newApp().Commands {
+		for _, unknown := range []string{"--pretend", "--pretend=1", "-n", "-1", "---x"} {
+			for at := range 5 {
+				words := slices.Insert([]string{"one", "two", "three", "four"}, at, unknown)
+				from, hasText := freeTextFrom[command.Name]
+				for _, prefix := range [][]string{{command.Name}, {"-v", command.Name}, {"--", command.Name}} {
+					got, err := parseOnly(t, slices.Concat(prefix, words)...)
+					if isText := hasText && at >= from; isText && (err != nil || !slices.Equal(got, words)) {
+						t.Errorf("px %s %s: got %q, %v; want the text unchanged", prefix, words, got, err)
+					} else if !isText && !errors.Is(err, errUsage) {
+						t.Errorf("px %s %s: got %q, %v; want a usage error", prefix, words, got, err)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestDoubleDashAndMissingFlagValues(t *testing.T) {
+	const usage = "usage error"
+	for line, want := range map[string]string{
+		"people out -- -eve":             "out -eve",
+		"people -- out -eve":             "out -eve",
+		"room general ban -- -eve":       "general ban -eve",
+		"react general 5 -- -1":          "general 5 -1",
+		"search general -- --json":       "general -- --json",
+		"edit general 5 -- so it goes":   "general 5 -- so it goes",
+		"people out eve --why -spam-":    "out eve",
+		"people out eve --why":           usage,
+		"people out eve --why --dry-run": usage,
+		"room a b close --why":           usage,
+	} {
+		args, err := parseOnly(t, strings.Fields(line)...)
+		got := strings.Join(args, " ")
+		if errors.Is(err, errUsage) {
+			got = usage
+		}
+		if got != want {
+			t.Errorf("px %s: got %q, %v; want %q", line, got, err, want)
+		}
+	}
+}
