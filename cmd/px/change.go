@@ -50,7 +50,7 @@ func deleteCommand() *cli.Command {
 		Description: "A room's description has a number, too, and can be deleted; the room then gets the one before it back.\n" +
 			"The text is gone for all readers at once, and from the cluster's files within a day, but not from backups.\n" +
 			"With --user it is deleted in that name: by its author, or an owner of the room. Otherwise it takes the cluster's\n" +
-			"secret.",
+			"secret. In a terminal, px delete prompts for confirmation.",
 		Flags: append(slices.Concat(secretFlags(), confirmFlags()), routerFlag(), authorFlag(), keyFlag(),
 			flag("from", "", "`NAME` of the person whose messages are deleted"),
 			timeFlag("last", 0, "delete what --from has said in this `TIME`, such as 10m or 2d")),

@@ -22,7 +22,7 @@ var errDryRun = errors.New("dry run")
 func confirmFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "yes", Usage: "do not prompt for confirmation", DisableDefaultText: true},
-		&cli.BoolFlag{Name: "dry-run", Usage: "print what would be deleted, and change nothing", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "dry-run", Usage: "print what a command that deletes data would do, and change nothing", DisableDefaultText: true},
 	}
 }
 
