@@ -1,5 +1,14 @@
-# The .deb and the .rpm, made by nfpm in a folder with px, LICENSE, man, completion, monitoring and package.
-name: px
+# The .deb and the .rpm, made by nfpm in a folder with px, the licences, man, completion, monitoring and package.
+#
+# Distributions have an unrelated package px (version 3), which also installs /usr/bin/px. Our earlier package had that
+# name too (version 0), and its removal script stops and disables all units.
+#
+# The .deb therefore does not conflict with our earlier package, but takes over every one of its files. dpkg then drops
+# that package without running the script. Keep all of its paths, including /usr/share/doc/px/copyright and the manual
+# pages in scripts/package. Keep px.conf unchanged, or dpkg prompts wherever that file was edited.
+#
+# rpm always runs the script, so "installing" and "replaced" restore the units.
+name: positivity-exchange
 arch: ${ARCH}
 platform: linux
 version: ${VERSION}
@@ -10,11 +19,27 @@ license: MIT
 description: |
   chat in rooms from a terminal, on a cluster of your own
   A server and a terminal client. Nothing runs until you enable the units px-shard@NAME and px-router.
+overrides:
+  deb:
+    conflicts: [px (>= 1)]
+    replaces: [px (<< 1)]
+    depends: [passwd, procps] # useradd; /bin/kill in ExecReload
+    recommends: [ca-certificates]
+    suggests: [systemd] # the client does not need it
+  rpm:
+    conflicts: [px >= 1]
+    replaces: [px < 1]
+    depends: [/bin/sh, /usr/bin/getent, coreutils, sed, shadow-utils, util-linux]
+    recommends: [ca-certificates]
+    suggests: [systemd]
 rpm:
+  scripts:
+    posttrans: package/replaced
   buildhost: localhost
   summary: chat in rooms from a terminal, on a cluster of your own
 umask: 0o022
 scripts:
+  preinstall: package/installing
   postinstall: package/installed
   preremove: package/removing
   postremove: package/removed
@@ -31,5 +56,7 @@ contents:
   - {src: completion/px.fish, dst: /usr/share/fish/vendor_completions.d/px.fish}
   - {src: completion/_px, dst: /usr/share/zsh/vendor-completions/_px, packager: deb}
   - {src: completion/_px, dst: /usr/share/zsh/site-functions/_px, packager: rpm}
-  - {src: LICENSE, dst: /usr/share/doc/px/copyright, packager: deb}
-  - {src: LICENSE, dst: /usr/share/licenses/px/LICENSE, type: license, packager: rpm}
+  - {src: copyright, dst: /usr/share/doc/positivity-exchange/copyright, packager: deb}
+  - {src: ../positivity-exchange/copyright, dst: /usr/share/doc/px/copyright, type: symlink, packager: deb}
+  - {src: LICENSE, dst: /usr/share/licenses/positivity-exchange/LICENSE, type: license, packager: rpm}
+  - {src: THIRD-PARTY-LICENSES, dst: /usr/share/licenses/positivity-exchange/THIRD-PARTY-LICENSES, type: license, packager: rpm}
