@@ -18,21 +18,13 @@ import (
 const (
 	askBackground = "\x1b]11;?\x1b\\"
 
-	// answerParts is how long the next part of an answer may take, over a slow network.
-	answerParts = 50 * time.Millisecond
-
 	// answerTime is how long after the question px does not give the terminal back: the
 	// answer would be typed into the shell.
 	answerTime = 150 * time.Millisecond
 )
 
-var (
-	// backgroundAnswer matches the terminal's answer, as rgb:ffff/ffff/ffff.
-	backgroundAnswer = regexp.MustCompile(`\x1b]11;rgb:([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})(\a|\x1b\\)`)
-
-	// beginsAnswer matches what may be the first part of one.
-	beginsAnswer = regexp.MustCompile(`\x1b(](1(1(;[^\a\x1b]*\x1b?)?)?)?)?$`)
-)
+// backgroundAnswer matches the terminal's answer, as rgb:ffff/ffff/ffff.
+var backgroundAnswer = regexp.MustCompile(`\x1b]11;rgb:([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})(\a|\x1b\\)`)
 
 // background is the question for the terminal's background.
 type background struct {
@@ -65,14 +57,10 @@ func (a *app) knowBackground(colour tcell.Color) {
 	a.theme = a.themeFor(colour)
 }
 
-// takeBackground takes the answer out of what was read, and hands it to the program. If only a
-// part of it was read, it reads on.
+// takeBackground removes the terminal's reply from the input, and passes the colour to the program.
 func (k *keyboard) takeBackground(read []byte) []byte {
-	if k.background == nil || k.inPaste {
+	if k.background == nil {
 		return read
-	}
-	for goesOn := true; goesOn && beginsAnswer.Match(read); {
-		read, goesOn = k.readOn(read, answerParts)
 	}
 	m := backgroundAnswer.FindSubmatchIndex(read)
 	if m == nil {

@@ -29,25 +29,14 @@ func (k *keyboard) Write(b []byte) (int, error) {
 	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForPlaces)))
 }
 
-var (
-	// namedKey matches a key as the library does not understand it: in kitty's protocol with its letter, the
-	// one that it has with Shift, the one at its place, and modifiers; in xterm's with modifiers and letter; as
-	// ESC and a letter that is not ASCII.
-	namedKey = regexp.MustCompile(`\x1b(?:\[(\d+):(\d*)(?::(\d*))?(?:;(\d*))?[\d:;]*u|\[27;(\d+);(\d+)~|([\x{80}-\x{fffc}\x{10000}-\x{10ffff}]))`)
-
-	// beginsKey matches what may be the first part of one.
-	beginsKey = regexp.MustCompile(`\x1b\[[\d:;]+$`)
-)
+// namedKey matches a key as the library does not understand it: in kitty's protocol with its letter, the
+// one that it has with Shift, the one at its place, and modifiers; in xterm's with modifiers and letter; as
+// ESC and a letter that is not ASCII.
+var namedKey = regexp.MustCompile(`\x1b(?:\[(\d+):(\d*)(?::(\d*))?(?:;(\d*))?[\d:;]*u|\[27;(\d+);(\d+)~|([\x{80}-\x{fffc}\x{10000}-\x{10ffff}]))`)
 
 // nameKeys writes keys that were read in the one form that the library understands, and those of other
 // scripts by the Latin letter at their place, if the terminal tells it.
-func (k *keyboard) nameKeys(read []byte) []byte {
-	if k.inPaste || bytes.Contains(read, []byte(pasteBegins)) {
-		return read
-	}
-	for goesOn := true; goesOn && beginsKey.Match(read); {
-		read, goesOn = k.readOn(read, answerParts)
-	}
+func nameKeys(read []byte) []byte {
 	return namedKey.ReplaceAllFunc(read, func(key []byte) []byte {
 		m := namedKey.FindSubmatch(key)
 		number := func(i int) int { n, _ := strconv.Atoi(string(m[i])); return n } //nolint:errcheck // 0 is what a missing number means

@@ -99,6 +99,7 @@ func (a *app) afterDraw() {
 		a.drawn.title = title
 		a.screen.SetTitle(title)
 	}
+	a.setEscapeDelay()
 	a.fillHole()
 	a.loadToFill()
 	a.loadAnswered()

@@ -18,6 +18,17 @@ func KnowsTerminal(name string) bool {
 	return err == nil
 }
 
+// NewScreen returns a screen on the process's terminal that reassembles split escape sequences and holds Esc back briefly.
+// It is for programs other than the chat client.
+func NewScreen() (tcell.Screen, error) {
+	keys, info, err := (*Terminal)(nil).tty()
+	if err != nil {
+		return nil, err
+	}
+	keys.escapeDelay.Store(int64(discardDelay))
+	return tcell.NewTerminfoScreenFromTtyTerminfo(keys, info)
+}
+
 // newScreen returns the screen of a terminal.
 func newScreen(t *Terminal) (tcell.Screen, error) {
 	keys, info, err := t.tty()

@@ -15,7 +15,7 @@ var sameArrows = regexp.MustCompile(`^(?:(?:\x1b[O\[]A)+|(?:\x1b[O\[]B)+)$`)
 // takeWheel takes arrow keys out of what was read that come faster than anybody presses them, and
 // hands them to the program as notches of the wheel. A slow network can bring pressed ones as fast.
 func (k *keyboard) takeWheel(read []byte) []byte {
-	if k.wheel == nil || k.inPaste || k.matched > 0 {
+	if k.wheel == nil {
 		return read
 	}
 	for goesOn := true; goesOn && sameArrows.Match(read); {

@@ -40,7 +40,7 @@ func runTop(c *cli.Context) error {
 	if c.NArg() > 1 {
 		return usagef("px top takes one room, shard or person at most")
 	}
-	opts := top.Options{Open: c.Args().First()}
+	opts := top.Options{Open: c.Args().First(), NewScreen: tui.NewScreen}
 	if user := c.String("user"); user != "" {
 		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 		if err != nil {

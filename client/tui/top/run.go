@@ -21,6 +21,9 @@ type Options struct {
 	// Drain returns once a shard of a report has left. nil: the operator may not drain.
 	Drain func(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error
 
+	// NewScreen opens the terminal. Only Run calls it.
+	NewScreen func() (tcell.Screen, error)
+
 	Open string // room, shard or @person; "": the whole cluster
 }
 
@@ -90,7 +93,7 @@ func Run(ctx context.Context, opts Options) error {
 	if err != nil {
 		return err
 	}
-	screen, err := tcell.NewScreen()
+	screen, err := opts.NewScreen()
 	if err == nil {
 		err = screen.Init()
 	}

@@ -80,7 +80,7 @@ func (v *view) isLast(name string) bool {
 // key takes a key.
 func (v *view) key(e *tcell.EventKey) wish {
 	key, letter := e.Key(), rune(0)
-	if key == tcell.KeyRune {
+	if key == tcell.KeyRune && unicode.IsPrint(e.Rune()) {
 		letter = e.Rune()
 	}
 	asked := v.question

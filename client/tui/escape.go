@@ -1,0 +1,41 @@
+package tui
+
+import (
+	"time"
+
+	"positivity-exchange/client/state"
+)
+
+// This file keeps the start of a split escape sequence from acting as the Esc key; see framing.go.
+
+const (
+	discardDelay = 300 * time.Millisecond // of an Esc that discards a search, a selection or a paste
+	quitDelay    = time.Second            // of an Esc that quits
+)
+
+// setEscapeDelay has the keyboard hold Esc back while retractEscape could not undo its effect.
+func (a *app) setEscapeDelay() {
+	tty, _ := a.screen.Tty()
+	keys, ok := tty.(*keyboard)
+	if !ok {
+		return
+	}
+	var delay time.Duration
+	switch {
+	case a.st.Page == state.PageConnect:
+		delay = quitDelay
+	case a.st.Overlay == state.OverlayPreview, a.st.Overlay == state.OverlaySearch, a.st.Chosen != 0, a.st.Search != "":
+		delay = discardDelay
+	}
+	keys.escapeDelay.Store(int64(delay))
+}
+
+// retractEscape undoes an Esc that has turned out to be the start of a sequence: the next key is not pressed with Alt,
+// and the help, the palette or the copy mode that it has closed is open again.
+func (a *app) retractEscape() {
+	a.alt.since = time.Time{}
+	switch closed := a.overlayAtLastKey; closed {
+	case state.OverlayHelp, state.OverlayPalette, state.OverlayBare:
+		a.st.Overlay = closed
+	}
+}
