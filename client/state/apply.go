@@ -18,15 +18,15 @@ func (s State) Apply(e client.Event) State {
 	case client.Message:
 		return s.record(e)
 	case client.NamesTaken:
-		for _, name := range e.Users {
-			s = s.WithOwner(name)
-		}
-		return s
+		return s.WithOwner(e.Users...)
 	case client.Presence:
 		return s.presence(e)
 	case client.People:
-		return s.Update(e.Room, func(r *Room) { r.Participants = Participants{setOf(e.Users), e.Count} })
+		return s.Update(e.Room, func(r *Room) { r.replaceParticipants(e.Users, e.Count, s.Now) })
 	case client.Cut:
+		if e.Removed {
+			s = s.forgetExpiredInputs(e.Room, e.At+1)
+		}
 		return s.Update(e.Room, func(r *Room) {
 			if e.Removed {
 				r.beginWith(e.At + 1)
@@ -73,7 +73,7 @@ func (s State) Apply(e client.Event) State {
 
 // joined starts or renews the user's stay in a room, and counts what was missed.
 func (s State) joined(e client.Joined) State {
-	return s.Take(e.Room).Update(e.Room, func(r *Room) {
+	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).Update(e.Room, func(r *Room) {
 		if e.Head.Seq < r.Last {
 			r.dropLost(e.Head.Seq, s.Now) // the cache has records that the store has lost
 		}
@@ -82,7 +82,7 @@ func (s State) joined(e client.Joined) State {
 			r.beginAt(e.Head.Seq) // at a first visit all that was said before counts as read
 		}
 		r.Membership = Membership{Joined: true, Visited: true}
-		r.Participants = Participants{setOf(e.Users), e.Count}
+		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
 		if r.missesMuch(e.Head.Seq) { // which may have changed these
 			r.Lines, r.Answered, r.ForYou = nil, nil, nil
@@ -105,7 +105,7 @@ func (s State) left(e client.Left) State {
 	}
 	why := "the room was left before it was sent"
 	if e.Err != nil {
-		why = e.Err.Error()
+		why, s = e.Err.Error(), s.keepInputsElsewhere(e.Room)
 	}
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
 		r.Out()

@@ -2,6 +2,7 @@ package state
 
 import (
 	"maps"
+	"slices"
 
 	"positivity-exchange/comms"
 )
@@ -16,12 +17,19 @@ func (s State) noteOwners(records ...comms.Record) State {
 	return s
 }
 
-// WithOwner notes that a name belongs to somebody.
-func (s State) WithOwner(name string) State {
-	owned := map[string]bool{name: true}
-	maps.Copy(owned, s.Owned)
-	s.Owned = owned
+// WithOwner notes that names are registered.
+func (s State) WithOwner(names ...string) State {
+	if slices.ContainsFunc(names, func(name string) bool { return !s.Owned[name] }) {
+		owned := setOf(names)
+		maps.Copy(owned, s.Owned)
+		s.Owned = owned
+	}
 	return s
+}
+
+// IsGuestIn reports whether a user who is present in a room is a guest. Private rooms admit no guests.
+func (s State) IsGuestIn(room, user string) bool {
+	return s.HasNames && !s.Owned[user] && !comms.IsPrivate(room)
 }
 
 // proven reports whether the author of a line has shown that the name is the author's own. For a

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
@@ -132,8 +133,8 @@ func newMessage(room, text string) client.Pending {
 	return client.Pending{Room: room, Kind: comms.KindMessage, Content: text}
 }
 
-// Parse reads a line of input. "//x" sends "/x"; a command that there is not is
-// an error, never text.
+// Parse reads a line of input. "//x" sends "/x", and a line that starts with a path such as /usr/bin is text. Any other
+// unknown command is an error, so that a mistyped /msg is never posted to the room.
 func Parse(line string) (Parsed, error) {
 	if rest, ok := strings.CutPrefix(line, "//"); ok {
 		return Parsed{Text: "/" + rest}, nil
@@ -146,6 +147,8 @@ func Parse(line string) (Parsed, error) {
 	args = strings.TrimSpace(args)
 	command, ok := commandNamed(word)
 	switch {
+	case isPath(word):
+		return Parsed{Text: line}, nil
 	case !ok:
 		return Parsed{}, fmt.Errorf("there is no command /%s; %s", word, cmp.Or(insteadOf(word), "/help lists them, // sends a slash"))
 	case command.run == nil && args == "":
@@ -158,6 +161,28 @@ func Parse(line string) (Parsed, error) {
 		parsed.Room, parsed.Text = command.split(args)
 	}
 	return parsed, nil
+}
+
+// isPath reports whether the word after a leading slash continues a path, and does not start with a command.
+func isPath(word string) bool {
+	dir, _, isPath := strings.Cut(word, "/")
+	_, isCommand := commandNamed(dir)
+	return isPath && !isCommand && !strings.Contains(dir, "\n")
+}
+
+// EscapePaste returns the line that sends a pasted text unchanged: it doubles a leading slash if Parse would drop it or
+// reject the text. A pasted command stays a command, and so does a single line that looks like a mistyped one.
+func EscapePaste(text string) string {
+	word, _, _ := strings.Cut(strings.TrimPrefix(text, "/"), " ")
+	_, isCommand := commandNamed(word)
+	mistyped := !strings.Contains(text, "\n") && !strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsLetter(r) })
+	if !strings.HasPrefix(text, "/") || isCommand || mistyped {
+		return text
+	}
+	if line, _ := Parse(text); line.Text == text {
+		return text
+	}
+	return "/" + text
 }
 
 // commandNamed finds a command by any of its names.

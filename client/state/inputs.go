@@ -88,6 +88,14 @@ func (s State) keepInputsElsewhere(room string) State {
 	return s.keepInputs(func(line SentLine) bool { return line.Room != room && line.Message.Room != room })
 }
 
+// forgetExpiredInputs forgets the lines whose messages retention has removed from a room, which now starts at first.
+func (s State) forgetExpiredInputs(room string, first uint64) State {
+	if first == 0 {
+		return s
+	}
+	return s.keepInputs(func(line SentLine) bool { return line.Message.Room != room || line.Message.Seq >= first })
+}
+
 // noteSent notes which message the newest line with the text of an own record has become. The message
 // itself is not loaded any more when others have said much since.
 func (s State) noteSent(room string, rec comms.Record) State {

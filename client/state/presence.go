@@ -38,6 +38,25 @@ func (s State) presence(e client.Presence) State {
 	})
 }
 
+// SharesRoomWith reports whether a user is present in any joined room. If not, the user may still be online.
+func (s State) SharesRoomWith(user string) bool {
+	return slices.ContainsFunc(s.Rooms, func(r *Room) bool { return r.Users[user] })
+}
+
+// replaceParticipants takes a new list of the users who are present, as after a reconnect. That adds no line, but it
+// corrects a last line which the list contradicts.
+func (r *Room) replaceParticipants(users []string, count int, now time.Time) {
+	r.Participants = Participants{setOf(users), count}
+	n := len(r.Lines)
+	if n == 0 || r.Lines[n-1].Kind != LinePresence {
+		return
+	}
+	isComplete := len(users) >= count
+	back := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Left), func(u string) bool { return !r.Users[u] })
+	gone := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Joined), func(u string) bool { return r.Users[u] || !isComplete })
+	r.notePresence(back, gone, now)
+}
+
 // notePresence adds a line about joins and leaves. If the last line is such a one, it
 // becomes one with it, without those who came and went in between.
 func (r *Room) notePresence(joined, left []string, now time.Time) {
@@ -72,7 +91,7 @@ func foldPresence(joined, left, joinedLater, leftLater []string) (in, out []stri
 		for _, u := range users {
 			if i := slices.Index(*from, u); i >= 0 {
 				*from = slices.Delete(*from, i, i+1)
-			} else {
+			} else if !slices.Contains(*to, u) {
 				*to = append(*to, u)
 			}
 		}

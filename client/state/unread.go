@@ -243,6 +243,14 @@ func (r *Room) ForUser() int {
 	return r.Mentions()
 }
 
+// FirstForUser returns the sequence of the oldest message that ForUser counts. There must be one.
+func (r *Room) FirstForUser() uint64 {
+	if r.Mentions() < r.ForUser() {
+		return r.Unseen.Remove(1, r.Read).First()
+	}
+	return r.Calls.First()
+}
+
 // Totals counts in all rooms what is for the user, and the unread messages in those that are not
 // muted.
 func (l RoomList) Totals() (unread, mentions, rooms int) {

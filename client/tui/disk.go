@@ -126,11 +126,11 @@ func (a *app) save(end bool) (err error) {
 	saved, failed := a.saved(), d.blocked
 	if text := fmt.Sprintf("%+v", saved); d.blocked == nil && text != d.savedText {
 		if failed = d.saver.Save(saved); failed == nil {
-			d.savedText, d.kept, d.failure = text, saved, ""
-		} else if failure := failed.Error(); failure != d.failure { // said once: a notice hides the status line
-			d.failure = failure
-			a.Say("what you write is not saved: %s", failure)
+			d.savedText, d.kept = text, saved
+		} else {
+			d.savedText = "" // the saver may have kept a part
 		}
+		a.reportSave(failed)
 	}
 	if d.blocked == nil && d.profile != nil {
 		a.saveCache(end)
@@ -139,6 +139,25 @@ func (a *app) save(end bool) (err error) {
 		return fmt.Errorf("%s could not be kept: %w", written, failed)
 	}
 	return nil
+}
+
+// notSaved starts the notice about a failed save.
+const notSaved = "what you write is not saved: "
+
+// reportSave shows why a save has failed, once, because a notice hides the status line. It removes that notice after a
+// successful save. A message that is too large to save is no failure while its acknowledgement is still expected.
+func (a *app) reportSave(failed error) {
+	d := &a.disk
+	switch {
+	case failed == nil:
+		if d.failure = ""; strings.HasPrefix(a.st.Notice, notSaved) {
+			a.st.Notice = ""
+		}
+	case errors.Is(failed, errNoSpace) && a.st.Waits() && a.st.Unsent() == 0:
+	case failed.Error() != d.failure:
+		d.failure = failed.Error()
+		a.Say("%s%s", notSaved, d.failure)
+	}
 }
 
 // saved returns what is to be there at the next start.

@@ -65,8 +65,16 @@ func (a *app) pasteEnds() {
 	case strings.Count(text, "\n")+1 >= previewFrom:
 		a.st.Paste, a.st.Overlay = state.Paste{Text: text, Room: a.st.Active}, state.OverlayPreview
 	default:
-		a.insert(text)
+		a.edit(func(in state.Input) state.Input { return withPaste(in, text) })
 	}
+}
+
+// withPaste inserts a pasted text into a draft. At the start of the draft it must not turn into a command.
+func withPaste(draft state.Input, text string) state.Input {
+	if draft.Before() == "" {
+		text = state.EscapePaste(text)
+	}
+	return draft.Insert(text)
 }
 
 // forField returns as much of a paste as a field can have any use for, which is no draft.
@@ -80,9 +88,9 @@ func (a *app) previewKey(e *tcell.EventKey) {
 	text, room := a.st.Paste.Text, a.st.Paste.Room
 	switch {
 	case e.Key() == tcell.KeyEnter && room == a.st.Active:
-		a.insert(text)
+		a.edit(func(in state.Input) state.Input { return withPaste(in, text) })
 	case e.Key() == tcell.KeyEnter:
-		a.st = a.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Insert(text) })
+		a.st = a.st.Update(room, func(r *state.Room) { r.Draft = withPaste(r.Draft, text) })
 		a.Say("the paste is in your draft in %s", a.st.Label(room))
 	case e.Key() == tcell.KeyEscape:
 	default:

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,6 +100,7 @@ type plainClient struct {
 	dropsLine bool   // the next line may be meant for a room that has closed since it was begun
 	skipped   int    // number of the last line that is not sent, though parts of it are read
 	busy      bool   // a join or a question is under way: no line is read before its result
+	opening   string // room that the user has asked for, until its join has ended
 	entering  string // room that was joined, until its event Joined has come: then it is busy, too
 	late      string // first room, if it is joined later than a person has waited for it; empty: it is not
 	failed    bool   // a message was not stored
@@ -114,11 +116,14 @@ func (p *plainClient) print(format string, args ...any) {
 // join joins a room in a goroutine of its own: a join ends only while events are read.
 // Until then, the room before is the one that is spoken in.
 func (p *plainClient) join(room string) {
-	p.busy, p.st = true, p.st.Join(room)
+	p.busy, p.opening, p.st = true, room, p.st.Join(room)
 	asked := time.Now()
 	p.effects.start(func(ctx context.Context) func() {
 		err := p.Session.Join(ctx, room, nil)
 		return func() {
+			if p.opening == room {
+				p.opening = ""
+			}
 			if err != nil {
 				p.outage.Note(client.Left{Room: room}) // no event tells of a room that was never joined
 				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
@@ -198,7 +203,7 @@ func (p *plainClient) apply(e client.Event) {
 			p.entering, p.busy = "", false
 			p.postFirst()
 		}
-		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
+		p.printJoined(e)
 		if e.Keeps > 0 {
 			p.Say("%s keeps what is said for %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
 		}
@@ -238,6 +243,17 @@ func (p *plainClient) apply(e client.Event) {
 			p.Say("another cluster answers at %s: nothing is sent there", e.Addr)
 		}
 	}
+}
+
+// printJoined announces a joined room. "you are in" is reserved for the room that the next line goes to; private rooms
+// are also joined in the background.
+func (p *plainClient) printJoined(e client.Joined) {
+	target := cmp.Or(p.opening, p.st.Active)
+	if e.Room == target || target == "" {
+		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
+		return
+	}
+	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.OpenedBy(e.Room), p.st.Label(target))
 }
 
 // printRecord prints a record of a room: what a person has said, or in words what else has

@@ -222,7 +222,7 @@ func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
 		f.mu.Lock()
 		f.away = ""
 		f.mu.Unlock()
-		until("* you are in #go")
+		until("* also following #go")
 		until("#go ada: for go")
 		typed("for tea")
 		until("#tea ada: for tea")

@@ -120,7 +120,7 @@ func (a *app) readPersonal() {
 			a.st = a.st.WithPersonal(facts)
 			a.enterPrivate()
 			for _, fact := range facts { // first, since marks count in rooms that are known
-				a.followFact(fact)
+				a.followFact(fact, true)
 			}
 			for _, fact := range facts {
 				a.takeRead(fact, state.State.ReadBefore)
@@ -179,7 +179,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 		a.takeUnread(fact)
 	}
 	a.takeRead(fact, state.State.ReadElsewhere)
-	a.followFact(fact)
+	a.followFact(fact, false)
 	if a.disk.visit != nil && fact.Key == comms.FactVisit {
 		a.disk.visit.told(fact, a.saved())
 	}
@@ -208,8 +208,10 @@ func tellIgnored(fact comms.Fact, say func(format string, args ...any)) {
 	}
 }
 
-// followFact joins or leaves a private room, as a fact of the user's personal room says.
-func (a *app) followFact(fact comms.Fact) {
+// followFact joins or leaves a private room, as a fact of the user's personal room says. In a room that is new
+// to this client, messages count as unread unless a read mark covers them. The exception is a room that another of the
+// user's clients joins while this one runs (not atLogin): the user is looking at it there.
+func (a *app) followFact(fact comms.Fact, atLogin bool) {
 	room := fact.PrivateRoom()
 	if room == "" {
 		return
@@ -219,9 +221,7 @@ func (a *app) followFact(fact comms.Fact) {
 	invited := fact.Key == comms.FactInvited+room && !a.st.Personal.IsIn(room)
 	switch {
 	case fact.Value != "" && !in:
-		a.st = a.st.Update(room, func(r *state.Room) {
-			r.Visited = r.Visited || invited // so that all that was said there is new
-		})
+		a.st = a.st.Update(room, func(r *state.Room) { r.Visited = r.Visited || invited || atLogin })
 		a.join(room)
 	case fact.Value == "" && !invited && in && !r.Joining:
 		a.leaveRoom(room)

@@ -49,14 +49,21 @@ func (a *app) openOr(name, none string) {
 	}
 }
 
-// openNextUnread opens the next room with something new. A mention in the open room that was
-// passed over comes first: it stands above the screen.
+// openNextUnread opens the next room with unread messages, at its first unread mention or direct message if it has one.
+// A mention in the current room that was scrolled past comes first.
 func (a *app) openNextUnread() {
 	if r := a.st.Current(); r.Calls.First() > 0 && r.Calls.First() <= r.Read {
 		a.GoTo(strconv.FormatUint(r.Calls.First(), 10))
 		return
 	}
-	a.openOr(a.st.NextUnread(), "no unread messages")
+	name := a.st.NextUnread()
+	if r := a.st.Room(name); r != nil && r.ForUser() > 0 {
+		if seq := r.FirstForUser(); r.Has(seq) || a.reaches(name) {
+			a.visit(name, seq, a.attention.keys, func() {})
+			return
+		}
+	}
+	a.openOr(name, "no unread messages")
 }
 
 // openNext opens the room that stands by places after the active one. If there is no

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -184,7 +185,19 @@ func (a *app) quote(r *state.Room, l state.Line) string {
 	case a.st.Personal.Ignores(original.User):
 		return "↳ " + original.User + ": (ignored)"
 	}
-	return "↳ " + oneLine(a.st.Author(original)+": "+original.Text())
+	return "↳ " + oneLine(a.st.Author(original)) + ": " + excerpt(original.Text())
+}
+
+// maxExcerpt is how many bytes of a message excerpt looks at. It runs on every draw.
+const maxExcerpt = 2048
+
+// excerpt returns the start of a message as one line, without its markup characters.
+func excerpt(text string) string {
+	var line strings.Builder
+	for _, span := range markup.Spans(Clean(strings.ToValidUTF8(text[:min(len(text), maxExcerpt)], ""))) {
+		line.WriteString(span.Text)
+	}
+	return oneLine(line.String())
 }
 
 // changesRoom reports whether a line tells what its author has changed about the room, such as a ban.

@@ -145,10 +145,10 @@ func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
 	for seq := uint64(2); seq <= 60; seq++ {
 		a.apply(said("music", "bob", "news", seq))
 	}
-	for range 2 {
-		a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
-		a.draw()
-	}
+	a.Open("music")
+	a.draw()
+	a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
+	a.draw()
 	if a.st.Active != "music" || !strings.Contains(dump(s), "the needle") || a.st.Current().Mentions() != 0 {
 		t.Errorf("%d mentions, in\n%s", a.st.Current().Mentions(), dump(s))
 	}

@@ -18,6 +18,9 @@ const (
 	visitAtEnd  = time.Second      // for the last time at the end. After that it goes on without the client: see Options.Later
 )
 
+// errNoSpace reports that drafts or unsent messages do not fit into the personal room's fact.
+var errNoSpace = errors.New("there is no space")
+
 // lastVisit keeps the state in the user's personal room, where the next client finds it, wherever that runs: see
 // comms.FactVisit. Of several clients, the one counts in which the user has done something last.
 type lastVisit struct {
@@ -75,7 +78,7 @@ func (v *lastVisit) Save(s state.Saved) error {
 	text, kept := s.Within(comms.MaxContent)
 	v.text, v.seen, v.elsewhere = text, s, false
 	if left := s.Written(kept); left != "" {
-		return fmt.Errorf("there is no space for %s", left)
+		return fmt.Errorf("%w for %s", errNoSpace, left)
 	}
 	return v.failure
 }
