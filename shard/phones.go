@@ -1,18 +1,27 @@
 package shard
 
 import (
+	"context"
 	"errors"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/phone"
-	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
 
 // A message for somebody with a phone passes two shards. The owner of its room sees for whom it is, and tells the owner of
 // that person's own room, where the person's clients tell that they are looked at. See package phone.
+
+const (
+	// recheckWithin bounds the storage reads before a push notification is posted.
+	recheckWithin = 10 * time.Second
+	// recheckAgainAfter is how long a push notification waits after those reads have failed.
+	recheckAgainAfter = 10 * time.Second
+	// probePush names delivery failures of push notifications on the shard's health.Board.
+	probePush = "push"
+)
 
 // callPeople tells the owners of people's own rooms of a stored message that may be for them. Nearly always there is
 // nobody to tell. The caller holds mu.
@@ -24,18 +33,17 @@ func (p *partition) callPeople(r *openRoom, rec *roomlog.Record) {
 	if rec.Kind == roomlog.KindAnswer {
 		text, _, _ = comms.SplitContent(text)
 	}
-	inRoom := comms.RoomPeople(r.Name())
-	people := inRoom
-	if inRoom == nil {
+	people := comms.RoomPeople(r.Name())
+	if people == nil {
 		people = s.opts.Names.Called(text)
 	}
 	for _, user := range people {
-		if user == rec.User || s.opts.Names.Phone(user).URL == "" || r.Facts().Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) != nil {
+		if user == rec.User || s.opts.Names.Phone(user).URL == "" || !mayBeNotified(r.Facts(), user) {
 			continue
 		}
-		call := comms.Call{User: user, Room: r.Name(), By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
+		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
 		s.wg.Go(func() {
-			if call.Text = phone.Beginning(text); inRoom != nil || comms.Mentions(text, user) {
+			if call.Text = phone.Beginning(text); isFor(user, call.Room, text) {
 				s.call(call)
 			}
 		})
@@ -52,7 +60,7 @@ func (s *Server) call(call comms.Call) {
 	}
 }
 
-// takeCall notes a message for a person whose own room this shard serves.
+// takeCall notes a message, or the result of a push notification, for a person whose own room this shard serves.
 func (q request) takeCall(c comms.Call) {
 	s, own := q.session.server, comms.PersonalRoom(c.User)
 	s.wg.Go(func() { // other commands of the member must not wait for the log
@@ -70,7 +78,9 @@ func (q request) takeCall(c comms.Call) {
 			q.refuse(clientError(err, own), own)
 			return
 		}
-		if phone.Wants(r.Facts().Set, c) {
+		if c.Room == "" {
+			p.notePushResult(c.User, c.Failure)
+		} else if phone.Wants(r.Facts().Set, c) {
 			p.callsOf(c.User).Add(c, time.Now())
 		}
 		p.mu.Unlock()
@@ -97,7 +107,7 @@ func (p *partition) noteLooked(user string) {
 func (p *partition) tellPhones(now time.Time) {
 	for user, calls := range p.calls {
 		if due := calls.Due(now, p.server.opts.PhonePause); len(due) > 0 {
-			p.server.tellPhone(user, func(to comms.Phone) string { return phone.Notice(due, to.Text) })
+			p.server.wg.Go(func() { p.push(user, due) })
 		}
 		if calls.IsIdle(now) {
 			delete(p.calls, user)
@@ -105,22 +115,85 @@ func (p *partition) tellPhones(now time.Time) {
 	}
 }
 
-// tellPhone posts a notice to somebody's phone in the background, once.
-func (s *Server) tellPhone(user string, notice func(comms.Phone) string) {
-	s.wg.Go(func() {
-		if to := s.opts.Names.Phone(user); to.URL != "" {
-			s.outages.phones.Note(s.opts.Phones.Post(s.ctx, to.URL, notice(to)))
+// push posts one notification for the calls that are still valid.
+func (p *partition) push(user string, calls []comms.Call) {
+	s := p.server
+	ctx, cancel := context.WithTimeout(s.ctx, recheckWithin)
+	defer cancel()
+	current, err := s.recheckCalls(ctx, user, calls)
+	if err != nil {
+		s.outages.phones.Note(err)
+		p.updateCalls(user, func(c *phone.Calls) { c.Retry(calls, time.Now().Add(recheckAgainAfter)) })
+		return
+	}
+	to := s.opts.Names.Phone(user)
+	if len(current) == 0 || to.URL == "" {
+		return
+	}
+	failure, retryAt := s.post(to, phone.Notice(current, to.Text))
+	p.updateCalls(user, func(c *phone.Calls) {
+		if s.opts.Names.Phone(user).URL == to.URL { // otherwise the result is about a topic that the user has given up
+			p.notePushResult(user, failure)
+		}
+		if !retryAt.IsZero() {
+			c.Retry(current, retryAt)
 		}
 	})
 }
 
+// post posts a notification. It returns why that failed, or "", and when to retry, or zero.
+func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt time.Time) {
+	err := s.opts.Phones.Post(s.ctx, to.URL, notice)
+	s.outages.phones.Note(err)
+	if failed, is := errors.AsType[*phone.Failure](err); is {
+		return failed.Summary(), failed.RetryAt
+	}
+	return "", time.Time{}
+}
+
+// updateCalls calls update with mu held. If the partition has moved meanwhile, it passes the result on to the new owner.
+func (p *partition) updateCalls(user string, update func(*phone.Calls)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	update(p.callsOf(user))
+	if p.ended {
+		p.passCalls()
+	}
+}
+
+// notePushResult records why the user's last push notification failed, or "" for success, and tells the user's clients of
+// a change. The caller holds mu.
+func (p *partition) notePushResult(user, failure string) {
+	if r := p.rooms[comms.PersonalRoom(user)]; p.callsOf(user).SetFailure(failure) && r != nil {
+		r.ring.Notice(pushResultEvent(r.Name(), failure))
+		p.server.wg.Go(r.ring.Wake) // not while mu is held
+	}
+}
+
+// repeatPushFailure queues the user's last push failure, if any, in a personal room whose clients have changed: the user
+// was probably offline when it happened. The caller holds mu, and wakes the ring.
+func (p *partition) repeatPushFailure(r *openRoom) {
+	if calls := p.calls[comms.RoomPeople(r.Name())[0]]; calls != nil && calls.Failure() != "" {
+		r.ring.Notice(pushResultEvent(r.Name(), calls.Failure()))
+	}
+}
+
+// pushResultEvent encodes the event that reports a push failure, or its end, in a personal room.
+func pushResultEvent(room, failure string) []byte {
+	return comms.AppendEvent(nil, comms.FactTold{Room: room, Key: comms.FactPushFailure, Value: failure})
+}
+
 // passCalls has the partition's next owner go on with what waits for phones. The caller holds mu.
 func (p *partition) passCalls() {
-	for _, calls := range p.calls {
+	for user, calls := range p.calls {
 		for _, call := range calls.Take() {
 			p.server.wg.Go(func() { p.server.call(call) })
 		}
+		if failure := calls.Failure(); failure != "" {
+			p.server.wg.Go(func() { p.server.call(comms.Call{User: user, Failure: failure}) })
+		}
 	}
+	clear(p.calls)
 }
 
 // checkPhone returns nil if px may post to a phone, as comms.Phone.String has it.
@@ -132,9 +205,14 @@ func (s *Server) checkPhone(value string) error {
 	return s.opts.Phones.Check(to.URL)
 }
 
-// greetPhone shows somebody who has just named a phone that its address is right.
+// greetPhone posts a test notification to a topic that the user has just set, and reports the result to the owner of the
+// user's personal room. If the user has turned notifications off, that clears an earlier failure.
 func (s *Server) greetPhone(user string) {
-	s.tellPhone(user, func(comms.Phone) string {
-		return "px tells you here when somebody mentions " + user + ", or writes to " + user + " alone."
+	s.wg.Go(func() {
+		result := comms.Call{User: user}
+		if to := s.opts.Names.Phone(user); to.URL != "" {
+			result.Failure, _ = s.post(to, "px tells you here when somebody mentions "+user+", or writes to "+user+" alone.")
+		}
+		s.call(result)
 	})
 }

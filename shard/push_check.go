@@ -1,0 +1,87 @@
+package shard
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
+
+// recheckCalls returns the calls that the user should still be notified of, each with the current text of its message.
+// Calls wait before they are posted, and meanwhile messages, rights and accounts may change. The rooms may belong to other
+// shards, so their state is read from storage.
+func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Call) (current []comms.Call, err error) {
+	if err := roomlog.ReadNames(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Names); err != nil {
+		return nil, fmt.Errorf("read accounts: %w", err)
+	}
+	personal, err := s.storedFacts(ctx, comms.PersonalRoom(user))
+	if err != nil {
+		return nil, err
+	}
+	readable := map[string]bool{} // by room
+	for _, call := range calls {
+		if _, checked := readable[call.Room]; !checked {
+			facts, err := s.storedFacts(ctx, call.Room)
+			if err != nil {
+				return nil, err
+			}
+			readable[call.Room] = mayBeNotified(facts.At(time.Now()), user)
+		}
+		if !readable[call.Room] || s.opts.Names.IsBlocked(call.By) || !phone.Wants(personal.Set, call) {
+			continue
+		}
+		if call.Seq == 0 { // An older shard sent the call. Its text cannot be verified, so it is left out.
+			call.Text = ""
+			current = append(current, call)
+			continue
+		}
+		text, err := s.currentText(ctx, call)
+		if err != nil {
+			return nil, err
+		}
+		if text != "" && isFor(user, call.Room, text) {
+			call.Text = phone.Beginning(text)
+			current = append(current, call)
+		}
+	}
+	return current, nil
+}
+
+// storedFacts reads a room's facts from storage. A room that does not exist has none.
+func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, error) {
+	_, info, err := s.opts.Log.Head(ctx, membership.Partition(name), name)
+	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+		return room.Facts{}, fmt.Errorf("read room settings: %w", err)
+	}
+	return room.StoredFacts(name, info), nil
+}
+
+// currentText reads the text of a call's message. It returns "" if the message was deleted, expired or lost.
+func (s *Server) currentText(ctx context.Context, call comms.Call) (string, error) {
+	records, err := s.opts.Log.Read(ctx, membership.Partition(call.Room), call.Room, call.Seq, 1, comms.MaxContent)
+	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+		return "", fmt.Errorf("read message: %w", err)
+	}
+	if len(records) == 0 || records[0].Seq != call.Seq || records[0].User != call.By || !records[0].IsMessage() {
+		return "", nil
+	}
+	text, _ := records[0].Text()
+	return text, nil
+}
+
+// mayBeNotified reports whether a registered user may read a room with these facts.
+func mayBeNotified(facts *room.Facts, user string) bool {
+	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil
+}
+
+// isFor reports whether a message is a direct message, or mentions the user.
+func isFor(user, room, text string) bool {
+	return comms.RoomPeople(room) != nil || comms.Mentions(text, user)
+}

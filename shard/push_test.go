@@ -1,0 +1,186 @@
+package shard
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/peer"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/roomlog/memlog"
+)
+
+// pushRig is a shard on which bob gets push notifications with text from a mock server. Nothing is posted before flush.
+type pushRig struct {
+	t        *testing.T
+	server   *Server
+	addr     string
+	notices  chan string     // bodies that the mock has accepted
+	calls    chan comms.Call // calls that the shard has queued
+	limited  atomic.Bool     // the mock answers 429
+	dropsSeq atomic.Bool     // calls arrive as from an older shard
+}
+
+func newPushRig(t *testing.T) *pushRig {
+	t.Helper()
+	rig := &pushRig{t: t, notices: make(chan string, 10), calls: make(chan comms.Call, 10)}
+	mock := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, err := io.ReadAll(r.Body); err == nil && !rig.limited.Load() {
+			rig.notices <- string(body)
+			return
+		}
+		w.Header().Set("Retry-After", "1")
+		w.WriteHeader(http.StatusTooManyRequests)
+	}))
+	t.Cleanup(mock.Close)
+	pool := peer.NewPool(keys, "s2", "boot", nil)
+	t.Cleanup(func() { pool.Close() })
+	hosts, _ := phone.ParseHosts([]string{strings.TrimPrefix(mock.URL, "http://")})
+	opts := optionsOn(t, memlog.NewStore().Open())
+	rig.addr, opts.Phones, opts.PhonePause = opts.Listener.Addr().String(), phone.NewPoster(hosts), time.Hour
+	opts.Call = func(ctx context.Context, call comms.Call) error {
+		if rig.dropsSeq.Load() {
+			call.Seq = 0
+		}
+		defer func() { rig.calls <- call }()
+		return pool.Tell(ctx, func() string { return rig.addr }, call)
+	}
+	rig.server = run(t, opts)
+	claimNames(t, rig.addr, "ada", "bob", "cy")
+	rig.must(operate(t, rig.addr), comms.ChangeName{User: "bob", Key: ownKey("bob"), Do: comms.SetPhone, Value: mock.URL + "/topic text"})
+	awaitPush(t, rig.notices) // the test notification
+	awaitPush(t, rig.calls)   // and its result
+	return rig
+}
+
+func awaitPush[T any](t *testing.T, from chan T) (got T) {
+	t.Helper()
+	select {
+	case got = <-from:
+	case <-time.After(time.Minute):
+		t.Fatalf("no %T arrives", got)
+	}
+	return got
+}
+
+func (rig *pushRig) must(who *talker, command comms.Command) {
+	rig.t.Helper()
+	if code := who.code(command); code != "" {
+		rig.t.Fatalf("%+v: %s", command, code)
+	}
+}
+
+// send sends a message for bob, waits until its notification is queued, and returns the message's sequence.
+func (rig *pushRig) send(user, room, text string) uint64 {
+	rig.t.Helper()
+	author := loginOwn(rig.t, rig.addr, user)
+	author.join(room, nil)
+	author.send(comms.SendMessage{Room: room, ID: comms.NewSessionID(), Content: text})
+	return awaitPush(rig.t, rig.calls).Seq
+}
+
+// flush ends the delay of the queued notifications.
+func (rig *pushRig) flush() {
+	p := rig.server.findPartition(membership.Partition(comms.PersonalRoom("bob")))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.tellPhones(time.Now().Add(2 * time.Hour))
+}
+
+func TestPushIsCheckedWhenSent(t *testing.T) {
+	t.Parallel()
+	const direct = "ada+bob"
+	for name, c := range map[string]struct {
+		room    string
+		by      string // who makes the change; "" is an operator
+		key     string // a fact, or "m." for the message
+		value   string
+		account comms.ChangeName
+		want    string
+	}{
+		"unchanged":            {room: "go", want: "ada in #go: bob: secret"},
+		"deleted":              {room: direct, by: "ada", key: "m."},
+		"deleted by operator":  {room: "go", key: "m."},
+		"edited":               {room: direct, by: "ada", key: "m.", value: "oops", want: "ada: oops"},
+		"mention edited out":   {room: "go", by: "ada", key: "m.", value: "oops"},
+		"recipient banned":     {room: "go", key: "role.bob", value: comms.RoleBanned},
+		"recipient muted":      {room: "go", key: "role.bob", value: comms.RoleMuted, want: "ada in #go: bob: secret"},
+		"recipient removed":    {room: board, by: "ada", key: "role.bob"},
+		"room closed":          {room: board, by: "ada", key: comms.FactClosed, value: "yes"},
+		"author ignored":       {room: direct, by: "bob", key: comms.FactIgnored + "ada", value: "yes"},
+		"author blocked":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.BlockName}},
+		"author blocked, 1 h":  {room: "go", account: comms.ChangeName{User: "ada", Do: comms.BlockName, Value: "1h"}},
+		"author deleted":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.DeleteName}},
+		"unverifiable message": {room: direct, want: "ada wrote to you"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			rig := newPushRig(t)
+			ada := loginOwn(t, rig.addr, "ada")
+			rig.must(ada, comms.CreateRoom{Room: board})
+			rig.must(ada, comms.SetFact{Room: board, Key: "role.bob", Value: comms.RoleMember})
+			loginOwn(t, rig.addr, "bob").join(c.room, nil)
+			rig.dropsSeq.Store(name == "unverifiable message")
+			seq := rig.send("ada", c.room, "bob: secret")
+			rig.dropsSeq.Store(false)
+
+			who, change := operate(t, rig.addr), comms.SetFact{Room: c.room, Key: c.key, Value: c.value}
+			if c.by != "" {
+				who = loginOwn(t, rig.addr, c.by)
+			}
+			if c.key == comms.FactMessage {
+				change.Key = comms.ChangeOf(seq, "").Key
+			} else if c.by == "bob" {
+				change.Room = comms.PersonalRoom("bob")
+			}
+			if c.key != "" {
+				rig.must(who, change)
+			} else if c.account.Do != "" {
+				rig.must(who, c.account)
+			}
+			rig.send("cy", "bob+cy", "end")
+			rig.flush()
+			if got, want := awaitPush(t, rig.notices), strings.TrimSpace(c.want+"\ncy: end"); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestRateLimitedPushIsReportedAndRetried(t *testing.T) {
+	t.Parallel()
+	rig := newPushRig(t)
+	rig.limited.Store(true)
+	seq := rig.send("ada", "ada+bob", "secret")
+	rig.flush()
+	awaitResult := func(bob *talker, failed bool) {
+		t.Helper()
+		for {
+			if told, is := bob.next().(comms.FactTold); is && told.Key == comms.FactPushFailure && strings.Contains(told.Value, "429") == failed {
+				return
+			}
+		}
+	}
+	var bob *talker
+	for range 2 { // The second client certainly joins after the failure.
+		bob = loginOwn(t, rig.addr, "bob")
+		bob.join(comms.PersonalRoom("bob"), nil)
+		awaitResult(bob, true)
+	}
+	if faults := rig.server.Status().Faults; len(faults) != 1 || !strings.Contains(faults[0].What, "429") {
+		t.Errorf("the status has the faults %v, want one for the 429", faults)
+	}
+	rig.must(loginOwn(t, rig.addr, "ada"), comms.SetFact{Room: "ada+bob", Key: comms.ChangeOf(seq, "").Key, Value: "edited"})
+	rig.limited.Store(false)
+	if got := awaitPush(t, rig.notices); got != "ada: edited" {
+		t.Errorf("the retry posts %q, want the edited text", got)
+	}
+	awaitResult(bob, false)
+}
