@@ -27,7 +27,10 @@ func (a *app) send() {
 			a.closeChosen()
 		}
 		a.st.Chosen = 0
-		a.st = a.st.Remember(line).Update(r.Name, func(r *state.Room) { r.Draft = r.Draft.Set("") })
+		if !hasPushCredentials(line) {
+			a.st = a.st.Remember(line)
+		}
+		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Draft = r.Draft.Set("") })
 		a.disk.savedAt = time.Time{} // saved right after this key: after a crash, nothing is carried out again with the next Enter
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -24,8 +26,12 @@ func (a *app) Phone(args string) bool {
 	}
 	s := a.session
 	if args == "" {
+		failure := a.pushFailure
 		a.tellAnswer(func(ctx context.Context) (string, error) {
 			phone, err := s.Phone(ctx)
+			if failure != "" {
+				return aboutPhone(phone) + " " + pushFailureText(failure), err
+			}
 			return aboutPhone(phone), err
 		})
 		return true
@@ -39,6 +45,7 @@ func (a *app) Phone(args string) bool {
 	if err != nil {
 		return a.refuse("%v", err)
 	}
+	a.pushFailure = ""
 	a.tellAnswer(func(ctx context.Context) (string, error) {
 		if phone.URL == "" {
 			return "Your phone hears nothing any more.", s.SetPhone(ctx, phone)
@@ -48,9 +55,26 @@ func (a *app) Phone(args string) bool {
 	return true
 }
 
+// notePushFailure tells the user once that push notifications fail, if the event reports that.
+func (a *app) notePushFailure(told client.FactTold) {
+	if told.Fact.Key != comms.FactPushFailure || told.Fact.Value == a.pushFailure {
+		return
+	}
+	switch a.pushFailure = told.Fact.Value; {
+	case a.pushFailure == "":
+	case a.st.Current().Joined:
+		a.Tell(pushFailureText(a.pushFailure))
+	default: // A line would end up above the room's history.
+		a.Say("%s", pushFailureText(a.pushFailure))
+	}
+}
+
+// pushFailureText turns a failure that a shard has reported into a sentence for the user.
+func pushFailureText(failure string) string { return "Your " + oneLine(failure) + "." }
+
 // aboutPhone says what a phone hears, or how to have one hear something.
 func aboutPhone(phone comms.Phone) string {
-	switch {
+	switch phone = phone.Redacted(); {
 	case phone.URL == "":
 		topic := "ntfy.sh/" + comms.NewHookSecret()
 		return "Your phone hears nothing from here. Install the app ntfy on it, subscribe to a topic that nobody guesses, such as " + topic + ", and type /phone " + topic + " here."
@@ -58,4 +82,11 @@ func aboutPhone(phone comms.Phone) string {
 		return "While you look at no client, your phone hears at " + phone.URL + " what is said when you are mentioned or written to alone. /phone off ends that."
 	}
 	return "While you look at no client, your phone hears at " + phone.URL + " who mentions you and who writes to you alone, but not what is said. /phone off ends that."
+}
+
+// hasPushCredentials reports whether a typed line is a /phone command with an access token or a password. Such a line is
+// not saved in the input history.
+func hasPushCredentials(typed string) bool {
+	line, err := state.Parse(typed)
+	return err == nil && line.Command == "phone" && strings.Contains(line.Args, "@")
 }

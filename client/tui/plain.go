@@ -106,6 +106,8 @@ type plainClient struct {
 	failed    bool   // a message was not stored
 	ended     bool   // no more input is read
 	endErr    error  // why the input was not read to its end; nil: it was
+
+	pushFailure string // why push notifications fail, as last printed; "" if they do not
 }
 
 // print writes one line.

@@ -41,6 +41,11 @@ func (p *plainClient) applyPersonal(e client.Event) bool {
 	if _, is := e.(client.Cut); is { // what was set meanwhile may have no record any more
 		p.enterPersonal()
 	}
+	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
+		if p.pushFailure = told.Fact.Value; p.pushFailure != "" {
+			p.Say("%s", pushFailureText(p.pushFailure))
+		}
+	}
 	m, _ := e.(client.Message)
 	if fact, is := m.Fields.Fact(); is {
 		p.st = p.st.WithFact(fact)

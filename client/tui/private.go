@@ -98,6 +98,7 @@ func setPersonal(known state.Personal, changes []comms.Fact, effects *effects, s
 // to be made, which takes longer than all else at a first visit: it waits until the open room is shown.
 func (a *app) enterPersonal() {
 	a.st.Personal, a.reads, a.allRead = a.st.Personal.Remembered(), readMarks{}, allRead{} // of another login
+	a.pushFailure = ""
 	switch {
 	case !a.session.Own():
 		a.st.Personal = state.Personal{} // a guest ignores nobody
@@ -157,6 +158,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 		a.readPersonal()
 	}
 	if told, is := e.(client.FactTold); is {
+		a.notePushFailure(told)
 		a.takeRead(told.Fact, state.State.ReadElsewhere)
 		others := told.Clients - 1
 		if told.Clients > 0 {
@@ -190,7 +192,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 			text = "invites you to " + a.st.Label(room)
 			a.Say("%s %s", m.User, text) // the message of a conversation tells itself
 		}
-		if !a.isQuiet() {
+		if !a.isQuiet() && a.invitationAlerts.allow(m.User, a.opts.Now()) {
 			a.alert(true, true, m.User, text)
 		}
 	}
