@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/tui"
 	"positivity-exchange/comms"
 )
 
@@ -78,6 +80,10 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 		var more int
 		more, _, _, err = searchRoom(c, s, rooms[searched].Name, text, max(0, limit-found))
 		found += more
+		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
+			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, tui.Clean(refused.Error()))
+			err = nil // A ban from one room does not end the search.
+		}
 	}
 	switch {
 	case err != nil:

@@ -112,6 +112,7 @@ var errEarlierRouter = errors.New("the router runs an earlier px, which does not
 type watcher struct {
 	c       *cli.Context
 	routers []string // the one that has answered last comes first
+	reached bool     // a router has answered before, so the address is right
 }
 
 // look asks the first router that answers.
@@ -129,6 +130,7 @@ func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusRepo
 		var refused *comms.Error
 		switch report, _ := answer.(comms.StatusReport); {
 		case err == nil:
+			w.reached = true
 			return withActivity(report, nil)
 		case ctx.Err() != nil:
 			return report, ctx.Err()
@@ -138,8 +140,10 @@ func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusRepo
 			err = explainSecret(w.c, "the router at "+addr, err)
 		case tlsconn.Trouble(err):
 			err = fmt.Errorf("router %s: %w", addr, err)
-		default:
+		case w.reached:
 			err = fmt.Errorf("no router answers at %s", w.c.String("router"))
+		default:
+			err = fmt.Errorf("no router answers at %s (%s)", w.c.String("router"), routerHint(w.routers))
 		}
 		w.routers = slices.Concat(w.routers[1:], w.routers[:1])
 	}
