@@ -6,5 +6,7 @@
 // ComeTo if the connections have not outlived that. Check has every person try every act, and compares
 // the answers with the table.
 //
+// CheckWays checks a second table, of reading and posting over every way in: client, shell, SSH, webhook and HTTP reader.
+//
 // The package starts no goroutine.
 package rightstest

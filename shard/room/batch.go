@@ -108,6 +108,9 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	q.message.Record = *rec
 	r.recent.add(q.message)
 	r.order.follow(rec)
+	if c != nil && r.facts.readmits(rec) {
+		effects.add(Effect{Type: Readmitted, Record: rec})
+	}
 	if r.facts.add(rec) {
 		effects.add(Effect{Type: Listed})
 	}

@@ -26,16 +26,17 @@ type Effect struct {
 type EffectType int
 
 const (
-	Counted   EffectType = iota // nothing, but for Bytes
-	Refused                     // tell To that the message ID is not stored, because of Err
-	Repeated                    // give To the Record again, which is stored already
-	Answered                    // tell the author of Change that it is done, or Err
-	Published                   // show Shown to all members, and so to its author
-	Changed                     // forget what Messages said before; none: forget all that was said
-	Reacted                     // Messages have other reactions than before
-	Listed                      // update the room's entry in lists
-	Replaced                    // have To leave, whose client uses another connection now
-	PutOut                      // have To leave, who may not be in the room any more
+	Counted    EffectType = iota // nothing, but for Bytes
+	Refused                      // tell To that the message ID is not stored, because of Err
+	Repeated                     // give To the Record again, which is stored already
+	Answered                     // tell the author of Change that it is done, or Err
+	Published                    // show Shown to all members, and so to its author
+	Changed                      // forget what Messages said before; none: forget all that was said
+	Reacted                      // Messages have other reactions than before
+	Listed                       // update the room's entry in lists
+	Replaced                     // have To leave, whose client uses another connection now
+	PutOut                       // have To leave, who may not be in the room any more
+	Readmitted                   // Record has lifted the ban on a member of a private room
 )
 
 func (e *Effects) add(one Effect) { *e = append(*e, one) }

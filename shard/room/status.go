@@ -172,6 +172,16 @@ func (f *Facts) IsAudited(who *Person, key string) bool {
 	return who.Operator || f.roleOf(who) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(who.User).delegated)
 }
 
+// readmits reports whether a record lets a banned user back into a private room.
+func (f *Facts) readmits(r *roomlog.Record) bool {
+	if !comms.IsPrivate(f.Room) {
+		return false
+	}
+	fact, _ := r.Fact()
+	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	return isRole && f.role(user) == comms.RoleBanned && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember)
+}
+
 // planRole returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.
 func (f *Facts) planRole(who *Person, user, value string, now time.Time) (content string) {
 	before, after := f.statusOf(user), f.statusAfter(who, user, value)

@@ -85,6 +85,11 @@ func (m *member) changeName(ctx context.Context, change comms.ChangeName) error 
 	return m.peers.ChangeName(ctx, m.ownerOf(accounts.Room), change)
 }
 
+// reinvite sends an invitation to the shard that serves a user's personal room.
+func (m *member) reinvite(ctx context.Context, invitation comms.SetFact) error {
+	return m.peers.SetFact(ctx, m.ownerOf(invitation.Room), invitation)
+}
+
 // call tells the owner of a person's own room of a message.
 func (m *member) call(ctx context.Context, call comms.Call) error {
 	return m.peers.Tell(ctx, m.ownerOf(comms.PersonalRoom(call.User)), call)

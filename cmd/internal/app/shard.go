@@ -47,7 +47,7 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 	s := &Shard{member: m, drained: make(chan struct{}), ready: make(chan struct{})}
 	s.server = shard.New(shard.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Start: cfg.Start, Listener: ln, TLS: m.secure.listener, Log: log, Gossip: m.cluster,
-		Census: m.census, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Names: m.names.Directory, ChangeName: m.changeName, Call: m.call, Phones: phone.NewPoster(cfg.Phones), PhonePause: cmp.Or(cfg.PhonePause, PhonePause), Places: cfg.places, Rooms: rooms, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ChosenLimits: limitsOf(cfg.TalkRate, cfg.Crowd),
+		Census: m.census, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Names: m.names.Directory, ChangeName: m.changeName, Reinvite: m.reinvite, Call: m.call, Phones: phone.NewPoster(cfg.Phones), PhonePause: cmp.Or(cfg.PhonePause, PhonePause), Places: cfg.places, Rooms: rooms, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ChosenLimits: limitsOf(cfg.TalkRate, cfg.Crowd),
 		Keeper:    ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
 		OnDrained: sync.OnceFunc(func() { close(s.drained) }),
 	})

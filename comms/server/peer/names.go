@@ -26,6 +26,12 @@ func (p *Pool) ChangeName(ctx context.Context, owner func() string, change comms
 	return p.askOwner(ctx, owner, change, func(error) bool { return true })
 }
 
+// SetFact has the shard that serves a room set a fact; owner is as for ChangeName.
+func (p *Pool) SetFact(ctx context.Context, owner func() string, set comms.SetFact) error {
+	set.Tag = comms.NewSessionID()
+	return p.askOwner(ctx, owner, set, func(error) bool { return true })
+}
+
 // Tell has the shard note a call that serves the person's own room; owner is as for ChangeName. It repeats only what no
 // shard can have noted: nobody's phone is to hear of a message twice.
 func (p *Pool) Tell(ctx context.Context, owner func() string, call comms.Call) error {

@@ -273,6 +273,8 @@ func answers(cmd comms.Command) func(comms.Event) bool {
 		tag = cmd.Tag
 	case comms.Call:
 		tag = cmd.Tag
+	case comms.SetFact:
+		tag = cmd.Tag
 	}
 	return func(e comms.Event) bool {
 		switch refusal, refused := e.(comms.Error); {
@@ -283,7 +285,7 @@ func answers(cmd comms.Command) func(comms.Event) bool {
 			return refusal.Tag == tag
 		}
 		switch cmd := cmd.(type) {
-		case comms.ChangeName, comms.Call:
+		case comms.ChangeName, comms.Call, comms.SetFact:
 			switch e := e.(type) {
 			case comms.Done:
 				return e.Tag == tag

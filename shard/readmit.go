@@ -1,0 +1,66 @@
+package shard
+
+import (
+	"strings"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
+
+// A client forgets a private room from which its user is banned, and nobody can guess such a room's name. So when the ban
+// ends, the room's shard invites the user again.
+
+// reinvite invites the user whose ban a record has lifted, in the name of the record's author. The caller holds p.mu.
+func (p *partition) reinvite(lifted *roomlog.Record) {
+	s := p.server
+	if s.opts.Reinvite == nil {
+		return
+	}
+	fact, _ := lifted.Fact()
+	user := strings.TrimPrefix(fact.Key, comms.FactRole)
+	invitation := comms.SetFact{Room: comms.PersonalRoom(user), Key: comms.FactInvited + lifted.Room, Value: lifted.User}
+	s.wg.Go(func() {
+		if err := s.opts.Reinvite(s.ctx, invitation); err != nil && s.ctx.Err() == nil {
+			s.logger.Warn("cannot invite a user back to a private room after a ban; an owner can use /invite", "user", user, "err", err)
+		}
+	})
+}
+
+// set handles the command SetFact, which other shards send only to reinvite a user.
+func (q request) set(c comms.SetFact) {
+	if q.session.role == comms.AsMember && comms.IsPersonal(c.Room) && strings.HasPrefix(c.Key, comms.FactInvited) {
+		q.session.server.wg.Go(func() { q.storeReinvitation(c) }) // The shard's other commands must not wait for storage.
+		return
+	}
+	q.setFact(c)
+}
+
+// storeReinvitation stores an invitation that another shard has sent.
+func (q request) storeReinvitation(c comms.SetFact) {
+	s, fact := q.session.server, comms.Fact{Key: c.Key, Value: c.Value}
+	p, err := s.holdPartition(s.ctx, membership.Partition(c.Room))
+	if err != nil {
+		q.refuse(err, c.Room)
+		return
+	}
+	r, err := p.openRoom(s.ctx, c.Room)
+	if err != nil {
+		if err = storeRefusal(err, c.Room); comms.AsError(err).Code == comms.CodeNoRoom {
+			err = nil // The user has never used a client that follows invitations.
+		}
+		q.answerChange(err, c.Room)
+		return
+	}
+	defer p.mu.Unlock()
+	invited := comms.RoomPeople(c.Room)[0]
+	p.propose(newSpeaker(q.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
+		Decide: func(record *roomlog.Record) (bool, error) {
+			record.Content = roomlog.SetContent("invites "+invited+" back to #"+comms.RoomTitle(fact.PrivateRoom(), invited), fact)
+			takes, displaced := r.Facts().TakesInvitation(c.Value, fact.PrivateRoom(), s.opts.Names.Since)
+			return takes && displaced == "" && !r.Facts().Closed(), nil
+		},
+		Answer: func(err error) { q.answerChange(err, c.Room) },
+	})
+}

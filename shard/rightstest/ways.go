@@ -1,0 +1,79 @@
+package rightstest
+
+import (
+	"strings"
+	"testing"
+)
+
+// waysTable says who can read and post in a public room, with registration open and closed. The answers are the same
+// over every way in. All accounts are new, so with registration closed only owners and members post.
+//
+// The last column lists what happens to the user beforehand: an operator sets these values of comms.FactRole, and at
+// "drop" the user gives up her own role.
+const waysTable = `
+                open  open  closed  closed
+                read  post  read    post
+owner           yes   yes   yes     yes     owner
+member          yes   yes   yes     yes     member
+former-member   yes   yes   yes     no      member drop
+account         yes   yes   yes     no
+guest           yes   yes   no      no
+muted           yes   no    yes     no      muted
+muted-owner     yes   no    yes     no      owner muted
+muted-former    yes   no    yes     no      member muted drop
+unmuted-member  yes   yes   yes     yes     member muted unmute
+banned-member   no    no    no      no      member banned
+banned-muted    no    no    no      no      banned muted unmute
+unbanned-muted  yes   no    yes     no      member muted banned unban
+`
+
+// Guest is the user in the table of ways who has no account.
+const Guest = "guest"
+
+// Drop is the step in which a user gives up her own role.
+const Drop = "drop"
+
+// User is a row of the table of ways.
+type User struct {
+	Name  string
+	Steps []string // values of comms.FactRole, or Drop
+
+	answers []string
+}
+
+// Users returns the rows of the table of ways.
+func Users() (users []User) {
+	for _, line := range strings.Split(strings.TrimSpace(waysTable), "\n")[2:] {
+		cells := strings.Fields(line)
+		users = append(users, User{Name: cells[0], answers: cells[1:5], Steps: cells[5:]})
+	}
+	return users
+}
+
+// Way is a way into a room, such as the shell or a webhook. Its functions return the rejection, or nil.
+type Way struct {
+	Name         string
+	Read, Post   func(user string) error // nil: the way cannot do that
+	AccountsOnly bool
+}
+
+// CheckWays has every user read and post over every way, and compares the results with the table.
+func CheckWays(t *testing.T, registrationClosed bool, ways ...Way) {
+	t.Helper()
+	for _, user := range Users() {
+		answers := user.answers[:2]
+		if registrationClosed {
+			answers = user.answers[2:]
+		}
+		for _, way := range ways {
+			for i, try := range []func(string) error{way.Read, way.Post} {
+				if try == nil || way.AccountsOnly && user.Name == Guest {
+					continue
+				}
+				if err := try(user.Name); (err == nil) != (answers[i] == "yes") {
+					t.Errorf("registration closed: %t, %s, %s, %s: got %v, want %s", registrationClosed, way.Name, user.Name, []string{"read", "post"}[i], err, answers[i])
+				}
+			}
+		}
+	}
+}
