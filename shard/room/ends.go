@@ -9,13 +9,6 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// end returns when a role ends that a fact is about, in Unix milliseconds. It is not ok for other facts.
-func end(key, value string) (user string, at int64, ok bool) {
-	user, ok = strings.CutPrefix(key, comms.FactUntil)
-	at, _ = parseMillis(value)
-	return user, at, ok
-}
-
 // canEnd reports whether a user has a role that may end by itself. A shard of an earlier version, which knows of no ends, may
 // have made somebody an owner who was banned for a time.
 func (f *Facts) canEnd(user string) bool {
@@ -23,23 +16,50 @@ func (f *Facts) canEnd(user string) bool {
 	return role == comms.RoleBanned || role == comms.RoleMuted
 }
 
-// firstEnd returns when the next role ends, in Unix milliseconds; 0: none does.
-func (f *Facts) firstEnd() (first int64) {
-	for key, value := range f.Set {
-		if user, at, ok := end(key, value); ok && f.canEnd(user) && (first == 0 || at < first) {
-			first = at
+// ends returns the users who have a timed sanction, each with the earliest end in Unix milliseconds.
+func (f *Facts) ends() (ends map[string]int64) {
+	for key := range f.Set {
+		user, timed := strings.CutPrefix(key, comms.FactUntil)
+		if !timed {
+			user, timed = strings.CutPrefix(key, comms.FactStatus) // It has the end of a banned user's mute.
 		}
+		if !timed {
+			continue
+		}
+		s := f.statusOf(user)
+		if at := earlier(s.ban.until, s.mute.until); at != 0 {
+			if ends == nil {
+				ends = map[string]int64{}
+			}
+			ends[user] = at
+		}
+	}
+	return ends
+}
+
+// earlier returns the earlier of two times, where 0 means never.
+func earlier(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return a + b
+	}
+	return min(a, b)
+}
+
+// firstEnd returns when the next sanction ends, in Unix milliseconds; 0: none does.
+func (f *Facts) firstEnd() (first int64) {
+	for _, at := range f.ends() {
+		first = earlier(first, at)
 	}
 	return first
 }
 
-// ended returns the users the time of whose roles is over.
+// ended returns the users who have an expired sanction.
 func (f *Facts) ended(now time.Time) (users []string) {
 	if f.nextEnd == 0 || now.UnixMilli() < f.nextEnd { // as nearly always
 		return nil
 	}
-	for key, value := range f.Set {
-		if user, at, ok := end(key, value); ok && f.canEnd(user) && now.UnixMilli() >= at {
+	for user, at := range f.ends() {
+		if now.UnixMilli() >= at {
 			users = append(users, user)
 		}
 	}

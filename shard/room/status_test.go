@@ -34,7 +34,7 @@ func TestRoleAndSanctionAreIndependent(t *testing.T) {
 		"unban leaves a mute":                   {"o=bob:muted o=bob:unban", "muted"},
 		"unmute leaves a ban":                   {"o=bob:muted o=bob:banned o=bob:unmute", "banned"},
 		"a mute leaves a ban":                   {"o=bob:banned o=bob:muted", "banned (banned muted mute-last)"},
-		"a timed mute leaves a permanent ban":   {"o=bob:banned o=bob:muted o=until.bob:30s o=until.bob:31s" + minute, "banned (banned muted: mute-last)"},
+		"a timed mute leaves a permanent ban":   {"o=bob:banned o=bob:muted o=until.bob:30s o=until.bob:31s" + minute, "banned"},
 		"and is over when that is lifted":       {"o=bob:banned o=bob:muted o=until.bob:30s" + minute + "o=bob:unban", ""},
 		"a mute leaves the end of a ban":        {"o=bob:banned o=until.bob:30s o=bob:muted" + minute, "muted"},
 		"a timed ban leaves a permanent mute":   {"o=bob:member o=bob:muted o=bob:banned o=until.bob:30s" + minute, "muted (muted member)"},
