@@ -120,7 +120,7 @@ const (
 
 	AppointName = "appoint" // makes somebody with a name of their own an operator
 	DismissName = "dismiss" // undoes AppointName
-	NoteAct     = "note"    // changes no name: keeps what the user has done in a room as an operator. Members only
+	NoteAct     = "note"    // changes no name: writes an action in a room to the audit log. Code identifies the action, and Value is its outcome. Members only
 	SetDoor     = "door"    // changes no name: decides who may come into the cluster
 	Invite      = "invite"  // makes a code with which new people get names where the door is not open to all
 	AddHook     = "hook"    // lets a tool that has a secret speak under the name in one room; a free name becomes the hook's own
