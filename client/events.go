@@ -39,6 +39,7 @@ type Joined struct {
 	Epoch       uint64         // of the ownership under which the room is served
 	Keeps       time.Duration  // for how long the room keeps what is said; 0: for ever
 	First       uint64         // sequence of the oldest record that is left; 0: none was removed
+	Own         []string       // as in People
 }
 
 // Left tells that the session is out of a room: after Leave, or because the room was refused
@@ -54,6 +55,7 @@ type Presence struct {
 	Room         string
 	Joined, Left []string // users
 	Count        int      // number of participants after the change
+	Own          []string // those of Joined who have an account; see People
 }
 
 // People replaces the list of a room's participants.
@@ -62,6 +64,7 @@ type People struct {
 	Users []string // participants, at most comms.MaxUsersListed
 	Count int      // number of participants
 	Head  uint64   // sequence of the room's newest record at that time, 0 if it is not known; records up to there are older than the list
+	Own   []string // those of Users who have an account; nil in private rooms, which have no guests
 }
 
 // NamesTaken tells which names belong to somebody by now under which guests have lately spoken in a room.

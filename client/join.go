@@ -173,9 +173,9 @@ func (r *room) joined(e comms.UserJoinedRoom) {
 		r.join.caller <- nil
 		r.join.caller = nil
 		r.position.begin(r.join.after)
-		s.events.add(Joined{e.Room, e.Users, e.Count, e.Description, r.position.head, e.Epoch, time.Duration(e.Keeps) * time.Millisecond, e.First})
+		s.events.add(Joined{e.Room, e.Users, e.Count, e.Description, r.position.head, e.Epoch, time.Duration(e.Keeps) * time.Millisecond, e.First, e.Own})
 	} else if !e.Silent {
-		s.events.add(People{e.Room, e.Users, e.Count, e.Head})
+		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}
 	if r.watch.disagrees {
 		r.watch.addr, r.watch.disagrees = "", false // it may know of the shard by now, so it gets the report again

@@ -65,7 +65,7 @@ func (s *Session) fromShard(l *link, e comms.Event) {
 		}
 	case comms.Presence:
 		if l.room(e.Room) != nil {
-			s.events.add(Presence{e.Room, e.Joined, e.Left, e.Count})
+			s.events.add(Presence{e.Room, e.Joined, e.Left, e.Count, e.Own})
 		}
 	case comms.NamesTaken:
 		if l.room(e.Room) != nil {
@@ -78,7 +78,7 @@ func (s *Session) fromShard(l *link, e comms.Event) {
 		}
 	case comms.PresenceList:
 		if l.room(e.Room) != nil {
-			s.events.add(People{Room: e.Room, Users: e.Users, Count: e.Count})
+			s.events.add(People{Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own})
 		}
 	case comms.RoomMoving:
 		s.roomsMoving(l, e)

@@ -43,6 +43,8 @@ type UserJoinedRoom struct {
 
 	Keeps int64  `json:"keeps,omitempty"` // for how long the room keeps what is said, in milliseconds; 0: for ever
 	First uint64 `json:"first,omitempty"` // sequence of the oldest record that is left; 0: none was removed
+
+	Own []string `json:"own,omitempty"` // as in PresenceList
 }
 
 // UserMessage is a message. For a client of the original only r, u, c are written; a shard
@@ -240,6 +242,7 @@ type Presence struct {
 	Joined []string `json:"joined,omitempty"`
 	Left   []string `json:"left,omitempty"`
 	Count  int      `json:"count"`
+	Own    []string `json:"own,omitempty"` // those of Joined who have an account; see PresenceList
 }
 
 // PresenceList replaces all a client knew of a room's participants.
@@ -247,6 +250,7 @@ type PresenceList struct {
 	Room  string   `json:"r"`
 	Users []string `json:"us"` // sorted, at most MaxUsersListed
 	Count int      `json:"count"`
+	Own   []string `json:"own,omitempty"` // those of Users who have an account; omitted in private rooms, which have no guests
 }
 
 // Located answers Locate.

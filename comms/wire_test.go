@@ -66,7 +66,7 @@ func samples() (commands []Command, events []Event) {
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c", Own: true, Names: true},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c", Guest: "too many", Names: true},
 		Ticket{"t", 5}, RoomLeft{"go"}, RoomCreated{"go", "d", 2}, RoomList{Rooms: []Room{{"go", "d"}}, Next: "go", Tag: "t"},
-		Presence{Room: "go", Joined: []string{"a"}, Left: []string{"b"}, Count: 2}, PresenceList{"go", []string{"a"}, 1},
+		Presence{Room: "go", Joined: []string{"a"}, Left: []string{"b"}, Count: 2}, PresenceList{Room: "go", Users: []string{"a"}, Count: 1},
 		Located{"go", 3, "s1", "h:1", 4}, Redirect{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, ID: "x.1", Retry: 200},
 		RoomMoving{3, []string{"go"}, "s2", "h:2"},
 		RoomMoved{Partition: 3, Rooms: []string{"go"}, Shard: "s2", Addr: "h:2", Epoch: 5, Spread: 100, Ticket: "t", Expires: 6},

@@ -60,6 +60,7 @@ func (a *audience) admit(s *visit, answer comms.UserJoinedRoom) {
 	cut := answer.Cut
 	answer.Seat, answer.Cut = 0, nil
 	answer.Users, answer.Count = a.told(s.visitor.person.User)
+	answer.Own = a.relay.router.opts.Names.Registered(a.room, answer.Users)
 	events := comms.AppendAnswer(nil, answer, s.tag)
 	if cut != nil {
 		after = *cut

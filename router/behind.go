@@ -80,5 +80,5 @@ func (s recordSource) Snapshot() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	users, count := s.told("")
-	return comms.AppendEvent(nil, comms.PresenceList{Room: s.room, Users: users, Count: count})
+	return comms.AppendEvent(nil, comms.PresenceList{Room: s.room, Users: users, Count: count, Own: s.relay.router.opts.Names.Registered(s.room, users)})
 }

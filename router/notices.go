@@ -84,7 +84,7 @@ func (a *audience) show(user string, present bool) {
 
 // change tells the clients of people that have joined and left.
 func (a *audience) change(e client.Presence) {
-	a.tell(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count})
+	a.tell(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.count = e.Count
@@ -103,7 +103,7 @@ func (a *audience) change(e client.Presence) {
 // list tells px's clients of a new list of the room's users, and the original's how it differs from
 // what they know.
 func (a *audience) list(e client.People) {
-	a.tell(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count})
+	a.tell(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.noteList(e.Users, e.Count)

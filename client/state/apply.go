@@ -12,7 +12,7 @@ import (
 func (s State) Apply(e client.Event) State {
 	switch e := e.(type) {
 	case client.Joined:
-		return s.joined(e)
+		return s.WithOwner(e.Own...).joined(e)
 	case client.Left:
 		return s.left(e)
 	case client.Message:
@@ -20,9 +20,9 @@ func (s State) Apply(e client.Event) State {
 	case client.NamesTaken:
 		return s.WithOwner(e.Users...)
 	case client.Presence:
-		return s.presence(e)
+		return s.WithOwner(e.Own...).presence(e)
 	case client.People:
-		return s.Update(e.Room, func(r *Room) { r.replaceParticipants(e.Users, e.Count, s.Now) })
+		return s.WithOwner(e.Own...).Update(e.Room, func(r *Room) { r.replaceParticipants(e.Users, e.Count, s.Now) })
 	case client.Cut:
 		if e.Removed {
 			s = s.forgetExpiredInputs(e.Room, e.At+1)

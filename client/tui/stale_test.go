@@ -117,7 +117,7 @@ func TestNextUnreadShowsWhatIsForTheUser(t *testing.T) {
 
 func TestGuestsHaveNoColourInTheUserList(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Login: state.Login{HasNames: true}}.Open("go")
-	st = st.Apply(client.Joined{Room: "go", Users: []string{"bob", "gus"}, Count: 2}).Apply(client.NamesTaken{Room: "go", Users: []string{"bob"}})
+	st = st.Apply(client.Joined{Room: "go", Users: []string{"bob", "gus"}, Count: 2, Own: []string{"bob"}})
 	a, s := showing(t, 140, 24, st)
 	defer s.Fini()
 	a.draw()
