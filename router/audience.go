@@ -3,7 +3,6 @@ package router
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -103,9 +102,7 @@ func (a *audience) hear(m client.Message) {
 	a.line = append(append(a.line[:0], m.Line()...), "\r\n"...)
 	a.records.Append(m.Seq, a.line)
 	a.head = comms.Position{Seq: m.Seq, Epoch: m.Epoch}
-	if comms.IsPrivate(a.room) && strings.HasPrefix(fact.Key, comms.FactRole) { // it may have put a reader out
-		a.endReaders()
-	}
+	a.endReadersAfter(fact)
 	for _, f := range a.feeds {
 		f.hear(m.Record)
 	}

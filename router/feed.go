@@ -44,8 +44,6 @@ func (a *audience) feedOf(events, tokens bool) *feed {
 
 // hear passes a record on, through the gate if the feed has one.
 func (f *feed) hear(r comms.Record) {
-	fact, _ := r.Fields.Fact()
-	f.endReadersAfter(fact)
 	if f.gate != nil {
 		f.gate.hold(r)
 	} else {
