@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/timeline"
 )
 
 // Edit gives the message with that sequence another text. Only its author can do that, with the key
@@ -44,21 +45,22 @@ func (s *Session) SaidBy(ctx context.Context, room, user string, since time.Time
 
 // SaidBy is Session.SaidBy for a program that asks for the pages of the room's history in another way.
 func SaidBy(room, user string, since time.Time, history func(comms.History) (comms.HistoryPage, error)) (seqs []uint64, err error) {
+	recent := timeline.Recent[uint64]{Since: since.UnixMilli()}
 	for before := uint64(comms.MaxSeq); before > 1; {
 		page, err := history(comms.History{Room: room, Before: before, Limit: comms.MaxPage})
 		if err != nil || len(page.Records) == 0 {
-			return seqs, err
+			return recent.Found, err
 		}
 		for _, r := range slices.Backward(page.Records) {
-			if r.Time < since.UnixMilli() {
-				return seqs, nil
+			var said []uint64
+			if _, sets := r.Fields.Fact(); r.User == user && !sets && r.Fields.Change() != comms.ChangeDeleted {
+				said = []uint64{r.Seq}
 			}
-			_, sets := r.Fields.Fact()
-			if r.User == user && !sets && r.Fields.Change() != comms.ChangeDeleted {
-				seqs = append(seqs, r.Seq)
+			if !recent.Look(r.Time, said...) {
+				return recent.Found, nil
 			}
 		}
 		before = page.Records[0].Seq
 	}
-	return seqs, nil
+	return recent.Found, nil
 }

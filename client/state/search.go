@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/timeline"
 )
 
 // Search looks for texts in rooms, and has what was found, the newest first. It says which room is to be looked through
@@ -46,7 +47,11 @@ func (s State) newSearch(rooms, texts []string, wanted func(comms.Record) bool) 
 	for _, name := range rooms {
 		back := int64(math.MaxInt64)
 		if r := s.Room(name); r != nil && r.Last > 0 && r.Has(r.Last) {
-			back = r.Lines[r.index(r.Last)].Time
+			for _, l := range slices.Backward(r.Lines[:r.index(r.Last)+1]) {
+				if back = l.Time; !timeline.IsUnset(back, s.Now.UnixMilli()) {
+					break
+				}
+			}
 		}
 		for _, text := range texts {
 			search.parts = append(search.parts, &SearchPart{Room: name, Text: text, Back: back})
@@ -91,13 +96,21 @@ func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 		return
 	}
 	for _, rec := range page.Records {
-		m := Match{part.Room, rec, min(part.Back, rec.Time)}
+		m := Match{part.Room, rec, part.backTo(rec.Time)}
 		mayBeFound := s.several || Line{Record: rec}.IsPart() // by another text, or in another part
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
 			s.Found = slices.Insert(s.Found, s.after(m.at), m)
 		}
 	}
-	part.From, part.Back = page.From, min(part.Back, page.Time)
+	part.From, part.Back = page.From, part.backTo(page.Time)
+}
+
+// backTo returns Back after a record with that time was looked at. A record from an unset clock does not move it.
+func (p *SearchPart) backTo(at int64) int64 {
+	if p.Back != math.MaxInt64 && timeline.IsUnset(at, p.Back) {
+		return p.Back
+	}
+	return min(p.Back, at)
 }
 
 // TakeLoaded looks through what is loaded of the room below From, up to the next gap. It reports false if that is

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"time"
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/timeline"
 )
 
 // showFirstNew shows the first new message of the active room.
@@ -122,18 +122,12 @@ func eachWithin(ctx context.Context, history func(context.Context, comms.History
 }
 
 // firstSince returns the sequence of the first record since a time, in Unix milliseconds,
-// or last if there is none. It halves the range from 1 to last with each page.
+// or last if there is none.
 func firstSince(history historyFunc, room string, since int64, last uint64) (uint64, error) {
-	var failed error
-	before := sort.Search(int(last)-1, func(i int) bool {
-		if failed != nil {
-			return true
-		}
-		p, err := history(comms.History{Room: room, From: uint64(i) + 1, Limit: 1})
-		failed = err
-		return len(p.Records) == 0 || p.Records[0].Time >= since
+	return timeline.First(since, last, func(from uint64, limit int) ([]comms.Record, error) {
+		page, err := history(comms.History{Room: room, From: from, Limit: limit})
+		return page.Records, err
 	})
-	return uint64(before) + 1, failed
 }
 
 // parsePlace reads the number of a message, with or without a '#', or a day, as in

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/timeline"
 )
 
 // Search says which records Log.Search is to find, and when it is to stop.
@@ -72,7 +73,8 @@ func (s *Searching) Add(r Record) {
 
 // HasEnough reports whether the search is to stop here.
 func (s *Searching) HasEnough() bool {
-	return s.timeIsUp || s.Found.Time < s.search.Since || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.looked >= s.search.Look
+	isOld := s.Found.Time < s.search.Since && !timeline.IsUnset(s.Found.Time, s.search.Since)
+	return s.timeIsUp || isOld || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.looked >= s.search.Look
 }
 
 // searchPage is how many records SearchBack reads at once.

@@ -1,0 +1,92 @@
+// Package timeline searches a room's records by time. Records are ordered by sequence only: each has the time of the
+// shard that stored it, and that clock may have been unset (1970), ahead or behind.
+//
+// The client and the servers share this package. It is not a part of the SDK.
+package timeline
+
+import (
+	"slices"
+	"sort"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// earliest is 1 January 2001 in Unix milliseconds. Clocks that were never set start in 1970, 1980 or 2000.
+const earliest = 978307200000
+
+// IsUnset reports whether a record's time comes from a clock that was not set, in a search for the time since.
+// Both are Unix milliseconds.
+func IsUnset(at, since int64) bool { return at < earliest && since >= earliest }
+
+// IsFuture reports whether a time in Unix milliseconds is later than a correct clock can have shown.
+func IsFuture(at int64) bool { return at > time.Now().Add(comms.ClockSkew).UnixMilli() }
+
+// lookBehind is how many older records in a row end a Recent search.
+const lookBehind = 1000
+
+// Recent finds what was stored since a time. The caller shows it a room's records from the newest back.
+//
+// A record's time counts unless its position disproves it: a record from the future is old if an old one follows it,
+// and one from an unset clock is recent if a recent one precedes it.
+type Recent[T any] struct {
+	Since int64 // Unix milliseconds
+	Found []T   // the values of the recent records, newest first
+
+	undated []T // of records from an unset clock, until an earlier record dates them
+	old     int // old records since the last recent one
+}
+
+// Look takes the next older record, with its time and the values to be found if it is recent. It reports whether older
+// records are still of interest.
+func (r *Recent[T]) Look(at int64, values ...T) (more bool) {
+	switch {
+	case IsUnset(at, r.Since):
+		r.undated = append(r.undated, values...)
+	case at < r.Since:
+		r.old++
+	case !IsFuture(at):
+		r.Found, r.undated, r.old = append(append(r.Found, r.undated...), values...), nil, 0
+	case r.old == 0:
+		r.Found = append(r.Found, values...)
+	}
+	return r.old < lookBehind
+}
+
+// sample is how many records First reads at each step.
+const sample = 31
+
+// First returns the sequence of the first record since a time in Unix milliseconds, or last if there is none. read returns
+// up to limit records from a sequence on.
+//
+// It bisects by the median of a sample, so a few misdated records do not mislead it, nor does any number of records that are
+// dated 1970 or in the future.
+func First(since int64, last uint64, read func(from uint64, limit int) ([]comms.Record, error)) (seq uint64, err error) {
+	dated := func(from uint64) (records []comms.Record) { // the next ones with a plausible time
+		for limit := sample; err == nil && from <= last && len(records) == 0; limit = comms.MaxPage {
+			if records, err = read(from, limit); len(records) == 0 {
+				break
+			}
+			from = records[len(records)-1].Seq + 1
+			records = slices.DeleteFunc(records, func(r comms.Record) bool { return IsUnset(r.Time, since) || IsFuture(r.Time) })
+		}
+		return records[:min(len(records), sample)]
+	}
+	isSince := func(r comms.Record) bool { return r.Time >= since }
+	near := 1 + uint64(sort.Search(int(last)-1, func(i int) bool {
+		records := dated(uint64(i) + 1)
+		all := len(records)
+		return 2*len(slices.DeleteFunc(records, isSince)) <= all
+	}))
+	// Most of the sample at near is recent. It begins with older records, among which the first recent one may be misdated.
+	records := dated(near)
+	seq, best, balance := last, 0, 0
+	for _, r := range slices.Backward(records) {
+		if !isSince(r) {
+			balance--
+		} else if balance++; balance > best {
+			seq, best = r.Seq, balance
+		}
+	}
+	return seq, err
+}
