@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sort"
 	"strconv"
 	"time"
 
@@ -13,21 +12,19 @@ import (
 	"positivity-exchange/router/page"
 )
 
-// days finds the days of a room among its records, for its web pages. A day with many records has several parts, so that
-// no page is too long. Each message stays in its part, whatever is said later.
-type days struct {
-	archive
-	ctx  context.Context
-	from uint64 // sequence of the room's oldest record
-	head uint64 // and of its newest
+const (
+	newestShown = 150 // messages on a room's first page
+	maxSkipped  = 100 // pages of records without a message, such as reactions, that one request passes over
+)
+
+// roomPages makes the web pages of one room.
+type roomPages struct {
+	read  history
+	index *dayIndex
 }
 
-const partSize = comms.MaxPage // records of a part
-
-func timeOf(r comms.Record) time.Time { return time.UnixMilli(r.Time).UTC() }
-
 // linkTo returns the link to a part of a day, from 0.
-func linkTo(folder string, day time.Time, part uint64) page.Link {
+func linkTo(folder string, day time.Time, part int) page.Link {
 	link := page.Link{To: folder + day.Format(time.DateOnly), Text: page.DayText(day)}
 	if part > 0 {
 		link.To += fmt.Sprint("?part=", part+1)
@@ -36,92 +33,116 @@ func linkTo(folder string, day time.Time, part uint64) page.Link {
 	return link
 }
 
-// timeAt returns when the record with a sequence was stored.
-func (d days) timeAt(seq uint64) (time.Time, error) {
-	r, err := d.record(d.ctx, seq)
-	if err == nil && r.Seq == 0 {
-		err = errNoPage
+// link returns the link to the part, as seen from the room's other day pages.
+func (p dayPart) link() page.Link { return linkTo("", p.day, p.number) }
+
+// fill fills the page at an address: which is empty for the newest messages, a day, or a message's sequence. It returns a
+// relative address instead if the content is on another page.
+func (r roomPages) fill(ctx context.Context, p *page.Page, which, part string) (redirect string, err error) {
+	if which == "" {
+		return "", r.fillNewest(ctx, p)
 	}
-	return timeOf(r), err
-}
-
-// first returns the sequence of the first record since a time. If there is none, that is head+1.
-func (d days) first(since time.Time) (seq uint64, err error) {
-	n := sort.Search(int(d.head+1-d.from), func(i int) bool { //nolint:gosec // below comms.MaxSeq
-		var at time.Time
-		if err == nil { // else the search ends without further questions
-			at, err = d.timeAt(d.from + uint64(i))
-		}
-		return err != nil || !at.Before(since)
-	})
-	return d.from + uint64(n), err //nolint:gosec // likewise
-}
-
-// find returns the address of a message, as seen from the room's other pages.
-func (d days) find(seq uint64) (at string, err error) {
-	said, err := d.timeAt(seq)
+	parts, err := r.index.update(ctx, r.read)
 	if err != nil {
 		return "", err
 	}
-	day := said.Truncate(24 * time.Hour)
-	first, err := d.first(day)
-	return fmt.Sprint(linkTo("", day, (seq-min(first, seq))/partSize).To, "#", seq), err
+	if seq, notMessage := strconv.ParseUint(which, 10, 64); notMessage == nil {
+		for _, part := range parts {
+			if slices.ContainsFunc(part.ranges, func(s seqRange) bool { return s.first <= seq && seq <= s.last }) {
+				return fmt.Sprint(part.link().To, "#", seq), nil
+			}
+		}
+		return "", errNoPage
+	}
+	number, err := strconv.Atoi(cmp.Or(part, "1"))
+	at := slices.IndexFunc(parts, func(p dayPart) bool { return p.number == number-1 && p.day.Format(time.DateOnly) == which })
+	if err != nil || at < 0 {
+		return "", errNoPage
+	}
+	return r.fillDay(ctx, p, parts, at)
 }
 
-// fill gives a page a part of a day, and links to what is before and after that.
-func (d days) fill(p *page.Page, day, part string) (err error) {
-	n, err := strconv.ParseUint(cmp.Or(part, "1"), 10, 32)
-	if p.Day, _ = time.Parse(time.DateOnly, day); err != nil || n == 0 || p.Day.IsZero() {
-		return errNoPage
-	}
-	n--
-	first, err := d.first(p.Day)
-	if err != nil {
-		return err
-	}
-	from, tomorrow := first+n*partSize, p.Day.AddDate(0, 0, 1)
-	records, err := d.read(from, tomorrow)
-	if err != nil {
-		return err
-	}
-	p.Top, p.Lines = "../", page.Lines(p.Room, records)
-	switch {
-	case n > 0:
-		p.Before = linkTo("", p.Day, n-1)
-	case first > d.from:
-		before, err := d.timeAt(first - 1)
+// fillNewest gives a page the newest messages, however many reactions, edits and deletions have followed them.
+func (r roomPages) fillNewest(ctx context.Context, p *page.Page) error {
+	var shown []comms.Record // newest first
+	q, more := comms.History{Before: comms.MaxSeq, Limit: newestShown + 1}, true
+	for pages := 0; more && len(shown) <= newestShown && pages < maxSkipped; pages++ {
+		older, err := r.read(ctx, q)
 		if err != nil {
 			return err
 		}
-		p.Before = linkTo("", before, 0)
+		if more = older.More && len(older.Records) > 0; more {
+			q.Before, q.Limit = older.Records[0].Seq, comms.MaxPage
+			p.Before = linkTo(p.Room+"/", dayOf(older.Records[0]), 0)
+		}
+		for _, record := range slices.Backward(older.Records) {
+			if page.Shows(record) {
+				shown = append(shown, record)
+			}
+		}
 	}
-	next := from + uint64(len(records))
-	if next > d.head {
-		p.After = page.Link{To: p.Top + p.Room, Text: "newest"}
-		return nil
+	if len(shown) > newestShown {
+		shown = shown[:newestShown]
+		p.Before = linkTo(p.Room+"/", dayOf(shown[newestShown-1]), 0)
+	} else if !more {
+		p.Before = page.Link{}
 	}
-	after, err := d.timeAt(next)
-	if p.After = linkTo("", after, 0); after.Before(tomorrow) {
-		p.After = linkTo("", p.Day, n+1)
-	}
-	return err
+	slices.Reverse(shown)
+	p.Lines = page.Lines(p.Room, shown)
+	return nil
 }
 
-// read returns the records of a part that begins at a sequence, up to a time.
-func (d days) read(from uint64, until time.Time) (records []comms.Record, err error) {
-	for next := from; next < from+partSize && next <= d.head; next = records[len(records)-1].Seq + 1 {
-		some, err := d.page(d.ctx, comms.History{From: next, Limit: int(from + partSize - next)}) //nolint:gosec // at most partSize
-		if err != nil || len(some.Records) == 0 {
-			return nil, cmp.Or(err, errNoPage)
-		}
-		records = append(records, some.Records...)
-		if i := slices.IndexFunc(records, func(r comms.Record) bool { return !timeOf(r).Before(until) }); i >= 0 {
-			records = records[:i]
-			break
+// fillDay gives a page one of the parts, and links to the nearest parts that have messages. If the part has none, it
+// returns the address of another part of the day that has.
+func (r roomPages) fillDay(ctx context.Context, p *page.Page, parts []dayPart, at int) (redirect string, err error) {
+	records, err := r.readPart(ctx, parts[at])
+	if err != nil {
+		return "", err
+	}
+	p.Day, p.Top, p.Lines = parts[at].day, "../", page.Lines(p.Room, records)
+	p.After = page.Link{To: p.Top + p.Room, Text: "newest"}
+	for _, side := range []struct {
+		step int
+		link *page.Link
+	}{{1, &p.After}, {-1, &p.Before}} {
+		for i := at + side.step; 0 <= i && i < len(parts); i += side.step {
+			records, err := r.readPart(ctx, parts[i])
+			if err != nil {
+				return "", err
+			}
+			hasMessages := slices.ContainsFunc(records, page.Shows)
+			if hasMessages && len(p.Lines) == 0 && parts[i].day.Equal(p.Day) {
+				return parts[i].link().To, nil
+			}
+			if hasMessages || i == at+side.step*maxSkipped {
+				*side.link = parts[i].link()
+				break
+			}
 		}
 	}
-	if len(records) == 0 {
-		return nil, errNoPage
+	return "", nil
+}
+
+// readPart returns the records of a part. One answer serves all ranges that it covers.
+func (r roomPages) readPart(ctx context.Context, part dayPart) (records []comms.Record, err error) {
+	var buffered []comms.Record
+	end := part.ranges[len(part.ranges)-1].last
+	for _, seqs := range part.ranges {
+		for next := seqs.first; next <= seqs.last; {
+			if len(buffered) == 0 {
+				some, err := r.read(ctx, comms.History{From: next, Limit: int(min(end+1-next, comms.MaxPage))})
+				if buffered = some.Records; err != nil || len(buffered) == 0 {
+					return records, err
+				}
+			}
+			record := buffered[0]
+			if record.Seq > seqs.last { // retention has just removed the range
+				break
+			}
+			if buffered = buffered[1:]; record.Seq >= next {
+				records, next = append(records, record), record.Seq+1
+			}
+		}
 	}
 	return records, nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"positivity-exchange/client"
@@ -14,10 +13,8 @@ import (
 	"positivity-exchange/router/page"
 )
 
-const (
-	newestShown = 150 // records on a room's first page
-	maxPages    = 8   // that are made at the same time
-)
+// maxPages is how many pages are made at the same time.
+const maxPages = 8
 
 // published are the web pages of rooms that their owners have published.
 type published struct {
@@ -80,27 +77,10 @@ func (p *published) make(req *http.Request) (text []byte, at string, err error) 
 	if i < 0 || comms.IsPrivate(room) {
 		return nil, "", errNoPage
 	}
-	most := newestShown
-	if which != "" { // then its sequence is all that is needed
-		most = 1
-	}
-	newest, err := a.newest(ctx, most)
-	if err != nil {
-		return nil, "", err
-	}
 	found := page.Page{Room: room, Topic: p.router.topic(room), Found: facts.Facts[i].Value == comms.PageFound}
-	days := days{a, ctx, max(newest.First, 1), newest.Head}
-	if seq, isMessage := strconv.ParseUint(which, 10, 64); isMessage == nil {
-		at, err = days.find(seq)
+	pages := roomPages{a.page, p.router.dayIndexes.of(room)}
+	if at, err = pages.fill(ctx, &found, which, req.URL.Query().Get("part")); err != nil || at != "" {
 		return nil, at, err
-	}
-	if which != "" {
-		err = days.fill(&found, which, req.URL.Query().Get("part"))
-	} else if found.Lines = page.Lines(room, newest.Records); len(newest.Records) > 0 && newest.More {
-		found.Before = linkTo(room+"/", timeOf(newest.Records[0]), 0)
-	}
-	if err != nil {
-		return nil, "", err
 	}
 	var b bytes.Buffer
 	err = found.Write(&b)

@@ -79,6 +79,8 @@ type Router struct {
 
 	arrivals arrivals // who has logged in here lately
 
+	dayIndexes dayIndexes // of the published rooms
+
 	readsSaid chan struct{} // is full while listSaid reads
 
 	locatedAnew  atomic.Bool // a connection has asked for a room since watchGone last looked

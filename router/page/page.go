@@ -98,8 +98,7 @@ func Lines(room string, records []comms.Record) (lines []Line) {
 	}
 	texts := map[uint64]string{}
 	for _, r := range said {
-		_, sets := r.Fields.Fact()
-		if sets || r.Fields.Change() == comms.ChangeDeleted || r.Kind != comms.KindMessage && r.Kind != comms.KindTopic {
+		if !Shows(r) {
 			continue
 		}
 		l := newLine(r)
@@ -113,6 +112,12 @@ func Lines(room string, records []comms.Record) (lines []Line) {
 		lines = append(lines, l)
 	}
 	return lines
+}
+
+// Shows reports whether pages show a record as a line.
+func Shows(r comms.Record) bool {
+	_, sets := r.Fields.Fact()
+	return !sets && r.Fields.Change() != comms.ChangeDeleted && (r.Kind == comms.KindMessage || r.Kind == comms.KindTopic)
 }
 
 func newLine(r comms.Record) Line {
