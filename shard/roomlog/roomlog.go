@@ -72,6 +72,9 @@ type Record struct {
 	Content string
 }
 
+// OnlySets reports whether Append applies the record's fact or description without storing the record.
+func (r *Record) OnlySets() bool { return r.Seq == 0 && (r.Kind == KindSet || r.Kind == KindTopic) }
+
 // RoomInfo is what a room's records say about the room.
 type RoomInfo struct {
 	Name        string
@@ -199,8 +202,8 @@ type Log interface {
 	// record of the room in the same call. If the room was cut since, and the replaced record removed, it is ignored.
 	//
 	// An import has rooms that were cut: their first records may have any number in the call that
-	// makes the room. KindSet records with sequence 0, which must stand beside others, are not stored, and only set
-	// their facts.
+	// makes the room. KindSet and KindTopic records with sequence 0 are not stored, and only set their fact or the
+	// description: see Record.OnlySets.
 	Append(ctx context.Context, partition int, epoch uint64, records []Record) error
 
 	// Cut removes the records of a room whose sequences are lower than before, but never the newest

@@ -91,28 +91,29 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		m.Data = []byte(text)
 		msgs = append(msgs, m)
 	}
-	aside := replaced // records that are not stored with others
+	aside, hasChanges := slices.Clone(replaced), len(replaced) > 0 // aside: records that are not stored with others
 	for _, r := range records {
-		if r.Seq > 0 || begins[r.Room] <= 1 {
-			continue
+		switch {
+		case r.OnlySets(): // the room's facts or its topic have it
+			aside = append(aside, r)
+		case r.Kind == roomlog.KindCreated && begins[r.Room] > 1:
+			aside, hasChanges = append(aside, r), true
+			r.Epoch = epoch
+			m, err := beginningMessage(p, &r, begins[r.Room])
+			if err != nil {
+				return err
+			}
+			msgs = append(msgs, m)
 		}
-		aside = append(aside, r)
-		if r.Kind == roomlog.KindSet { // factsMessages has it
-			continue
-		}
-		r.Epoch = epoch
-		m, err := beginningMessage(p, &r, begins[r.Room])
-		if err != nil {
-			return err
-		}
-		msgs = append(msgs, m)
 	}
-	if len(aside) > 0 {
+	if hasChanges {
 		changes, err := l.changeMessages(ctx, p, replaced, !roomlog.OnlyReact(records))
 		if err != nil {
 			return err
 		}
 		msgs = append(msgs, changes...)
+	}
+	if len(aside) > 0 {
 		records = slices.DeleteFunc(slices.Clone(records), func(r roomlog.Record) bool { return slices.Contains(aside, r) })
 	}
 	var newest *roomlog.Record // the last one of the last message
@@ -122,6 +123,9 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 			return err
 		}
 		msgs, newest = append(msgs, m), records[len(records)-1]
+	}
+	if newest == nil {
+		return l.publishAside(ctx, p, msgs...)
 	}
 	at, err := l.publishNext(ctx, p, msgs, "roomlog.append.inTx", func(ctx context.Context, inTheWay uint64) (uint64, bool, error) {
 		return l.findStored(ctx, p, epoch, newest, inTheWay)
@@ -229,7 +233,7 @@ func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []r
 			heads[r.Room] = 0
 		case !known:
 			return nil, nil, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, r.Room)
-		case r.Kind == roomlog.KindSet && r.Seq == 0: // only sets a fact
+		case r.OnlySets():
 		case r.Kind == roomlog.KindChanged && r.Seq <= head:
 			replaced = append(replaced, *r)
 		case head == 0 && r.Seq > 0 && r.Seq == begins[r.Room]:

@@ -165,6 +165,9 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 			return nil, err
 		}
 		if 0 < r.Seq && r.Seq < begins {
+			if erase && !p.keepsAll { // a topic outlives its record, and Erase has to find the room
+				list[r.Room] = append([]uint64{}, list[r.Room]...)
+			}
 			continue
 		}
 		var m *nats.Msg

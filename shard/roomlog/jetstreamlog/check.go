@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,7 +30,7 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 		return err
 	}
 	defer done()
-	ctx, stop := l.denials.watch(ctx)
+	ctx, stop := l.denials.watch(ctx, "")
 	defer stop()
 	p := l.partitions[0]
 	_, _, err = l.readOwner(ctx, p) // asks the leader
@@ -80,25 +81,40 @@ func (l *Log) tryWrite(ctx context.Context, subject string) error {
 // denials ends a context once the server says that the user lacks a permission. Requests
 // without one have no answer, so they would be waited for.
 type denials struct {
-	mu  sync.Mutex
-	end context.CancelCauseFunc // of the context of watch; nil: nobody waits
+	mu       sync.Mutex
+	watchers map[*watcher]bool
 }
 
-// watch returns a context that ends with the next denial as its cause, until stop is called.
-func (d *denials) watch(ctx context.Context) (_ context.Context, stop func()) {
+// watcher waits for a denial.
+type watcher struct {
+	subject string // "": any
+	end     context.CancelCauseFunc
+}
+
+// watch returns a context that ends with the next denial of a subject as its cause, until stop is called. An empty
+// subject stands for all.
+func (d *denials) watch(ctx context.Context, subject string) (_ context.Context, stop func()) {
 	ctx, end := context.WithCancelCause(ctx)
+	w := &watcher{subject, end}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.end = end
-	return ctx, func() { end(nil) }
+	d.watchers[w] = true
+	return ctx, func() {
+		end(nil)
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.watchers, w)
+	}
 }
 
-// note follows each denial.
+// note follows each denial. The server names the subject only in the error's text.
 func (d *denials) note(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.end != nil {
-		d.end(err)
+	for w := range d.watchers {
+		if strings.Contains(err.Error(), w.subject) {
+			w.end(err)
+		}
 	}
 }
 

@@ -36,7 +36,7 @@ func (l *Log) closedRooms(ctx context.Context, p *partitionState) (closed []room
 
 // eraseRoom deletes what was said in a closed room, as if its owners had deleted each message, and
 // erases it. The room's facts say so last: after an interruption the next call begins anew.
-func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo) error {
+func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, cuts *purges) error {
 	room := info.Name
 	if !p.keepsAll {
 		if err := l.clearNewest(ctx, p, epoch, room); err != nil {
@@ -48,7 +48,7 @@ func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, in
 		if next, err = l.deleteSome(ctx, p, epoch, room, next); err != nil {
 			return err
 		}
-		if err := l.eraseListed(ctx, p, epoch); err != nil {
+		if err := l.eraseListed(ctx, p, epoch, cuts); err != nil {
 			return err
 		}
 	}

@@ -41,7 +41,16 @@ func decodeBeginning(m message) (first uint64, err error) {
 	return first, nil
 }
 
-// Cut stores where the room begins from now on.
+// readBeginning returns where a room begins; 0 if it was not cut.
+func (l *Log) readBeginning(ctx context.Context, p *partitionState, room string) (uint64, error) {
+	newest, err := l.newestMessages(ctx, p, beginningSubject(p, room))
+	if err != nil {
+		return 0, err
+	}
+	return decodeBeginning(newest[beginningSubject(p, room)])
+}
+
+// Cut stores where the room begins from now on. If the stream is full or nearly so, it also purges the removed records.
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error {
 	p, err := l.stateOf(partition)
 	if err == nil {
@@ -50,6 +59,26 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	if err != nil {
 		return err
 	}
+	if err = l.markCut(ctx, p, epoch, room, before); isFull(err) {
+		err = l.markCut(ctx, p, epoch, room, before) // reads the owner record again: a deposed owner must not purge
+	}
+	switch {
+	case isFull(err):
+		if err = l.Reclaim(ctx, partition, room, before); err == nil {
+			err = l.markCut(ctx, p, epoch, room, before)
+		}
+	case err == nil && l.isNearlyFull(ctx, p.stream):
+		err = l.Reclaim(ctx, partition, room, before)
+	}
+	if err != nil {
+		return fmt.Errorf("remove old records of partition %d: %w", partition, err)
+	}
+	p.purgedCreations.Delete(room)
+	return nil
+}
+
+// markCut stores where the room begins, and lists the room for Erase.
+func (l *Log) markCut(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
 	ctx, done, err := l.calls.begin(ctx, appendFor)
 	if err != nil {
 		return err
@@ -61,10 +90,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	for errors.Is(err, errStale) { // deposed, or an earlier write of ours came late
 		err = l.tryCut(ctx, p, epoch, room, before)
 	}
-	if err != nil {
-		return fmt.Errorf("remove old records of partition %d: %w", partition, err)
-	}
-	return nil
+	return err
 }
 
 // tryCut cuts once; errStale if the partition has a newer message than expected. The caller holds
@@ -110,31 +136,10 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 		return err
 	}
 	p.unchanged.Store(false)
-	return l.publishAside(ctx, p, beginning, listed)
+	return l.publishAside(ctx, p, listed, beginning) // a full server may store only the first, and readers need the list to heed the second
 }
 
-// removeCut has the servers remove the records that a room has lost by Cut. Their text stays in a file until
-// half of the file is unused.
-func (l *Log) removeCut(ctx context.Context, p *partitionState, room string) error {
-	newest, err := l.newestMessages(ctx, p, beginningSubject(p, room))
-	if err != nil {
-		return err
-	}
-	first, err := decodeBeginning(newest[beginningSubject(p, room)])
-	if err != nil || first == 0 {
-		return err
-	}
-	at, err := l.findBeginning(ctx, p, room, first)
-	for _, subjects := range []string{roomSubject(p, room), roomSubject(p, room) + ".m.>"} {
-		if err == nil {
-			err = l.purge(ctx, p.stream, subjects, at)
-		}
-	}
-	return err
-}
-
-// findBeginning returns a stream sequence below which the room's subject has only records below first, and
-// no other record is stored singly there.
+// findBeginning returns a stream sequence below which the room's subject has only records below first.
 func (l *Log) findBeginning(ctx context.Context, p *partitionState, room string, first uint64) (at uint64, err error) {
 	head, headAt, err := l.roomHead(ctx, p, room)
 	if err != nil {
@@ -155,20 +160,4 @@ func (l *Log) findBeginning(ctx context.Context, p *partitionState, room string,
 		at++
 	}
 	return 0, err
-}
-
-// purge has all replicas remove the messages of subjects below a stream sequence.
-func (l *Log) purge(ctx context.Context, stream, subjects string, below uint64) error {
-	if below <= 1 {
-		return nil
-	}
-	for {
-		err := l.requestRemoval(ctx, l.purgeSubject(stream), fmt.Sprintf(`{"filter":%q,"seq":%d}`, subjects, below))
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() != nil || pause(ctx, eraseAgain) != nil {
-			return unreachable(stream, err)
-		}
-	}
 }

@@ -65,8 +65,8 @@
 // log, which they shorten every few minutes. Streams of px's first release refuse it (DenyDelete).
 // Of a closed room, Erase changes all records first.
 //
-// Cut only stores where a room begins. Erase then has the servers remove the older messages, by one purge for each
-// room.
+// Cut only stores where a room begins. Erase then has the servers purge the older messages, one subject at a time. In a
+// full stream Cut purges them itself, before it stores anything.
 //
 // # Goroutines
 //

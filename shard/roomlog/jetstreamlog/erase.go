@@ -41,6 +41,11 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	for errors.Is(err, errStale) { // an earlier write of ours came late: begin anew
 		err = l.eraseAll(ctx, p, epoch)
 	}
+	if isFull(err) {
+		if err = l.purgeListed(ctx, p); err == nil {
+			err = l.eraseAll(ctx, p, epoch)
+		}
+	}
 	if err != nil {
 		return fmt.Errorf("erase deleted text of partition %d: %w", partition, err)
 	}
@@ -53,12 +58,20 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	if err != nil {
 		return err
 	}
+	cuts := &purges{due: map[string]bool{}, done: map[string]uint64{}}
 	for _, room := range closed {
-		if err := l.eraseRoom(ctx, p, epoch, room); err != nil {
+		if err := l.eraseRoom(ctx, p, epoch, room, cuts); err != nil {
 			return err
 		}
 	}
-	return l.eraseListed(ctx, p, epoch)
+	if err := l.eraseListed(ctx, p, epoch, cuts); err != nil || len(cuts.due) == 0 {
+		return err
+	}
+	// Purges come last: a purged text cannot be overwritten any more, and a missing permission must not stop the rest.
+	if err := l.purgeDue(ctx, p, cuts); err != nil {
+		return err
+	}
+	return l.eraseListed(ctx, p, epoch, cuts) // takes the purged rooms off the list
 }
 
 // beginErasing has appends to the partition wait until done is called, and prepares writes, if all
@@ -117,17 +130,17 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	return len(closed) > 0, err
 }
 
-// eraseListed erases all that the partition's list names.
-func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64) error {
+// eraseListed erases all that the partition's list names. It adds the rooms that need a purge to cuts.
+func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, cuts *purges) error {
 	for {
-		if more, err := l.eraseSome(ctx, p, epoch); err != nil || !more {
+		if more, err := l.eraseSome(ctx, p, epoch, cuts); err != nil || !more {
 			return err
 		}
 	}
 }
 
 // eraseSome erases the first ones of the partition's list, and reports whether more are left.
-func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64) (more bool, err error) {
+func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cuts *purges) (more bool, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
 		return false, err
@@ -139,6 +152,10 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64) (m
 	}
 	burst := time.Now().Add(eraseBurst)
 	for room, seqs := range list {
+		if len(seqs) == 0 && cuts.due[room] {
+			continue
+		}
+		delete(cuts.due, room)
 		for len(seqs) > 0 && time.Now().Before(burst) {
 			all, err := l.eraseRecord(ctx, p, room, seqs[0], burst)
 			if err != nil {
@@ -156,8 +173,16 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64) (m
 		if err != nil {
 			return false, err
 		}
-		if all {
+		if !all {
+			continue
+		}
+		switch first, err := l.readBeginning(ctx, p, room); {
+		case err != nil:
+			return false, err
+		case first == cuts.done[room]: // both are 0 if the room was never cut
 			delete(list, room)
+		default:
+			cuts.due[room] = true
 		}
 	}
 	if err := l.awaitCopies(ctx, p.stream); err != nil {
@@ -167,11 +192,10 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64) (m
 	if err != nil {
 		return false, err
 	}
-	return len(list) > 0, l.publishAside(ctx, p, m)
+	return len(list) > len(cuts.due), l.publishAside(ctx, p, m)
 }
 
-// eraseRest erases what a room had beside its records, and has the servers remove what was cut. It stops as
-// eraseFormer does.
+// eraseRest erases what a room had beside its records. It stops as eraseFormer does.
 func (l *Log) eraseRest(ctx context.Context, p *partitionState, room string, burst time.Time) (all bool, err error) {
 	if !p.keepsAll {
 		// Descriptions and facts may be among the changes, which have messages of their own, too.
@@ -181,8 +205,7 @@ func (l *Log) eraseRest(ctx context.Context, p *partitionState, room string, bur
 			}
 		}
 	}
-	err = l.removeCut(ctx, p, room)
-	return err == nil, err
+	return true, nil
 }
 
 // eraseRecord erases what a record said before it was changed: the pack that it was stored in,
@@ -193,6 +216,11 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 		return false, err
 	}
 	if pack.streamSeq > 0 {
+		if target, is := reactionIn(room, pack, seq); is { // former copies of the message name the user and the emoji, too
+			if all, err := l.eraseRecord(ctx, p, room, target, burst); err != nil || !all {
+				return false, err
+			}
+		}
 		if err := l.storeSingly(ctx, p, room, pack); err != nil {
 			return false, err
 		}
@@ -201,6 +229,17 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 		}
 	}
 	return l.eraseFormer(ctx, p, singleSubject(p, room, seq), burst)
+}
+
+// reactionIn returns the message that a record reacts to, if the record is a reaction and alone in its pack, as all but
+// imported ones are.
+func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) {
+	records, err := decodeRecords(room, pack)
+	if err != nil || len(records) != 1 {
+		return 0, false
+	}
+	to, ok := records[0].Reaction()
+	return to.Seq, ok && to.Seq < seq
 }
 
 // eraseFormer erases all messages of a subject but the newest. A bot may have changed a text thousands of
@@ -306,8 +345,8 @@ func (l *Log) publishAside(ctx context.Context, p *partitionState, msgs ...*nats
 func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64) error {
 	for {
 		err := l.requestRemoval(ctx, l.eraseSubject(stream), fmt.Sprintf(`{"seq":%d}`, streamSeq))
-		if err == nil {
-			return nil
+		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
+			return err
 		}
 		// It may have been erased, and the answer lost.
 		if _, look := l.askLeader(ctx, stream, request{Seq: streamSeq}); errors.Is(look, errNoMessage) {
@@ -325,11 +364,17 @@ func (l *Log) eraseSubject(stream string) string { return l.apiPrefix + "STREAM.
 // purgeSubject takes requests to remove many.
 func (l *Log) purgeSubject(stream string) string { return l.apiPrefix + "STREAM.PURGE." + stream }
 
-// requestRemoval asks a stream's leader once to remove messages: subject and request say which.
+// requestRemoval asks a stream's leader once to remove messages: subject and request say which. A missing
+// permission is an error at once.
 func (l *Log) requestRemoval(ctx context.Context, subject, request string) error {
+	ctx, stop := l.denials.watch(ctx, subject)
+	defer stop()
 	ctx, cancel := l.attempts.begin(ctx)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, subject, []byte(request))
+	if denied := explainDenial(ctx, nil); err != nil && denied != nil {
+		return fmt.Errorf("%w: %w", roomlog.ErrRefused, denied)
+	}
 	if err != nil {
 		return err
 	}

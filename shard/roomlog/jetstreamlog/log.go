@@ -62,6 +62,9 @@ type partitionState struct {
 	knownOwner atomic.Pointer[ownerAt] // the owner record as it was read or written last
 	unchanged  atomic.Bool             // we own the partition, and no record of it was ever changed: none is stored singly
 
+	tooFullToAcquire atomic.Bool // the last Acquire failed for lack of space
+	purgedCreations  sync.Map    // room name to roomlog.Record: see Reclaim
+
 	mu        sync.Mutex        // held for each write; guards what follows
 	epoch     uint64            // the ownership under which newestSeq and heads were learnt; 0: they are not known
 	newestSeq uint64            // stream sequence of the partition's newest message
@@ -78,8 +81,8 @@ func Open(opts Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	attempts, denials := newAttempts(), &denials{}
-	opening, stop := denials.watch(opts.Opening)
+	attempts, denials := newAttempts(), &denials{watchers: map[*watcher]bool{}}
+	opening, stop := denials.watch(opts.Opening, "")
 	defer stop()
 	nc, err := connect(urls, opts, attempts.connectionLost, denials.note)
 	if err != nil {

@@ -131,6 +131,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 			return roomlog.Owner{}, fmt.Errorf("acquire partition %d: %w: epoch %d of %s", partition, roomlog.ErrConflict, now.Epoch, now.Name)
 		}
 		at, err := l.overwriteOwner(ctx, p, now, to)
+		p.tooFullToAcquire.Store(isFull(err))
 		switch {
 		case errors.Is(err, errStale):
 			continue // the record has changed: look again

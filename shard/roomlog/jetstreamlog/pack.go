@@ -33,7 +33,8 @@ type recordBody struct {
 	Content string       `json:"content"`
 }
 
-// packByRoom deals records out to messages: each has records of one room, in order.
+// packByRoom deals records out to messages: each has records of one room, in order. A creation stays alone, so
+// that it is not lost when a neighbouring record is erased.
 func packByRoom(records []roomlog.Record) (all [][]*roomlog.Record) {
 	open := map[string]int{} // room -> its newest pack
 	size := map[string]int{}
@@ -41,7 +42,7 @@ func packByRoom(records []roomlog.Record) (all [][]*roomlog.Record) {
 		r := &records[i]
 		n := len(r.Content) + len(r.User) + len(r.ID)
 		at, there := open[r.Room]
-		if !there || len(all[at]) == packRecords || size[r.Room]+n > packBytes {
+		if !there || len(all[at]) == packRecords || all[at][0].Kind == roomlog.KindCreated || size[r.Room]+n > packBytes {
 			at = len(all)
 			all, open[r.Room], size[r.Room] = append(all, nil), at, 0
 		}

@@ -179,6 +179,9 @@ func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) 
 	none := roomlog.Record{Room: room}
 	first, err := l.askLeader(ctx, p.stream, request{LastFor: beginningSubject(p, room)})
 	if errors.Is(err, errNoMessage) { // the room was not cut
+		if purged, is := p.purgedCreations.Load(room); is {
+			return purged.(roomlog.Record), nil
+		}
 		first, err = l.askLeader(ctx, p.stream, request{Seq: 1, NextFor: roomSubject(p, room)})
 	}
 	if err != nil {
@@ -345,6 +348,9 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 		wait = min(2*wait, 50*time.Millisecond)
 		singles.forget() // the gap's may be stored singly or cut by now
 		begins, err := singles.skipRemoved(ctx, from)
+		if err == nil && begins == from && len(found) > 0 {
+			begins, err = singles.skipPurged(ctx, from)
+		}
 		if err != nil || begins > from && len(records) > 0 || begins > to {
 			return records, err
 		}

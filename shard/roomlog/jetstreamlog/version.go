@@ -34,7 +34,7 @@ func (l *Log) SetVersion(ctx context.Context, version int) error {
 		return err
 	}
 	defer done()
-	ctx, stop := l.denials.watch(ctx)
+	ctx, stop := l.denials.watch(ctx, "")
 	defer stop()
 	for k := range recordStreams {
 		if err := l.setStreamVersion(ctx, recordsName(l.cluster, k), version); err != nil {

@@ -28,7 +28,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 		}
 		want, ok := next[r.Room]
 		switch {
-		case r.Kind == roomlog.KindSet && ok && r.Seq == 0: // only sets a fact
+		case ok && r.OnlySets():
 		case r.Kind == roomlog.KindChanged && ok && r.Seq < want: // replaces a record
 		case r.Kind == roomlog.KindCreated && ok:
 			return fmt.Errorf("%w: %s", roomlog.ErrRoomExists, r.Room)

@@ -54,7 +54,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 				}
 				continue
 			}
-			if r.Seq > 0 || r.Kind != roomlog.KindSet {
+			if !r.OnlySets() {
 				if err := w.insertRecord(room, epoch, r); err != nil {
 					return err
 				}

@@ -302,6 +302,19 @@ func (s *Server) CPU(t testing.TB) time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond
 }
 
+// BytesRead returns how many bytes the process has read from files and sockets. It skips the test except on Linux.
+func (s *Server) BytesRead(t testing.TB) (n int64) {
+	t.Helper()
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", s.cmd.Process.Pid))
+	if err != nil {
+		t.Skip(err)
+	}
+	if _, err := fmt.Sscanf(string(b), "rchar: %d", &n); err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
 // Leads is how many streams the server leads, by its own account.
 func (s *Server) Leads(t testing.TB) (n int) {
 	t.Helper()

@@ -1,0 +1,192 @@
+package jetstreamlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"positivity-exchange/shard/roomlog"
+)
+
+// Purging removes the messages of records that retention has cut. It normally follows Cut, as a part of Erase. A full
+// stream cannot store the message that marks a cut, so there the purge comes first. Purges need no ownership, and
+// appends do not wait for them: they remove only expired records, and never the partition's newest message, which
+// the next write expects.
+
+var _ roomlog.Reclaimer = (*Log)(nil)
+
+// isFull reports whether a write failed for lack of space.
+func isFull(err error) bool {
+	var refusal *jetstream.APIError
+	return errors.As(err, &refusal) && adviceIfFull(refusal) != ""
+}
+
+// isNearlyFull reports whether a stream has used nine tenths of its byte limit.
+func (l *Log) isNearlyFull(ctx context.Context, stream string) bool {
+	info, err := l.fetchInfo(ctx, stream, "", 0)
+	return err == nil && info.Config.MaxBytes > 0 && info.State.Bytes > info.Config.MaxBytes/10*9
+}
+
+// IsFull implements roomlog.Reclaimer.
+func (l *Log) IsFull(partition int) bool {
+	p, err := l.stateOf(partition)
+	return err == nil && p.tooFullToAcquire.Load()
+}
+
+// Reclaim implements roomlog.Reclaimer. The room's creation is purged with its oldest records, and is kept in memory
+// until Cut stores it again.
+func (l *Log) Reclaim(ctx context.Context, partition int, room string, before uint64) error {
+	p, err := l.stateOf(partition)
+	if err == nil {
+		err = roomlog.AllowCuts(ctx, l, room)
+	}
+	if err != nil {
+		return err
+	}
+	ctx, done, err := l.calls.begin(ctx, eraseFor)
+	if err != nil {
+		return err
+	}
+	defer done()
+	head, _, err := l.roomHead(ctx, p, room)
+	first := min(before, head.Seq)
+	if err != nil || first <= 1 {
+		return err
+	}
+	creation, err := l.readCreation(ctx, p, room)
+	if err != nil {
+		return err
+	}
+	p.purgedCreations.Store(room, creation)
+	return l.purgeBefore(ctx, p, room, first)
+}
+
+// purgeCut purges the records that Cut has removed from a room, and returns where the room begins. Their text stays in
+// a server's file until half of the file is unused.
+func (l *Log) purgeCut(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
+	if first, err = l.readBeginning(ctx, p, room); err != nil || first == 0 {
+		return first, err
+	}
+	return first, l.purgeBefore(ctx, p, room, first)
+}
+
+// purgeBefore purges the records of a room below first, the oldest first.
+//
+// Each purge names one subject. For a wildcard, nats-server (fileStore.PurgeEx) reads every block up to the newest match,
+// whatever the sequence limit, and accepts no writes to the stream meanwhile.
+func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, first uint64) error {
+	at, err := l.findBeginning(ctx, p, room, first)
+	if err == nil {
+		err = l.purge(ctx, p.stream, roomSubject(p, room), at)
+	}
+	if err != nil {
+		return err
+	}
+	singles, err := l.singlesBefore(ctx, p, room, first)
+	if err != nil || len(singles) == 0 {
+		return err
+	}
+	newest, err := l.newestSeq(ctx, p)
+	for _, seq := range singles {
+		if err == nil {
+			err = l.purge(ctx, p.stream, singleSubject(p, room, seq), newest)
+		}
+	}
+	return err
+}
+
+// singlesBefore returns the sequences below first of a room's singly stored records, ascending. The server answers
+// from its index of subjects, without reading messages.
+func (l *Log) singlesBefore(ctx context.Context, p *partitionState, room string, first uint64) (seqs []uint64, err error) {
+	for listed := 0; ; {
+		info, err := l.fetchInfo(ctx, p.stream, roomSubject(p, room)+".m.>", listed)
+		if err != nil {
+			return nil, unreachable(p.stream, err)
+		}
+		for subject := range info.State.Subjects {
+			if seq, err := strconv.ParseUint(subject[strings.LastIndexByte(subject, '.')+1:], 10, 64); err == nil && seq < first {
+				seqs = append(seqs, seq)
+			}
+		}
+		if listed += len(info.State.Subjects); len(info.State.Subjects) == 0 || listed >= info.Total {
+			slices.Sort(seqs)
+			return seqs, nil
+		}
+	}
+}
+
+// purge has all replicas remove the messages of a subject below a stream sequence.
+func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) error {
+	if below <= 1 {
+		return nil
+	}
+	for {
+		err := l.requestRemoval(ctx, l.purgeSubject(stream), fmt.Sprintf(`{"filter":%q,"seq":%d}`, subject, below))
+		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
+			return err
+		}
+		if ctx.Err() != nil || pause(ctx, eraseAgain) != nil {
+			return unreachable(stream, err)
+		}
+	}
+}
+
+// skipPurged returns from, or the room's oldest stored record if that is later. They differ between Reclaim and the Cut
+// that follows it.
+func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, error) {
+	m, err := s.log.askLeader(ctx, s.partition.stream, request{Seq: 1, NextFor: roomSubject(s.partition, s.room)})
+	if errors.Is(err, errNoMessage) {
+		return from, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	oldest, err := decodeSpan(m)
+	if err != nil {
+		return 0, err
+	}
+	s.forget() // Erase may just have replaced the oldest pack with single records
+	s.upTo = max(s.upTo, m.streamSeq)
+	for ; oldest.first > from; oldest.first-- {
+		if _, there, err := s.find(ctx, oldest.first-1); err != nil || !there {
+			return oldest.first, err
+		}
+	}
+	return from, nil
+}
+
+// purges tracks, during one Erase, the rooms whose cut records are to be purged.
+type purges struct {
+	due  map[string]bool   // rooms that stay on the partition's list only for their purge
+	done map[string]uint64 // by room: the sequence below which it was purged
+}
+
+// purgeDue purges the rooms that wait for it.
+func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purges) error {
+	for room := range cuts.due {
+		first, err := l.purgeCut(ctx, p, room)
+		if err != nil {
+			return fmt.Errorf("purge expired messages: %w", err)
+		}
+		cuts.done[room] = first
+		delete(cuts.due, room)
+	}
+	return nil
+}
+
+// purgeListed purges all cut rooms on the partition's list, to make space for what Erase has to store.
+func (l *Log) purgeListed(ctx context.Context, p *partitionState) error {
+	list, err := l.readUnerased(ctx, p)
+	for room := range list {
+		if err == nil {
+			_, err = l.purgeCut(ctx, p, room)
+		}
+	}
+	return err
+}
