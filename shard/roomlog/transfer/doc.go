@@ -14,7 +14,7 @@
 // JSON lines, UTF-8, one object each, told apart by their first key:
 //
 //	{"px_export":2,"log":"3f…","partitions":271,"rooms":100,"records":200000}
-//	{"room":"go","partition":17,"epoch":3,"description":"gophers"}
+//	{"room":"go","partition":17,"epoch":3,"description":"gophers","creator":"ada","created":1764021200000}
 //	{"room":"tea","partition":17,"epoch":3,"description":"","first":1501,"facts":{"role.ada":"owner"}}
 //	{"seq":1,"in":"go","epoch":3,"kind":1,"user":"ada","id":"x-1","time":1764021300000,"content":"hi"}
 //	{"end":17,"rooms":1,"records":1,"sha256":"…"}
@@ -26,7 +26,8 @@
 // rooms left out; within a partition lines are ordered by epoch, then room, then
 // sequence, so that a reader can store each epoch's records under that epoch. A room's
 // line comes before its first record and has the description as of its last one in the
-// file; its creator and time of creation are not kept. If the room was cut, the line has
+// file. It also has the creator, the time of creation and, if it differs, the first description.
+// Earlier versions ignore these three, and the hash leaves them out. If the room was cut, the line has
 // the number of its first record, and its facts, since the records that have set them may be gone.
 //
 // # The hash

@@ -274,6 +274,9 @@ func (e *exporter) writePartition(ctx context.Context, p int) error {
 	if err != nil || len(all) == 0 {
 		return err
 	}
+	if err := readCreations(ctx, e.log, p, all); err != nil {
+		return err
+	}
 	hideClosed(all)
 	s := newPartitionSum()
 	err = walk(ctx, e.log, p, all, func(r roomLine) error {

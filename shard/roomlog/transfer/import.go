@@ -126,7 +126,14 @@ func (i *importer) room(ctx context.Context, line *roomLine) error {
 		return nil
 	}
 	// The room gets its newest description and facts at once; the records that set some of them follow.
-	err := i.addToBatch(ctx, line.Epoch, roomlog.Record{Room: line.Room, Kind: roomlog.KindCreated, Content: line.Description})
+	creation := roomlog.Record{Room: line.Room, Kind: roomlog.KindCreated, User: line.Creator, Time: line.Created, Content: line.Description}
+	if line.FirstDescription != nil {
+		creation.Content = *line.FirstDescription
+	}
+	err := i.addToBatch(ctx, line.Epoch, creation)
+	if err == nil && creation.Content != line.Description {
+		err = i.addToBatch(ctx, line.Epoch, roomlog.Record{Room: line.Room, Kind: roomlog.KindTopic, Content: line.Description})
+	}
 	for _, key := range slices.Sorted(maps.Keys(line.Facts)) { // a role comes before the time at which it ends, which it would take away
 		if err == nil {
 			err = i.addToBatch(ctx, line.Epoch, roomlog.Record{Room: line.Room, Kind: roomlog.KindSet, Content: roomlog.SetContent("", comms.Fact{Key: key, Value: line.Facts[key]})})

@@ -36,6 +36,11 @@ type roomLine struct {
 	Epoch       uint64 `json:"epoch"`
 	Description string `json:"description"`
 
+	// Of a room whose creator is known. Earlier versions ignore these fields, so the hash leaves them out.
+	Creator          string  `json:"creator,omitempty"`
+	Created          int64   `json:"created,omitempty"`           // Unix milliseconds
+	FirstDescription *string `json:"first_description,omitempty"` // written by the creator, if it is not the current one
+
 	// Of a room that was cut:
 	First uint64            `json:"first,omitempty"` // sequence of its first record
 	Facts map[string]string `json:"facts,omitempty"` // since the records that have set them may be removed

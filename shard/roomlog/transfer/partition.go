@@ -47,6 +47,7 @@ var errCut = errors.New("old records were removed meanwhile: repeat the export")
 // roomReader reads one room page by page, from its first record to head.
 type roomReader struct {
 	info        roomlog.RoomInfo
+	creation    roomlog.Record   // set by readCreations
 	head        roomlog.Position // the last record to be read
 	next        uint64           // sequence after those in page
 	page        []roomlog.Record // read and not yet passed on
@@ -98,6 +99,17 @@ func hideClosed(rooms []*roomReader) {
 	}
 }
 
+// readCreations reads who has created the rooms.
+func readCreations(ctx context.Context, log roomlog.Log, partition int, rooms []*roomReader) error {
+	for _, c := range rooms {
+		err := retryRefused(ctx, func() (err error) { c.creation, err = log.Creation(ctx, partition, c.info.Name); return err })
+		if err != nil {
+			return fmt.Errorf("room %s: %w", c.info.Name, err)
+		}
+	}
+	return nil
+}
+
 // epoch is that of the room's next line.
 func (c *roomReader) epoch() uint64 {
 	if len(c.page) > 0 {
@@ -111,6 +123,17 @@ func (c *roomReader) line(partition int) roomLine {
 	line := roomLine{Room: c.info.Name, Partition: partition, Epoch: c.epoch(), Description: c.info.Description, First: c.info.First}
 	if line.First > 0 {
 		line.Facts = c.info.Facts
+	}
+	if c.creation.User == "" {
+		return line
+	}
+	line.Creator, line.Created = c.creation.User, c.creation.Time
+	first := c.creation.Content
+	if c.hidesText || c.creation.IsDeleted() {
+		first = ""
+	}
+	if first != line.Description {
+		line.FirstDescription = &first
 	}
 	return line
 }
