@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"sync"
 	"time"
 
@@ -56,11 +58,19 @@ func withRooms(c *cli.Context, since time.Time, do func(context.Context, *undoin
 }
 
 // deeds returns what the people have done, by room.
-func (u *undoing) deeds(ctx context.Context, names map[string]bool) (all []roomlog.Deeds, err error) {
+func (u *undoing) deeds(ctx context.Context, names map[string]bool) ([]roomlog.Deeds, error) {
+	return u.deedsIn(ctx, names, func(int) bool { return true })
+}
+
+// deedsIn is deeds for some of the partitions.
+func (u *undoing) deedsIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.Deeds, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
 	var tasks []func() error
 	for partition := range membership.Partitions {
+		if !searches(partition) {
+			continue
+		}
 		tasks = append(tasks, func() error {
 			return roomlog.FindDeeds(ctx, u.log, partition, by, u.since.Add(-clockGap), func(d roomlog.Deeds) {
 				mu.Lock()
@@ -69,13 +79,15 @@ func (u *undoing) deeds(ctx context.Context, names map[string]bool) (all []rooml
 			})
 		})
 	}
-	return all, together(tasks)
+	err = together(tasks)
+	return all, err
 }
 
 // undo sets the facts that undo what people have done whose names were blocked a moment ago. It looks a second time once
 // all members know of that.
 func (u *undoing) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.Deeds) []comms.Fact) error {
 	known := time.Now().Add(knownWithin)
+	hasReactions := map[int]bool{} // by partition
 	for isLast := false; ; isLast = true {
 		all, err := u.deeds(ctx, names)
 		if err != nil {
@@ -84,9 +96,15 @@ func (u *undoing) undo(ctx context.Context, names map[string]bool, factsFor func
 		var tasks []func() error
 		for _, d := range all {
 			tasks = append(tasks, func() error { return u.setFacts(ctx, d.Room, factsFor(d)) })
+			if len(d.ReactionRecords) > 0 {
+				hasReactions[membership.Partition(d.Room)] = true
+			}
 		}
-		if err := together(tasks); err != nil || isLast {
+		if err := together(tasks); err != nil {
 			return err
+		}
+		if isLast {
+			return u.deleteReactionRecords(ctx, names, hasReactions)
 		}
 		select {
 		case <-time.After(time.Until(known)):
@@ -94,6 +112,27 @@ func (u *undoing) undo(ctx context.Context, names map[string]bool, factsFor func
 			return errInterrupted
 		}
 	}
+}
+
+// deleteReactionRecords deletes the records in some partitions that show how the users have reacted. It runs after the
+// reactions were removed from their messages, because each removal is such a record.
+func (u *undoing) deleteReactionRecords(ctx context.Context, names map[string]bool, partitions map[int]bool) error {
+	all, err := u.deedsIn(ctx, names, func(partition int) bool { return partitions[partition] })
+	if err != nil {
+		return err
+	}
+	var tasks []func() error
+	for _, d := range all {
+		tasks = append(tasks, func() error {
+			err := u.setFacts(ctx, d.Room, roomlog.Deletions(d.ReactionRecords))
+			if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
+				fmt.Fprintf(os.Stderr, "px: cannot delete the history of reactions in #%s: %s; upgrade all shards and run this command again\n", d.Room, err)
+				return nil
+			}
+			return err
+		})
+	}
+	return together(tasks)
 }
 
 // setFacts sets facts about a room, one after the other.

@@ -106,7 +106,9 @@ func (f *Facts) Listed(limits Limits) []comms.Fact {
 	}
 	all := make([]comms.Fact, 0, len(set))
 	for _, key := range slices.Sorted(maps.Keys(set)) {
-		all = append(all, comms.Fact{Key: key, Value: set[key]})
+		if key != roomlog.FactTopicAuthor {
+			all = append(all, comms.Fact{Key: key, Value: set[key]})
+		}
 	}
 	return all
 }

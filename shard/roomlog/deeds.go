@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/timeline"
 )
 
 // Deeds are what some people have done in a room since some time.
@@ -20,26 +22,36 @@ type Deeds struct {
 	Invitations []comms.Fact     // that they have left in somebody's personal room, as they are taken away
 	Roles       []comms.Fact     // that they have there, and bans, as they are taken away
 	Alone       bool             // they have made the room, and nobody else has spoken there
+	Reports     []uint64         // sequences of other users' reports that quote their messages
+
+	// ReactionRecords are the sequences of the records that give or remove their reactions. They name the emoji. Delete them
+	// after Reactions, whose removal adds more of them.
+	ReactionRecords []uint64
 }
 
-// Undoing returns the facts that undo the deeds, but for Roles and Alone.
+// Undoing returns the facts that undo the deeds, except Roles, Alone and ReactionRecords.
 func (d *Deeds) Undoing() []comms.Fact {
 	facts := slices.Clone(d.Invitations)
 	for _, reaction := range d.Reactions {
 		facts = append(facts, reaction.Fact())
 	}
-	slices.Sort(d.Said)
-	for seqs := range slices.Chunk(d.Said, comms.MaxChanged) {
-		facts = append(facts, comms.DeletionOf(seqs...))
-	}
+	facts = append(facts, Deletions(slices.Concat(d.Said, d.Reports))...)
 	if d.Made {
 		facts = append(facts, comms.Fact{Key: comms.FactMade})
 	}
 	return facts
 }
 
+// Deletions returns the facts that delete the records with these sequences.
+func Deletions(seqs []uint64) (facts []comms.Fact) {
+	for some := range slices.Chunk(slices.Sorted(slices.Values(seqs)), comms.MaxChanged) {
+		facts = append(facts, comms.DeletionOf(some...))
+	}
+	return facts
+}
+
 // FindDeeds calls found for each room of a partition in which those people have done something, or have a role. by reports
-// whether a name is one of theirs. It reads the rooms from their ends back to since.
+// whether a name is one of theirs. It reads the rooms from their ends back to since, as timeline.Recent does.
 func FindDeeds(ctx context.Context, log Log, partition int, by func(user string) bool, since time.Time, found func(Deeds)) error {
 	for room, err := range EachRoom(ctx, log, partition, "") {
 		if err != nil {
@@ -51,12 +63,12 @@ func FindDeeds(ctx context.Context, log Log, partition int, by func(user string)
 		d := Deeds{Room: room.Name}
 		d.findFacts(room.Facts, by)
 		if !comms.IsPersonal(room.Name) {
-			err = d.findRecords(ctx, log, partition, by, since)
+			err = d.findRecords(ctx, log, partition, &room, by, since)
 		}
 		if err != nil && !errors.Is(err, ErrNoRoom) {
 			return err
 		}
-		if len(d.Undoing())+len(d.Roles) > 0 || d.Alone {
+		if len(d.Undoing())+len(d.Roles)+len(d.ReactionRecords) > 0 || d.Alone {
 			found(d)
 		}
 	}
@@ -79,34 +91,93 @@ func (d *Deeds) findFacts(facts map[string]string, by func(user string) bool) {
 	}
 }
 
-// findRecords finds what the people have said in the room, and how they have reacted.
-func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, by func(user string) bool, since time.Time) error {
-	others, reacted := false, map[comms.Reaction]bool{}
+// reportPrefix matches the beginning of a message that client.Session.Report has made. The reported user's text follows.
+var reportPrefix = regexp.MustCompile(`^report: #\S+ \d+, (\S+): `)
+
+// quotes reports whether a record is a report with a copy of a text by one of the users, or a report of such a report.
+func (r *Record) quotes(by func(user string) bool) bool {
+	if !r.IsMessage() || len(comms.RoomPeople(r.Room)) != 2 {
+		return false
+	}
+	for text := r.Words(); ; {
+		match := reportPrefix.FindStringSubmatch(text)
+		if match == nil || by(match[1]) {
+			return match != nil
+		}
+		text = text[len(match[0]):]
+	}
+}
+
+// findRecords finds what the people have said in the room, how they have reacted, and the reports that quote them.
+func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *RoomInfo, by func(user string) bool, since time.Time) error {
+	recent := timeline.Recent[deed]{Since: since.UnixMilli()}
+	others, topicHasRecord, readAll := false, false, true
 	for r, err := range EachBack(ctx, log, partition, d.Room, comms.MaxSeq) {
 		if err != nil {
 			return err
 		}
-		if r.Time < since.UnixMilli() {
-			return nil
+		isSystem := r.User == comms.NoticeUser || r.User == comms.OperatorUser
+		others = others || !by(r.User) && !isSystem
+		topicHasRecord = topicHasRecord || r.Kind == KindTopic && r.User != comms.NoticeUser && r.Content == room.Description
+		if readAll = recent.Look(r.Time, deedsIn(r, by)...); !readAll {
+			break
 		}
-		if to, reacts := r.Reaction(); reacts {
-			back := comms.Reaction{Seq: to.Seq, Emoji: to.Emoji, Back: true, Of: cmp.Or(to.Of, r.User)}
-			if by(back.Of) && !reacted[back] && !to.Back { // else a later one, which came first, has taken it back
+	}
+	if topic, removed := room.RemovedTopic(); readAll && removed && !topicHasRecord {
+		recent.Look(topic.Time, deedsIn(&topic, by)...)
+	}
+	isCreator := false
+	if readAll {
+		made, isCreation, err := creationOf(ctx, log, partition, d.Room)
+		if err != nil {
+			return err
+		}
+		if isCreator = isCreation; by(made.User) {
+			recent.Look(made.Time, deed{hasText: made.Kind == KindCreated && made.Content != ""})
+		}
+	}
+	reacted := map[comms.Reaction]bool{}
+	for _, found := range recent.Found {
+		back := found.reaction
+		back.Back = true
+		switch {
+		case found.seq == 0:
+			d.Made, d.Alone = found.hasText, isCreator && !others
+		case found.isReport:
+			d.Reports = append(d.Reports, found.seq)
+		case found.hasText:
+			d.Said = append(d.Said, found.seq)
+		default:
+			if !reacted[back] && !found.reaction.Back { // else a later one, which came first, has taken it back
 				d.Reactions = append(d.Reactions, back)
 			}
-			reacted[back] = true
-		}
-		_, isSaid := r.Text()
-		switch theirs := by(r.User); {
-		case !theirs:
-			others = others || r.User != comms.NoticeUser && r.User != comms.OperatorUser
-		case isSaid && !r.IsDeleted():
-			d.Said = append(d.Said, r.Seq)
+			reacted[back], d.ReactionRecords = true, append(d.ReactionRecords, found.seq)
 		}
 	}
-	made, err := log.Creation(ctx, partition, d.Room)
-	if err == nil && by(made.User) && made.Time >= since.UnixMilli() {
-		d.Made, d.Alone = made.Kind == KindCreated && made.Content != "", !others
+	return nil
+}
+
+// deed is a record that is to be undone if it is recent.
+type deed struct {
+	seq      uint64
+	hasText  bool           // the record is a message or description of the users
+	isReport bool           // it quotes one
+	reaction comms.Reaction // otherwise; Of is always set
+}
+
+// deedsIn returns the record as a deed if it is by or about one of the users, and otherwise nothing.
+func deedsIn(r *Record, by func(user string) bool) []deed {
+	if to, reacts := r.Reaction(); reacts {
+		if to.Of = cmp.Or(to.Of, r.User); by(to.Of) {
+			return []deed{{seq: r.Seq, reaction: to}}
+		}
+		return nil
 	}
-	return err
+	if _, isSaid := r.Text(); isSaid && !r.IsDeleted() && by(r.User) {
+		return []deed{{seq: r.Seq, hasText: true}}
+	}
+	if r.quotes(by) {
+		return []deed{{seq: r.Seq, isReport: true}}
+	}
+	return nil
 }

@@ -49,7 +49,7 @@ func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) 
 		}
 		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // the former has facts alone, the latter's text is deleted
 			s.Next.Seq = 1
-			if err = s.readCreation(ctx, log, user); err == nil {
+			if err = s.readDescriptions(ctx, log, &room, user); err == nil {
 				err = s.read(ctx, log, user, until)
 			}
 		}
@@ -61,12 +61,16 @@ func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) 
 	return nil
 }
 
-// readCreation reads the description with which the person has made the room at Next.
-func (s *Said) readCreation(ctx context.Context, log Log, user string) error {
-	made, err := log.Creation(ctx, s.Next.Partition, s.Next.Room)
-	if err == nil && made.User == user && made.Kind == KindCreated && made.Content != "" {
+// readDescriptions reads the user's descriptions that are not among the room's records: the one with which the user has made
+// the room, and the current topic if retention has removed its record.
+func (s *Said) readDescriptions(ctx context.Context, log Log, room *RoomInfo, user string) error {
+	made, isCreation, err := creationOf(ctx, log, s.Next.Partition, room.Name)
+	if err == nil && isCreation && made.User == user && made.Kind == KindCreated && made.Content != "" {
 		made.Kind = KindTopic
-		s.Room, s.Records = s.Next.Room, []Record{made}
+		s.Room, s.Records = room.Name, []Record{made}
+	}
+	if topic, removed := room.RemovedTopic(); removed && topic.User == user {
+		s.Room, s.Records = room.Name, append(s.Records, topic)
 	}
 	return err
 }
