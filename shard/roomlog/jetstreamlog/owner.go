@@ -231,6 +231,9 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 			if err != nil {
 				return fmt.Errorf("release partition %d: %w", partition, err)
 			}
+			// The next owner may change messages, so later reads must not rely on what this one has seen.
+			p.mustReach.Store(0)
+			p.unchanged.Store(false)
 			failpoint.Hit("roomlog.release.afterCommit")
 			return nil
 		}
