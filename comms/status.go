@@ -43,4 +43,7 @@ type StatusReport struct {
 	Door       string         `json:"door,omitempty"`     // who may come in, as accounts.Door has it; "": everybody
 	Hooks      string         `json:"hooks,omitempty"`    // of a router: URL at which tools reach hooks, see AddHook; "": it knows none
 	Activity   *Activity      `json:"activity,omitempty"` // if Status has a Focus; nil from members of earlier versions
+
+	// NoAnonymousRead reports that this router serves Hooks itself, and requires a token for reading rooms there.
+	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`
 }

@@ -19,6 +19,9 @@ import (
 // takeWithin is how long somebody has for taking a part of an answer.
 const takeWithin = time.Minute
 
+// errTokenRequired is the same for every room, so it does not reveal which ones exist.
+var errTokenRequired = errors.New("anonymous reading is off: create a token for this room with px hook --read, and send it in the header Authorization: Bearer TOKEN")
+
 // readRoom answers with the records of a room, as px tail --json prints them. The answer ends with the newest one,
 // unless the reader wants to follow the room.
 func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
@@ -85,6 +88,9 @@ func takeOver(w http.ResponseWriter, first []byte) net.Conn {
 func refuseReading(w http.ResponseWriter, err error, events bool) {
 	var refused *client.RefusedError
 	switch {
+	case errors.Is(err, errTokenRequired):
+		w.Header().Set("WWW-Authenticate", "Bearer")
+		http.Error(w, err.Error(), http.StatusUnauthorized)
 	case errors.As(err, &refused) && refused.Code == comms.CodeBadRange:
 		http.Error(w, refused.Message, http.StatusBadRequest)
 	case errors.As(err, &refused) && !comms.Retryable(refused.Code):
@@ -112,6 +118,9 @@ func (r *Router) whoReads(req *http.Request, room string) (comms.Person, error) 
 		case !known && !r.opts.Names.WasRead():
 			return comms.Person{}, errors.New("it is not known yet which hooks there are")
 		}
+	}
+	if r.opts.NoAnonymousRead {
+		return comms.Person{}, errTokenRequired
 	}
 	return guest(), nil
 }

@@ -57,6 +57,9 @@ type Options struct {
 	// see visitor. Empty: people reach the shards.
 	Public string
 
+	// NoAnonymousRead makes /rooms/ROOM at Hooks require a token. Published pages stay readable: their owners chose that.
+	NoAnonymousRead bool
+
 	// BehindProxy takes logins with a key although a proxy ends the TLS of the clients.
 	BehindProxy bool
 }

@@ -82,6 +82,7 @@ func (r *Router) askShards(ctx context.Context, within time.Duration, focus *com
 		}
 	}
 	report.Faults = r.faults()
+	report.NoAnonymousRead = r.opts.NoAnonymousRead && r.opts.Hooks != nil
 	if door := r.opts.Names.Door(); door.State != accounts.DoorOpen {
 		report.Door = door.String()
 	}

@@ -3,6 +3,7 @@ package router
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -78,6 +79,7 @@ func withCleanPaths(next http.Handler) http.Handler {
 
 // start answers tools until the listener is closed.
 func (s *toolServer) start() {
+	s.logExposure()
 	s.count(1)
 	s.router.wg.Go(func() {
 		defer s.count(-1)
@@ -89,6 +91,21 @@ func (s *toolServer) start() {
 			s.router.logger.Error("tools are not served any more", "err", err)
 		}
 	})
+}
+
+// logExposure tells the operator what the port serves without a token. It is often the only port that is open to the Internet.
+func (s *toolServer) logExposure() {
+	r := s.router
+	addr := r.opts.Hooks.Addr()
+	if r.opts.NoAnonymousRead {
+		r.logger.Info("the webhook port serves published pages to anyone; posting and reading rooms require a token", "addr", addr.String())
+		return
+	}
+	level := slog.LevelWarn
+	if tcp, is := addr.(*net.TCPAddr); is && tcp.IP.IsLoopback() {
+		level = slog.LevelInfo
+	}
+	r.logger.Log(r.ctx, level, "anyone who reaches the webhook port can read every public room without a token; --anonymous-read off prevents that", "addr", addr.String())
 }
 
 // count changes open.

@@ -20,9 +20,12 @@ const hookHelp = `Whatever is posted to the address appears in ROOM, said by NAM
   curl -d "backup done" ADDRESS
 
 NAME is your own or, for operators, any free name: it belongs to its hooks from then on. Operators say --user with a name
-of their own, or have the cluster's secret. Whoever knows the address can post there, and do nothing else.
+of their own, or have the cluster's secret. The address permits posting to ROOM only.
   px people devices NAME      list the hooks of a name
-  px people remove NAME HOOK  take one back`
+  px people remove NAME HOOK  take one back
+
+The same port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
+public room. Neither requires a token.`
 
 func hookCommand() *cli.Command {
 	return &cli.Command{
@@ -66,5 +69,10 @@ func printHook(ctx context.Context, n nameChanger, name, room string, reads bool
 	}
 	fmt.Println(prints)
 	fmt.Fprintf(os.Stderr, "px: %s\n", hint)
+	if status, err := n.session.Status(ctx); err == nil && status.NoAnonymousRead {
+		fmt.Fprintln(os.Stderr, "px: without a token, that port serves only published pages")
+	} else {
+		fmt.Fprintln(os.Stderr, "px: anyone who reaches that port can also read every public room, unless its router runs with --anonymous-read off")
+	}
 	return nil
 }

@@ -87,6 +87,7 @@ func reachFlags() []cli.Flag {
 	return []cli.Flag{
 		flag("hooks", "", "`ADDR` at which tools post into rooms and read them by HTTP, or systemd for the port of its socket unit (default: nowhere)"),
 		flag("hooks-url", "", "`URL` at which tools reach that, if it is not this router's host and that port, or if another router has it"),
+		flag("anonymous-read", "on", "`on|off`: whether anyone who reaches the --hooks port can read public rooms by HTTP without a token"),
 		flag("public", "", "`ADDR` of this router for people who reach no shard (firewall, proxy, container): it serves them all rooms"),
 		boolFlag("behind-proxy", "a proxy ends TLS before this router: take logins with a key all the same"),
 	}
@@ -121,6 +122,13 @@ func config(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	cfg.Hooks, cfg.HooksURL = c.String("hooks"), strings.TrimRight(c.String("hooks-url"), "/")
 	if u, err := url.Parse(cfg.HooksURL); cfg.HooksURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
 		return app.Config{}, usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.HooksURL)
+	}
+	switch value := c.String("anonymous-read"); value {
+	case "", "on": // Shards do not have the flag.
+	case "off":
+		cfg.NoAnonymousRead = true
+	default:
+		return app.Config{}, usagef("--anonymous-read %q: use on or off", value)
 	}
 	cfg.TalkRate, err = limit(c, "talk-rate")
 	if err == nil {

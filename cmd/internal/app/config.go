@@ -25,22 +25,23 @@ import (
 // Config configures a member of a cluster. The zero value of a field means its
 // default.
 type Config struct {
-	Name        string   // stable name; needed
-	Cluster     string   // gossip label; empty: membership.DefaultCluster
-	Data        string   // shared data directory; needed
-	SecretFile  string   // file with the cluster's secret; empty: Secret, then Data/secret
-	Secret      string   // hexadecimal or base64 of 32 bytes (PX_SECRET)
-	Listen      string   // host:port for clients
-	HTTP        string   // host:port for health and status; empty: nowhere; routers only
-	Hooks       string   // host:port for tools that post and read by HTTP, or systemd; empty: nowhere; routers only
-	HooksURL    string   // where tools reach Hooks, or those of another router; empty: at the router's host
-	Advertise   string   // host or host:port where others reach us, if not Listen
-	Public      string   // of a router: host:port where people reach it who reach no shard; empty: they reach the shards
-	BehindProxy bool     // of a router: a proxy ends its clients' TLS
-	Gossip      string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free
-	Join        []string // gossip addresses of members to start from
-	Start       string   // of a shard: how operators start it again, in words
-	RoomsFile   string   // rooms file; empty: the embedded one
+	Name            string   // stable name; needed
+	Cluster         string   // gossip label; empty: membership.DefaultCluster
+	Data            string   // shared data directory; needed
+	SecretFile      string   // file with the cluster's secret; empty: Secret, then Data/secret
+	Secret          string   // hexadecimal or base64 of 32 bytes (PX_SECRET)
+	Listen          string   // host:port for clients
+	HTTP            string   // host:port for health and status; empty: nowhere; routers only
+	Hooks           string   // host:port for tools that post and read by HTTP, or systemd; empty: nowhere; routers only
+	HooksURL        string   // where tools reach Hooks, or those of another router; empty: at the router's host
+	NoAnonymousRead bool     // reading a room at Hooks requires a token
+	Advertise       string   // host or host:port where others reach us, if not Listen
+	Public          string   // of a router: host:port where people reach it who reach no shard; empty: they reach the shards
+	BehindProxy     bool     // of a router: a proxy ends its clients' TLS
+	Gossip          string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free
+	Join            []string // gossip addresses of members to start from
+	Start           string   // of a shard: how operators start it again, in words
+	RoomsFile       string   // rooms file; empty: the embedded one
 
 	Log  string // where rooms are stored: empty for SQLite below Data, or nats://host[,host...]
 	NATS NATS   // for a Log on NATS

@@ -55,7 +55,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	r.router = router.New(router.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Listener: ln, TLS: m.secure.listener, HTTP: web, Hooks: hooks, HooksURL: cfg.HooksURL, Gossip: m.cluster,
 		Gone: m.census.Gone, Peers: m.peers, Dial: m.secure.dial, Keys: m.keys, Names: m.names.Directory, ReadNames: m.names.read, ReadActs: m.names.readActs, ReadSaid: m.names.readSaid, Places: cfg.places, Rooms: rooms, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
-		Health: m.health, Missing: m.census.SilentShards,
+		NoAnonymousRead: cfg.NoAnonymousRead, Health: m.health, Missing: m.census.SilentShards,
 	})
 	return r, nil
 }
