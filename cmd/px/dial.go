@@ -161,14 +161,22 @@ func routersOf(list string) ([]string, error) {
 	return routers, nil
 }
 
-// query connects and calls ask, which has the time of patience. It asks the shard that serves room, or
-// a router if that is empty.
+// query connects as a guest and calls ask, which has the time of patience. It asks the shard that serves room, or
+// a router if that is empty. ask must be safe to repeat: while registration is closed, a router admits guests for such
+// questions, but disconnects them whenever an account changes.
 func query(c *cli.Context, usage error, room string, ask func(context.Context, *client.Session) error) error {
 	if usage != nil {
 		return usage
 	}
-	return queryAs(c, "", room, ask)
+	for attempt := 1; ; attempt++ {
+		if err := queryAs(c, "", room, ask); !isLoginRejected(err) || attempt == guestAttempts {
+			return err
+		}
+	}
 }
+
+// guestAttempts is how often query logs in before it gives up.
+const guestAttempts = 5
 
 // queryAs is query in a user's name, "" for a guest's.
 func queryAs(c *cli.Context, user, room string, ask func(context.Context, *client.Session) error) error {

@@ -1,11 +1,15 @@
 package main
 
 import (
+	"context"
 	"errors"
+	"io"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
@@ -136,6 +140,27 @@ func TestGuestSessionsWithRegistrationClosed(t *testing.T) {
 	var refused *client.RefusedError
 	if err := guest.Join(patient(t), "general", nil); !errors.As(err, &refused) || refused.Code != comms.CodeNameTaken {
 		t.Errorf("Join: got %v, want the router's rejection", err)
+	}
+}
+
+func TestStatusSurvivesAnAccountChangeWithRegistrationClosed(t *testing.T) {
+	s := newScripted(t)
+	s.eventually("people door shut", "")
+	s.eventually("people door", "shut")
+	interrupted := false
+	status := func(ctx context.Context, guest *client.Session) (err error) {
+		if !interrupted {
+			interrupted = true
+			s.expect("people keep bot", 0, "")
+			await(t, "disconnect of the guest", func() bool { _, err = guest.Status(ctx); return err != nil })
+			return err
+		}
+		_, err = guest.Status(ctx)
+		return err
+	}
+	app := &cli.App{HideHelp: true, ErrWriter: io.Discard, Flags: []cli.Flag{routerFlag()}, Action: func(c *cli.Context) error { return query(c, nil, "", status) }}
+	if err := app.RunContext(t.Context(), []string{"px", "--router", s.router.addr("client")}); err != nil {
+		t.Errorf("got %v, want a second attempt to succeed", err)
 	}
 }
 
