@@ -167,6 +167,9 @@ func checkPersonalFact(f Fact) error {
 		}
 		return CheckRoomName(room)
 	}
+	if f.Key == FactTimeZone {
+		return checkTimeZone(f.Value)
+	}
 	if f.Key == FactVisit {
 		if len(f.Value) > MaxContent {
 			return errorf(CodeTooLong, "%d bytes are left behind; %d are allowed", len(f.Value), MaxContent)

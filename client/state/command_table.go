@@ -114,7 +114,7 @@ func CommandGroups() []CommandGroup {
 				run: func(p Program, line Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) },
 			},
 			{Name: "phone", Args: "[ADDRESS [text], off]", Does: "mentions on your phone", Needs: NeedsScreen, run: onScreen(Screen.Phone)},
-			{Name: "set", Args: "[SETTING VALUE]", Does: "have it as you like it", Needs: NeedsScreen, run: onScreen(Screen.Set)},
+			{Name: "set", Args: "[SETTING VALUE]", Does: "have it as you like it", run: func(p Program, line Parsed) bool { return p.Set(line.Args) }},
 			{
 				Name: "where", Args: "[ROOM]", Does: "which shard serves a room", Needs: NeedsRoom, split: roomOnly, complete: anyRoom,
 				run: always(func(p Program, line Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) }),

@@ -66,8 +66,9 @@ type Program interface {
 	GoTo(place string) bool                        // shows a message, by number, or the first of a day
 	// Search finds a text in the active room, or in all that the user is in; "" searches on for the one before.
 	Search(text string, all bool) bool
-	Mentions()         // shows what mentions the user, in all rooms
-	Help(about string) // tells of the keys and commands that are about something; "" is all
+	Mentions()            // shows what mentions the user, in all rooms
+	Help(about string)    // tells of the keys and commands that are about something; "" is all
+	Set(args string) bool // changes a setting, or lists them
 	Quit()
 }
 
@@ -84,7 +85,6 @@ type Screen interface {
 	Device(args string) bool    // shows a code with which another computer logs in under the name, lists the user's devices or removes one
 	Hook(room string) bool      // shows an address at which a tool posts into a room, under the user's name
 	Phone(args string) bool     // has the user's phone hear of mentions, or tells whether it does
-	Set(args string) bool       // changes a setting, or lists them
 	Retry() bool                // posts what has failed in the active room
 	LeaveUnread(comms.Marks)    // marks rooms as read no further than that, with all clients of the user
 }
@@ -214,6 +214,8 @@ func insteadOf(word string) string {
 		return "/msg NAME TEXT writes to somebody"
 	case "disconnect", "reconnect":
 		return "a lost connection comes back by itself; /connect asks for another name or server"
+	case "timezone", "tz":
+		return "/set timezone Europe/Berlin sets your time zone"
 	case "clear":
 		return "a room keeps what was said; /part closes it"
 	}

@@ -28,7 +28,8 @@ type Saved struct {
 	Asked         bool          `json:"asked,omitempty"` // see State
 	HideRooms     bool          `json:"hide_rooms,omitempty"`
 	HidePeople    bool          `json:"hide_people,omitempty"`
-	Ignored       []string      `json:"ignored,omitempty"` // whom the user ignores, for the time until the cluster tells it
+	Ignored       []string      `json:"ignored,omitempty"`  // whom the user ignores, for the time until the cluster tells it
+	TimeZone      string        `json:"timezone,omitempty"` // of the account, until the cluster is reached
 	// NotesShown says that Unseen and Before have all that was never on the screen. Earlier versions drop it,
 	// and do not note that.
 	NotesShown bool `json:"notes_shown,omitempty"`
@@ -132,7 +133,7 @@ func (s Saved) Inherit(old Saved) Saved {
 
 // Save returns what is to outlive the program.
 func (s State) Save() Saved {
-	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), NotesShown: true}
+	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
 	for _, line := range s.Sent {
 		saved.Inputs, saved.InputRooms, saved.InputMessages = append(saved.Inputs, line.Text), append(saved.InputRooms, line.Room), append(saved.InputMessages, line.Message)
 	}
@@ -166,7 +167,7 @@ func (r *Room) save() SavedRoom {
 // still to join the rooms and to post what waits.
 func (s State) Restore(saved Saved) State {
 	s.Sent, s.User = saved.sent(), cmp.Or(s.User, saved.User)
-	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, ignoring(saved.Ignored)
+	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, remembered(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {
 		if comms.CheckRoomName(name) != nil {
 			continue // the file may have been edited

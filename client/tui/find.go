@@ -27,7 +27,7 @@ func (a *app) showFirstNew() {
 // first, and shown unless the user has gone on meanwhile.
 func (a *app) GoTo(place string) bool {
 	r := a.st.Current()
-	seq, day, err := parsePlace(place, a.opts.Terminal.location())
+	seq, day, err := parsePlace(place, a.location())
 	switch {
 	case err != nil:
 		return a.refuse("%v", err)

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -11,9 +12,20 @@ import (
 // know at which address people reach them.
 var asksRouter = regexp.MustCompile(`\bpx (?:room|people|status|where|create|delete)\b`)
 
-// commandsAt adds to the commands in a notice the flags with which they reach some routers.
-func commandsAt(routers, trust, notice string) string {
-	return asksRouter.ReplaceAllStringFunc(notice, func(command string) string { return commandAt(routers, trust, command) })
+// CommandsAt rewrites the px commands in a notice so that they work as printed: program is how px is started on this
+// machine, and routers and trust are as in Options.
+func CommandsAt(program, routers, trust, notice string) string {
+	return asksRouter.ReplaceAllStringFunc(notice, func(command string) string {
+		return commandAt(routers, trust, cmp.Or(program, "px")+strings.TrimPrefix(command, "px"))
+	})
+}
+
+// shellWord quotes a word if a shell would split or expand it.
+func shellWord(word string) string {
+	if !strings.ContainsAny(word, " \t'\"\\$`&|;<>()*?#!") {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
 // commandAt returns a command of px with the flags with which it reaches some routers, but for those that it
@@ -28,5 +40,5 @@ func commandAt(routers, trust, command string) string {
 	case profile.TrustSystem:
 		return command + " --tls"
 	}
-	return command + " --tls-ca " + trust
+	return command + " --tls-ca " + shellWord(trust)
 }

@@ -16,11 +16,15 @@ func TestCommandsInNoticesReachTheCluster(t *testing.T) {
 		{"127.0.0.1", "", "px room "},
 		{"127.0.0.1:36667", "", "px room --router 127.0.0.1:36667 general owner ada; px status --router 127.0.0.1:36667 may say why; px client --connect"},
 		{"chat.example.org", profile.TrustSystem, "px room --router chat.example.org --tls general"},
+		{"h", "/my ca.pem", "px room --router h --tls-ca '/my ca.pem' general"},
 		{"[::1]:8080,two:1", "/etc/ca.pem", "px room --router [::1]:8080,two:1 --tls-ca /etc/ca.pem general"},
 	} {
-		if got := commandsAt(c.routers, c.trust, notice); !strings.Contains(got, c.want) || strings.Contains(c.want, "--router") != strings.Contains(got, "--router") {
+		if got := CommandsAt("", c.routers, c.trust, notice); !strings.Contains(got, c.want) || strings.Contains(c.want, "--router") != strings.Contains(got, "--router") {
 			t.Errorf("%s: %s", c.routers, got)
 		}
+	}
+	if got, want := CommandsAt("./px", "h:1", "", "use px people on"), "use ./px people --router h:1 on"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -113,7 +113,7 @@ func (e entrance) howIn() string {
 		there := net.JoinHostPort(host, port)
 		sentences = append(sentences, "For other computers, start "+cmp.Or(e.opts.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
 	}
-	return strings.Join(sentences, ". ")
+	return strings.Join(sentences, " · ") // a period would be copied with the address before it
 }
 
 // withCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log

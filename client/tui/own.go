@@ -157,7 +157,7 @@ func (a *app) Device(args string) bool {
 			if a.opts.Terminal != nil {
 				prompt = "type this code there: " + code
 			}
-			return "On the other computer, run " + start + ", and " + prompt + ". It is good once, for 10 minutes.", err
+			return "On the other computer, run " + start + " and " + prompt + ". It is good once, for 10 minutes.", err
 		}
 	case args == "list":
 		question = func(ctx context.Context) (string, error) {
@@ -232,7 +232,7 @@ func (a *app) Newcomer(args string) bool {
 			if a.becameOperator(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
 			}
-			return "New users run " + start + ", type /connect if it does not ask for a name, and type a name and this code there: " + code +
+			return "New users run " + start + " (then /connect, unless asked for a name) and type a name and this code there: " + code +
 				". It is good for a week, and for so many new names: " + strconv.Itoa(places) + ".", err
 		})
 		return true

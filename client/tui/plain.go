@@ -31,6 +31,11 @@ type PlainOptions struct {
 	Script bool
 
 	Patience time.Duration // as in Options
+
+	Backlog    uint64         // how many earlier records are printed when a room is opened
+	Zone       *time.Location // applies unless the account has a time zone; nil: the system's
+	HowIn      string         // the answer to /invite in a public room; empty: there is none
+	HowToClaim string         // what registers the user's name; empty: px people claim
 }
 
 // Plain is the client as lines alone, for screen readers and pipes. It writes what is
@@ -42,7 +47,8 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 	defer cancel()
 	p := &plainClient{
 		PlainOptions: opts, invitations: invitations{}, effects: effects{ctx: ctx, results: make(chan func()), patience: opts.Patience},
-		st: state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now()}},
+		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.HowIn}},
+		systemZone: newSystemZone(),
 	}
 	lines := make(chan InputLine)
 	var readErr error // set once lines is closed
@@ -95,6 +101,8 @@ type plainClient struct {
 	first       *client.Pending // record to be posted once its room is joined; nil: there is none
 	invitations invitations     // to conversations
 	search      plainSearch     // with which /search without a text goes on
+	systemZone  systemZone
+	zoneKnown   bool // st has the account's time zone, even if the personal room is not joined
 
 	linesRead int    // lines of the input that were read
 	dropsLine bool   // the next line may be meant for a room that has closed since it was begun
@@ -121,7 +129,7 @@ func (p *plainClient) join(room string) {
 	p.busy, p.opening, p.st = true, room, p.st.Join(room)
 	asked := time.Now()
 	p.effects.start(func(ctx context.Context) func() {
-		err := p.Session.Join(ctx, room, nil)
+		err := p.Session.Join(ctx, room, p.backlogStart(ctx, room))
 		return func() {
 			if p.opening == room {
 				p.opening = ""
@@ -149,6 +157,20 @@ func (p *plainClient) join(room string) {
 			}
 		}
 	})
+}
+
+// backlogStart returns the position after which a room's records are printed, or nil for only new ones.
+func (p *plainClient) backlogStart(ctx context.Context, room string) *comms.Position {
+	if p.Backlog == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
+	page, err := p.Session.History(ctx, comms.History{Room: room, From: 1, Limit: 1})
+	if err != nil || len(page.Records) == 0 { // the join reports what is wrong
+		return nil
+	}
+	return &comms.Position{Seq: max(page.Head-min(page.Head, p.Backlog), page.Records[0].Seq-1)}
 }
 
 // joinFailed goes on in the room before. If the first room cannot be joined, it opens all the same: what

@@ -224,13 +224,18 @@ func (p *plainClient) Where(room string) {
 
 // GoTo prints the messages from a place on.
 func (p *plainClient) GoTo(place string) bool {
+	p.withZone(func() { p.goTo(place, p.location()) })
+	return true
+}
+
+func (p *plainClient) goTo(place string, zone *time.Location) {
 	asked, room, last := p.st, p.st.Active, p.st.Current().Last
 	p.ask(func(ctx context.Context) func() {
 		history := func(q comms.History) (comms.HistoryPage, error) { return p.Session.History(ctx, q) }
 		if !p.Script {
 			history = eachWithin(p.effects.ctx, p.Session.History)
 		}
-		seq, day, err := parsePlace(place, time.Local)
+		seq, day, err := parsePlace(place, zone)
 		if err != nil {
 			err = fmt.Errorf("%w, and shows the %d messages from there on", err, plainPage)
 		} else if !day.IsZero() {
@@ -251,5 +256,4 @@ func (p *plainClient) GoTo(place string) bool {
 			}
 		}
 	})
-	return true
 }

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -82,7 +83,7 @@ func (p *plainClient) followFact(fact comms.Fact, after *comms.Position) {
 // Write speaks in a conversation from now on, and posts a record there once it is joined.
 func (p *plainClient) Write(record client.Pending) bool {
 	if !p.Session.Own() {
-		p.Say("%s", ForOwners("px people claim "+p.st.User))
+		p.Say("%s", ForOwners(cmp.Or(p.HowToClaim, "px people claim "+p.st.User)))
 		return false
 	}
 	if r := p.st.Room(record.Room); r != nil && r.In() {

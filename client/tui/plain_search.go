@@ -99,14 +99,14 @@ func (p *plainClient) searchOn() {
 				s.Take(part, page)
 			}
 		}
-		return p.printMatches
+		return func() { p.withZone(p.printMatches) }
 	})
 }
 
 // printMatches prints the next page of what was found.
 func (p *plainClient) printMatches() {
 	s := &p.search
-	page := s.nextPage()
+	page, zone := s.nextPage(), p.location()
 	s.printed = append(s.printed, page...)
 	for _, m := range page {
 		if r := p.st.Room(m.Room); r == nil || !s.one && !r.In() {
@@ -114,7 +114,7 @@ func (p *plainClient) printMatches() {
 		}
 		before := ""
 		if !s.one {
-			before = time.UnixMilli(m.Time).Format("2006-01-02 15:04 ")
+			before = time.UnixMilli(m.Time).In(zone).Format("2006-01-02 15:04 ")
 		}
 		rec := p.st.UpToDate(s.began, m.Room, []comms.Record{m.Record})[0]
 		p.print("%s", signedAfter(fmt.Sprintf("%s%s %d ", before, p.st.Label(m.Room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
@@ -135,6 +135,6 @@ func (p *plainClient) printMatches() {
 	case !s.one && back == 0: // but for the rooms that could not be searched
 		p.Say("%d found; /find tries again", len(page))
 	case !s.one && back < math.MaxInt64:
-		p.Say("%d found, searched back to %s; /find goes on", len(page), time.UnixMilli(back).Format("2006-01-02 15:04"))
+		p.Say("%d found, searched back to %s; /find goes on", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	}
 }

@@ -94,6 +94,8 @@ func (a *app) shareRead() {
 	switch tell := len(news) > 0 || tells && sawCall; {
 	case tell && (!r.phone || a.mayCancelPush()):
 		a.tellRead(news)
+	case len(news) > 0 && r.receipts.isSilent(now): // storing cancels no push notification
+		a.storeRead()
 	case r.unkept.IsZero():
 	case paused && now.Sub(r.keptAt) >= keepReadEvery, now.Sub(r.unkept) >= keepReadWithin:
 		a.storeRead()

@@ -25,6 +25,7 @@ type receipts struct {
 	frame     drawnFrame // drawn last
 	stale     bool       // the next ping is due even if the frame has nothing new
 	pinging   bool       // a ping is unanswered
+	pingedAt  time.Time  // when the last ping was sent
 	responded bool       // a ping has been answered this instant
 }
 
@@ -101,7 +102,7 @@ func (a *app) requestReceipt() {
 	if !a.needsReceipts() || a.session == nil || r.pinging || !r.needsPing() {
 		return
 	}
-	r.pinging, r.stale = true, false
+	r.pinging, r.pingedAt, r.stale = true, a.opts.Now(), false
 	session, shown := a.session, r.frame
 	go func() { // Not among the effects, which Run waits for: only the end of the connection interrupts a ping.
 		if a.opts.Terminal.Ping() != nil {
@@ -121,6 +122,14 @@ func (a *app) requestReceipt() {
 			r.responded = false
 		})
 	}()
+}
+
+// silentAfter is how long a ping may be unanswered before the terminal counts as silent.
+const silentAfter = 2 * time.Second
+
+// isSilent reports whether the terminal has stopped responding.
+func (r *receipts) isSilent(now time.Time) bool {
+	return r.pinging && now.Sub(r.pingedAt) >= silentAfter
 }
 
 // takeReceipt records that the terminal has received a frame.

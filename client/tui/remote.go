@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -64,7 +65,7 @@ const otherTerminal = "xterm-256color"
 // last until then, also after the client has ended.
 func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal, error) {
 	name := vars["TERM"]
-	if name == "" || name == "dumb" {
+	if IsLineTerminal(name) {
 		return nil, fmt.Errorf("the terminal cannot be drawn on (TERM=%q)", name)
 	}
 	info, ok := ts.known[name]
@@ -74,10 +75,7 @@ func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal
 	if hasAll := slices.Contains([]string{"truecolor", "24bit", "24-bit"}, vars["COLORTERM"]); hasAll && info.SetFgBgRGB+info.SetFgRGB == "" {
 		info.SetFgRGB, info.SetBgRGB = "\x1b[38;2;%p1%d;%p2%d;%p3%dm", "\x1b[48;2;%p1%d;%p2%d;%p3%dm" // ISO 8613-6
 	}
-	t := &Terminal{all: ts, conn: newConnection(conn), vars: vars, info: info, zone: time.Local}
-	if zone, err := time.LoadLocation(strings.TrimPrefix(vars["TZ"], ":")); err == nil && vars["TZ"] != "" {
-		t.zone = zone
-	}
+	t := &Terminal{all: ts, conn: newConnection(conn), vars: vars, info: info, zone: cmp.Or(loadZone(strings.TrimPrefix(vars["TZ"], ":")), time.Local)}
 	t.Resize(0, 0)
 	return t, nil
 }
@@ -127,14 +125,6 @@ func (t *Terminal) env(name string) string {
 		return os.Getenv(name)
 	}
 	return t.vars[name]
-}
-
-// location returns the time zone of who sits there.
-func (t *Terminal) location() *time.Location {
-	if t == nil {
-		return time.Local
-	}
-	return t.zone
 }
 
 // isConsole reports whether it is the console of Linux, which has few characters and prints some sequences.

@@ -224,4 +224,4 @@ func (a *app) sameDay(one, other time.Time) bool {
 }
 
 // local returns a time in the user's time zone.
-func (a *app) local(at time.Time) time.Time { return at.In(a.opts.Terminal.location()) }
+func (a *app) local(at time.Time) time.Time { return at.In(a.location()) }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/profile"
+	"positivity-exchange/comms"
 )
 
 // clock writes the time of day as the user wants it.
@@ -36,10 +37,17 @@ func (a *app) Set(args string) bool {
 				found = true
 			}
 		}
+		if name == "" || name == comms.FactTimeZone {
+			a.Tell(describeZone(a.st.Personal.TimeZone()))
+			found = true
+		}
 		if !found {
 			return a.refuse("there is no setting %q; /set lists them", name)
 		}
 		return true
+	}
+	if name == comms.FactTimeZone {
+		return a.setZone(value)
 	}
 	set, until := a.opts.Config.Set, ", also for later"
 	if a.opts.Terminal != nil {

@@ -106,7 +106,7 @@ func (a *app) timedText() string {
 	for _, l := range r.Waiting {
 		marks = append(marks, a.st.MarkShown(r, l))
 	}
-	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks)
+	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.local(a.st.Now).Format("-0700") // the system's zone may change
 }
 
 // fadeNotice removes a notice once there was time to read it, since it hides the status

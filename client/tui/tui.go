@@ -173,6 +173,9 @@ func newApp(ctx context.Context, opts Options, keys bindings) *app {
 			})
 		}
 	}
+	if opts.Terminal == nil {
+		a.zones.system = newSystemZone()
+	}
 	a.follow(opts.Config)
 	if opts.Terminal.isConsole() {
 		a.canvas.instead = consoleLacks()

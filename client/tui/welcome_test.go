@@ -22,7 +22,7 @@ func TestHowOthersComeIn(t *testing.T) {
 		want    string
 	}{
 		"px up": {Options{Serves: true}, "127.0.0.1:8080", own,
-			"On this computer, others come in with px client --user NAME. For other computers, start px up --listen 192.168.1.5:8080 here, and there px client --router 192.168.1.5:8080"},
+			"On this computer, others come in with px client --user NAME · For other computers, start px up --listen 192.168.1.5:8080 here, and there px client --router 192.168.1.5:8080"},
 		"px up without a network":         {Options{Serves: true}, "127.0.0.1:8080", own[:2], "On this computer, others come in with px client --user NAME"},
 		"px up at another port":           {Options{Serves: true, Command: "./px"}, "127.0.0.1:9000", nil, "On this computer, others come in with ./px client --user NAME --router 127.0.0.1:9000"},
 		"px up for other computers":       {Options{Serves: true}, "192.168.1.5:8080", own, "Others come in with px client --router 192.168.1.5:8080"},
@@ -32,7 +32,7 @@ func TestHowOthersComeIn(t *testing.T) {
 		"certificates on this computer":   {Options{Serves: true, Trust: "/ca.pem"}, "localhost:8080", own, "On this computer, others come in with px client --user NAME --tls-ca /ca.pem"},
 		"px client":                       {Options{Command: "go run ./cmd/px"}, "localhost", own, "On this computer, others come in with go run ./cmd/px client --user NAME"},
 		"px up --ssh":                     {Options{Serves: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", own, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
-		"SSH on all addresses":            {Options{Serves: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5. On this computer, others come in with px client --user NAME"},
+		"SSH on all addresses":            {Options{Serves: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5 · On this computer, others come in with px client --user NAME"},
 		"SSH on loopback":                 {Options{Serves: true, SSH: "127.0.0.1:2222"}, "127.0.0.1:8080", nil, "On this computer, others come in with ssh -p 2222 NAME@127.0.0.1 or px client --user NAME"},
 		"over SSH":                        {Options{Terminal: &Terminal{}, SSH: "[::1]:2222"}, "10.0.0.7:80", own, "Others come in with ssh -p 2222 NAME@::1"},
 		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80"},

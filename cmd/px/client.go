@@ -155,7 +155,7 @@ func noScreen() string {
 	switch name := os.Getenv("TERM"); {
 	case !term.IsTerminal(int(os.Stdin.Fd())) || !term.IsTerminal(int(os.Stdout.Fd())):
 		return "input or output is no terminal"
-	case runtime.GOOS != "windows" && (name == "" || name == "dumb"):
+	case runtime.GOOS != "windows" && tui.IsLineTerminal(name):
 		return fmt.Sprintf("the terminal cannot be drawn on (TERM=%q)", name)
 	case runtime.GOOS != "windows" && !tui.KnowsTerminal(name):
 		return fmt.Sprintf("the terminal is not known here (TERM=%q; xterm-256color may do)", name)

@@ -31,7 +31,9 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 			return err
 		}
 		if user != "" {
-			enter = claimTyped
+			enter = func(ctx context.Context, opts client.Options) (*client.Session, error) {
+				return claimTyped(ctx, opts, claimCommand(c, config.Router, user))
+			}
 		}
 	}
 	s, err := dialWith(c.Context, c, config.Router, client.Options{User: user}, enter)
@@ -44,16 +46,25 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 			fmt.Fprintln(os.Stderr, "px: the name is not kept:", err)
 		}
 	}
-	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, Named: c.String("room") != "", In: in, Out: os.Stdout, Script: !person, Patience: clientPatience()})
+	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, Named: c.String("room") != "", In: in, Out: os.Stdout, Script: !person, Patience: clientPatience(), HowToClaim: claimCommand(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return errInterrupted
 	}
 	return err
 }
 
+// claimCommand returns the command that registers a name in the cluster of some routers.
+func claimCommand(c *cli.Context, routers, user string) string {
+	trust, err := trusted(c)
+	if err != nil {
+		trust = c.String("tls-ca")
+	}
+	return tui.CommandsAt(ownCommand(), routers, trust, "px people claim "+user)
+}
+
 // claimTyped logs in under the name that was typed at the first start, and makes it the user's own. If
 // the key cannot be kept, or nobody may own the name, the user is a guest.
-func claimTyped(ctx context.Context, opts client.Options) (*client.Session, error) {
+func claimTyped(ctx context.Context, opts client.Options, claim string) (*client.Session, error) {
 	s, why := profile.Claim(ctx, opts)
 	var unreachable *client.UnreachableError
 	switch {
@@ -62,7 +73,7 @@ func claimTyped(ctx context.Context, opts client.Options) (*client.Session, erro
 		return s, nil
 	case why == nil:
 		if s.HasNames() {
-			fmt.Fprintf(os.Stderr, "px: %s is not yours yet: px people claim %s makes it so\n", opts.User, opts.User)
+			fmt.Fprintf(os.Stderr, "px: %s is not yours yet: %s makes it so\n", opts.User, claim)
 		}
 		return s, nil
 	case errors.As(why, &unreachable):

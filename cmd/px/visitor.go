@@ -135,6 +135,9 @@ func (v *visitor) connect(ctx context.Context, c *cli.Context, opts client.Optio
 	if err == nil && s.WhyGuest() != nil {
 		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest()) //nolint:errcheck // nobody listens then
 	}
+	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // the others print times
+		v.zone = cmp.Or(tui.AccountZone(ctx, s), v.zone)
+	}
 	return s, err
 }
 

@@ -136,6 +136,8 @@ func factWords(author string, fact comms.Fact) string {
 		return "is in #" + comms.RoomTitle(fact.PrivateRoom(), author)
 	case fact.Key == comms.FactRoom+fact.PrivateRoom():
 		return "has left #" + comms.RoomTitle(fact.PrivateRoom(), author)
+	case fact.Key == comms.FactTimeZone:
+		return "changed the time zone"
 	case strings.HasPrefix(fact.Key, comms.FactUnread):
 		return "comes back to a room later"
 	case fact.Key == comms.FactVisit && fact.Value == "":

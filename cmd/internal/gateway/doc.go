@@ -12,5 +12,6 @@
 //   - login.go: asks them of ssh and of a router.
 //   - hostkey.go: how people know the gateway again, whichever of the cluster's it is.
 //   - session.go: what ssh may ask for once somebody is in.
+//   - lineterminal.go: echo and line editing for terminals that get line mode.
 //   - gateway.go: connections, their limits, and the end of everything.
 package gateway

@@ -36,6 +36,7 @@ type session struct {
 
 	vars          map[string]string // of the person's environment
 	columns, rows int
+	hasPTY, echo  bool          // the client has requested a terminal; that terminal expects keys to be echoed
 	terminal      *tui.Terminal // nil until the client is shown
 }
 
@@ -89,6 +90,7 @@ func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Contex
 			return nil, false
 		}
 		s.vars["TERM"], s.columns, s.rows = p.Term, size(p.Columns), size(p.Rows)
+		s.hasPTY, s.echo = true, wantsEcho([]byte(p.Modes))
 		return nil, true
 	case "window-change":
 		var w struct{ Columns, Rows, Width, Height uint32 }
@@ -155,10 +157,13 @@ func (s *session) command(ctx context.Context, line string) int {
 
 // chat returns what shows the client. The terminal is opened at once, as requests change its size.
 func (s *session) chat() func(context.Context) int {
-	if s.vars["TERM"] == "" {
+	if !s.hasPTY {
 		return func(context.Context) int {
 			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", tui.SSHCommand(s.gateway.address(s.local), cmp.Or(s.person.name, "NAME")))
 		}
+	}
+	if tui.IsLineTerminal(s.vars["TERM"]) {
+		return s.lineMode
 	}
 	terminal, err := s.gateway.terminals.Open(s.channel, s.vars)
 	if err != nil {
@@ -172,14 +177,30 @@ func (s *session) chat() func(context.Context) int {
 			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.person.name, Warning: s.person.news, Terminal: terminal, SSH: g.address(s.local),
 			LogIn: g.logIn(s.person), Later: s.later,
 		})
-		switch {
-		case s.stopping.Err() != nil:
-			return s.fail("the chat is being stopped; come again in a moment")
-		case err != nil && !errors.Is(err, context.Canceled):
-			return s.fail("%v", err)
-		}
-		return 0
+		return s.exitStatus(err)
 	}
+}
+
+// lineMode runs the client for a terminal without cursor addressing.
+func (s *session) lineMode(ctx context.Context) int {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	terminal := newLineTerminal(s.channel, s.echo, interrupt)
+	return s.exitStatus(tui.RemotePlain(ctx, tui.RemotePlainOptions{
+		In: terminal, Out: terminal, User: s.person.name, SSH: s.gateway.address(s.local), TZ: s.vars["TZ"],
+		Warning: s.person.news, LogIn: s.gateway.logIn(s.person),
+	}))
+}
+
+// exitStatus reports why the client has ended, if that was not the user's wish, and returns the exit status.
+func (s *session) exitStatus(err error) int {
+	switch {
+	case s.stopping.Err() != nil:
+		return s.fail("the chat is being stopped; come again in a moment")
+	case err != nil && !errors.Is(err, context.Canceled):
+		return s.fail("%v", err)
+	}
+	return 0
 }
 
 // ping returns once the SSH client has responded. The request follows the channel's data, so any reply, including

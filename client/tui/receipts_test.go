@@ -1,0 +1,159 @@
+package tui
+
+import (
+	"context"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// remoteReader is a client at a remote terminal whose pings the test answers.
+type remoteReader struct {
+	*app
+	server  *fakeServer
+	answers chan error
+}
+
+func newRemoteReader(t *testing.T, phone bool) *remoteReader {
+	f, a, _ := inOwnRoom(t)
+	r := &remoteReader{a, f, make(chan error)}
+	t.Cleanup(func() { close(r.answers) })
+	a.opts.Now = time.Now
+	a.opts.Terminal = &Terminal{zone: time.UTC, Ping: func() error { return <-r.answers }}
+	a.noteJoined(a.st, "go")
+	a.userIsHere()
+	a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
+	r.noteFrame()
+	return r
+}
+
+// show draws a new message.
+func (r *remoteReader) show(room, text string, seq uint64) {
+	r.apply(said(room, "bob", text, seq))
+	if room == r.st.Active {
+		r.st = r.st.Shown([]uint64{seq})
+	}
+	r.noteFrame()
+	r.tick()
+}
+
+// tick lets a second pass.
+func (r *remoteReader) tick() {
+	time.Sleep(time.Second)
+	for idle := false; !idle; {
+		synctest.Wait()
+		select {
+		case then := <-r.effects.results:
+			then()
+		default:
+			idle = true
+		}
+	}
+	r.shareRead()
+	r.requestReceipt()
+	synctest.Wait()
+}
+
+// respond answers the outstanding ping, if there is one.
+func (r *remoteReader) respond() {
+	select {
+	case r.answers <- nil:
+	default:
+	}
+	r.tick()
+}
+
+func (r *remoteReader) wantRead(t *testing.T, want string, told int) {
+	t.Helper()
+	if got := r.received().Marks().String(); got != want || r.server.told() != told {
+		t.Errorf("read is %q, sent %d times; want %q, sent %d times", got, r.server.told(), want, told)
+	}
+}
+
+func TestRemoteMessagesAreReadOnlyAfterAResponse(t *testing.T) {
+	for _, phone := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRemoteReader(t, phone)
+			r.show("go", "one", 1)
+			r.show("go", "two", 2)
+			r.wantRead(t, "", 0)
+			r.respond() // to the ping that preceded the second message
+			r.wantRead(t, "go:1", 1)
+			if got := r.saved().Rooms["go"].Read; got != 1 {
+				t.Errorf("the saved position is %d, want 1", got)
+			}
+			r.respond()
+			r.wantRead(t, "go:2", 2)
+			if r.reads.receipts.pinging {
+				t.Error("an idle client pings the terminal")
+			}
+		})
+	}
+}
+
+// Sending any read position cancels all pending push notifications, so even confirmed positions must wait.
+func TestUnconfirmedMentionKeepsItsPushNotification(t *testing.T) {
+	for _, room := range []string{"go", "tea"} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRemoteReader(t, true)
+			r.show("go", "hello", 1)
+			r.show(room, "ada: call me", 2)
+			r.respond() // the connection dies after this
+			r.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 3, Phone: true})
+			r.tick()
+			r.tick()
+			r.wantRead(t, "go:1", 0)
+			if got := r.server.keptMarks().String(); got != "go:1" {
+				t.Errorf("#%s: stored %q for the next client, want go:1", room, got)
+			}
+			r.respond()
+			if got := r.server.told(); got != 1 {
+				t.Errorf("#%s: after the connection has recovered, the position was sent %d times, want 1", room, got)
+			}
+		})
+	}
+}
+
+func TestRemoteMentionKeepsItsBadgeUntilAKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRemoteReader(t, false)
+		r.show("go", "ada: call me", 1)
+		r.respond()
+		r.wantRead(t, "go:1!1", 1)
+		r.userIsHere()
+		r.tick()
+		r.wantRead(t, "go:1", 2)
+	})
+}
+
+func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		ping func() error
+		want uint64
+	}{
+		{"quit", func() error { return nil }, 2},
+		{"closed connection", func() error { return io.EOF }, 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRemoteReader(t, false)
+			r.show("go", "one", 1)
+			r.respond()
+			r.opts.Terminal.Ping = c.ping
+			r.apply(said("go", "bob", "two", 2))
+			r.noteFrame()
+			_, cancel := context.WithCancel(t.Context())
+			if err := r.close(cancel); err != nil {
+				t.Fatal(err)
+			}
+			r.session, r.st = nil, r.st.LoggedOut()
+			if got := r.server.keptMarks()["go"].Read; got != c.want {
+				t.Errorf("%s: stored %d, want %d", c.name, got, c.want)
+			}
+		})
+	}
+}

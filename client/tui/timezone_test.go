@@ -1,0 +1,79 @@
+package tui
+
+import (
+	"bytes"
+	"encoding/binary"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// fixedZoneFile returns a zone file (RFC 8536, version 1) with one offset and no transitions.
+func fixedZoneFile(offset time.Duration) []byte {
+	data := append([]byte("TZif"), bytes.Repeat([]byte{0}, 16)...)
+	for _, n := range []uint32{0, 0, 0, 0, 1, 4, uint32(offset.Seconds())} {
+		data = binary.BigEndian.AppendUint32(data, n)
+	}
+	return append(data, "\x00\x00ZZZ\x00"...)
+}
+
+func TestSystemZoneFollowsItsFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "localtime")
+	t.Setenv("TZ", ":"+file)
+	synctest.Test(t, func(t *testing.T) {
+		a := &app{zones: zones{system: newSystemZone()}}
+		for _, c := range []struct {
+			data []byte
+			want string
+		}{
+			{fixedZoneFile(345 * time.Minute), "+0545"},
+			{[]byte("TZ"), "+0545"}, // still being written
+			{fixedZoneFile(9 * time.Hour), "+0900"},
+		} {
+			if err := os.WriteFile(file, c.data, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(systemZoneEvery)
+			if got := a.local(noon).Format("-0700"); got != c.want {
+				t.Errorf("got %s, want %s", got, c.want)
+			}
+		}
+	})
+}
+
+func TestTimeZoneValues(t *testing.T) {
+	for value, valid := range map[string]bool{
+		"Europe/Berlin": true, "America/Argentina/Buenos_Aires": true, "Etc/GMT+5": true, ` "UTC"`: true, "off": true,
+		"Mars/Olympus": false, "Europe": false, "Local": false, "localtime": false, "/etc/localtime": false, "../UTC": false,
+		"Europe/Berlin now": false, strings.Repeat("A", 65): false,
+	} {
+		if _, err := zoneFact(value); (err == nil) != valid {
+			t.Errorf("%q: got %v, want valid=%v", value, err, valid)
+		}
+	}
+}
+
+func TestTimeZoneIsStoredInTheAccount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, until := inOwnRoom(t)
+		a.typed("/set timezone Asia/Kathmandu\n")
+		until("the zone is set", func() bool { return a.local(noon).Format("-0700") == "+0545" })
+		f.mu.Lock()
+		last := f.facts[len(f.facts)-1]
+		f.mu.Unlock()
+		if last.Room != "@ada" || last.Key != comms.FactTimeZone || last.Value != "Asia/Kathmandu" {
+			t.Errorf("stored %+v", last)
+		}
+		if got := (state.State{}).Restore(a.saved()).Personal.Remembered().TimeZone(); got != "Asia/Kathmandu" {
+			t.Errorf("the next start without a server has the zone %q", got)
+		}
+		a.typed("/set timezone off\n")
+		until("the zone is removed", func() bool { return a.location() == time.Local })
+	})
+}
