@@ -19,6 +19,10 @@ func fakeServer(t testing.TB, answer func(addr string, command comms.Command) []
 	}
 	addr = ln.Addr().String()
 	serve := func(conn *comms.Conn) {
+		// Routers greet first, and a login with a key or the cluster secret waits for that.
+		if conn.WriteEvent(comms.LoginSuccessful{Session: "s", User: "guest-a1b2c"}) != nil {
+			return
+		}
 		for {
 			command, err := conn.ReadCommand()
 			if err != nil {
