@@ -1,12 +1,12 @@
 package hooks
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -17,9 +17,13 @@ import (
 )
 
 const (
-	lookBack   = 2000                   // records in which the message of a group is found after a restart
-	boardRests = time.Minute            // between two looks whether a board is still needed
-	toldTwice  = 100 * time.Millisecond // pause when another router tells of the same alerts at this moment
+	lookBack        = 2000                  // messages among which those about alerts are found after a restart
+	lookBackRecords = 50_000                // bounds that search if edits and reactions outnumber the messages
+	maxBoardBytes   = 4 << 20               // of the messages that a board remembers
+	messageOverhead = 256                   // bytes that a remembered message costs in addition to its text
+	boardRests      = time.Minute           // between two looks whether a board is still needed
+	recordPause     = 20 * time.Millisecond // between two looks for the record of a new message
+	recordPauses    = 100                   // after which its ID is assumed to belong to a message outside the board
 )
 
 // board knows the messages that tell of alerts in a room. All it knows is from the room's records: other routers write
@@ -31,25 +35,23 @@ type board struct {
 	err     error
 	users   int // requests that use it; the Handler's mu guards it
 
-	mu      sync.Mutex
-	reading bool           // the newest records are being read: what comes meanwhile waits in heard
-	heard   []comms.Record // in their order
-	groups  map[string]*message
+	mu       sync.Mutex
+	reading  bool           // the newest records are being read: what comes meanwhile waits in heard
+	heard    []comms.Record // in their order
+	messages []*message     // by sequence
 }
 
-// message is the newest one about a group of alerts.
+// message is a stored message about alerts.
 type message struct {
-	seq    uint64
-	text   string
-	stored time.Time
-	taker  string // who answered it first, and takes care of the alerts; "": nobody yet
+	notice.AlertMessage
+	group string
+	taker string // who answered it first, and takes care of the alerts; "": nobody yet
 }
 
-// idOfAlerts begins the id of a message about alerts. The group follows.
+// idOfAlerts begins the ID of a message about alerts. The group, a dot and the message's key follow.
 const idOfAlerts = "al."
 
-// tellAlerts has the room's message about a group of alerts say what a notice does. If all was well before, or there is
-// none, it is a new one.
+// tellAlerts posts the outages that the room does not have yet, and updates the messages about the others.
 func (h *Handler) tellAlerts(ctx context.Context, from *caller, n notice.Notice) error {
 	b := h.useBoard(from)
 	defer h.leaveBoard(b)
@@ -61,34 +63,51 @@ func (h *Handler) tellAlerts(ctx context.Context, from *caller, n notice.Notice)
 	if b.err != nil {
 		return b.err
 	}
-	for removed := false; ; {
-		m := b.find(n.Group)
-		if m.seq != 0 && !n.Fires && !notice.Fires(m.text) && !removed {
-			return nil // it was told
-		}
-		if notice.Fires(m.text) && !removed {
-			err := b.edit(ctx, m, n.Replacing(m.text, m.stored))
-			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadRange {
-				removed = true // the alerts have fired for longer than the room keeps messages
-				continue
+	for ctx.Err() == nil {
+		plan := n.Alerts.Plan(b.group(n.Group))
+		if plan.Text != "" {
+			if err := b.post(ctx, n.Group, plan); err != nil {
+				return err
 			}
-			return err
+			continue
 		}
-		// Other routers find the same number of the message before, and so the same id.
-		id := fmt.Sprint(idOfAlerts, n.Group, ".", strconv.FormatInt(n.Since.Unix(), 36), ".", m.seq)
-		err := h.Rooms.Say(ctx, from.person(), client.Pending{Room: from.Room, ID: id, Content: n.Text, Kind: comms.KindMessage}, true)
-		var refused *client.RefusedError
-		if errors.As(err, &refused) && refused.Code == comms.CodeConflict { // another router tells of them in other words
-			select {
-			case <-time.After(toldTwice):
-				continue
-			case <-ctx.Done():
-			}
-		}
-		if err != nil || b.find(n.Group).text == n.Text {
+		if err := b.editAll(ctx, plan.Edits); !errors.Is(err, errExpired) {
 			return err
 		}
 	}
+	return ctx.Err()
+}
+
+// post stores a new message and waits until the board has it. Routers that post the same outage use the same ID, so the
+// room stores only one of their messages; the caller's next plan shows whether that one is complete.
+func (b *board) post(ctx context.Context, group string, plan notice.AlertPlan) error {
+	key := plan.Key
+	for {
+		isPosted := func() bool {
+			return slices.ContainsFunc(b.group(group), func(m notice.AlertMessage) bool { return m.Key == key })
+		}
+		p := client.Pending{Room: b.from.Room, ID: idOfAlerts + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
+		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && !isRefused(err, comms.CodeConflict) {
+			return err
+		}
+		for range recordPauses {
+			if isPosted() {
+				return nil
+			}
+			select {
+			case <-time.After(recordPause):
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
+		// The room remembers the ID from a message that has expired, or that the board has forgotten.
+		key = fmt.Sprint(plan.Key, ".", time.Now().Unix()/60)
+	}
+}
+
+func isRefused(err error, code string) bool {
+	var refused *client.RefusedError
+	return errors.As(err, &refused) && refused.Code == code
 }
 
 // useBoard returns the board of a hook's room. Call leaveBoard after its use.
@@ -97,7 +116,7 @@ func (h *Handler) useBoard(from *caller) *board {
 	defer h.mu.Unlock()
 	b := h.boards[from.key]
 	if b == nil {
-		b = &board{handler: h, from: from, ready: make(chan struct{}), reading: true, groups: map[string]*message{}}
+		b = &board{handler: h, from: from, ready: make(chan struct{}), reading: true}
 		h.boards[from.key] = b
 		h.Go(b.run)
 	}
@@ -150,28 +169,36 @@ func (b *board) retire(over bool) bool {
 func (b *board) fires() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, m := range b.groups {
-		if notice.Fires(m.text) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(b.messages, (*message).fires)
 }
 
-// find returns the message about a group, the zero value if there is none.
-func (b *board) find(group string) message {
+func (m *message) fires() bool { return notice.Fires(m.Text) && !m.Expired }
+
+// group returns the messages about a group of alerts, oldest first.
+func (b *board) group(group string) (found []notice.AlertMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if m := b.groups[group]; m != nil {
-		return *m
+	for _, m := range b.messages {
+		if m.group == group {
+			found = append(found, m.AlertMessage)
+		}
 	}
-	return message{}
+	return found
+}
+
+// find returns the message with a sequence, or nil and the index at which it would be. The caller holds mu.
+func (b *board) find(seq uint64) (*message, int) {
+	i, found := slices.BinarySearchFunc(b.messages, seq, func(m *message, seq uint64) int { return cmp.Compare(m.Seq, seq) })
+	if !found {
+		return nil, i
+	}
+	return b.messages[i], i
 }
 
 // read looks for messages about alerts in the room's newest records.
 func (b *board) read(ctx context.Context) error {
-	answers := map[uint64]comms.Record{} // the first one to each message
-	for before, oldest := uint64(comms.MaxSeq), uint64(1); before > oldest; {
+	takers := map[uint64]string{} // the author of the first reply to each message
+	for before, messages, records := uint64(comms.MaxSeq), 0, 0; before > 1 && messages < lookBack && records < lookBackRecords; {
 		page, err := b.handler.Rooms.History(ctx, comms.History{Room: b.from.Room, Before: before, Limit: comms.MaxPage, Brief: true})
 		if err != nil {
 			return err
@@ -179,19 +206,18 @@ func (b *board) read(ctx context.Context) error {
 		if len(page.Records) == 0 {
 			break
 		}
-		if newest := page.Records[len(page.Records)-1].Seq; before == comms.MaxSeq && newest > lookBack {
-			oldest = newest - lookBack
-		}
-		before = page.Records[0].Seq
+		before, records = page.Records[0].Seq, records+len(page.Records)
 		b.mu.Lock()
-		for i := len(page.Records) - 1; i >= 0; i-- {
-			r := page.Records[i]
-			if to, _, is := r.Answer(); is {
-				answers[to.Seq] = r
+		for _, r := range slices.Backward(page.Records) {
+			if _, isFact := r.Fields.Fact(); isFact {
+				continue
 			}
-			if group := b.groupOf(r); group != "" && b.groups[group] == nil {
-				b.note(r)
-				b.note(answers[r.Seq])
+			messages++
+			if to, _, is := r.Answer(); is && r.User != b.from.User {
+				takers[to.Seq] = r.User
+			}
+			if b.add(r) && takers[r.Seq] != "" {
+				b.claim(r.Seq, takers[r.Seq])
 			}
 		}
 		b.mu.Unlock()
@@ -217,61 +243,118 @@ func (b *board) hear(r comms.Record) {
 	}
 }
 
-// groupOf returns of which group of alerts a message tells, "" if it tells of none.
-func (b *board) groupOf(r comms.Record) string {
-	rest, is := strings.CutPrefix(r.ID, idOfAlerts)
-	if !is || r.User != b.from.User || r.Fields.ChangesMessages() {
-		return ""
-	}
-	group, _, _ := strings.Cut(rest, ".")
-	return group
-}
-
 // note takes a record into account: a message about alerts, an answer to one, or a change of its text. The caller holds mu.
 func (b *board) note(r comms.Record) {
-	if group := b.groupOf(r); group != "" {
-		if known := b.groups[group]; known == nil || known.seq < r.Seq {
-			// What has ended is forgotten once a restart would not find it. Something may fire for ever.
-			maps.DeleteFunc(b.groups, func(_ string, m *message) bool { return m.seq+lookBack < r.Seq && !notice.Fires(m.text) })
-			b.groups[group] = &message{seq: r.Seq, text: r.Content, stored: time.UnixMilli(r.Time)}
-		}
+	if b.add(r) {
 		return
 	}
-	answered, _, answers := r.Answer()
+	if to, _, is := r.Answer(); is && r.User != b.from.User {
+		b.claim(to.Seq, r.User)
+	}
 	change, _ := r.Fields.Fact()
-	changed, changes := change.Messages()
-	if !answers && !changes {
-		return
-	}
-	for _, m := range b.groups {
-		switch {
-		case slices.Contains(changed, m.seq):
-			m.text = change.Value // "" if it is deleted
-		case answers && answered.Seq == m.seq && m.taker == "" && r.User != b.from.User && notice.Fires(m.text):
-			m.taker = r.User
-			taken := *m
-			b.handler.Go(func() {
-				ctx, cancel := context.WithTimeout(b.handler.ctx, storedWithin)
-				defer cancel()
-				if err := b.edit(ctx, taken, taken.text); err != nil { // the next notice says it
-					b.handler.Logger.Debug("who has taken some alerts is not told", "err", err)
-				}
-			})
+	changed, _ := change.Messages()
+	for _, seq := range changed {
+		if m, _ := b.find(seq); m != nil {
+			m.Text = change.Value // "" if it is deleted
+			b.trim()
 		}
 	}
 }
 
-// edit gives a message another text, and says there who has taken the alerts.
-func (b *board) edit(ctx context.Context, m message, text string) error {
-	if m.taker != "" {
-		text = notice.Notice{Text: text}.TakenBy(m.taker)
+// add remembers a record if it is a message about alerts, and reports whether it is one. The caller holds mu.
+func (b *board) add(r comms.Record) bool {
+	rest, is := strings.CutPrefix(r.ID, idOfAlerts)
+	if !is || r.User != b.from.User || r.Fields.ChangesMessages() {
+		return false
 	}
-	if text == m.text {
+	if m, i := b.find(r.Seq); m == nil {
+		group, key, _ := strings.Cut(rest, ".")
+		stored := notice.AlertMessage{Seq: r.Seq, Key: key, Text: r.Content, Stored: time.UnixMilli(r.Time)}
+		b.messages = slices.Insert(b.messages, i, &message{AlertMessage: stored, group: group})
+		b.trim()
+	}
+	return true
+}
+
+// trim forgets the oldest messages when the board exceeds its memory bound. Resolved ones go first, but firing ones
+// accumulate too if the sender never reports an end. The newest quarter always stays, because requests in progress
+// wait for their messages. The caller holds mu.
+func (b *board) trim() {
+	size := 0
+	for _, m := range b.messages {
+		size += messageOverhead + len(m.Text)
+	}
+	for _, firing := range []bool{false, true} {
+		if size <= maxBoardBytes {
+			return
+		}
+		newer := size
+		b.messages = slices.DeleteFunc(b.messages, func(m *message) bool {
+			cost := messageOverhead + len(m.Text)
+			newer -= cost
+			forget := size > maxBoardBytes && newer > maxBoardBytes/4 && m.fires() == firing
+			if forget {
+				size -= cost
+			}
+			return forget
+		})
+	}
+}
+
+// claim records that a user handles the alerts of a message, unless another user was first. The caller holds mu.
+func (b *board) claim(seq uint64, user string) {
+	m, _ := b.find(seq)
+	if m == nil || m.taker != "" || !m.fires() {
+		return
+	}
+	m.taker = user
+	b.handler.Go(func() {
+		ctx, cancel := context.WithTimeout(b.handler.ctx, storedWithin)
+		defer cancel()
+		if err := b.edit(ctx, seq, ""); err != nil { // the next notification adds the claim
+			b.handler.Logger.Debug("cannot add a claim to an alert message", "err", err)
+		}
+	})
+}
+
+// errExpired reports that alerts have fired for longer than the room's retention, and need a new message.
+var errExpired = errors.New("the message has expired")
+
+// editAll applies edits, oldest message first.
+func (b *board) editAll(ctx context.Context, edits map[uint64]string) error {
+	for _, seq := range slices.Sorted(maps.Keys(edits)) {
+		if err := b.edit(ctx, seq, edits[seq]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// edit replaces the text of a message, and adds who has claimed the alerts. With "", it only adds the claim.
+func (b *board) edit(ctx context.Context, seq uint64, text string) error {
+	b.mu.Lock()
+	m, _ := b.find(seq)
+	if m == nil {
+		b.mu.Unlock()
 		return nil
 	}
-	err := b.handler.Rooms.Edit(ctx, b.from.person(), b.from.Room, m.seq, text)
+	old, taker := m.Text, m.taker
+	b.mu.Unlock()
+	if text = cmp.Or(text, old); taker != "" {
+		text = notice.ClaimedBy(text, taker)
+	}
+	if text == old {
+		return nil
+	}
+	err := b.handler.Rooms.Edit(ctx, b.from.person(), b.from.Room, seq, text)
+	if isRefused(err, comms.CodeBadRange) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		m.Expired = true
+		return errExpired
+	}
 	if err == nil { // the next notice may come before the room's record does
-		b.hear(comms.Record{Fields: comms.ChangeOf(m.seq, text).Fields()})
+		b.hear(comms.Record{Fields: comms.ChangeOf(seq, text).Fields()})
 	}
 	return err
 }

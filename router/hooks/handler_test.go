@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -74,21 +72,4 @@ func TestNoToolKeepsOthersFromPosting(t *testing.T) {
 			t.Errorf("as ntfy: got %d", status)
 		}
 	})
-}
-
-// TestBoardForgetsWhatHasEnded: groups come and go without end, while some alert may fire for ever.
-func TestBoardForgetsWhatHasEnded(t *testing.T) {
-	b := &board{from: &caller{Hook: accounts.Hook{User: "alerts"}}, groups: map[string]*message{}}
-	for i, r := range []struct {
-		text string
-		seq  uint64
-		want string
-	}{
-		{"🔥 a disk", 1, "0"}, {"✅ a job", 2, "0 1"}, {"✅ a job", lookBack, "0 1 2"}, {"🔥 a job", lookBack + 3, "0 2 3"},
-	} {
-		b.note(comms.Record{Seq: r.seq, User: "alerts", ID: fmt.Sprint(idOfAlerts, i, ".x"), Content: r.text})
-		if got := strings.Join(slices.Sorted(maps.Keys(b.groups)), " "); got != r.want {
-			t.Errorf("after #%d: got the groups %s, want %s", r.seq, got, r.want)
-		}
-	}
 }

@@ -2,167 +2,122 @@ package notice
 
 import (
 	"cmp"
-	"encoding/json"
+	"crypto/sha256"
+	"encoding/base32"
 	"fmt"
+	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
-
-	"positivity-exchange/comms"
 )
 
-// maxAlerts is how many alerts of a group are listed.
-const maxAlerts = 10
-
-// alerts is what Alertmanager and Grafana post: a group of alerts, with those that have just ended.
-type alerts struct {
-	GroupKey, Receiver, ExternalURL string
-	CommonLabels, CommonAnnotations map[string]string
-	TruncatedAlerts                 int
-	Alerts                          []alert
+// Alerts is a notification from Alertmanager or Grafana: the alerts of a group that are firing or have just resolved.
+type Alerts struct {
+	alerts              []*alert          // firing ones first
+	labels, annotations map[string]string // common to the group
+	custom              string            // Grafana's title and message, if the user has changed their templates
+	truncated           string            // how many alerts the sender has left out; "" for none
 }
 
 type alert struct {
-	Status              string
-	Labels, Annotations map[string]string
-	StartsAt, EndsAt    time.Time
-
-	GeneratorURL, PanelURL, DashboardURL, SilenceURL string // the last three come from Grafana alone
+	outage              string // see outageID
+	firing              bool
+	labels, annotations map[string]string // the annotations include Grafana's values and image
+	start, end          time.Time
+	link                string
 }
 
-// mark stands before what fires, and before what is well again.
-func mark(fires bool) string {
-	if fires {
-		return "🔥"
+// An outage ID has two halves of this length: a hash of the alert's labels, and a hash of its labels and start time.
+const halfID = 5
+
+// outageID identifies one period in which one alert fires.
+func outageID(labels string, start time.Time) string {
+	half := func(text string) string {
+		sum := sha256.Sum256([]byte(text))
+		return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:])[:halfID])
 	}
-	return "✅"
+	return half(labels) + half(labels+start.UTC().Format(time.RFC3339Nano))
 }
 
-// Fires reports whether a text of the message about a group says that some of its alerts fire.
-func Fires(text string) bool { return strings.HasPrefix(text, mark(true)) }
-
-// alertLine matches the first line about a group: what it is, its time, who has taken it, and where to look.
-var alertLine = regexp.MustCompile(`^((?:🔥|✅) .*?)( · (?:since|after) [^·\n]*?)?( · [a-z0-9-]+ has it)?( · https?://\S+)?(\n|$)`)
-
-// readAlerts writes a group of alerts as one message. It is false for anything else.
-func (n *Notice) readAlerts(body []byte) bool {
-	var group alerts
-	if err := json.Unmarshal(body, &group); err != nil || group.GroupKey == "" || len(group.Alerts) == 0 {
-		return false
+// readAlerts returns the alerts in a body, or nil if it is no notification of Alertmanager or Grafana.
+func readAlerts(root *value, secrets []string) *Alerts {
+	list := root.get("alerts")
+	if root.get("groupKey").str() == "" || !list.is(kindArray) || len(list.items) == 0 ||
+		slices.ContainsFunc(list.items, func(v *value) bool { return v.kind != kindObject }) {
+		return nil
 	}
-	n.Group = hash(group.GroupKey, 8)
-	slices.SortStableFunc(group.Alerts, func(a, b alert) int { return strings.Compare(a.Status, b.Status) }) // what fires comes first
-	firing := 0
-	for _, a := range group.Alerts {
-		if a.Status == "firing" {
-			firing++
+	text := func(v *value, key string) string { return strings.TrimSpace(clean(v.get(key).str(), secrets)) }
+	set := func(v *value) map[string]string {
+		set := map[string]string{}
+		for _, item := range v.rest() {
+			isInternal := strings.HasPrefix(item.key, "__") && strings.HasSuffix(item.key, "__")
+			if text := strings.TrimSpace(clean(cmp.Or(item.text, outline(item)), secrets)); text != "" && !isInternal {
+				set[oneLine(clean(item.key, secrets))] = text
+			}
 		}
-		if !a.StartsAt.IsZero() && (n.Since.IsZero() || a.StartsAt.Before(n.Since)) {
-			n.Since = a.StartsAt
+		return set
+	}
+	g := &Alerts{
+		labels: set(root.get("commonLabels")), annotations: set(root.get("commonAnnotations")),
+		truncated: shorten(oneLine(strings.TrimLeft(text(root, "truncatedAlerts"), "0")), 20),
+	}
+	// Grafana's default title and message only repeat the alerts.
+	if title := text(root, "title"); !strings.HasPrefix(title, "[FIRING:") && !strings.HasPrefix(title, "[RESOLVED]") {
+		g.custom = title
+	}
+	if message := text(root, "message"); !strings.HasPrefix(message, "**Firing**") && !strings.HasPrefix(message, "**Resolved**") {
+		g.custom = join("\n", g.custom, markdown(message))
+	}
+	groupLink, groupStatus := text(root, "externalURL"), root.get("status").str()
+	if groupLink != "" {
+		groupLink += "/#/alerts?receiver=" + url.QueryEscape(text(root, "receiver"))
+	}
+	seen := map[string]*alert{}
+	for _, v := range list.items {
+		a := &alert{
+			firing: cmp.Or(v.get("status").str(), groupStatus) != "resolved", link: groupLink,
+			labels: set(v.get("labels")), annotations: set(v.get("annotations")),
+			start: parseTime(v.get("startsAt").str()), end: parseTime(v.get("endsAt").str()),
 		}
-		if a.EndsAt.After(n.over) {
-			n.over = a.EndsAt
+		a.outage = outageID(fmt.Sprintf("%q", a.labels), a.start)
+		if v.get("silenceURL") != nil { // only Grafana sends it
+			a.link = cmp.Or(text(v, "panelURL"), text(v, "dashboardURL"), text(v, "generatorURL"))
+		}
+		for name, text := range map[string]string{"values": cmp.Or(pairs(set(v.get("values")), nil), text(v, "valueString")), "image": text(v, "imageURL")} {
+			if text != "" {
+				a.annotations[name] = join(" ", a.annotations[name], text)
+			}
+		}
+		if same := seen[a.outage]; same == nil || same.firing != a.firing || !maps.Equal(same.annotations, a.annotations) {
+			seen[a.outage] = a
+			g.alerts = append(g.alerts, a)
 		}
 	}
-	n.Fires = firing > 0
-	count, when := "", ""
-	if all := len(group.Alerts) + group.TruncatedAlerts; n.Fires && firing < len(group.Alerts) {
-		count = fmt.Sprintf("%d of %d alerts", firing, all)
-	} else if all > 1 {
-		count = fmt.Sprintf("%d alerts", all)
+	// Every router must choose the same first alert, in whatever order they arrive: the message ID depends on it.
+	order := map[*alert]string{}
+	for _, a := range g.alerts {
+		order[a] = fmt.Sprint(!a.firing, a.labels, a.outage)
 	}
-	switch {
-	case n.Since.IsZero():
-	case n.Fires:
-		when = "since " + absolute(n.Since)
-	case n.over.Sub(n.Since) >= time.Second: // else the sender has only heard of the end
-		when = "after " + comms.InWords(n.over.Sub(n.Since))
-	}
-	name := bold(oneLine(cmp.Or(group.CommonLabels["alertname"], "Alerts")))
-	what := cmp.Or(annotations(group.CommonAnnotations, nil), labels(group.CommonLabels, nil))
-	lines := []string{join(" · ", join(" ", mark(n.Fires), name, what), count, when, group.link())}
-	if len(group.Alerts) > 1 {
-		lines = append(lines, group.list()...)
-	}
-	n.Text = strings.Join(lines, "\n")
-	return true
+	slices.SortStableFunc(g.alerts, func(a, b *alert) int { return strings.Compare(order[a], order[b]) })
+	return g
 }
 
-// list says of each alert what it does not share with the others.
-func (g *alerts) list() (lines []string) {
-	for _, a := range g.Alerts[:min(len(g.Alerts), maxAlerts)] {
-		what := cmp.Or(annotations(a.Annotations, g.CommonAnnotations), labels(a.Labels, g.CommonLabels), labels(a.Labels, nil))
-		name := ""
-		if g.CommonLabels["alertname"] == "" {
-			name = bold(oneLine(a.Labels["alertname"]))
-		}
-		lines = append(lines, join(" ", mark(a.Status == "firing"), name, what))
+// parseTime returns the zero time for a missing or malformed one.
+func parseTime(text string) time.Time {
+	if t, err := time.Parse(time.RFC3339, text); err == nil {
+		return t
 	}
-	if more := len(g.Alerts) + g.TruncatedAlerts - len(lines); more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
-	}
-	return lines
+	return time.Time{}
 }
 
-// link returns where to look: the panel or the rule in Grafana, else the receiver's alerts in Alertmanager.
-func (g *alerts) link() string {
-	first := g.Alerts[0]
-	if first.SilenceURL != "" {
-		return cmp.Or(first.PanelURL, first.DashboardURL, first.GeneratorURL)
-	}
-	if g.ExternalURL == "" {
-		return ""
-	}
-	return g.ExternalURL + "/#/alerts?receiver=" + url.QueryEscape(g.Receiver)
-}
-
-// annotations returns what people have written about an alert, without what is known.
-func annotations(set, known map[string]string) string {
-	differs := func(name string) string {
-		if set[name] == known[name] {
-			return ""
-		}
-		return firstLine(set[name])
-	}
-	summary, more := strings.TrimRight(differs("summary"), "."), cmp.Or(differs("description"), differs("message"))
-	if strings.Contains(more, summary) {
-		return more
-	}
-	return join(": ", summary, more)
-}
-
-// labels returns the labels that are not known, by name.
-func labels(set, known map[string]string) string {
+// pairs returns "name=value" for the labels that are not in known, sorted by name. The alert's name is displayed elsewhere.
+func pairs(labels, known map[string]string) string {
 	var words []string
-	for name, value := range set {
-		if name != "alertname" && known[name] != value {
-			words = append(words, oneLine(name+"="+value))
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		if name != "alertname" && known[name] != labels[name] {
+			words = append(words, oneLine(name+"="+labels[name]))
 		}
 	}
-	slices.Sort(words)
 	return strings.Join(words, " ")
-}
-
-// TakenBy returns the text of alerts that somebody takes care of. Of the notice, only Text is used: it may be what a room
-// has stored. Nobody needs to take what is well again.
-func (n Notice) TakenBy(name string) string {
-	if !Fires(n.Text) {
-		return n.Text
-	}
-	return cut(alertLine.ReplaceAllString(n.Text, "${1}${2} · "+name+" has it${4}${5}"), comms.MaxContent)
-}
-
-// Replacing returns the text for a message that the room has of the same group. Whoever had taken the alerts has them
-// still. And the sender may not know when the first of them began, or have forgotten it: then they took from the moment
-// at which that message was stored.
-func (n Notice) Replacing(text string, stored time.Time) string {
-	if m := alertLine.FindStringSubmatch(text); m != nil && m[3] != "" && n.Fires {
-		return n.TakenBy(strings.TrimSuffix(strings.TrimPrefix(m[3], " · "), " has it"))
-	}
-	if !n.Fires && stored.Before(n.Since) && stored.Before(n.over) {
-		return cut(alertLine.ReplaceAllString(n.Text, "${1} · after "+comms.InWords(n.over.Sub(stored))+"${3}${4}${5}"), comms.MaxContent)
-	}
-	return n.Text
 }

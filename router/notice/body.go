@@ -2,47 +2,211 @@ package notice
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"mime"
 	"mime/multipart"
 	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
-	"positivity-exchange/resources/textfile"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-// content returns what a request says, without the form around it. Content types lie: curl calls any text a form, and
-// others call plain text JSON. So a form is one only if it looks like one and has a field that is known.
-func content(req *http.Request, body []byte) string {
-	if text, err := io.ReadAll(textfile.NewReader(bytes.NewReader(body))); err == nil {
-		body = text // it may have been UTF-16, as PowerShell writes it
-	}
-	text := strings.TrimRight(string(body), " \t\r\n")
-	kind, params, _ := mime.ParseMediaType(req.Header.Get("Content-Type")) //nolint:errcheck // none, then
-	var form map[string][]string
-	if kind == "multipart/form-data" {
-		if parts, err := multipart.NewReader(bytes.NewReader(body), params["boundary"]).ReadForm(int64(len(body))); err == nil {
-			form = parts.Value
-		}
-	} else if kind == "application/x-www-form-urlencoded" && !strings.ContainsAny(text, "{ \n") {
-		form, _ = url.ParseQuery(text) //nolint:errcheck // what could be read counts
-	}
-	for _, name := range []string{"payload", "payload_json", "data"} {
-		if len(form[name]) > 0 {
-			return form[name][0]
-		}
-	}
-	for _, name := range []string{"message", "text", "title", "msg", "body", "content"} {
-		if len(form[name]) > 0 { // the same fields as in JSON
-			fields := map[string]string{}
-			for name, values := range form {
-				fields[name] = values[0]
+// maxFields is how many fields and files a form may have.
+const maxFields = 200
+
+var (
+	errManyFields = fmt.Errorf("%w: the form has more than %d fields; send them in several requests", ErrTooLarge, maxFields)
+	errBinary     = errors.New("the content is not UTF-8 text, and px does not store files; send text or a link")
+
+	payloadFields = []string{"payload", "payload_json", "data"} // contain the whole message, usually as JSON
+
+	fieldName = regexp.MustCompile(`^[A-Za-z_][\w.%\[\]-]{0,63}=`)
+	logfmt    = regexp.MustCompile(`\s\w+=`)
+)
+
+// content is a request body without the form around it.
+type content struct {
+	text   string   // plain text or JSON
+	fields []*value // the other fields of a form
+	files  []string // the files of a multipart form, ready for display
+}
+
+// unwrap removes the form from a body. Content types are unreliable: curl declares any text as a form, and other senders
+// declare plain text as JSON. So a body is a URL-encoded form only if it has that shape and a known field.
+func unwrap(req *http.Request, body []byte) (c content, err error) {
+	mediaType, params := contentType(req.Header.Get("Content-Type"))
+	if strings.HasPrefix(mediaType, "multipart/") {
+		c, err = readMultipart(body, params["boundary"], params["charset"])
+	} else {
+		c.text = strings.TrimRight(string(body), " \t\r\n")
+		if mediaType == "application/x-www-form-urlencoded" || strings.HasPrefix(c.text, "payload={") || strings.HasPrefix(c.text, "payload=%7B") {
+			if c.fields = splitForm(c.text, params["charset"]); c.fields != nil {
+				c.text = ""
 			}
-			object, _ := json.Marshal(fields) //nolint:errcheck // never fails for texts
-			return string(object)
 		}
 	}
-	return text
+	if len(c.fields) > maxFields {
+		return c, errManyFields
+	}
+	if i := slices.IndexFunc(c.fields, isPayload); i >= 0 {
+		c.text = c.fields[i].text
+		c.fields = slices.Delete(c.fields, i, i+1)
+	}
+	for _, field := range c.fields {
+		field.text = displayed(field.text)
+	}
+	return c, err
+}
+
+// contentType parses a Content-Type header. A malformed one counts as missing.
+func contentType(header string) (mediaType string, params map[string]string) {
+	mediaType, params, _ = mime.ParseMediaType(header) //nolint:errcheck // see above
+	return mediaType, params
+}
+
+func isPayload(field *value) bool { return slices.Contains(payloadFields, field.key) }
+
+// splitForm returns the fields of a URL-encoded form, or nil if text is not one. Scripts often leave values unencoded, so
+// "&" ends a value only if a field name follows and it is outside JSON and URLs. It stops after maxFields+1 fields.
+func splitForm(text, charset string) (fields []*value) {
+	known := false
+	for rest := text; rest != "" && len(fields) <= maxFields; {
+		name := fieldName.FindString(rest)
+		if name == "" {
+			return nil
+		}
+		field := &value{kind: kindString, key: unescape(strings.TrimSuffix(name, "="), charset)}
+		rest = rest[len(name):]
+		end := 0
+		if isPayload(field) && !known {
+			end = jsonEnd(rest)
+		}
+		if end > 0 {
+			field.text, known = rest[:end], true
+		} else {
+			end = valueEnd(rest)
+			raw := rest[:end]
+			if len(fields) == 0 && end == len(rest) && logfmt.MatchString(raw) {
+				return nil // a log line such as "msg=done level=info"
+			}
+			field.text = unescape(raw, charset)
+			known = known || field.key == "title" || slices.Contains(textFields, field.key) || isPayload(field) && !strings.ContainsAny(raw, " \n")
+		}
+		fields, rest = append(fields, field), strings.TrimPrefix(rest[end:], "&")
+	}
+	if !known {
+		return nil
+	}
+	return fields
+}
+
+// jsonEnd returns the length of the unencoded JSON object that is the first value in the rest of a form, or 0.
+func jsonEnd(rest string) int {
+	if !strings.HasPrefix(strings.TrimSpace(rest), "{") {
+		return 0
+	}
+	if validJSON(rest) != nil {
+		return len(rest)
+	}
+	decoder := json.NewDecoder(strings.NewReader(rest))
+	if decoder.Decode(new(json.RawMessage)) != nil || !strings.HasPrefix(rest[decoder.InputOffset():], "&") {
+		return 0
+	}
+	return int(decoder.InputOffset())
+}
+
+// valueEnd returns the length of the first value in the rest of a form.
+func valueEnd(rest string) int {
+	inURL, inQuery := false, false
+	for i := range len(rest) {
+		switch rest[i] {
+		case ' ', '\t', '\n':
+			inURL, inQuery = false, false
+		case ':':
+			inURL = inURL || strings.HasPrefix(rest[i:], "://")
+		case '?':
+			inQuery = inURL
+		case '&':
+			if !inQuery && (i == len(rest)-1 || fieldName.MatchString(rest[i+1:min(len(rest), i+66)])) {
+				return i
+			}
+		}
+	}
+	return len(rest)
+}
+
+// unescape decodes a form value, unless the sender has evidently not encoded it.
+func unescape(raw, charset string) string {
+	if strings.ContainsAny(raw, " \t\n") || strings.HasPrefix(raw, "http://") || strings.HasPrefix(raw, "https://") {
+		return raw
+	}
+	if text, err := url.QueryUnescape(raw); err == nil {
+		if text, ok := toUTF8(text, charset); ok {
+			return text
+		}
+	}
+	return raw
+}
+
+// toUTF8 converts a form value from its declared charset, unless it is UTF-8 already. ok is false for binary data.
+func toUTF8(data, charset string) (text string, ok bool) {
+	text = strings.TrimPrefix(data, "\uFEFF")
+	if strings.HasPrefix(data, "\xff\xfe") || strings.HasPrefix(data, "\xfe\xff") {
+		charset = "utf-16" // as PowerShell writes files
+	}
+	if encoding, err := htmlindex.Get(charset); err == nil && !utf8.ValidString(text) && encoding != unicode.UTF8 {
+		if text, _, err = transform.String(unicode.BOMOverride(encoding.NewDecoder()), text); err != nil {
+			return "", false
+		}
+	}
+	return text, utf8.ValidString(text) && !strings.Contains(text, "\x00")
+}
+
+// readMultipart reads a multipart form. Text files are displayed. Other files are named as not stored, so that a
+// screenshot does not cost the alert that it belongs to.
+func readMultipart(body []byte, boundary, charset string) (c content, err error) {
+	reader := multipart.NewReader(bytes.NewReader(body), boundary)
+	hasText := false
+	for len(c.fields)+len(c.files) <= maxFields {
+		part, err := reader.NextPart()
+		if err == io.EOF { // a truncated form gives a wrapped EOF
+			if !hasText && len(c.files) > 0 {
+				return c, errBinary
+			}
+			return c, nil
+		}
+		var data []byte
+		if err == nil {
+			data, err = io.ReadAll(part)
+		}
+		if err != nil {
+			return c, fmt.Errorf("cannot read the multipart form: %w", err)
+		}
+		_, params := contentType(part.Header.Get("Content-Type"))
+		text, isText := toUTF8(string(data), cmp.Or(params["charset"], charset))
+		text = strings.TrimRight(text, "\r\n")
+		field := &value{kind: kindString, key: part.FormName(), text: text}
+		switch name := oneLine(part.FileName()); {
+		case !isText && name == "":
+			return c, errBinary
+		case !isText:
+			c.files = append(c.files, name+" (not stored: px accepts only text)")
+		case name == "" || isPayload(field) && validJSON(text) != nil:
+			c.fields = append(c.fields, field)
+		default:
+			c.files = append(c.files, name+":\n"+fenced(cmp.Or(displayed(text), "(empty)")))
+		}
+		hasText = hasText || isText
+	}
+	return c, errManyFields
 }

@@ -3,45 +3,142 @@ package notice
 import (
 	"cmp"
 	"regexp"
-	"strconv"
 	"strings"
-	"time"
+	"unicode"
+	"unicode/utf8"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 )
 
+// placeholder stands for a piece of code while the text around it is converted. Conversions must neither drop nor
+// reorder placeholders, so the expressions below exclude it from URLs and identifiers.
+const placeholder = "\x00"
+
+// maxEmojiWord is the length of the longest word in which emoji names are replaced. state.Emoji takes quadratic time.
+const maxEmojiWord = 256
+
 var (
-	slackLinks   = regexp.MustCompile(`<((?:https?|mailto):[^|>\s]+)(?:\|([^>]*))?>`)
-	slackCalls   = regexp.MustCompile(`<[!@#]([^|>\s]+)(?:\|([^>]*))?>`)
-	slackSigns   = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
-	discordTimes = regexp.MustCompile(`<t:(\d{1,11})(?::\w)?>`)
-	boldWords    = regexp.MustCompile(`\*\*([^*\n]+)\*\*`)
-	links        = regexp.MustCompile(`\[([^\]\n]+)\]\((https?://[^)\s]+)\)`)
+	slackLinks    = regexp.MustCompile(`<((?:https?|mailto):[^|<>\s\x00]+)(?:\|([^>]*))?>`)
+	slackMentions = regexp.MustCompile(`<(?:[@#]([^|<>\s\x00]+)|!(here|channel|everyone|(?:subteam|date)\^[^|<>\n\x00]+))(?:\|([^>]*))?>`)
+	slackEscapes  = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
+	discordTimes  = regexp.MustCompile(`<t:(\d{1,11})(?::\w)?>`)
+	boldWords     = regexp.MustCompile(`\*\*([^*\s](?:[^*\n]*[^*\s])?)\*\*`)
+	links         = regexp.MustCompile(`!?\[([^\[\]\n]+)\]\((https?://(?:[^()\s\x00]|\([^()\s\x00]*\))+)\)`)
+
+	// Other chats also accept fences that begin within a line, and backticks that touch a word.
+	foreignCode = regexp.MustCompile("(?s)````.*?````+|```.*?```+|~~~.*?~~~+|``[^\n]+?``|`[^`\n]+`")
 )
 
-// markup writes what chats have for links, mentions, times and the like as people write them here.
-func markup(text string) string {
-	text = slackLinks.ReplaceAllStringFunc(cut(text, farTooLong), func(link string) string {
-		m := slackLinks.FindStringSubmatch(link)
-		return linked(m[2], m[1])
+// chatMarkup converts the links, mentions, times and Markdown of other chats to px's markup. Code is unchanged.
+func chatMarkup(text string, slack bool) string {
+	return outsideCode(text, func(text string) string {
+		if strings.Contains(text, "<") {
+			text = replace(text, slackLinks, false, func(m []string) string { return linked(m[2], m[1]) })
+			text = replace(text, slackMentions, false, func(m []string) string { return cmp.Or(m[3], m[2], m[1]) })
+			text = replace(text, discordTimes, false, func(m []string) string { return cmp.Or(timestamp(m[1]), m[0]) })
+		}
+		if slack {
+			text = slackEscapes.Replace(text)
+		}
+		return convertMarkdown(text)
 	})
-	text = slackCalls.ReplaceAllStringFunc(text, func(call string) string {
-		m := slackCalls.FindStringSubmatch(call)
-		return cmp.Or(m[2], m[1])
-	})
-	text = discordTimes.ReplaceAllStringFunc(text, func(stamp string) string {
-		seconds, _ := strconv.ParseInt(discordTimes.FindStringSubmatch(stamp)[1], 10, 64) //nolint:errcheck // they are digits
-		return absolute(time.Unix(seconds, 0))
-	})
-	return markdown(slackSigns.Replace(text))
 }
 
-// markdown does the same for Markdown, as far as it is usual in chats and comments.
-func markdown(text string) string {
-	text = boldWords.ReplaceAllString(cut(text, farTooLong), "*$1*")
-	return state.Emoji(links.ReplaceAllString(text, "$1 ($2)"))
+// markdown converts the Markdown that is usual in comments. Code is unchanged.
+func markdown(text string) string { return outsideCode(text, convertMarkdown) }
+
+func convertMarkdown(text string) string {
+	text = replace(text, boldWords, true, func(m []string) string { return "*" + m[1] + "*" })
+	if strings.Contains(text, "](") {
+		text = replace(text, links, true, func(m []string) string { return linked(m[1], m[2]) })
+	}
+	return emojis(text)
 }
 
+// replace replaces the matches of an expression. With separate, it skips those that touch a word or a path: x**2+y**2 and
+// src/**/a/** are not bold, although the sender has not marked them as code.
+func replace(text string, pattern *regexp.Regexp, separate bool, with func(match []string) string) string {
+	touches := func(r rune, _ int) bool {
+		return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/*_", r))
+	}
+	var b strings.Builder
+	done := 0
+	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
+		if separate && (touches(utf8.DecodeLastRuneInString(text[:at[0]])) || touches(utf8.DecodeRuneInString(text[at[1]:]))) {
+			continue
+		}
+		match := make([]string, len(at)/2)
+		for i := range match {
+			if at[2*i] >= 0 {
+				match[i] = text[at[2*i]:at[2*i+1]]
+			}
+		}
+		b.WriteString(text[done:at[0]] + with(match))
+		done = at[1]
+	}
+	return b.String() + text[done:]
+}
+
+// emojis replaces :names: with their emoji.
+func emojis(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		for word := range strings.SplitAfterSeq(line, " ") {
+			if len(word) <= maxEmojiWord && strings.Count(word, ":") > 1 {
+				word = state.Emoji(word)
+			}
+			b.WriteString(word)
+		}
+	}
+	return b.String()
+}
+
+// findCode reports for each byte whether px or the sender's chat displays it as code.
+func findCode(text string) []bool {
+	isCode := make([]bool, len(text))
+	if strings.Contains(text, fence) {
+		isCode = markup.Parse(text).Block
+	}
+	for _, at := range foreignCode.FindAllStringIndex(text, -1) {
+		for i := at[0]; i < at[1]; i++ {
+			isCode[i] = true
+		}
+	}
+	return isCode
+}
+
+// outsideCode applies a conversion to a text, except to its code.
+func outsideCode(text string, convert func(string) string) string {
+	text = strings.ReplaceAll(text, placeholder, "")
+	if !strings.Contains(text, "`") && !strings.Contains(text, "~~~") {
+		return convert(text)
+	}
+	isCode := findCode(text)
+	var code []string
+	var prose, result strings.Builder
+	for start, end := 0, 0; start < len(text); start = end {
+		for end < len(text) && isCode[end] == isCode[start] {
+			end++
+		}
+		if isCode[start] {
+			piece := strings.TrimSuffix(text[start:end], "\n") // what follows a block begins a line
+			code = append(code, piece)
+			prose.WriteString(placeholder + text[start+len(piece):end])
+		} else {
+			prose.WriteString(text[start:end])
+		}
+	}
+	rest := convert(prose.String())
+	for _, piece := range code {
+		before, after, _ := strings.Cut(rest, placeholder)
+		result.WriteString(before + piece)
+		rest = after
+	}
+	return result.String() + rest
+}
+
+// linked returns a text with the URL that it links to. Either may be empty.
 func linked(text, url string) string {
 	if url == "" || url == text {
 		return text

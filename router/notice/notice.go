@@ -1,36 +1,31 @@
-// Package notice reads what other programs post by HTTP, such as Alertmanager, Gitea or curl, and says what people shall
-// see of it. It neither answers nor stores: it has no sockets, no clock and no state.
+// Package notice converts the body of a webhook request, such as one from Alertmanager, Gitea or curl, to the text of a
+// message. It has no sockets, no clock and no state.
 //
-// A post walked through: Read notes what the headers say of the delivery, and body.go takes the text out of a form.
-// JSON goes to the first file that knows it: alerts.go has those of Alertmanager and Grafana, repository.go what happens
-// at GitHub, Gitea, Forgejo and GitLab, and chat.go all that was made for another chat, whose marks markup.go knows.
-// push.go has ntfy's headers, which may come with plain text. text.go makes the result one that a message may have.
+// body.go removes a form, and json.go parses JSON within limits. The first reader that recognizes the JSON displays it:
+// alerts.go for Alertmanager and Grafana, repository.go for GitHub, Gitea, Forgejo and GitLab, and chat.go for bodies
+// written for other chats, with layout.go for their blocks and markup.go for their markup. push.go handles ntfy and
+// Gotify. outages.go decides which message an alert belongs to, and alerttext.go writes that message.
 package notice
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"strings"
-	"time"
 )
 
-// Notice is what a tool has to say.
+// Notice is the content of a webhook request.
 type Notice struct {
-	Text     string    // as a message may have it, see comms.CheckContent; "": there is nothing to show
-	Quiet    bool      // there is nothing to show, and nothing wrong: a build has begun, somebody has set a label
-	Delivery string    // names this delivery, also when it is sent again, in 24 of 0-9 and a-f; "" if the sender has no name for it
-	Group    string    // alerts: names their group, in 16 of 0-9 and a-f; "" for all else
-	Fires    bool      // alerts: at least one of them still fires
-	Since    time.Time // alerts: when the first of them began; zero if the sender does not know
-	Repeats  bool      // the sender repeats by itself what was no success, without a name for it
-	AsJSON   bool      // the sender takes only ntfy's JSON for a success; all others take "ok"
-	Topic    string    // ntfy's, from a body of JSON
-
-	over time.Time // alerts: when the last of them ended, if none fires
+	Text     string  // valid UTF-8 of any length; "": there is nothing to show
+	Quiet    bool    // there is nothing to show, and nothing wrong: a build has begun, somebody has set a label
+	Delivery string  // names this delivery, also when it is sent again, in 24 of 0-9 and a-f; "" if the sender has no name for it
+	Group    string  // alerts: names their group, in 16 of 0-9 and a-f; "" for all else
+	Alerts   *Alerts // set with Group; Text is then the first message that an empty room would get
+	Repeats  bool    // the sender repeats by itself what was no success, without a name for it
+	AsJSON   bool    // the sender takes only ntfy's JSON for a success; all others take "ok"
+	Topic    string  // ntfy's, from a body of JSON
 }
 
 // ErrTooLarge is wrapped by the errors for a body that has too many parts or is nested too deeply.
@@ -42,13 +37,9 @@ var deliveryHeaders = []string{"Idempotency-Key", "X-GitHub-Delivery", "X-Gitea-
 // Read returns what a request says. Text has none of its Secrets: some tools write theirs into the message.
 // An error is permanent, and its text is meant for the sender.
 func Read(req *http.Request, body []byte) (n Notice, err error) {
-	text := content(req, body)
-	if object := []byte(strings.TrimSpace(text)); !bytes.HasPrefix(object, []byte("{")) || !json.Valid(object) {
-		n.Text = plainText(req, text)
-	} else if !n.readAlerts(object) && !n.readEvent(req, object) {
-		n.readChat(object)
+	if err := n.readBody(req, body); err != nil {
+		return Notice{}, err
 	}
-	n.Text = fit(n.Text, Secrets(req, n.Topic))
 	for _, header := range deliveryHeaders {
 		if id := req.Header.Get(header); id != "" && n.Delivery == "" {
 			n.Delivery = hash(header+id, 12)
@@ -58,6 +49,48 @@ func Read(req *http.Request, body []byte) (n Notice, err error) {
 	n.Repeats = agent == "Alertmanager" || agent == "healthchecks.io"
 	n.AsJSON = n.Topic != "" || mayBeSecret(strings.TrimPrefix(req.URL.Path, "/"))
 	return n, nil
+}
+
+// readBody sets the fields that depend on the body.
+func (n *Notice) readBody(req *http.Request, body []byte) error {
+	c, err := unwrap(req, body)
+	if err != nil {
+		return err
+	}
+	root, raw := &value{kind: kindObject}, validJSON(c.text)
+	if raw != nil {
+		if root, err = parseJSON(raw); err != nil {
+			return err
+		}
+	}
+	n.Topic = root.get("topic").str()
+	secrets := Secrets(req, n.Topic)
+	if n.Alerts = readAlerts(root, secrets); n.Alerts != nil {
+		n.Group, n.Text = hash(root.get("groupKey").str(), 8), n.Alerts.Plan(nil).Text
+		return nil
+	}
+	if raw == nil || !n.readEvent(req, raw) {
+		if n.Text, err = withHeaders(req, c.display(req, root, raw)); err != nil {
+			return err
+		}
+	}
+	n.Text = tidy(clean(n.Text, secrets))
+	return nil
+}
+
+// display returns the text for a body that is no alert and no repository event. root is its JSON, or an empty object.
+func (c *content) display(req *http.Request, root *value, raw []byte) string {
+	form := &value{kind: kindObject, items: c.fields}
+	var text string
+	if raw == nil {
+		text = displayed(c.text)
+	} else if text = readChat(req, root); text == "" {
+		text = unknownJSON(raw)
+	}
+	if c.text != "" { // the fields accompany a payload
+		form.discard(slackSettings + " token")
+	}
+	return join("\n", text, cmp.Or(readChat(req, form), outline(form)), join("\n", c.files...))
 }
 
 // hash returns a short name for a long one, in twice as many letters as bytes.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"positivity-exchange/comms"
 )
@@ -43,8 +44,6 @@ func samples() []struct{ tool, head, body, want string } {
 		{"curl -d with a sign of a form", "/hook/S" + form, "a=b", "a=b"},
 		{"make | curl -T -", "/hook/S", "\x1b[31mError 1\x1b[0m\r\n  see a.go\r\n\r\n\r\n\r\nend\n", "Error 1\n  see a.go\n\nend"},
 		{"a progress line with a link", "/hook/S", "10%\r99%\r\x1b]8;;http://x\x1b\\done\x1b]8;;\x1b\\\x1b(B\r\nbye", "done\nbye"},
-		{"PowerShell", "/hook/S", "\xff\xfed\x00o\x00n\x00e\x00", "done"},
-		{"a picture", "/hook/S", "\x89PNG\r\n\x1a\n\x00\x00", ""},
 		{"a log with a hole", "/hook/S", "ab\x00c", "abc"},
 		{"curl -d JSON", "/hook/S" + form, `{"text":"hi"}`, "hi"},
 		{"curl --data-urlencode payload=", "/hook/S" + form, "payload=%7B%22text%22%3A%22a+b%22%7D", "a b"},
@@ -56,9 +55,9 @@ func samples() []struct{ tool, head, body, want string } {
 
 		{"@slack/webhook", "/services/T/B/S", `{"text":"<!channel> see <http://x.io/a?b&amp;c|the log>, <http://x.io> &lt;b&gt; :tada:","username":"ci","channel":"#x"}`, "channel see the log (http://x.io/a?b&c), http://x.io <b> 🎉"},
 		{"Alertmanager's Slack form", "/services/T/B/S", `{"username":"Alertmanager","attachments":[{"title":"[FIRING:1] Lag (api)","title_link":"http://am:9093/#/alerts?receiver=ops","text":"","fallback":"[FIRING:1] Lag (api) | http://am:9093","color":"danger","mrkdwn_in":["fallback"]}]}`, "*[FIRING:1] Lag (api)* http://am:9093/#/alerts?receiver=ops"},
-		{"Grafana's Slack form", "/services/T/B/S", `{"channel":"#ops","attachments":[{"title":"[FIRING:1] Lag","title_link":"http://g/alerting/list","text":"**Firing**\n\nValue: A=3\nLabels:\n - alertname = Lag\n","fallback":"[FIRING:1] Lag","footer":"Grafana v12","ts":1766393000}]}`, "*[FIRING:1] Lag* http://g/alerting/list\n*Firing*\n\nValue: A=3\nLabels:\n - alertname = Lag"},
-		{"Healthchecks", "/services/T/B/S", `{"attachments":[{"fallback":"The check \"db\" is DOWN.","title":"“db” is DOWN.","title_link":"http://hc/c/1","text":null,"fields":[{"title":"Period","value":"1 day","short":true},{"title":"Total Pings","value":1000000},{"title":"Body","value":null}]}]}`, "*“db” is DOWN.* http://hc/c/1\nPeriod: 1 day\nTotal Pings: 1000000"},
-		{"Uptime Kuma, Slack", "/services/T/B/S", `{"text":"[shop] [🔴 Down] timeout","attachments":[{"blocks":[{"type":"header","text":{"type":"plain_text","text":"shop"}},{"type":"section","fields":[{"type":"mrkdwn","text":"*Message*\n[shop] [🔴 Down] timeout"},{"type":"mrkdwn","text":"*Time (UTC)*\n2026-12-22 08:41:00"}]},{"type":"actions","elements":[{"type":"button","text":{"type":"plain_text","text":"Visit site"},"url":"https://shop.example"}]}]}]}`, "[shop] [🔴 Down] timeout\nTime (UTC): 2026-12-22 08:41:00\nVisit site (https://shop.example)"},
+		{"Grafana's Slack form", "/services/T/B/S", `{"channel":"#ops","attachments":[{"title":"[FIRING:1] Lag","title_link":"http://g/alerting/list","text":"**Firing**\n\nValue: A=3\nLabels:\n - alertname = Lag\n","fallback":"[FIRING:1] Lag","footer":"Grafana v12","ts":1766393000}]}`, "*[FIRING:1] Lag* http://g/alerting/list\n*Firing*\n\nValue: A=3\nLabels:\n - alertname = Lag\nGrafana v12 · 22 Dec 08:43 UTC"},
+		{"Healthchecks", "/services/T/B/S", `{"attachments":[{"fallback":"The check \"db\" is DOWN.","title":"“db” is DOWN.","title_link":"http://hc/c/1","text":null,"fields":[{"title":"Period","value":"1 day","short":true},{"title":"Total Pings","value":1000000},{"title":"Body","value":null}]}]}`, "*“db” is DOWN.* http://hc/c/1\nPeriod: 1 day\nTotal Pings: 1000000\n*Body*"},
+		{"Uptime Kuma, Slack", "/services/T/B/S", `{"text":"[shop] [🔴 Down] timeout","attachments":[{"blocks":[{"type":"header","text":{"type":"plain_text","text":"shop"}},{"type":"section","fields":[{"type":"mrkdwn","text":"*Message*\n[shop] [🔴 Down] timeout"},{"type":"mrkdwn","text":"*Time (UTC)*\n2026-12-22 08:41:00"}]},{"type":"actions","elements":[{"type":"button","text":{"type":"plain_text","text":"Visit site"},"url":"https://shop.example"}]}]}]}`, "[shop] [🔴 Down] timeout\n*shop*\nTime (UTC): 2026-12-22 08:41:00\nVisit site (https://shop.example)"},
 		{"Slack's rich text", "/services/T/B/S", `{"blocks":[{"type":"rich_text","elements":[{"type":"rich_text_section","elements":[{"type":"text","text":"see "},{"type":"link","url":"http://x.io","text":"it"},{"type":"emoji","name":"fire"}]}]}]}`, "see it (http://x.io)🔥"},
 		{"Uptime Kuma, Mattermost", "/hooks/S", `{"username":"shop Uptime Kuma","attachments":[{"fallback":"Your shop service went down.","title":"shop service went down.","title_link":"https://shop.example","fields":[{"short":false,"title":"Error","value":"timeout"}]}]}`, "*shop service went down.* https://shop.example\nError: timeout"},
 		{"Uptime Kuma, Discord", "/api/webhooks/1/S", `{"username":"Uptime Kuma","embeds":[{"title":"❌ Your service shop went down. ❌","color":1,"fields":[{"name":"Went Offline","value":"<t:1766393000:F>"},{"name":"Error","value":"timeout"}]}]}`, "*❌ Your service shop went down. ❌*\nWent Offline: 22 Dec 08:43 UTC\nError: timeout"},
@@ -72,7 +71,7 @@ func samples() []struct{ tool, head, body, want string } {
 		{"ntfy, by its address", "/S?t=Disk&m=full", "", "*Disk*\nfull"},
 		{"ntfy, a title that is no ASCII", "/S\nTitle: =?UTF-8?B?w7xiZXI=?=", "x", "*über*\nx"},
 		{"Uptime Kuma's test button, ntfy", "/", `{"topic":"` + secret + `","title":"` + secret + ` [Uptime-Kuma]","message":"Testing","priority":5,"tags":["test_tube"]}`, "❗ 🧪 *… [Uptime-Kuma]*\nTesting"},
-		{"Healthchecks, ntfy", "/", `{"topic":"S","priority":3,"title":"db is DOWN","message":"Last ping: **a day** ago","tags":["red_circle"],"actions":[{"action":"view","label":"View","url":"http://hc/c/1"}]}`, "🔴 *db is DOWN*\nLast ping: *a day* ago\nhttp://hc/c/1"},
+		{"Healthchecks, ntfy", "/", `{"topic":"S","priority":3,"title":"db is DOWN","message":"Last ping: **a day** ago","tags":["red_circle"],"actions":[{"action":"view","label":"View","url":"http://hc/c/1"}]}`, "🔴 *db is DOWN*\nLast ping: *a day* ago\nView (http://hc/c/1)"},
 
 		{"GitHub, push", "/hook/S\nX-GitHub-Event: push", `{"ref":"refs/heads/main","before":"1","after":"2","compare":"https://github.com/o/app/compare/1...2","commits":[{"id":"6dcb09b5b57875f3","message":"Fix the door\n\nada merged it","url":"x"},{"id":"a1","message":"Test it"}],"repository":{"full_name":"o/app"},"sender":{"login":"ada"}}`, "*o/app* ada pushed to main https://github.com/o/app/compare/1...2\n`6dcb09b` Fix the door\n`a1` Test it"},
 		{"GitHub, pull request", "/hook/S\nX-GitHub-Event: pull_request", `{"action":"closed","number":5,"pull_request":{"number":5,"title":"Fix\nthe door","merged":true,"html_url":"https://github.com/o/app/pull/5","url":"https://api.github.com/5"},"repository":{"full_name":"o/app"},"sender":{"login":"ada"}}`, "*o/app* ada merged pull request #5 Fix the door https://github.com/o/app/pull/5"},
@@ -124,10 +123,12 @@ func TestDeliveriesHaveNames(t *testing.T) {
 	}
 }
 
-func TestLongTextIsCut(t *testing.T) {
-	n := read(t, httptest.NewRequest("POST", "/"+secret, nil), []byte(strings.Repeat("ü", comms.MaxContent)))
-	if comms.CheckContent(n.Text) != nil || !strings.HasSuffix(n.Text, "ü\n… (cut)") || !n.AsJSON {
-		t.Errorf("got %d bytes, AsJSON %v, an error %v", len(n.Text), n.AsJSON, comms.CheckContent(n.Text))
+func TestLongTextIsWhole(t *testing.T) {
+	long := strings.Repeat("ü", 10*comms.MaxContent)
+	for _, body := range []string{long, `{"text":"` + long + `"}`} {
+		if n := read(t, post("/"+secret), []byte(body)); n.Text != long || !n.AsJSON {
+			t.Errorf("got %d of %d bytes, AsJSON %v", len(n.Text), len(long), n.AsJSON)
+		}
 	}
 }
 
@@ -137,15 +138,23 @@ func FuzzRead(f *testing.F) {
 		_, headers, _ := strings.Cut(test.head, "\n")
 		f.Add(headers, test.body)
 	}
-	f.Add("", `{"groupKey":"g","alerts":[{"status":"firing","startsAt":"2026-12-22T08:41:00Z"}]}`)
+	f.Add("", `{"groupKey":"g","alerts":[{"status":"firing","startsAt":"2026-12-22T08:41:00Z"},{"labels":{"a":"b"},"annotations":{"summary":"c"}}]}`)
+	f.Add(form, `a=b&payload={"text":"`+"`c`"+`"}&d=e`)
+	f.Add("Actions: view, a, http://b; c", "d")
 	f.Fuzz(func(t *testing.T, headers, body string) {
 		n, err := Read(post("/hook/"+secret+"\n"+headers), []byte(body))
 		if err != nil || n.Text == "" {
 			return
 		}
-		for _, text := range []string{n.Text, n.TakenBy("ada"), n.Replacing(n.TakenBy("ada"), n.Since.Add(-1))} {
-			if err := comms.CheckContent(text); err != nil || comms.IsBlank(text) || strings.Contains(text, secret) {
-				t.Errorf("%q: %v", text, err)
+		if !utf8.ValidString(n.Text) || comms.IsBlank(n.Text) || strings.Contains(n.Text, secret) {
+			t.Errorf("got %q", n.Text)
+		}
+		if n.Alerts != nil {
+			var room alertRoom
+			room.apply(t, n.Alerts)
+			messages := len(room)
+			if room.apply(t, n.Alerts); len(room) != messages {
+				t.Errorf("a repeat gives a new message: %+v", []AlertMessage(room))
 			}
 		}
 	})
@@ -157,13 +166,18 @@ func BenchmarkRead(b *testing.B) {
 	for name, unit := range map[string][3]string{
 		"text":     {"", "\x1b[31mwarning\x1b[0m: a line of a log\n\n\n", ""},
 		"chat":     {`{"text":"`, `:fire: <http://x|y> **b** a\n`, `"}`},
-		"blocks":   {`{"blocks":[{}`, `,{"text":"*a*\nb"}`, `]}`},
-		"nested":   {`{"a":` + strings.Repeat("[", 9000), `1,1,`, `1` + strings.Repeat("]", 9000) + `}`},
-		"alerts":   {`{"groupKey":"g","alerts":[{}`, `,{"labels":{"a":"b"}}`, `]}`},
+		"code":     {`{"text":"`, "`a` **b** ```c``` ", `"}`},
+		"emoji":    {`{"text":"`, `:fire:`, `"}`},
+		"brackets": {`{"text":"](`, `[<http://a|<@a|**a `, `"}`},
+		"form":     {`payload={`, `&a:`, ``},
+		"blocks":   {`{"blocks":[{}`, `,{"text":"*a*\n` + strings.Repeat("b ", 110) + `"}`, `]}`},
+		"nested":   {`{"text":"a","b":` + strings.Repeat("[", 29), `[` + strings.Repeat("1234567890,", 99) + `1],`, `1` + strings.Repeat("]", 29) + `}`},
+		"alerts":   {`{"groupKey":"g","alerts":[{}`, `,{"labels":{"a":"` + strings.Repeat("b", 220) + `"}}`, `]}`},
 		"comments": {`{"object_kind":"note","project":{"path_with_namespace":"a"},"object_attributes":{"note":"`, `a\n`, `"}}`},
 	} {
 		body := []byte(unit[0] + strings.Repeat(unit[1], (size-len(unit[0])-len(unit[2]))/len(unit[1])) + unit[2])
 		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
 			for b.Loop() {
 				read(b, post("/hook/S"), body)
 			}

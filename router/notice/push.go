@@ -4,23 +4,26 @@ import (
 	"cmp"
 	"mime"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
-
-	"positivity-exchange/client/state"
 )
 
-// pushed returns what was made for a phone, as by ntfy: a title above the message, a link below it. Of the tags, those
-// that name an emoji become one.
-func pushed(title, message, link, priority string, tags []string) string {
+// push is a notification in the shape that ntfy and Gotify use.
+type push struct {
+	title, message, priority string
+	tags, links              []string
+}
+
+// String puts the title above the message and the links below it. Tags that name an emoji become that emoji.
+func (p *push) String() string {
 	var marks, others []string
-	if slices.Contains([]string{"5", "max", "urgent"}, priority) {
+	if slices.Contains([]string{"5", "max", "urgent"}, p.priority) {
 		marks = []string{"❗"}
 	}
-	for _, tag := range tags {
-		if name := ":" + strings.TrimSpace(tag) + ":"; state.Emoji(name) != name {
-			marks = append(marks, state.Emoji(name))
+	for _, tag := range p.tags {
+		if name := ":" + strings.TrimSpace(tag) + ":"; emojis(name) != name {
+			marks = append(marks, emojis(name))
 		} else if name != "::" {
 			others = append(others, oneLine(tag))
 		}
@@ -29,28 +32,89 @@ func pushed(title, message, link, priority string, tags []string) string {
 	if len(others) > 0 {
 		notes = "(" + strings.Join(others, ", ") + ")"
 	}
-	head := join(" ", strings.Join(marks, " "), bold(oneLine(title)), notes)
-	if title == "" {
-		return join("\n", join(" ", head, message), link)
+	head := join(" ", strings.Join(marks, " "), bold(strings.TrimSpace(p.title)), notes)
+	separator := "\n"
+	if p.title == "" && !strings.HasPrefix(p.message, fence) {
+		separator = " "
 	}
-	return join("\n", head, message, link)
+	return join("\n", join(separator, head, p.message), join("\n", slices.Compact(p.links)...))
 }
 
-// plainText returns a text with what ntfy's headers say, or the same fields of the address.
-func plainText(req *http.Request, text string) string {
-	if strings.Contains(text, "\x00") && !utf8.ValidString(text) { // a picture, say
-		text = ""
+// takeExtras takes the tags and links of ntfy's and Gotify's JSON.
+func (p *push) takeExtras(root *value) {
+	if tags := root.get("tags"); tags.is(kindArray) {
+		for _, tag := range tags.items {
+			if tag.taken = tag.text != ""; tag.taken {
+				p.tags = append(p.tags, tag.text)
+			}
+		}
 	}
+	p.links = append(p.links, root.takeText("click"))
+	if attachment := root.takeText("attach"); attachment != "" {
+		p.links = append(p.links, linked(root.takeText("filename"), attachment))
+	}
+	p.takeActions(root.get("actions"))
+
+	extras := root.get("extras")
+	extras.take("client::display")
+	notification := extras.get("client::notification")
+	p.links = append(p.links, notification.get("click").takeText("url"), notification.takeText("bigImageUrl"),
+		extras.get("android::action").get("onReceive").takeText("intentUrl"))
+}
+
+// takeActions takes ntfy's action buttons. Their headers and bodies are not displayed: they often contain credentials.
+func (p *push) takeActions(actions *value) {
+	for _, action := range actions.rest() {
+		if action.taken = action.get("action") != nil && action.get("label") != nil; action.taken {
+			p.links = append(p.links, linked(action.takeText("label"), action.takeText("url")))
+		}
+	}
+}
+
+// actionField matches a field in the short form of ntfy's Actions header, with the separator that follows it.
+var actionField = regexp.MustCompile(`\s*(?:([\w.-]+)\s*=\s*)?(?:"([^"]*)"|'([^']*)'|([^,;]*))\s*([,;]|$)`)
+
+// addActionHeader adds the buttons of ntfy's Actions header: JSON, or "view, LABEL, URL; …".
+func (p *push) addActionHeader(header string) error {
+	if raw := validJSON(header); raw != nil {
+		actions, err := parseJSON(raw)
+		p.takeActions(actions)
+		return err
+	}
+	fields, position := map[string]string{}, 0
+	for _, m := range actionField.FindAllStringSubmatch(header, maxFields) {
+		name := m[1]
+		if positional := []string{"action", "label", "url"}; name == "" && position < len(positional) {
+			name = positional[position]
+		}
+		fields[name] = strings.TrimSpace(m[2] + m[3] + m[4])
+		if position++; m[5] != "," {
+			p.links = append(p.links, linked(fields["label"], fields["url"]))
+			fields, position = map[string]string{}, 0
+		}
+	}
+	return nil
+}
+
+// withHeaders adds what ntfy's headers, or the query parameters of the same names, contribute to a text.
+func withHeaders(req *http.Request, text string) (string, error) {
+	query := req.URL.Query()
 	field := func(names ...string) string {
 		for _, name := range names {
-			if value := cmp.Or(req.Header.Get("X-"+name), req.Header.Get(name), req.URL.Query().Get(name)); value != "" {
+			if value := cmp.Or(req.Header.Get("X-"+name), req.Header.Get(name), query.Get(name)); value != "" {
 				if decoded, err := new(mime.WordDecoder).DecodeHeader(value); err == nil {
-					return decoded
+					value = decoded
 				}
-				return value
+				return displayed(value)
 			}
 		}
 		return ""
 	}
-	return pushed(field("title", "t"), cmp.Or(text, field("message", "m")), field("click"), field("priority", "prio", "p"), strings.Split(field("tags", "tag", "ta"), ","))
+	p := push{
+		title: field("title", "t"), message: join("\n", field("message", "m"), text), priority: field("priority", "prio", "p"),
+		tags:  strings.Split(field("tags", "tag", "ta"), ","),
+		links: []string{field("click"), linked(field("filename", "file", "f"), field("attach", "a"))},
+	}
+	err := p.addActionHeader(field("actions", "action"))
+	return p.String(), err
 }

@@ -27,6 +27,17 @@ type event struct {
 	}
 	Organization, Sender struct{ Login string }
 
+	// Forgejo Actions. The run also contains the triggering user's profile and the whole triggering event.
+	PriorStatus string `json:"prior_status"`
+	Run         struct {
+		Status, PrettyRef string
+		WorkflowID        string `json:"workflow_id"`
+		HTMLURL           string `json:"html_url"`
+		Repository        struct {
+			FullName string `json:"full_name"`
+		}
+	}
+
 	// GitLab's
 	ObjectKind        string `json:"object_kind"`
 	TotalCommitsCount int    `json:"total_commits_count"`
@@ -80,13 +91,17 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	var e event
 	json.Unmarshal(body, &e) //nolint:errcheck // fields of another type than expected stay empty
 	kind := cmp.Or(e.ObjectKind, req.Header.Get("X-GitHub-Event"), req.Header.Get("X-Gitea-Event"), req.Header.Get("X-Forgejo-Event"))
+	if strings.HasPrefix(kind, "action_run") && e.Run.WorkflowID+e.Run.HTMLURL != "" || e.PriorStatus != "" && e.Run.WorkflowID != "" {
+		n.Text = e.actionRun()
+		return true
+	}
 	where := cmp.Or(e.Repository.FullName, e.Project.Path, e.Organization.Login)
 	if kind == "" || where == "" && e.Sender.Login == "" { // Gitea has the header in Slack's form, too
 		return false
 	}
 	json.Unmarshal(body, &e.fields) //nolint:errcheck // the same
 	if text := e.tell(kind); text != "" {
-		n.Text = join(" ", bold(oneLine(where)), markdown(text))
+		n.Text = join(" ", bold(oneLine(where)), markdown(displayed(text)))
 	}
 	n.Quiet = n.Text == ""
 	return true
@@ -207,6 +222,22 @@ func (e *event) end(kind string) string {
 		link = fmt.Sprintf("%s/-/jobs/%d", e.Project.URL, e.BuildID)
 	}
 	return join(" ", fmt.Sprintf(end, oneLine(name)), branch, link)
+}
+
+// actionRun returns the outcome of a Forgejo Actions run. The action "failure" also covers cancelled runs, so the run's
+// status takes precedence.
+func (e *event) actionRun() string {
+	workflow, status := cmp.Or(e.Run.WorkflowID, "workflow"), cmp.Or(e.Run.Status, e.Action)
+	outcome := workflow + " ended: " + status
+	if e.Action == "recover" {
+		outcome = "✅ " + workflow + " recovered"
+	} else if format := ends[status]; format != "" {
+		outcome = fmt.Sprintf(format, workflow)
+	}
+	if e.Run.PrettyRef != "" {
+		outcome += " on " + e.Run.PrettyRef
+	}
+	return oneLine(join(" ", bold(cmp.Or(e.Run.Repository.FullName, e.Repository.FullName)), outcome, e.Run.HTMLURL))
 }
 
 // review tells of a verdict. GitHub also posts one without a word for each comment, which has an event of its own.

@@ -9,53 +9,86 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/textfile"
 )
 
-// farTooLong is from how many bytes on nobody looks at the rest of a text: it is shortened before it is made shorter by
-// what is slow for long ones.
-const farTooLong = 8 * comms.MaxContent
+// fence begins and ends a block of code.
+const fence = "```"
 
 var (
 	// what programs write for terminals: colours and the like, links, and what a progress line has shown before
 	escapes  = regexp.MustCompile("\x1b(?:\\[[0-9;:?]*[ -/]*[@-~]|\\][^\a\x1b\n]*(?:\a|\x1b\\\\)|[()][0-9A-Z])")
 	progress = regexp.MustCompile(`[^\n]*\r([^\r\n])`)
 
-	emptyLines = regexp.MustCompile(`\n[ \t]*\n\s*\n`) // some templates leave five in a row
+	emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`) // some templates leave five in a row
 )
 
-// fit makes a text one that a message may have, with "…" in the place of secrets. It is "" if nothing of it could be seen.
-func fit(text string, secrets []string) string {
-	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\r\n", "\n")
+// displayed returns what a terminal would display of a program's output. It is applied to each value separately: a
+// carriage return must not erase the label in front of a value.
+func displayed(text string) string {
+	text = escapes.ReplaceAllString(text, "")
+	if strings.Contains(text, "\r") {
+		text = progress.ReplaceAllString(strings.ReplaceAll(textfile.ConvertCR(text), "\r\n", "\n"), "$1")
+	}
+	return text
+}
+
+// clean removes control characters and invalid UTF-8, and replaces secrets with "…".
+func clean(text string, secrets []string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
 			return -1
 		}
 		return r
-	}, progress.ReplaceAllString(escapes.ReplaceAllString(text, ""), "$1"))
+	}, strings.ToValidUTF8(text, "\uFFFD"))
 	for _, secret := range secrets {
 		text = strings.ReplaceAll(text, secret, "…")
 	}
-	text = strings.Trim(emptyLines.ReplaceAllString(cut(text, farTooLong), "\n\n"), "\n")
+	return text
+}
+
+// tidy reduces long runs of empty lines, unless the text has a block of code. It returns "" if nothing is visible.
+func tidy(text string) string {
 	if comms.IsBlank(text) {
 		return ""
 	}
-	return cut(text, comms.MaxContent)
+	if !strings.Contains(text, fence) && !strings.Contains(text, "~~~") {
+		text = emptyLines.ReplaceAllString(text, "\n\n")
+	}
+	return strings.Trim(text, "\n")
 }
 
-// isCut ends a text of which not all is shown.
-const isCut = "\n… (cut)"
-
-// cut shortens a text to some bytes, and says so.
-func cut(text string, bytes int) string {
-	if len(text) <= bytes {
+// shorten cuts a text to a number of bytes, including the mark that says so. It returns "" if nothing would be left.
+func shorten(text string, limit int) string {
+	const cutMark = " …"
+	if len(text) <= limit {
 		return text
 	}
-	text = strings.TrimSuffix(text, isCut) // it has grown after it was cut
-	at := min(len(text), bytes-len(isCut))
-	for at < len(text) && !utf8.RuneStart(text[at]) {
-		at--
+	end := max(0, limit-len(cutMark))
+	for end > 0 && !utf8.RuneStart(text[end]) {
+		end--
 	}
-	return text[:at] + isCut
+	if end == 0 {
+		return ""
+	}
+	return text[:end] + cutMark
+}
+
+// fenced returns code as a fenced block.
+func fenced(code string) string { return fence + "\n" + strings.TrimSuffix(code, "\n") + "\n" + fence }
+
+// labelled returns "label: text". A block of code or several lines begin below the label.
+func labelled(label, text string) string {
+	if label == "" {
+		return text
+	}
+	if !strings.HasSuffix(strings.TrimRight(label, "*"), ":") {
+		label += ":"
+	}
+	if strings.HasPrefix(text, fence) || strings.Contains(text, "\n") {
+		return label + "\n" + text
+	}
+	return label + " " + text
 }
 
 // join joins what is not empty.
@@ -77,14 +110,14 @@ func quote(text string) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""
 	}
-	return "> " + strings.ReplaceAll(strings.ReplaceAll(text, "\r", ""), "\n", "\n> ")
+	return "> " + strings.ReplaceAll(displayed(text), "\n", "\n> ")
 }
 
 // absolute writes a time that stays true wherever and whenever the message is read.
 func absolute(at time.Time) string { return at.UTC().Format("2 Jan 15:04 UTC") }
 
 func bold(text string) string {
-	if text == "" || strings.ContainsAny(text, "*\n") {
+	if text == "" || strings.ContainsAny(text, "*`\n") {
 		return text
 	}
 	return "*" + text + "*"

@@ -1,0 +1,270 @@
+package notice
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// The marks that begin a message about alerts, and each entry of its list.
+const (
+	markFiring   = "🔥"
+	markResolved = "✅"
+	markUnknown  = "❔" // no longer reported: silenced, inhibited, or resolved without notice
+)
+
+// A message about alerts is edited as a whole, so it must fit in one record. These are its budgets in bytes.
+const (
+	maxLabelText = 1000                   // the labels on one line, a summary, or a link
+	maxListText  = 10 << 10               // the first lines of all entries
+	maxAlertText = comms.MaxContent - 200 // everything; the rest is for the claim and for marks that change
+)
+
+var (
+	// headLine matches the first line: the subject, the time, the user who has claimed the alerts, and the link.
+	headLine = regexp.MustCompile(`^((?:🔥|✅) .*?)( · (?:since|after) [^·\n]*?)?( · [a-z0-9-]+ has it)?( · https?://\S+)?(\n|$)`)
+	// entryLine matches the first line of an entry.
+	entryLine = regexp.MustCompile(`^(🔥|✅|❔) (.*) \[([a-z2-7]{10})\]$`)
+	// markedLine matches a line that could be mistaken for an entry.
+	markedLine = regexp.MustCompile(`(?m)^(🔥|✅|❔)`)
+)
+
+func mark(firing bool) string {
+	if firing {
+		return markFiring
+	}
+	return markResolved
+}
+
+// Fires reports whether a message about alerts has any that are firing.
+func Fires(text string) bool { return strings.HasPrefix(text, markFiring) }
+
+// ClaimedBy adds the user who handles the alerts to a message. Resolved alerts need no claim.
+func ClaimedBy(text, user string) string {
+	if !Fires(text) {
+		return text
+	}
+	return shorten(headLine.ReplaceAllString(text, "${1}${2} · "+user+" has it${4}${5}"), comms.MaxContent)
+}
+
+// entry is an alert in the list of a message.
+type entry struct {
+	mark, labels, outage string
+	details              string // indented lines, each with a line end before it
+}
+
+func (e entry) line() string { return fmt.Sprintf("\n%s %s [%s]", e.mark, e.labels, e.outage) }
+
+// parseEntries splits a message into the text above its list, and the entries.
+func parseEntries(text string) (head string, entries []entry) {
+	head = text
+	for at := 0; at < len(text); {
+		line, _, _ := strings.Cut(text[at:], "\n")
+		if m := entryLine.FindStringSubmatch(line); m != nil && at > 0 {
+			head = head[:min(len(head), at-1)]
+			entries = append(entries, entry{mark: m[1], labels: m[2], outage: m[3]})
+		} else if len(entries) > 0 && strings.HasPrefix(line, " ") {
+			entries[len(entries)-1].details += "\n" + line
+		}
+		at += len(line) + 1
+	}
+	return head, entries
+}
+
+// shared returns what all alerts have in common.
+func (g *Alerts) shared(alerts []*alert) *alert {
+	s := &alert{labels: maps.Clone(alerts[0].labels), annotations: maps.Clone(alerts[0].annotations), link: alerts[0].link}
+	for _, a := range alerts {
+		maps.DeleteFunc(s.labels, func(name, text string) bool { return a.labels[name] != text })
+		maps.DeleteFunc(s.annotations, func(name, text string) bool { return a.annotations[name] != text })
+		if !a.start.IsZero() && (s.start.IsZero() || a.start.Before(s.start)) {
+			s.start = a.start
+		}
+		if a.end.After(s.end) {
+			s.end = a.end
+		}
+		s.firing = s.firing || a.firing
+	}
+	maps.Copy(s.labels, g.labels)
+	maps.Copy(s.annotations, g.annotations)
+	return s
+}
+
+// fitting returns as many of the alerts as one message can list.
+func (g *Alerts) fitting(alerts []*alert) []*alert {
+	shared, size := g.shared(alerts), 0
+	for i, a := range alerts {
+		if size += len(a.entry(shared).line()); size > maxListText {
+			return alerts[:i]
+		}
+	}
+	return alerts
+}
+
+// entry returns what distinguishes an alert from the others in its message, without the details.
+func (a *alert) entry(shared *alert) entry {
+	name := ""
+	if shared.labels["alertname"] == "" {
+		name = bold(oneLine(a.labels["alertname"]))
+	}
+	labels := cmp.Or(join(" ", name, pairs(a.labels, shared.labels)), pairs(a.labels, nil), "alert")
+	return entry{mark: mark(a.firing), labels: shorten(labels, maxLabelText), outage: a.outage}
+}
+
+// render returns the text of a message about alerts. old is the stored message; a new one has only a key.
+func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
+	shared := g.shared(alerts)
+	oldHead, absent := parseEntries(old.Text)
+	reported := map[string]bool{}
+	for _, a := range alerts {
+		reported[a.outage[:halfID]] = true
+	}
+	// A sender reports a resolved alert once. Its entry stays, so that the message still says where the outage was.
+	absent = slices.DeleteFunc(absent, func(e entry) bool { return reported[e.outage[:halfID]] })
+	if len(absent) > 0 { // what only the remaining alerts share stays in their entries
+		words := oneLine(oldHead) + " "
+		maps.DeleteFunc(shared.labels, func(name, text string) bool {
+			return !strings.Contains(words, " "+oneLine(name+"="+text)+" ") && (name != "alertname" || !strings.Contains(words, bold(oneLine(text))))
+		})
+		maps.DeleteFunc(shared.annotations, func(_, text string) bool { return !strings.Contains(words, strings.TrimRight(oneLine(text), ".")) })
+	}
+	var entries []entry
+	if len(alerts)+len(absent) > 1 || alerts[0].outage != old.firstOutage() {
+		for _, a := range alerts {
+			e := a.entry(shared)
+			summary, details := describe(a.annotations, shared.annotations)
+			if a.link != shared.link {
+				details = join("\n", details, a.link)
+			}
+			if text := join("\n", summary, details); text != "" {
+				e.details = "\n  " + strings.ReplaceAll(text, "\n", "\n  ")
+			}
+			entries = append(entries, e)
+		}
+	}
+	for _, e := range absent {
+		if e.mark == markFiring && g.truncated == "" {
+			e.mark = markUnknown
+		}
+		entries = append(entries, e)
+	}
+
+	summary, details := describe(shared.annotations, nil)
+	if old.Text == "" || len(alerts) == len(g.alerts) { // these are about the whole group
+		details = join("\n", details, g.custom)
+		if g.truncated != "" {
+			details = join("\n", "The sender left out "+g.truncated+" more.", details)
+		}
+	}
+	name := bold(shorten(oneLine(cmp.Or(shared.labels["alertname"], "Alerts")), 200))
+	head := join(" · ", join(" ", mark(shared.firing), name, summary), shorten(pairs(shared.labels, nil), maxLabelText),
+		count(entries), period(shared, old, len(absent) > 0), shorten(oneLine(shared.link), maxLabelText))
+	text := assemble(head, details, entries)
+	if m := headLine.FindStringSubmatch(old.Text); m != nil && m[3] != "" {
+		return ClaimedBy(text, strings.TrimSuffix(strings.TrimPrefix(m[3], " · "), " has it"))
+	}
+	return text
+}
+
+// assemble joins the parts of a message. Every entry keeps its first line; details are cut when the space is used up.
+func assemble(head, details string, entries []entry) string {
+	const cutMark = " …"
+	space := maxAlertText - len(head)
+	for _, e := range entries {
+		space -= len(e.line()) + len("\n ") + len(cutMark)
+	}
+	var b strings.Builder
+	write := func(details string, limit int) {
+		if len(details) > limit {
+			details = cmp.Or(shorten(details, limit), "\n "+cutMark)
+		}
+		space -= len(details)
+		b.WriteString(details)
+	}
+	b.WriteString(head)
+	if details != "" {
+		write("\n"+markedLine.ReplaceAllString(details, " $1"), space/min(2, 1+len(entries)))
+	}
+	for i, e := range entries {
+		b.WriteString(e.line())
+		if e.details != "" {
+			write(e.details, space/min(4, len(entries)-i))
+		}
+	}
+	return shorten(b.String(), comms.MaxContent)
+}
+
+func count(entries []entry) string {
+	firing := 0
+	for _, e := range entries {
+		if e.mark == markFiring {
+			firing++
+		}
+	}
+	switch {
+	case len(entries) < 2:
+		return ""
+	case firing > 0 && firing < len(entries):
+		return fmt.Sprintf("%d of %d alerts", firing, len(entries))
+	}
+	return fmt.Sprintf("%d alerts", len(entries))
+}
+
+// period returns since when alerts fire, or how long they did. With partial, some of the message's alerts are no longer
+// reported, so the stored message knows more about the beginning than the sender does.
+func period(shared *alert, old AlertMessage, partial bool) string {
+	start := shared.start
+	if m := headLine.FindStringSubmatch(old.Text); shared.firing && partial && m != nil {
+		return strings.TrimPrefix(m[2], " · ")
+	}
+	if old.Text != "" && !shared.firing && old.Stored.Before(start) && (partial || shared.end.Sub(start) < time.Second) {
+		start = old.Stored
+	}
+	switch {
+	case start.IsZero():
+	case shared.firing:
+		return "since " + absolute(start)
+	case shared.end.Sub(start) >= time.Second: // otherwise the sender knows only the end
+		return "after " + comms.InWords(shared.end.Sub(start))
+	}
+	return ""
+}
+
+// describe returns the annotations that are not in known: a one-line summary, and the rest, such as a long description,
+// the runbook link, and Grafana's values and error.
+func describe(annotations, known map[string]string) (summary, details string) {
+	rest := maps.Clone(annotations)
+	maps.DeleteFunc(rest, func(name, text string) bool { return known[name] == text })
+	summary, description := rest["summary"], rest["description"]
+	if description == "" {
+		description = rest["message"]
+		delete(rest, "message")
+	}
+	delete(rest, "summary")
+	delete(rest, "description")
+	isShort := func(text string) bool { return len(text) <= maxLabelText && !strings.Contains(text, "\n") }
+	if strings.Contains(description, summary) {
+		summary = ""
+	}
+	var lines []string
+	switch both := join(": ", strings.TrimSuffix(summary, "."), description); {
+	case description != "" && isShort(both):
+		summary, description = both, ""
+	case !isShort(summary):
+		summary, description = "", join("\n", summary, description)
+	}
+	for _, name := range slices.Sorted(maps.Keys(rest)) {
+		lines = append(lines, labelled(name, rest[name]))
+	}
+	// A long description comes last, so that cutting it spares the error and the links.
+	if len(description) > maxLabelText {
+		return summary, join("\n", append(lines, description)...)
+	}
+	return summary, join("\n", description, join("\n", lines...))
+}
