@@ -18,7 +18,7 @@ import (
 func TestIdempotencyKeyOutlivesRecordsRoutersAndShards(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 2, 1)
-	log := strings.Repeat("compiling another file of the project\n", 100) + "error: cannot link"
+	log := strings.Repeat("compiling another file of the project\n", 1500) + "error: cannot link"
 	want := append([]string{"build 7 is done"}, parts.Cut(log)...)
 	deliver := func(when string) {
 		t.Helper()

@@ -1,0 +1,85 @@
+package hooks
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"golang.org/x/text/encoding/unicode"
+
+	"positivity-exchange/client/parts"
+)
+
+// buildLog returns a log of about size bytes, whose lines have a format with one number.
+func buildLog(format string, size int) string {
+	var log strings.Builder
+	log.WriteString("make all\n")
+	for i := 0; log.Len() < size; i++ {
+		fmt.Fprintf(&log, format, i)
+	}
+	return log.String() + "error: cannot link"
+}
+
+func TestLongLogsKeepTheirEnd(t *testing.T) {
+	const line = "compiling file %d of the project\n"
+	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(buildLog("🔥 %d\r\n", maxBody))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newRecorder(t)
+	for name, test := range map[string]struct {
+		method, log string
+		shortened   bool
+	}{
+		"within the limit":           {"PUT", buildLog(line, parts.MaxText-100), false},
+		"within it, without colours": {"PUT", buildLog("\x1b[1;32mcompiling\x1b[0m %d\n", parts.MaxText+100), false},
+		"just above it":              {"PUT", buildLog(line, parts.MaxText), true},
+		"posted":                     {"POST", buildLog(line, parts.MaxText), true},
+		"above the limit of a body":  {"PUT", buildLog(line, 3*maxBody), true},
+		"one line":                   {"PUT", buildLog("größe%d", 2*maxBody), true},
+		"UTF-16":                     {"PUT", utf16, true},
+	} {
+		status, answer := r.send(test.method, "/hook/TOKEN", "", strings.NewReader(test.log))
+		text := strings.Join(r.take(), "")
+		if status != 200 || !strings.HasPrefix(text, "make all\n") || !strings.HasSuffix(text, "error: cannot link") || strings.Contains(text, "\uFFFD") || strings.Contains(text, `\x`) {
+			t.Errorf("%s: got %d %q, and stored %.40q … %q", name, status, answer, text, text[max(0, len(text)-40):])
+		}
+		if (answer != "ok") != test.shortened || (strings.Count(text, "KiB omitted") == 1) != test.shortened {
+			t.Errorf("%s: got the answer %q and %d notices of an omission", name, answer, strings.Count(text, "KiB omitted"))
+		}
+	}
+}
+
+func TestLongJSONIsRejectedWhole(t *testing.T) {
+	r := newRecorder(t)
+	for _, size := range []int{parts.MaxText + 1, maxBody} {
+		body := io.MultiReader(strings.NewReader(`{"text":"`), strings.NewReader(strings.Repeat("x", size)+`"}`)) // of unknown length
+		if status, answer := r.send("POST", "/hook/TOKEN", "Content-Type: application/json", body); status != 413 || r.take() != nil {
+			t.Errorf("%d bytes: got %d %q, want 413 and no message", size, status, answer)
+		}
+	}
+}
+
+func TestUnstoredLongMessagesAreBoundedBySize(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRecorder(t)
+		r.stalled = make(chan struct{})
+		from := &caller{share: r.handler.shareOf("ci")}
+		ctx := t.Context()
+		for i := range 2 * maxKept {
+			var p post
+			p.Text = fmt.Sprint(i, strings.Repeat("x", parts.MaxText-10))
+			go r.handler.deliver(ctx, ctx, from, p)
+			if synctest.Wait(); len(from.kept) > maxKept-16 {
+				break
+			}
+		}
+		close(r.stalled)
+		synctest.Wait()
+		if got := len(r.take()); got != maxKept/16 || len(from.kept) != 0 {
+			t.Errorf("%d messages were kept, want %d; %d slots are still held", got, maxKept/16, len(from.kept))
+		}
+	})
+}
