@@ -164,8 +164,8 @@ func TestBodyIsNotReadWithoutAValidToken(t *testing.T) {
 
 func TestTokenInTheBodyMustBeTheTopic(t *testing.T) {
 	r := newRecorder(t)
-	for body, want := range map[string]int{`{"message":"hi", "topic": "TOKEN"}`: 200, `{"other":{"topic":"TOKEN"}}`: 404} {
-		if status, _ := r.send("POST", "/", "", strings.NewReader(strings.ReplaceAll(body, "TOKEN", r.token))); status != want {
+	for body, want := range map[string]int{`{"message":"hi", "topic": "TOKEN"}`: 200, "topic=TOKEN&message=hi": 200, `{"other":{"topic":"TOKEN"}}`: 404} {
+		if status, _ := r.send("POST", "/", "Content-Type: application/x-www-form-urlencoded", strings.NewReader(strings.ReplaceAll(body, "TOKEN", r.token))); status != want {
 			t.Errorf("%s: got %d, want %d", body, status, want)
 		}
 	}

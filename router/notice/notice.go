@@ -25,7 +25,7 @@ type Notice struct {
 	Alerts   *Alerts // set with Group; Text is then the first message that an empty room would get
 	Repeats  bool    // the sender repeats by itself what was no success, without a name for it
 	AsJSON   bool    // the sender takes only ntfy's JSON for a success; all others take "ok"
-	Topic    string  // ntfy's, from a body of JSON
+	Topic    string  // ntfy's, from JSON or a form
 }
 
 // ErrTooLarge is wrapped by the errors for a body that has too many parts or is nested too deeply.
@@ -63,7 +63,8 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 			return err
 		}
 	}
-	n.Topic = root.get("topic").str()
+	form := &value{kind: kindObject, items: c.fields}
+	n.Topic = cmp.Or(root.get("topic").str(), form.get("topic").str())
 	secrets := Secrets(req, n.Topic)
 	if n.Alerts = readAlerts(root, secrets); n.Alerts != nil {
 		n.Group, n.Text = hash(root.get("groupKey").str(), 8), n.Alerts.Plan(nil).Text
