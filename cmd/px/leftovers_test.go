@@ -19,7 +19,7 @@ import (
 // traceStore is a running cluster with the flags that name its storage.
 type traceStore struct {
 	t       *testing.T
-	members []*process
+	members []*process // a shard and a router
 	storage []string
 	dir     string // has the storage's files
 	open    func() (roomlog.Log, error)
@@ -41,11 +41,14 @@ func startTraceStore(t *testing.T, onNATS bool, export string) *traceStore {
 	if export != "" {
 		s.run(append(append([]string{"import"}, s.storage...), export)...)
 	}
-	s.members = []*process{start(t, append([]string{"up", "--shards", "1", "--no-client", "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0"}, s.storage...)...)}
+	s.members = []*process{
+		start(t, append([]string{"shard", "--name", "s1", "--gossip", "127.0.0.1:0"}, s.storage...)...),
+		start(t, append([]string{"router", "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0"}, s.storage...)...),
+	}
 	return s
 }
 
-func (s *traceStore) router() string { return s.members[0].addr("client") }
+func (s *traceStore) router() string { return s.members[1].addr("client") }
 
 func (s *traceStore) run(args ...string) string {
 	s.t.Helper()
@@ -69,7 +72,7 @@ func (s *traceStore) export(to string) string {
 // leaveTraces has ada write where deleting her messages does not reach: descriptions, reactions and a report.
 func leaveTraces(t *testing.T, router string) {
 	t.Helper()
-	ctx := t.Context()
+	ctx := patient(t)
 	ada, bob, mia := connectWithKey(t, "ada", newKey(t), router), connectWithKey(t, "bob", newKey(t), router), connectWithKey(t, "mia", newKey(t), router)
 	must := func(err error) {
 		t.Helper()
@@ -137,7 +140,6 @@ func TestCleanUpFindsDescriptionsReactionsAndReports(t *testing.T) {
 			if c.restores {
 				export := filepath.Join(t.TempDir(), "rooms.jsonl")
 				s.export(export)
-				s.members[0].kill()
 				s = startTraceStore(t, c.onNATS, export)
 			}
 			hers := s.people("export", "ada")

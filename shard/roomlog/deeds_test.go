@@ -1,0 +1,88 @@
+package roomlog_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/memlog"
+)
+
+// logWith returns a log whose partition 0 has one room. The first record is its creation.
+func logWith(t *testing.T, room string, records ...roomlog.Record) roomlog.Log {
+	t.Helper()
+	log := memlog.NewStore().Open()
+	for i := range records {
+		records[i].Room, records[i].Seq = room, uint64(i)
+	}
+	own, err := log.Acquire(t.Context(), 0, roomlog.Owner{}, roomlog.Owner{Boot: "b"})
+	if err == nil {
+		err = log.Append(t.Context(), 0, own.Epoch, records)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return log
+}
+
+func deedsOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found roomlog.Deeds) {
+	t.Helper()
+	if err := roomlog.FindDeeds(t.Context(), log, 0, func(name string) bool { return name == user }, since, func(d roomlog.Deeds) { found = d }); err != nil {
+		t.Fatal(err)
+	}
+	return found
+}
+
+func messageAt(user, text string, at time.Time) roomlog.Record {
+	return roomlog.Record{Kind: roomlog.KindMessage, User: user, Content: text, Time: at.UnixMilli()}
+}
+
+func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
+	now := time.Now()
+	since, old, unset, ahead := now.Add(-time.Minute), now.Add(-time.Hour), time.UnixMilli(9), now.AddDate(1, 0, 0)
+	log := logWith(t, "go", roomlog.Record{},
+		messageAt("eve", "1", ahead), messageAt("eve", "2", old), messageAt("eve", "3", now), messageAt("bob", "4", old),
+		messageAt("eve", "spam 5", now), messageAt("eve", "6", unset), messageAt("eve", "7", ahead), messageAt("eve", "8", now))
+	if got, want := deedsOf(t, log, "eve", since).Said, []uint64{8, 7, 6, 5, 3}; !slices.Equal(got, want) {
+		t.Errorf("raid clean-up finds %v, want %v", got, want)
+	}
+	found, err := log.Search(t.Context(), 0, "go", roomlog.Search{Text: "spam", Before: 9, Since: since.UnixMilli(), Limit: 9, MaxBytes: 999, Look: 99, For: time.Hour})
+	if err != nil || len(found.Records) != 1 {
+		t.Errorf("the search finds %v, %v; want #5", found.Records, err)
+	}
+}
+
+// TestAuthorsInAnExportOfAnEarlierVersion: such an export names no creator, and its import has the newest topic as the
+// first description.
+func TestAuthorsInAnExportOfAnEarlierVersion(t *testing.T) {
+	now := time.Now()
+	made := roomlog.Record{Kind: roomlog.KindSet, User: "ada", Time: now.UnixMilli(), Content: roomlog.SetContent(roomlog.MadeWords, comms.Fact{Key: "role.ada", Value: comms.RoleOwner})}
+	log := logWith(t, "go", roomlog.Record{Content: "ada's"}, made)
+	if d := deedsOf(t, log, "ada", now.Add(-time.Hour)); !d.Made || !d.Alone {
+		t.Errorf("of the creator: %+v", d)
+	}
+	if said, err := roomlog.FindSaid(t.Context(), log, 1, "ada", comms.Place{}); err != nil || len(said.Records) == 0 || said.Records[0].Content != "ada's" {
+		t.Errorf("her export has %+v, %v", said.Records, err)
+	}
+	log = logWith(t, "go", roomlog.Record{Content: "bob's"}, made, roomlog.Record{Kind: roomlog.KindTopic, User: "bob", Content: "bob's", Time: now.UnixMilli()})
+	if ada, bob := deedsOf(t, log, "ada", time.Time{}), deedsOf(t, log, "bob", time.Time{}); ada.Made || !bob.Made || bob.Alone {
+		t.Errorf("the copy of bob's topic: %+v of ada, %+v of bob", ada, bob)
+	}
+}
+
+func TestReportsThatQuoteAUser(t *testing.T) {
+	for text, want := range map[string]bool{
+		"report: #go 7, ada: text\nwhy":              true,
+		"report: #mia 2, mia: report: #go 7, ada: x": true,
+		"report: #go 7, adam: text":                  false,
+		"report: #go 7, bob: ada: text":              false,
+		"see report: #go 7, ada: text":               false,
+	} {
+		log := logWith(t, "bob+mia", roomlog.Record{}, messageAt("mia", text, time.Now()))
+		if got := len(deedsOf(t, log, "ada", time.Time{}).Reports) > 0; got != want {
+			t.Errorf("%q: got %v, want %v", text, got, want)
+		}
+	}
+}
