@@ -153,7 +153,7 @@ func alone(deeds []roomlog.Deeds) string {
 
 // sumOf says how much there is to undo.
 func sumOf(deeds []roomlog.Deeds) string {
-	said, rooms, reactions, invitations := 0, 0, 0, 0
+	said, rooms, reactions, invitations, reports := 0, 0, 0, 0, 0
 	for _, d := range deeds {
 		if d.Made {
 			said++
@@ -162,6 +162,11 @@ func sumOf(deeds []roomlog.Deeds) string {
 			rooms++
 		}
 		said, reactions, invitations = said+len(d.Said), reactions+len(d.Reactions), invitations+len(d.Invitations)
+		reports += len(d.Reports)
 	}
-	return fmt.Sprintf("%s in %s, %s, %s", count(said, "message"), count(rooms, "room"), count(reactions, "reaction"), count(invitations, "invitation"))
+	sum := fmt.Sprintf("%s in %s, %s, %s", count(said, "message"), count(rooms, "room"), count(reactions, "reaction"), count(invitations, "invitation"))
+	if reports > 0 {
+		sum += ", " + count(reports, "report") + " with copies of their text"
+	}
+	return sum
 }
