@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/timeline"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 )
@@ -74,14 +75,17 @@ func (u *undoing) eachRecent(ctx context.Context, partition int, visit func(*roo
 		if room.IsClosed() || comms.IsPrivate(room.Name) {
 			continue
 		}
+		recent := timeline.Recent[roomlog.Record]{Since: u.since.UnixMilli()}
 		for r, err := range roomlog.EachBack(ctx, u.log, partition, room.Name, comms.MaxSeq) {
 			if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 				return err
 			}
-			if err != nil || r.Time < u.since.UnixMilli() {
+			if err != nil || !recent.Look(r.Time, *r) {
 				break
 			}
-			visit(r)
+		}
+		for _, r := range recent.Found {
+			visit(&r)
 		}
 	}
 	return nil
