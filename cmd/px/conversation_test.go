@@ -168,7 +168,7 @@ func TestWhatIsReadOnOneIsReadOnAll(t *testing.T) {
 		}
 	}
 	screens[1].seeText("52 unread") // else the mention could come while the room is open
-	screens[1].keys("M-a")
+	screens[1].line("/join there")  // opens at the end, past the mention
 	screens[1].seeText("and on")
 	screens[0].see("the mention alone, which was on no screen", func(screen string) bool {
 		return !strings.Contains(screen, "unread") && strings.Contains(screen, "@1")

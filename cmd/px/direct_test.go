@@ -131,7 +131,7 @@ func TestDirectTellsNewsAlone(t *testing.T) {
 		w := term.client("ben", 80, 24, "--plain", "--router", router, "--user", "ben")
 		w.seeText("* you are in #general")
 		must(ada.Create(ctx, plans, ""), ada.Invite(ctx, "ben", plans))
-		w.seeText("* you are in #plans")
+		w.seeText("* also following #plans")
 		must(ada.Join(ctx, "ada+ben", nil), ada.Invite(ctx, "ben", "ada+ben"))
 		say(ada, "ada+ben", "a new word")
 		if screen := w.seeText("a new word"); strings.Contains(screen, "an old word") {
