@@ -6,25 +6,25 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// action is something that a key does on the chat page.
+// action is an operation that can be bound to a key on the chat page.
 type action struct {
-	name string     // by which the configuration knows it
-	keys []string   // by default; the configuration may bind others
-	does string     // as the help says it; empty: the help leaves it out
-	run  func(*app) // carries it out
+	name string   // identifier in the configuration file
+	keys []string // default bindings
+	does string   // help text; empty: not listed in the help
+	run  func(*app)
 }
 
-// forEditing is what most keys are for that people know from other programs. The help has them only if they are searched for.
+// forEditing is the help group of the standard line-editing keys. The help lists them only in search results.
 const forEditing = "Edit the line"
 
-// actionGroup has the actions for one purpose: one of state's, or forEditing.
+// actionGroup holds the actions of one help group. Its purpose is forEditing or a constant of package state.
 type actionGroup struct {
 	purpose string
 	actions []action
 }
 
-// actionGroups has the actions in the order of the help. The help, the bindings and the sample configuration know an
-// action from here alone.
+// actionGroups returns the actions in help order. It is the single source for the help, the bindings and the sample
+// configuration.
 func actionGroups() []actionGroup {
 	edits := func(change func(state.Input) state.Input) func(*app) {
 		return func(a *app) { a.edit(change) }
@@ -102,7 +102,7 @@ func actionGroups() []actionGroup {
 	}
 }
 
-// actions returns all actions, also those that open a room by its place.
+// actions returns all actions, including those that open a room by its position in the list.
 func actions() (all []action) {
 	for _, group := range actionGroups() {
 		all = append(all, group.actions...)
@@ -114,7 +114,8 @@ func actions() (all []action) {
 	return all
 }
 
-// completes returns an action that completes the word before the cursor. After a slash alone it lists the commands.
+// completeAction returns an action that completes the word before the cursor. After a lone slash it lists the
+// commands.
 func completes(by int) func(*app) {
 	return func(a *app) {
 		if a.st.Current().Draft.String() == "/" {

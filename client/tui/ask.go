@@ -14,32 +14,32 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file has the commands that ask the cluster, as the screen does them.
+// This file implements the full-screen client's commands that query the cluster.
 
 const (
-	maxListed = 2000             // rooms that are listed at once; a prefix finds the others
-	listAgain = 10 * time.Second // how old the list of all rooms may be when the palette opens
+	maxListed = 2000             // rooms per listing; a prefix finds the rest
+	listAgain = 10 * time.Second // age at which opening the palette refreshes the room list
 )
 
-// reaches reports whether somebody can answer a question about a room now: its shard or a
-// router. With room "" it takes a router.
+// canQuery reports whether the room's shard or a router is reachable. An empty room requires a router.
 func (a *app) reaches(room string) bool {
 	r := a.st.Room(room)
 	return a.session != nil && (a.st.Router.Up || r != nil && r.Joined && r.Link.State != client.LinkReconnecting)
 }
 
-// sayWhy says why a question has no answer. If the session was ended meanwhile, that was said.
+// showError shows a request's error as a notice. It ignores client.ErrClosed, since the end of the session has
+// already been reported.
 func (a *app) sayWhy(err error) {
 	if !errors.Is(err, client.ErrClosed) {
 		a.Say("%s", why(err))
 	}
 }
 
-// why says in words why a question has no answer.
+// errorText describes a request's error for the user.
 func why(err error) string {
 	var refused *client.RefusedError
 	switch late := errors.Is(err, context.DeadlineExceeded); {
-	case late && errors.As(err, &refused): // each try until then was refused
+	case late && errors.As(err, &refused): // every attempt before the deadline was rejected
 		return "not done yet: " + refused.Message
 	case late:
 		return "no answer from the cluster"
@@ -47,7 +47,7 @@ func why(err error) string {
 	return err.Error()
 }
 
-// orWhy returns what is to be done with an answer, or what says why there is none.
+// orShowError returns then if err is nil, and otherwise a function that shows err.
 func (a *app) orWhy(err error, then func()) func() {
 	if err != nil {
 		return func() { a.sayWhy(err) }
@@ -55,8 +55,8 @@ func (a *app) orWhy(err error, then func()) func() {
 	return then
 }
 
-// Create makes a room, and opens it unless the user has gone on meanwhile. One that is there already is
-// opened, too: not all rooms are known here.
+// Create creates a room and opens it, unless the user has pressed a key in the meantime. A room that already exists
+// is opened too, because the client does not know every room.
 func (a *app) Create(name, description string) bool {
 	if err := cmp.Or(comms.CheckRoomName(name), comms.CheckDescription(description)); err != nil {
 		return a.refuse("%v", err)
@@ -85,19 +85,19 @@ func (a *app) Create(name, description string) bool {
 	return true
 }
 
-// SetFact changes a fact about a room. If the user has no right to that, but runs the cluster, the user becomes an
-// operator first.
+// SetFact changes a room setting (a fact). If the user lacks permission but runs the cluster, it grants the user the
+// operator role and retries.
 func (a *app) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
 	s := a.session
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
-	takesOwner := !reacts && !(ofMessages && fact.Value != "") // an edit takes the author
+	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
 	setFact, within := setFact, answerWithin
 	if a.st.MayHaveParts(room, fact) {
 		setFact, within = rewrite, rewriteWithin
 	}
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
-	seen := isRole && a.st.HasSeen(room, user) // before a ban puts the user out
+	seen := isRole && a.st.HasSeen(room, user) // check now, before a ban removes the user
 	a.effects.askWithin(within, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		if takesOwner && a.becameOperator(ctx, s, err) {
@@ -114,7 +114,7 @@ func (a *app) SetFact(room string, fact comms.Fact, only string, then ...comms.F
 				a.keepEdit(room, fact)
 			case notice != "":
 				a.Say("%s", notice)
-			case isRole && fact.Value == comms.RoleBanned && room != a.st.Active: // what helps is for that room
+			case isRole && fact.Value == comms.RoleBanned && room != a.st.Active: // the hints below apply only to the active room
 			case isRole && fact.Value == comms.RoleBanned && !seen:
 				a.Say("%s was not seen here; /unban %s lifts the ban", user, user)
 			case isRole && fact.Value == comms.RoleBanned:
@@ -134,7 +134,7 @@ func (a *app) becameOperator(ctx context.Context, s *client.Session, err error, 
 		(refused.Code == comms.CodeNotAllowed || slices.Contains(codes, refused.Code)) && a.opts.BecomeOperator(ctx, s) == nil
 }
 
-// Report tells the owners of a room of a message there.
+// Report reports a message to the room's owners.
 func (a *app) Report(room string, seq uint64, why string) {
 	s := a.session
 	a.effects.ask(func(ctx context.Context) func() {
@@ -143,12 +143,12 @@ func (a *app) Report(room string, seq uint64, why string) {
 	})
 }
 
-// reported says who was told of a message.
+// reportNotice returns the notice that lists who received a report.
 func reported(told []string) string {
 	return strings.Join(told, ", ") + " knows of it; only you see that"
 }
 
-// Clean deletes what somebody has said lately.
+// Clean deletes a user's recent messages in a room.
 func (a *app) Clean(room, user string, lately time.Duration) {
 	s := a.session
 	a.effects.askWithin(rewriteWithin, func(ctx context.Context) func() {
@@ -160,7 +160,7 @@ func (a *app) Clean(room, user string, lately time.Duration) {
 	})
 }
 
-// clean deletes what somebody has said lately, and returns what is to be told of that.
+// deleteRecent deletes a user's recent messages in a room, and returns a notice about the result.
 func clean(ctx context.Context, s *client.Session, room, user string, lately time.Duration) (text string, err error) {
 	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))
 	if err != nil || len(seqs) == 0 {
@@ -169,7 +169,7 @@ func clean(ctx context.Context, s *client.Session, room, user string, lately tim
 	return fmt.Sprint(len(seqs), " deleted of what ", user, " has said"), s.Delete(ctx, room, seqs...)
 }
 
-// published says where everybody reads a room from now on.
+// publishNotice returns a notice with the address of a room's public web page.
 func published(ctx context.Context, s *client.Session, room string) string {
 	address, err := s.PageAddress(ctx, room)
 	if err != nil {
@@ -178,7 +178,8 @@ func published(ctx context.Context, s *client.Session, room string) string {
 	return "everybody reads it at " + address
 }
 
-// setFact changes facts about a room. With only, it does so if the user that the first names has that sanction.
+// setFact applies changes to a room's settings. If only is not empty, it requires the user named in the first change
+// to be under that sanction.
 func setFact(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error {
 	if only != "" {
 		facts, err := s.Facts(ctx, room)
@@ -196,7 +197,7 @@ func setFact(ctx context.Context, s *client.Session, room, only string, changes 
 	return nil
 }
 
-// Where tells which shard serves a room, in the room that is active now.
+// Where prints which shard serves a room. The result goes to the room that is active at the time of the call.
 func (a *app) Where(room string) {
 	s, active, label := a.session, a.st.Active, a.st.Label(room)
 	a.effects.ask(func(ctx context.Context) func() {
@@ -205,7 +206,7 @@ func (a *app) Where(room string) {
 	})
 }
 
-// whereIs asks which shard serves a room, which people see as label.
+// whereIs returns a sentence that names the shard serving a room. label is the room's display name.
 func whereIs(ctx context.Context, s *client.Session, room, label string) (text string, err error) {
 	at, err := s.Where(ctx, room)
 	if err != nil {
@@ -214,8 +215,8 @@ func whereIs(ctx context.Context, s *client.Session, room, label string) (text s
 	return fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch), nil
 }
 
-// List shows the rooms whose names begin with prefix in the palette: the known ones at
-// once, the others as they come.
+// List opens the palette on the rooms whose names begin with prefix. Known rooms appear immediately, and others once
+// they are fetched.
 func (a *app) List(prefix string) {
 	a.openPalette()
 	a.insert("#" + prefix)
@@ -226,8 +227,8 @@ func (a *app) List(prefix string) {
 	a.listRooms(prefix, true)
 }
 
-// listRooms adds the rooms whose names begin with prefix to the room list. If the user has
-// not asked for them, nothing is said.
+// listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
+// asked for the listing.
 func (a *app) listRooms(prefix string, asked bool) {
 	if prefix == "" {
 		a.roomsListed = a.opts.Now()
@@ -251,16 +252,15 @@ func (a *app) listRooms(prefix string, asked bool) {
 	})
 }
 
-// relist lists all rooms again if that is long ago: no server tells of rooms that others
-// make.
+// relist refreshes the room list if it is stale. Servers do not announce new rooms.
 func (a *app) relist() {
 	if a.session != nil && a.opts.Now().Sub(a.roomsListed) >= listAgain {
 		a.listRooms("", false)
 	}
 }
 
-// roomsNamed asks for the rooms whose names begin with prefix, at most maxListed and a
-// page, and reports whether there are more.
+// roomsWithPrefix fetches pages of the rooms whose names begin with prefix until it has maxListed, and reports
+// whether more exist.
 func roomsNamed(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, more bool, err error) {
 	q := comms.ListRooms{Prefix: prefix}
 	for more = true; more && len(rooms) < maxListed; {

@@ -11,18 +11,17 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file draws the messages alone over the whole screen, so that the terminal's own selection
-// gets what was written and nothing else: no names between the lines, and no breaks that nobody
-// has typed.
+// This file implements copy mode (state.OverlayBare), in which only messages fill the screen. The terminal's own
+// selection then copies the text as written, without a name column or added line breaks.
 
-// bareRow is one row of the messages alone.
+// copyRow is one screen row in copy mode.
 type bareRow struct {
 	text   string
-	head   bool // the row has the time and the author of what follows
-	goesOn bool // the next row has the rest of the same line
+	head   bool // the row shows the time and author of the following text
+	goesOn bool // the line continues in the next row
 }
 
-// bareRows lays the i-th line out in w columns. What is no message takes no row.
+// copyRows lays out the i-th line in w columns. It returns no rows for lines other than messages.
 func (a *app) bareRows(r *state.Room, i, w int) (rows []bareRow) {
 	l, shown := a.shownLine(r, i)
 	if l.Kind != comms.KindMessage || !shown {
@@ -34,7 +33,7 @@ func (a *app) bareRows(r *state.Room, i, w int) (rows []bareRow) {
 	for line := range strings.SplitSeq(Clean(r.Whole(l).Text()), "\n") {
 		from, at, used := 0, 0, 0
 		for cluster, columns := range clusters(line) {
-			if used+columns > w && used > 0 { // the terminal would break it here, too
+			if used+columns > w && used > 0 { // the terminal would wrap here too
 				rows = append(rows, bareRow{text: line[from:at], goesOn: true})
 				from, used = at, 0
 			}
@@ -45,7 +44,6 @@ func (a *app) bareRows(r *state.Room, i, w int) (rows []bareRow) {
 	return rows
 }
 
-// drawBare draws the messages alone.
 func (a *app) drawBare(w, h int) {
 	a.drawn.height, a.drawn.bare = h, make([]bareRow, h)
 	r := a.fillScreen(a.st.Current())
@@ -69,10 +67,9 @@ func (a *app) drawBare(w, h int) {
 	a.st = a.st.Shown(a.drawn.records)
 }
 
-// joinRows writes lines once more, each in one piece, whatever rows it takes. The terminal breaks
-// them itself then, and knows that they are one: a long link is selected as a whole. Lines with
-// clusters of several characters stay as they are: a terminal may draw these wider than they are
-// counted.
+// rewriteWrappedRows writes each line again in one piece, so that the terminal wraps it and treats it as one line: a
+// long link can then be selected whole. It skips lines with multi-rune grapheme clusters, which a terminal may draw
+// wider than measured.
 func (a *app) joinRows(w int) {
 	var b strings.Builder
 	for y := 0; y < len(a.drawn.bare); y++ {
@@ -86,9 +83,9 @@ func (a *app) joinRows(w int) {
 		}
 		fmt.Fprintf(&b, "\x1b[%d;1H%s", from+1, text)
 		if textWidth(last) < w {
-			b.WriteString("\x1b[K") // nothing more was written there, not even blanks
+			b.WriteString("\x1b[K") // erase the rest of the row, so that no padding is copied
 		}
 	}
-	// The cursor and the colours are saved, and lines may break at the edge of the screen meanwhile.
+	// Save the cursor and colours, and enable automatic wrapping for this write.
 	a.writeTTY("\x1b7\x1b[m\x1b[?7h" + b.String() + "\x1b[?7l\x1b8")
 }

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// chooseNext chooses the message above the chosen one, or with by 1 the one below it. If none is
-// chosen, it begins with the lowest one on the screen.
+// selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
+// starts at the lowest message on the screen.
 func (a *app) chooseNext(by int) {
 	r := a.st.Current()
 	at := a.indexOfChosen(r.Lines)
@@ -24,7 +24,7 @@ func (a *app) chooseNext(by int) {
 	if at < 0 {
 		at = len(r.Lines) - r.Scroll
 	}
-	for at += by; at >= 0 && at < len(r.Lines) && !a.isChoosable(r.Lines[at]); at += by { // past what is no message
+	for at += by; at >= 0 && at < len(r.Lines) && !a.isChoosable(r.Lines[at]); at += by { // skip lines that cannot be selected
 	}
 	switch {
 	case at >= len(r.Lines): // below the newest
@@ -35,8 +35,8 @@ func (a *app) chooseNext(by int) {
 	}
 }
 
-// choose chooses the message with a sequence, 0 for none. A command that deletes the one chosen before, or begins to
-// react to it, leaves the line, since the next key would carry it out.
+// selectMessage selects the message with a sequence number; 0 clears the selection. It removes a pending delete or
+// react command for the previous selection from the input line, since the next key would run it.
 func (a *app) choose(seq uint64) {
 	if seq != a.st.Chosen && (a.deletesChosen() || a.reactsToChosen()) {
 		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set("") })
@@ -47,27 +47,26 @@ func (a *app) choose(seq uint64) {
 	a.st.Chosen = seq
 }
 
-// deletesChosen reports whether the line has the command that deletes the chosen message.
+// draftDeletesSelected reports whether the input line holds the command that deletes the selected message.
 func (a *app) deletesChosen() bool {
 	return a.st.Chosen != 0 && a.st.Current().Draft.String() == deletion(a.st.Chosen)
 }
 
-// deletion returns the command that deletes a message.
+// deleteCommand returns the command that deletes a message.
 func deletion(seq uint64) string { return fmt.Sprintf("/delete #%d", seq) }
 
-// indexOfChosen returns the index of the chosen message among some lines, -1 if it is not there.
+// indexOfSelected returns the index of the selected message in lines, or -1.
 func (a *app) indexOfChosen(lines []state.Line) int {
 	return slices.IndexFunc(lines, func(l state.Line) bool { return l.Seq != 0 && l.Seq == a.st.Chosen })
 }
 
-// scrollToChosen scrolls by rows, up with 1 and down with -1, until the chosen message begins on
-// the screen.
+// scrollToSelected scrolls row by row (up for 1, down for -1) until the start of the selected message is visible.
 func (a *app) scrollToChosen(by int) {
 	for range 2 * a.drawn.height {
 		before := a.st.Current()
 		rows := a.visibleRows(before, a.drawn.columns, a.drawn.height)
 		rows = rows[max(0, len(rows)-a.drawn.height):]
-		if slices.ContainsFunc(rows[min(1, len(rows)):], func(one row) bool { return one.begins == a.st.Chosen }) { // the first row may say what is above
+		if slices.ContainsFunc(rows[min(1, len(rows)):], func(one row) bool { return one.begins == a.st.Chosen }) { // the first row may be replaced by a header
 			return
 		}
 		a.scrollRows(by)
@@ -77,15 +76,15 @@ func (a *app) scrollToChosen(by int) {
 	}
 }
 
-// offersChosen reports whether keys do something to the chosen message: they do while the line
-// that is written is empty.
+// actionableSelection returns the selected message, and reports whether keys act on it. They do while the input line
+// is blank and no overlay is open.
 func (a *app) offersChosen() (l state.Line, offers bool) {
 	l, ok := a.st.ChosenMessage()
 	return l, ok && a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && comms.IsBlank(a.st.Current().Draft.String())
 }
 
-// askRole asks whether the user owns the open room, once somebody else's message is chosen there:
-// owners can delete it.
+// fetchRole checks whether the user owns the active room once another user's message is selected, because owners can
+// delete it.
 func (a *app) askRole() {
 	r, s := a.st.Current(), a.session
 	if l, ok := a.st.ChosenMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
@@ -94,7 +93,7 @@ func (a *app) askRole() {
 	setRole := func(role string) {
 		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Role = state.Role{Name: role, Asked: true} })
 	}
-	setRole("") // so that it is asked once
+	setRole("") // prevent repeated requests
 	a.effects.start(func(ctx context.Context) func() {
 		facts, err := s.Facts(ctx, r.Name)
 		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
@@ -106,8 +105,8 @@ func (a *app) askRole() {
 	})
 }
 
-// takeChosen opens the chosen message if it is folded. Else it puts the command into the line that edits the
-// message, or answers somebody else's.
+// activateSelected expands the selected message if it is folded. Otherwise it fills the input line with the command
+// to edit the message or, if it cannot be edited, to reply to it.
 func (a *app) takeChosen() {
 	switch l, offers := a.offersChosen(); {
 	case offers && a.isFolded(l):
@@ -119,8 +118,8 @@ func (a *app) takeChosen() {
 	}
 }
 
-// deleteRight deletes to the right of the cursor. In an empty line it puts the command there that
-// deletes the chosen message.
+// deleteRight deletes the character right of the cursor. In an empty line, it inserts the command that deletes the
+// selected message.
 func (a *app) deleteRight() {
 	if l, offers := a.offersChosen(); offers {
 		a.putCommand("%s", deletion(l.Seq))
@@ -129,16 +128,16 @@ func (a *app) deleteRight() {
 	a.edit(func(in state.Input) state.Input { return in.Delete(1) })
 }
 
-// putCommand puts a command into the line. It names its message, so that it stays right whatever
-// happens before it is sent.
+// putCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if the
+// selection changes before they are sent.
 func (a *app) putCommand(format string, args ...any) {
 	a.edit(func(in state.Input) state.Input { return in.Command(fmt.Sprintf(format, args...)) })
 }
 
-// letGo ends the choice. The command that it has put into the line goes, too, since the next Enter
-// would carry it out. What was written for an answer stays.
+// clearSelection clears the selection and removes its command from the input line, since the next Enter would run it.
+// The text of a reply is kept.
 func (a *app) letGo() {
-	line, _ := state.Parse(a.st.Current().Draft.String()) // what is no command has no Args
+	line, _ := state.Parse(a.st.Current().Draft.String()) // Args is empty for anything but a command
 	number, text, _ := strings.Cut(line.Args, " ")
 	switch {
 	case a.st.Chosen == 0 || number != fmt.Sprintf("#%d", a.st.Chosen):
@@ -150,8 +149,8 @@ func (a *app) letGo() {
 	a.choose(0)
 }
 
-// chosenHint tells what can be done with the chosen message, in width columns. The least of it is left out if there is
-// no room for all.
+// selectionHint lists the keys that act on the selected message. It omits the least important ones to fit width
+// columns.
 func (a *app) chosenHint(width int) string {
 	hint, ignores := "", ""
 	l, offers := a.offersChosen()
@@ -187,8 +186,8 @@ func (a *app) chosenHint(width int) string {
 	return strings.TrimPrefix(hint, " · ")
 }
 
-// Copy puts messages into the terminal's clipboard, as they were written: the chosen one, or as
-// many as count says, up to the lowest that is shown.
+// Copy copies the source text of count messages (one by default) to the terminal's clipboard, ending at the selected
+// message or else the lowest visible one.
 func (a *app) Copy(count string) bool {
 	n, err := strconv.Atoi(cmp.Or(count, "1"))
 	if err != nil || n < 1 {
@@ -221,8 +220,8 @@ func (a *app) Copy(count string) bool {
 	return true
 }
 
-// written is a message for the clipboard: with its tabs, and without what could control the
-// program that it is pasted into.
+// clipboardText removes the characters that could control the program into which text is pasted. It keeps tabs and
+// newlines.
 func written(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r != '\n' && r != '\t' && markup.Hidden(r) {

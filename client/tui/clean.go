@@ -10,17 +10,17 @@ import (
 // Clean makes a text from the network safe for the terminal: see markup.Clean.
 func Clean(s string) string { return markup.Clean(s) }
 
-// oneLine is Clean for names, topics and notices.
+// oneLine sanitizes s and replaces its newlines with spaces, for names, topics and notices.
 func oneLine(s string) string { return strings.ReplaceAll(Clean(s), "\n", " ") }
 
-// Signed returns a message, cleaned, with its time and author before each line: a second
-// line cannot pass for the message of somebody else.
+// Signed sanitizes a message and prefixes every line with its time and author, so that a continuation line cannot
+// impersonate another user.
 func Signed(at time.Time, user, text string) string {
 	return signedAfter(at.Format("15:04 "), user, text)
 }
 
-// signedAfter is Signed with another text in the place of the time. An action, as by /me,
-// reads as on the screen.
+// formatWithPrefix is like Signed, with before in place of the time. It formats a /me action as the full-screen
+// client does.
 func signedAfter(before, user, text string) string {
 	name, text := oneLine(user), Clean(text)
 	author := before + name + ": "

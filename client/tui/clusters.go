@@ -6,9 +6,8 @@ import (
 	"github.com/rivo/uniseg"
 )
 
-// clusters returns the grapheme clusters of a text, which people take for characters, and how many
-// columns each has. Nearly all are ASCII, and need no look into the tables of Unicode: that would take
-// most of the time of a drawing.
+// clusters iterates over the grapheme clusters (user-perceived characters) of text and their widths in columns. ASCII
+// bypasses the Unicode tables, which would otherwise dominate drawing time.
 func clusters(text string) iter.Seq2[string, int] {
 	return func(yield func(cluster string, columns int) bool) {
 		for len(text) > 0 {
@@ -24,13 +23,13 @@ func clusters(text string) iter.Seq2[string, int] {
 	}
 }
 
-// beginsPlain reports whether the first character of a text is printable ASCII and a cluster of its
-// own: no ASCII character joins the one before it, but a mark after it may.
+// startsWithASCII reports whether text starts with a printable ASCII character that is a complete cluster. A
+// following ASCII character never combines with it, but other characters may.
 func beginsPlain(text string) bool {
 	return text[0] >= ' ' && text[0] <= '~' && (len(text) == 1 || text[1] < 0x80)
 }
 
-// textWidth returns how many columns a text has.
+// textWidth returns the width of text in columns.
 func textWidth(text string) (width int) {
 	for _, columns := range clusters(text) {
 		width += columns

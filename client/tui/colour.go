@@ -9,19 +9,19 @@ import (
 
 const (
 	maxNameColours = 20  // more cannot be told apart
-	minDifference  = 130 // between two colours of names: see difference
+	minDifference  = 130 // between any two name colours; see difference
 )
 
-// nameColours returns colours for people's names out of a terminal's 256: no greys and nothing
-// glaring, only what can be read on a background, each as different as can be from those
-// before it. If the background is not known, they can be read on black and on white.
+// nameColours picks username colours from the 256-colour palette. They are neither grey nor glaring, are legible on
+// the background, and each is as far as possible from the earlier ones. For an unknown background they are legible on
+// both black and white.
 func nameColours(background tcell.Color) (list []tcell.Color) {
-	backgrounds, readable := []tcell.Color{background}, 4.5 // the contrast that WCAG asks for
+	backgrounds, readable := []tcell.Color{background}, 4.5 // the contrast that WCAG requires
 	if background == tcell.ColorDefault {
-		backgrounds, readable = []tcell.Color{tcell.ColorBlack, tcell.ColorWhite}, 3.2 // no colour has 4.6 to both
+		backgrounds, readable = []tcell.Color{tcell.ColorBlack, tcell.ColorWhite}, 3.2 // no colour reaches 4.6 against both
 	}
 	var fit []tcell.Color
-	for n := 16; n < 232; n++ { // the first 16 are the owner's, the last are greys
+	for n := 16; n < 232; n++ { // 0-15 are user-configurable, and 232-255 are greys
 		c := tcell.PaletteColor(n)
 		r, g, b := c.RGB()
 		ok := between(80, max(r, g, b)-min(r, g, b), 180)
@@ -32,7 +32,7 @@ func nameColours(background tcell.Color) (list []tcell.Color) {
 			fit = append(fit, c)
 		}
 	}
-	differs := make([]float64, len(fit)) // how much each differs from the most similar one in list
+	differs := make([]float64, len(fit)) // distance from each candidate to the nearest colour in list
 	for i := range fit {
 		differs[i] = math.Inf(1)
 	}
@@ -49,11 +49,10 @@ func nameColours(background tcell.Color) (list []tcell.Color) {
 	return list
 }
 
-// between reports whether a value lies between two others, or is one of them.
+// between reports whether low <= value <= high.
 func between(low, value, high int32) bool { return low <= value && value <= high }
 
-// difference is about how different two colours look: 0 to 765. It weighs their parts as the
-// eye does.
+// difference approximates the perceptual distance between two colours, from 0 to 765.
 func difference(a, b tcell.Color) float64 {
 	r1, g1, b1 := a.RGB()
 	r2, g2, b2 := b.RGB()

@@ -1,26 +1,24 @@
 package tui
 
 const (
-	narrow  = 80 // columns of the screen below which there is no room list
-	margins = 3  // blanks in a row of the conversation: before the name, before and after the text
+	narrow  = 80 // screen width below which the room list is hidden
+	margins = 3  // padding in a message row: before the name, and around the text
 
-	minRooms, maxRooms = 13, 30 // of the room list, with its line
-	minSide, maxSide   = 16, 40 // of the pane at the right, with its line
-	minNames, maxNames = 8, 19  // of the names; the least is enough for most, so that the text seldom moves
+	minRooms, maxRooms = 13, 30 // width of the room list, including its border
+	minSide, maxSide   = 16, 40 // width of the right pane, including its border
+	minNames, maxNames = 8, 19  // width of the name column; the minimum fits most names, so text rarely shifts
 
-	enoughText = 90 // columns of the text from which on the pane at the right may take some
+	enoughText = 90 // text width above which the right pane may take space
 )
 
-// columns says how many columns the parts of the chat page have, from the left to the right. A pane that is not
-// shown has none.
+// columns holds the widths of the chat page's parts, from left to right. A hidden pane has width 0.
 type columns struct{ rooms, names, text, side int }
 
-// textBegin returns the column of the screen in which the text begins.
+// textBegin returns the screen column at which message text begins.
 func (c columns) textBegin() int { return c.rooms + 1 + c.names + 1 }
 
-// layoutColumns shares out a screen of w columns. The text has seven tenths of what is beside the room list, or
-// more, and never fewer columns than on a narrower screen. Where it would have fewer on a wider one, since
-// a pane comes, some stay empty.
+// layoutColumns divides a screen of w columns. The text gets at least 70% of the space beside the room list, and
+// never shrinks as the screen grows: where a pane would appear on a wider screen, some columns stay empty.
 func (a *app) layoutColumns(w int) (c columns) {
 	if w >= narrow && !a.st.HideRooms {
 		c.rooms = minRooms
@@ -28,7 +26,7 @@ func (a *app) layoutColumns(w int) (c columns) {
 			c.rooms = max(minRooms, min(a.longestRoom(), most))
 		}
 	}
-	// The names get a column where the room list gets none, so that the text loses none.
+	// The name column and the room list grow at different screen widths, so that the text never shrinks.
 	c.names = max(minNames, min(a.looksOf(a.st.Active).width, maxNames, minNames+(w-narrow+2)/4))
 	c.names = min(c.names, w/5)
 	beside := w - c.rooms
@@ -45,7 +43,7 @@ func (a *app) layoutColumns(w int) (c columns) {
 	return c
 }
 
-// longestRoom returns how many columns the room list needs to show all of its rows.
+// longestRoom returns the width that the room list needs to show every row in full.
 func (a *app) longestRoom() (longest int) {
 	mine := a.st.Mine()
 	if len(mine) < len(a.st.Rooms) || len(mine) > a.canvas.height-minCounted {
@@ -57,7 +55,7 @@ func (a *app) longestRoom() (longest int) {
 	return longest + margins
 }
 
-// hide hides a pane or shows it again, if the screen is wide enough for it.
+// togglePane hides or shows a pane. If the screen is too narrow for the pane, it shows a notice instead.
 func (a *app) hide(hidden *bool, pane func(columns) int) {
 	was, needed := *hidden, a.canvas.width
 	for *hidden = false; pane(a.layoutColumns(needed)) == 0; needed++ {

@@ -9,10 +9,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file makes app a state.Screen: what commands do on the screen. Those that ask
-// the cluster are in ask.go, /goto in find.go, /search in search.go.
+// This file implements posting and the other basic methods of state.Screen for app. Commands that query the cluster
+// are in queries.go, /goto is in goto.go, and /search is in search.go.
 
-// send sends the draft or carries out its command. What cannot be done stays in the line.
+// send posts the draft or runs its command. Rejected input stays in the line.
 func (a *app) send() {
 	r := a.st.Current()
 	if comms.IsBlank(r.Draft.String()) {
@@ -20,7 +20,7 @@ func (a *app) send() {
 		return
 	}
 	if line := r.Draft.String(); state.Run(a, line) {
-		if !a.quitting.wanted { // to go on is no answer to "quit again to confirm"
+		if !a.quitting.wanted { // any other input cancels the quit confirmation
 			a.quitting.askedAt = time.Time{}
 		}
 		if a.opened {
@@ -31,18 +31,18 @@ func (a *app) send() {
 			a.st = a.st.Remember(line)
 		}
 		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Draft = r.Draft.Set("") })
-		a.disk.savedAt = time.Time{} // saved right after this key: after a crash, nothing is carried out again with the next Enter
+		a.disk.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
 	}
 }
 
-// State returns the picture.
+// State returns the client's state.
 func (a *app) State() state.State { return a.st }
 
-// Change changes the picture.
+// Change replaces the client's state with the result of change.
 func (a *app) Change(change func(state.State) state.State) { a.st = change(a.st) }
 
-// Has is about connections alone. Without one, a question would be answered once there is
-// one again, when nobody thinks of it any more.
+// Has reports whether the connection that a command needs is up. Without this check, a response would arrive after a
+// reconnect, when the user no longer expects it.
 func (a *app) Has(need state.Need, room string) bool {
 	switch need {
 	case state.NeedsSession:
@@ -55,10 +55,11 @@ func (a *app) Has(need state.Need, room string) bool {
 	return true
 }
 
-// Tell answers at the end of the active room.
+// Tell prints a command's output at the end of the active room.
 func (a *app) Tell(text string) { a.tellIn(a.st.Active, text) }
 
-// tellIn adds a line to a room that only this user sees. If the user was put out of the room meanwhile, it is a notice.
+// printIn appends a local-only line to a room. If the user has since been removed from the room, it shows a notice
+// instead.
 func (a *app) tellIn(room, text string) {
 	if a.st.Room(room) == nil {
 		a.Say("%s", text)
@@ -68,8 +69,7 @@ func (a *app) tellIn(room, text string) {
 	a.viewChanged()
 }
 
-// Post posts a new record. If it is for the active room, its end is shown, where the
-// record appears.
+// Post posts a new record. If the record is for the active room, it scrolls to the end, where the record appears.
 func (a *app) Post(p client.Pending) bool {
 	if !a.post(p) {
 		return false
@@ -79,9 +79,9 @@ func (a *app) Post(p client.Pending) bool {
 		return true
 	}
 	a.st = a.st.Update(p.Room, func(r *state.Room) {
-		r.LeftUnread = false // who speaks there has come back
+		r.LeftUnread = false // posting clears a manual unread mark
 		if r.ToEnd(); r.Unread() == 0 {
-			r.New = 0 // the line "new" goes with the answer, unless it stands above what appears now
+			r.New = 0 // replying removes the "new" divider, unless unread messages remain
 		}
 	})
 	a.st.Search = ""
@@ -89,8 +89,8 @@ func (a *app) Post(p client.Pending) bool {
 	return true
 }
 
-// post posts a new record: now, or once its room is joined. Until it is acknowledged it
-// is kept on disk and shown with its mark.
+// post posts a new record, or queues it until its room is joined. The record is saved and shown with a delivery mark
+// until it is acknowledged.
 func (a *app) post(p client.Pending) bool {
 	if a.refusesLeft(p.Room) {
 		return false
@@ -98,7 +98,7 @@ func (a *app) post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return a.refuse("%v", err)
 	}
-	a.disk.savedAt = time.Time{} // saved right after this key
+	a.disk.savedAt = time.Time{} // save immediately
 	if len(p.Content) > comms.MaxContent {
 		return a.postParts(p)
 	}
@@ -116,7 +116,7 @@ func (a *app) post(p client.Pending) bool {
 	return true
 }
 
-// postParts is post for a message that is longer than a record of the room.
+// postParts posts a message that is too long for one record as several parts.
 func (a *app) postParts(p client.Pending) bool {
 	p.ID = a.ids.Next()
 	parts, err := p.Parts()
@@ -130,7 +130,7 @@ func (a *app) postParts(p client.Pending) bool {
 	return true
 }
 
-// Retry posts what has failed in the active room.
+// Retry resends the failed messages of the active room.
 func (a *app) Retry() bool {
 	room := a.st.Active
 	if a.refusesLeft(room) {
@@ -141,7 +141,7 @@ func (a *app) Retry() bool {
 		a.Say("no message has failed here")
 	}
 	for _, l := range failed {
-		if l.Unsure || l.IsPart() { // whose id tells what it belongs to
+		if l.Unsure || l.IsPart() { // a part's ID identifies its message
 			a.postAgain(room, l)
 		} else {
 			p := l.Pending(room)
@@ -152,15 +152,15 @@ func (a *app) Retry() bool {
 	return true
 }
 
-// postAgain posts a record that has failed and may be stored all the same: under its
-// old id, so that it is not stored twice.
+// postAgain resends a failed record that may have been stored anyway. It reuses the ID, which makes the retry
+// idempotent.
 func (a *app) postAgain(room string, l state.Line) {
-	a.disk.savedAt = time.Time{} // as in post
+	a.disk.savedAt = time.Time{} // save immediately
 	a.st = a.st.Requeue(room, l)
 	a.postQueued(room)
 }
 
-// postQueued gives the session what waits in a room, now or once the room is joined.
+// postQueued submits a room's queued records to the session, joining the room first if necessary.
 func (a *app) postQueued(room string) {
 	if r := a.st.Room(room); a.session != nil && r.In() && !r.Joining {
 		a.submit(room)
@@ -169,14 +169,14 @@ func (a *app) postQueued(room string) {
 	}
 }
 
-// Leave leaves a room for the user.
+// Leave leaves a room at the user's request.
 func (a *app) Leave(room string) {
 	a.roomCommand = roomCommand{room, a.attention.keys}
 	a.leaveRoom(room)
 }
 
-// leaveRoom leaves a room. The state has it left at once, since the next line may join it
-// again before the event Left.
+// leaveRoom leaves a room. It updates the state immediately, because the next command may rejoin the room before the
+// Left event arrives.
 func (a *app) leaveRoom(room string) {
 	switch err := a.session.Leave(a.effects.ctx, room); {
 	case errors.Is(err, client.ErrNotJoined):
@@ -188,5 +188,5 @@ func (a *app) leaveRoom(room string) {
 	}
 }
 
-// Quit ends the program, unless it has to be confirmed: see ends.
+// Quit requests the program to exit, which may need confirmation; see shouldQuit.
 func (a *app) Quit() { a.quitting.wanted = true }

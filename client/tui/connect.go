@@ -17,7 +17,7 @@ func (a *app) connectKey(e *tcell.EventKey) {
 	case key == tcell.KeyEscape, key == tcell.KeyCtrlC:
 		a.Quit()
 	case a.asksToQuit():
-		a.st.Notice = "" // the key answers that question, and no other
+		a.st.Notice = "" // the key only dismisses the quit prompt
 	case c.Known != "":
 		if key == tcell.KeyRune && strings.ContainsRune("yYnN", e.Rune()) {
 			a.isKnown(strings.ContainsRune("yY", e.Rune()))
@@ -35,8 +35,7 @@ func (a *app) connectKey(e *tcell.EventKey) {
 	}
 }
 
-// editsLine reports whether an action changes one line, or moves in it, and does nothing
-// else.
+// editsLine reports whether an action only edits a single line or moves its cursor.
 func editsLine(action string) bool {
 	return slices.Contains([]string{
 		"left", "right", "word-left", "word-right", "line-start", "line-end", "delete-left", "delete-right",
@@ -44,8 +43,8 @@ func editsLine(action string) bool {
 	}, action)
 }
 
-// editField changes the field that the cursor is in. That ends a login with the old text. What is
-// known of the old name says nothing about another.
+// editField edits the focused field. A change cancels any login in progress and discards the key that was found for
+// the old name.
 func (a *app) editField(change func(state.Input) state.Input) {
 	c := &a.st.Connect
 	field := c.Input()
@@ -60,8 +59,8 @@ func (a *app) editField(change func(state.Input) state.Input) {
 	a.login.knownKey = nil
 }
 
-// connectFields returns how many fields the connect page has. The client of px up is at its own server, and whoever is at
-// Options.Terminal must not make this process dial what they type.
+// connectFields returns the number of fields on the connect page. The server field is omitted for px up, which uses
+// its own server, and for remote users, who must not make this process dial arbitrary addresses.
 func (a *app) connectFields() int {
 	if a.opts.Serves || a.opts.Terminal != nil {
 		return state.FieldName + 1
@@ -71,15 +70,14 @@ func (a *app) connectFields() int {
 
 // connectRow is one row of the connect page.
 type connectRow struct {
-	style tcell.Style // of the text
-	text  string      // of a row without a field
-	field int         // of the connect page, plus 1; 0: the row is text
-	spare int         // in a low window, rows with 1 are left out first, then those with 2; 0: never
+	style tcell.Style
+	text  string // used if field is 0
+	field int    // field index plus 1; 0: a text row
+	spare int    // in a short window, rows with 1 are dropped first, then those with 2; 0: never
 }
 
-// drawConnect draws the connect page.
 func (a *app) drawConnect(w, h int) {
-	labels, fields := 3, 12 // the columns where they begin
+	labels, fields := 3, 12 // starting columns
 	if w < 30 {
 		labels, fields = 0, 7
 	}
@@ -147,7 +145,7 @@ func (a *app) connectRows(width int) []connectRow {
 	return rows
 }
 
-// leaveOut leaves out rows that can be spared until at most h are left. Of a text it leaves out all rows.
+// dropOptionalRows removes optional rows until at most h remain. A wrapped text is removed as a whole.
 func leaveOut(rows []connectRow, h int) []connectRow {
 	for spare := 1; spare <= 2; spare++ {
 		for i := 0; i < len(rows) && len(rows) > h; {
@@ -164,8 +162,8 @@ func leaveOut(rows []connectRow, h int) []connectRow {
 	return rows
 }
 
-// window returns the part of a line that fits into width columns, and the cursor's column
-// in it. If the line is too long, it begins so late that the cursor is in sight.
+// window returns the visible part of an input line that is width columns wide, and the cursor's column in it. A long
+// line is scrolled to keep the cursor visible.
 func window(in state.Input, width int) (text string, cursor int) {
 	text, before := oneLine(in.String()), oneLine(in.Before())
 	cursor = textWidth(before)

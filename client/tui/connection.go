@@ -8,17 +8,17 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// connection is what the screen library reads and writes of a Terminal.
+// remoteTTY implements tcell.Tty over a remote user's connection.
 type connection struct {
 	io.ReadWriter
-	input   chan []byte   // what was read; closed at the end of the connection
-	rest    []byte        // what was taken from input, and Read has not returned yet
-	stopped chan struct{} // closed once the library wants to read no more
-	stop    func()        // closes it
+	input   chan []byte   // data read from the connection; closed when the connection ends
+	rest    []byte        // data received from input that Read has not yet returned
+	stopped chan struct{} // closed when tcell stops reading
+	stop    func()        // closes stopped
 
 	mu      sync.Mutex
 	size    tcell.WindowSize
-	resized func() // is to be called when size has changed; nil: nothing is
+	resized func() // called when size changes; may be nil
 }
 
 func newConnection(conn io.ReadWriter) *connection {
@@ -27,7 +27,8 @@ func newConnection(conn io.ReadWriter) *connection {
 	return c
 }
 
-// Start begins to read. Nothing can end a read of a connection but its end, so the goroutine may stay until then.
+// Start starts the reading goroutine. A blocked read cannot be interrupted, so the goroutine may live until the
+// connection ends.
 func (c *connection) Start() error {
 	go func() {
 		defer close(c.input)
@@ -49,7 +50,7 @@ func (c *connection) Start() error {
 	return nil
 }
 
-// Read implements io.Reader. It returns nothing once the library wants to read no more.
+// Read implements io.Reader. After Drain, it returns 0, nil instead of blocking.
 func (c *connection) Read(b []byte) (int, error) {
 	if len(c.rest) == 0 {
 		select {
@@ -67,7 +68,7 @@ func (c *connection) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// more waits for input, and reports whether there is some within a time.
+// waitForInput reports whether input is available before the timeout.
 func (c *connection) more(within time.Duration) bool {
 	if len(c.rest) == 0 {
 		select {
@@ -79,7 +80,7 @@ func (c *connection) more(within time.Duration) bool {
 	return len(c.rest) > 0
 }
 
-// Drain has Read return.
+// Drain unblocks Read.
 func (c *connection) Drain() error {
 	c.stop()
 	return nil
@@ -88,7 +89,7 @@ func (c *connection) Drain() error {
 // Stop does nothing: the terminal belongs to the client until the connection ends.
 func (c *connection) Stop() error { return nil }
 
-// Close leaves the connection open: whoever has made it says goodbye.
+// Close leaves the connection open for its owner to close.
 func (c *connection) Close() error { return nil }
 
 func (c *connection) NotifyResize(resized func()) {

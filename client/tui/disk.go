@@ -15,42 +15,42 @@ import (
 )
 
 const (
-	saveEvery     = 2 * time.Second  // at most
-	cacheEvery    = 30 * time.Second // at most, for each room
-	cachedRecords = 200              // of a room
+	saveEvery     = 2 * time.Second  // minimum interval between saves
+	cacheEvery    = 30 * time.Second // minimum interval between cache writes for one room
+	cachedRecords = 200              // records cached per room
 )
 
-// saver is where the state is saved for the next start.
+// saver stores the state between runs.
 type saver interface {
 	Load() (state.Saved, error)
 	Save(state.Saved) error
 }
 
-// disk is where the state is saved, and what of it is saved already.
+// persistence tracks where the state is saved and what has been saved.
 type disk struct {
-	saver   saver            // profile or visit; nil: nothing is open, or the user is a guest
-	profile *profile.Profile // on this computer, with a cache of rooms; nil: it is not the user's
-	visit   *lastVisit       // in the cluster; nil: the computer is the user's
-	name    string           // of the profile, user@place: see profile.Place
-	blocked error            // why nothing can be saved in the profile; nil: it can
-	refused string           // the profile, if routers refuse its user's name; empty: they do not
-	lost    error            // what could not be saved in a profile that was open before
-	kept    state.Saved      // what the profile has, as far as this client knows
+	saver   saver            // profile or remote; nil: neither is open, or the user is a guest
+	profile *profile.Profile // local storage, including the room cache; nil for remote users
+	visit   *lastVisit       // storage in the cluster; nil for local users
+	name    string           // profile name, user@place; see profile.Place
+	blocked error            // why the profile is not writable; nil if it is
+	refused string           // name of the profile whose username the routers reject; empty if none
+	lost    error            // errors from saving previously open profiles
+	kept    state.Saved      // the state last loaded or saved
 
-	savedAt   time.Time             // when the state was saved last; zero: it is saved right after this key
-	savedText string                // what was saved last, to see whether anything has changed
-	failure   string                // why the last save has failed, which was said; empty: it has not
-	cached    map[string]cachedRoom // what the cache has, by room name; zero: it has the room, which was not loaded yet
+	savedAt   time.Time             // time of the last save; zero: save after the next frame
+	savedText string                // text form of the last saved state, to detect changes
+	failure   string                // the save error last shown to the user; empty after a successful save
+	cached    map[string]cachedRoom // by room name; a zero value: the room is cached but not yet loaded
 }
 
-// cachedRoom is what the cache has of a room.
+// cachedRoom describes the cache entry of one room.
 type cachedRoom struct {
-	last uint64    // the room's newest sequence when it was written
-	at   time.Time // when the room was written to the cache; zero: it is written with the next save if it has news
+	last uint64    // the room's newest sequence number when it was cached
+	at   time.Time // when it was cached; zero: write at the next save if it has changed
 }
 
-// openProfile shows what the user's last visit to a place has left, and reports whether
-// there was one.
+// openProfile opens a user's profile for a place (a cluster), restores its saved state, and reports whether there was
+// any.
 func (a *app) openProfile(place, name string) bool {
 	var problems []string
 	if lost := a.leaveProfile(); lost != nil {
@@ -86,14 +86,14 @@ func (a *app) openProfile(place, name string) bool {
 	return saved.Active != ""
 }
 
-// leaveProfile saves and closes the profile, if one is open, and removes its rooms from
-// the screen. What could not be saved is said now and at the end.
+// leaveProfile saves and closes the open profile, if any, and removes its rooms from the screen. A save error is
+// shown now and again at exit.
 func (a *app) leaveProfile() (lost error) {
 	d := &a.disk
 	if d.saver == nil {
 		return nil
 	}
-	a.choose(0) // a deletion that waits for Enter is not kept, since the next visit chooses nothing
+	a.choose(0) // drop a pending delete command, since the selection is not restored
 	if lost = a.save(true); lost != nil {
 		d.lost = errors.Join(d.lost, lost)
 		a.Say("%v", lost)
@@ -104,7 +104,7 @@ func (a *app) leaveProfile() (lost error) {
 	return lost
 }
 
-// closeProfile saves nothing from now on. What the user has written stays on the screen.
+// closeProfile stops saving. The user's drafts and messages stay on the screen.
 func (a *app) closeProfile() {
 	d := &a.disk
 	if d.profile != nil {
@@ -115,8 +115,8 @@ func (a *app) closeProfile() {
 	d.saver, d.profile, d.visit, d.name = nil, nil, nil, ""
 }
 
-// save saves what has changed, if it is time to, or with end in any case. It returns what
-// is lost to the user.
+// save saves any changes if saveEvery has passed or end is set. It returns an error only if end is set and text that
+// the user wrote is lost.
 func (a *app) save(end bool) (err error) {
 	d := &a.disk
 	if d.saver == nil || !end && time.Since(d.savedAt) < saveEvery {
@@ -128,7 +128,7 @@ func (a *app) save(end bool) (err error) {
 		if failed = d.saver.Save(saved); failed == nil {
 			d.savedText, d.kept = text, saved
 		} else {
-			d.savedText = "" // the saver may have kept a part
+			d.savedText = "" // the save may have been partial
 		}
 		a.reportSave(failed)
 	}
@@ -160,7 +160,7 @@ func (a *app) reportSave(failed error) {
 	}
 }
 
-// saved returns what is to be there at the next start.
+// saved returns the state to restore at the next start.
 func (a *app) saved() state.Saved {
 	saved := a.received().Save()
 	if a.opts.Terminal != nil {
@@ -169,8 +169,7 @@ func (a *app) saved() state.Saved {
 	return saved
 }
 
-// unsentText is the line about messages that wait to be sent, which the terminal shows after the client.
-// It is "" if none do.
+// unsentText returns the line about unsent messages that is printed at exit, or "" if there are none.
 func (a *app) unsentText() string {
 	next := "px client"
 	switch {
@@ -182,7 +181,7 @@ func (a *app) unsentText() string {
 	switch n := a.st.Unsent(); {
 	case n == 0:
 		return ""
-	case a.disk.saver == nil || a.opts.Demo != nil: // of a guest nothing is kept, nor of a demo
+	case a.disk.saver == nil || a.opts.Demo != nil: // nothing is saved for guests or demos
 		return fmt.Sprintf("not sent, and lost: %d of your messages\n", n)
 	case n == 1:
 		return "1 message is not sent yet: the next " + next + " sends it\n"
@@ -191,9 +190,9 @@ func (a *app) unsentText() string {
 	}
 }
 
-// saveCache writes the rooms that have changed into the cache: one at a time, since a key
-// press may be waiting, or with end all of them. Rooms that the user has left are removed from
-// it: nothing tells this client what is deleted there.
+// saveCache writes changed rooms to the cache: all of them if end is set, and otherwise one per call, since a key
+// press may be waiting. It removes rooms that the user has left, because the client no longer learns of deletions in
+// them.
 func (a *app) saveCache(end bool) {
 	for name := range a.disk.cached {
 		if r := a.st.Room(name); r == nil || r.Place == 0 {
@@ -204,7 +203,7 @@ func (a *app) saveCache(end bool) {
 		}
 	}
 	rooms := slices.Clone(a.st.Rooms)
-	slices.SortStableFunc(rooms, func(r, other *state.Room) int { // those that were never written, or have changed texts, come first
+	slices.SortStableFunc(rooms, func(r, other *state.Room) int { // never-written and edited rooms first
 		return a.disk.cached[r.Name].at.Compare(a.disk.cached[other.Name].at)
 	})
 	for _, r := range rooms {
@@ -226,8 +225,8 @@ func (a *app) saveCache(end bool) {
 	}
 }
 
-// noteChange has a room written into the cache with the next save if a record edits or deletes something
-// there: a client that is killed would show the former text again at its next start.
+// invalidateCache schedules a room for the next cache write if m edits or deletes a message. Otherwise a killed
+// client would show the old text at its next start.
 func (d *disk) noteChange(m client.Message) {
 	fact, _ := m.Fields.Fact()
 	_, changes := fact.Messages()
@@ -236,7 +235,7 @@ func (d *disk) noteChange(m client.Message) {
 	}
 }
 
-// loadCache shows what the cache has of a room that has no lines yet.
+// loadCache fills a room that has no lines yet from the cache.
 func (a *app) loadCache(name string) {
 	r := a.st.Room(name)
 	if a.disk.profile == nil || len(r.Lines) > 0 {
@@ -248,6 +247,6 @@ func (a *app) loadCache(name string) {
 	}
 	if len(records) > 0 {
 		a.st = a.st.WithHistory(name, comms.HistoryPage{Room: name, Records: records, Head: head})
-		a.disk.cached[name] = cachedRoom{last: head} // written anew with the first page, which may have changed texts
+		a.disk.cached[name] = cachedRoom{last: head} // rewrite after the first page, which may contain edits
 	}
 }

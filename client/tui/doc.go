@@ -1,38 +1,29 @@
-// Package tui is the terminal program: it turns keys into changes of the picture, and
-// draws the picture. The picture itself is in client/state, what is kept on disk in
-// client/profile. To find the shard of a room and to send again what was lost is the work
-// of the SDK, client.
+// Package tui is the interactive chat client: it turns key presses into state changes and draws the state. It does
+// not define the state (client/state), its storage on disk (client/profile), or routing and retries (the SDK,
+// client). Read tui.go first, then loop.go.
 //
-// A key walked through. The screen library reads the key and hands it to the UI goroutine
-// (run, in loop.go). Its name is looked up in the bindings, which the configuration may
-// have changed, and leads to an action (actions.go). The action changes the state, or
-// starts an effect (loop.go too), which waits for a server in a goroutine of its own and
-// hands back a function for the UI goroutine. Enter sends the line to state.Run: a message
-// comes back as Post, a command as the method of its name (commands.go, ask.go, find.go,
-// search.go).
-// At most 60 times a second the state is drawn into the canvas (draw.go), and what differs
-// from the picture before is sent to the terminal. Then the UI goroutine does what can
-// wait: it asks for missing records (load.go), and saves drafts and unsent messages
-// (disk.go).
+// Input: tcell delivers each key to the UI goroutine (run, in loop.go), which looks up its action in the configurable
+// bindings (actions.go). An action changes the state or starts an effect: a goroutine that waits for a server and
+// returns a function for the UI goroutine to run. Enter passes the input line to state.Run, which calls Post for a
+// message and the method of the same name for a command (post.go, queries.go, goto.go, search.go).
 //
-// What is drawn counts as read, and nothing else does: after the conversation was laid out
-// (messages.go, and rows.go for a line of it), the state is told which records are on the screen. Panes stand
-// beside the conversation (panes.go), and columns.go shares out the window; how people look is in looks.go and colour.go. A test draws a usual
-// day as pictures, which the README shows: go test ./client/tui -run Pictures -update.
+// Output: at most 60 times a second the state is drawn into a canvas (draw.go), and the cells that differ from the
+// previous frame are sent to the terminal. The UI goroutine then does deferred work: it loads missing records
+// (history.go) and saves drafts and unsent messages (persist.go). messages.go and rows.go lay out the conversation,
+// panes.go draws the side panes, columns.go divides the window, and namestyles.go and colour.go style usernames. To
+// regenerate the README's screenshots, run go test ./client/tui -run Pictures -update.
 //
-// At the start, the rooms of the last visit are drawn from the profile before any server
-// has answered (login.go). What is written without a session waits in the state, and is
-// given to the session, in order, when its room is joined.
+// A message counts as read only once it has been drawn. All text from the network passes through Clean before it
+// reaches the screen, the window title or a notification.
 //
-// Everything that comes from the network goes through Clean before it is drawn, put into
-// the title or into a notification.
+// At startup, the rooms of the previous run are drawn from the profile before any server has responded (login.go).
+// Messages written without a session are queued in the state, and posted in order once their room is joined.
 //
-// Goroutines: the UI goroutine, to which app belongs; the screen library's reader of keys;
-// the effects. Run waits for all of them.
+// The goroutines are the UI goroutine, which owns app, tcell's input reader, and the effects. Run waits for all of
+// them.
 //
-// One process can show many clients, each in the Terminal of somebody who has come over a connection (remote.go).
-// Options.Terminal says what such a client goes without. What its user leaves behind is kept in the cluster (visit.go).
+// One process can run many clients, each on the Terminal of a remote user (remote.go); Options.Terminal lists their
+// restrictions. Their state is saved in the cluster instead of on disk (persist_remote.go).
 //
-// Plain is the same client as lines alone (plain.go). It carries out the same commands, in
-// plain_commands.go.
+// Plain is the line-mode client (plain.go). It implements the same commands in plain_commands.go.
 package tui

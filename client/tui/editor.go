@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// editorEnds is how long an editor may take to end when the client must.
+// editorExitTimeout is how long an editor may take to exit when the client shuts down.
 const editorEnds = 2 * time.Second
 
 // editorKey is the context key of the flag that WithEditor adds.
@@ -30,19 +30,20 @@ func WithEditor(ctx context.Context) (with context.Context, open func() bool) {
 	return context.WithValue(ctx, editorKey{}, &flag), flag.Load
 }
 
-// editorRun is an editor that has the terminal.
+// editorRun is the state of an external editor.
 type editorRun struct {
-	open bool   // the editor has the terminal
-	file string // that the editor writes; empty once its text has been taken, or is not wanted any more
-	room string // whose draft is being edited
+	open bool   // the editor owns the terminal
+	file string // the file being edited; empty once its text is applied or no longer wanted
+	room string // the room whose draft is being edited
 }
 
-// editorCommand returns the command of the first editor that is there: $VISUAL, $EDITOR or, if neither names one, vi.
+// editorCommand returns the command line of the first installed editor among $VISUAL and $EDITOR, or vi if neither is
+// set.
 func editorCommand() (words []string, err error) {
 	var missing []string
 	for _, named := range []string{os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi"} {
 		words = strings.Fields(named)
-		if len(words) == 0 || named == "vi" && len(missing) > 0 { // who names an editor may not know vi
+		if len(words) == 0 || named == "vi" && len(missing) > 0 { // a user who has configured an editor may not know vi
 			continue
 		}
 		if _, err := exec.LookPath(words[0]); err == nil {
@@ -53,8 +54,7 @@ func editorCommand() (words []string, err error) {
 	return nil, fmt.Errorf("there is no %s on this computer: set EDITOR to the editor to write with", strings.Join(missing, " and no "))
 }
 
-// openEditor lets the draft be written in $EDITOR. Events are applied meanwhile, and drawn
-// once the editor has ended.
+// openEditor edits the draft in $EDITOR. Events are still applied, but not drawn until the editor exits.
 func (a *app) openEditor() {
 	r := a.st.Current()
 	words, err := editorCommand()
@@ -83,7 +83,7 @@ func (a *app) openEditor() {
 	a.effects.start(func(ctx context.Context) func() {
 		err := runEditor(ctx, append(words, file), noColor)
 		return func() {
-			defer flag.Store(false) // once the screen has the terminal again, which sends no signals then
+			defer flag.Store(false) // only after the terminal is back in raw mode, where it sends no signals
 			a.editorEnded(name, file, draft, err)
 		}
 	})
@@ -101,12 +101,12 @@ func runEditor(ctx context.Context, command []string, noColor string) error {
 		cmd.Env = append(os.Environ(), "NO_COLOR="+noColor)
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	// When the client has to end, the editor may put the terminal in order first.
+	// SIGHUP lets the editor restore the terminal when the client shuts down.
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGHUP) }, editorEnds
 	return cmd.Run()
 }
 
-// leaveTerminal gives the terminal away while others use it, and draws it anew after that.
+// releaseTerminal suspends the screen while meanwhile runs, and then redraws it.
 func (a *app) leaveTerminal(meanwhile func()) {
 	if err := a.screen.Suspend(); err != nil {
 		a.Say("%v", err)
@@ -116,21 +116,21 @@ func (a *app) leaveTerminal(meanwhile func()) {
 	a.takeTerminal()
 }
 
-// takeTerminal takes the terminal back, and reports whether that worked.
+// resumeTerminal resumes the screen and reports whether it succeeded.
 func (a *app) takeTerminal() bool {
-	a.attention.reportsFocus = a.opts.Terminal.reportsFocus() // what the terminal has reported went to others
-	a.st = a.st.Focus(true)                                   // it reports only a change
+	a.attention.reportsFocus = a.opts.Terminal.reportsFocus() // focus reports went to another program
+	a.st = a.st.Focus(true)                                   // the terminal reports only changes of focus
 	a.userIsHere()
 	a.canvas.forget()
 	if err := a.screen.Resume(); err != nil {
 		a.opts.Logger.Error("the screen, taken back", "err", err)
-		a.quitting.wanted, a.opts.Serves = true, false // without a screen nobody can confirm
+		a.quitting.wanted, a.opts.Serves = true, false // quitting cannot be confirmed without a screen
 		return false
 	}
 	return true
 }
 
-// editorEnded takes the terminal back, and what was written into the draft.
+// editorEnded resumes the screen and copies the edited text into the draft.
 func (a *app) editorEnded(name, file, draft string, err error) {
 	a.editor.open = false
 	if !a.takeTerminal() {
@@ -154,12 +154,12 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 	os.Remove(file) //nolint:errcheck // a temporary file
 }
 
-// takeEdited makes what the editor has saved the draft of the room that it was opened in.
-// The user may have been put out of that room meanwhile, so that another one is open.
+// applyEditedDraft makes the editor's text the draft of the room in which the editor was opened. That room is no
+// longer active if the user has been removed from it.
 func (a *app) takeEdited(saved []byte) {
-	room, text := a.editor.room, string([]rune(string(saved))) // U+FFFD in the place of what is no UTF-8
+	room, text := a.editor.room, string([]rune(string(saved))) // replaces invalid UTF-8 with U+FFFD
 	if comms.IsPrivate(room) && a.st.Room(room) == nil {
-		return // the user was put out of it
+		return // the user was removed from the room
 	}
 	a.st = a.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Set(strings.TrimRight(text, "\n")) })
 	if room != a.st.Active {

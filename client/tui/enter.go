@@ -9,29 +9,28 @@ import (
 	"positivity-exchange/client/profile"
 )
 
-// logIn makes the session of a user who can show who they are: see Options.LogIn.
+// logIn creates a session with external credentials; see Options.LogIn.
 type logIn = func(context.Context, client.Options) (*client.Session, error)
 
-// loginRequest says how a user wants to log in.
+// loginRequest holds the parameters of a login.
 type loginRequest struct {
-	name    string // empty: as a guest, under any name
-	code    string // device code, shown by another computer of the user's, that lets this one have the name; empty: there is none
-	claim   bool   // the name is to be the user's own, though it was used as a guest's before
-	persist bool   // try until there is a session, or the name is refused; else for some seconds
+	name    string // empty: log in as a guest with an assigned name
+	code    string // optional code that adds this device to an account
+	claim   bool   // register the name even if it was used as a guest name before
+	persist bool   // retry until the login succeeds or is rejected, instead of timing out
 
 	patience time.Duration // Options.Patience
 	logIn    logIn         // Options.LogIn
 }
 
-// loginResult is what a login has led to.
+// loginResult is the outcome of a successful login.
 type loginResult struct {
 	session  *client.Session
-	claimed  bool  // this login has made the name the user's own, or added this computer's key to it
-	claimErr error // why the name could not become the user's own; nil: it has, or was not to
+	claimed  bool  // this login registered the name or added this device to the account
+	claimErr error // why registration failed; nil if it succeeded or was not attempted
 }
 
-// enter logs in. At the first visit to a cluster it also makes the name the user's own, if that is
-// free.
+// dialSession logs in. On the first login to a cluster it also registers the name, if it is unregistered.
 func enter(ctx context.Context, opts client.Options, request loginRequest) (result loginResult, err error) {
 	if opts.Code = request.code; opts.Code != "" {
 		result.session, err = request.claimName(ctx, opts)
@@ -47,20 +46,20 @@ func enter(ctx context.Context, opts client.Options, request loginRequest) (resu
 		result.claimed, result.claimErr = result.session.Own(), result.session.WhyGuest()
 		return result, nil
 	}
-	// The claim may have come through without its answer. Then only its key lets the user in.
+	// The registration may have succeeded although its response was lost. In that case only its key can log in.
 	result.session, err = request.newSession(ctx, opts)
 	result.claimed = err == nil && result.session.Own()
 	return result, err
 }
 
-// isToClaim reports whether the name of a session is free, and is to become the user's own. If a guest
-// has used it before, the user is asked first: bots and scripts may use it, too.
+// shouldRegister reports whether the session's name is unregistered and should be registered now. A name that was
+// used as a guest before needs the user's consent, because bots and scripts may share it.
 func (r *loginRequest) isToClaim(s *client.Session, opts client.Options) bool {
 	isFree := r.name != "" && s.HasNames() && !s.Own()
 	return isFree && (r.claim || r.logIn != nil || !profile.Visited(r.name, opts.Routers, s.Cluster()))
 }
 
-// claimName makes the name the user's own, within some seconds.
+// registerName registers the name and logs in, with a timeout.
 func (r *loginRequest) claimName(ctx context.Context, opts client.Options) (*client.Session, error) {
 	ctx, stop := context.WithTimeout(ctx, max(claimTime, r.patience))
 	defer stop()
@@ -71,8 +70,8 @@ func (r *loginRequest) claimName(ctx context.Context, opts client.Options) (*cli
 	return profile.Claim(ctx, opts)
 }
 
-// newSession connects. With persist it tries again after each error that is no refusal, until ctx
-// ends. Routers that are silent are no error: the session asks them in turn.
+// newSession connects. With persist, it retries every error except a rejection until ctx ends. An unresponsive router
+// is not an error: the session tries the routers in turn.
 func (r *loginRequest) newSession(ctx context.Context, opts client.Options) (s *client.Session, err error) {
 	connect := r.logIn
 	if connect == nil {

@@ -9,11 +9,11 @@ import (
 // This file keeps the start of a split escape sequence from acting as the Esc key; see framing.go.
 
 const (
-	discardDelay = 300 * time.Millisecond // of an Esc that discards a search, a selection or a paste
-	quitDelay    = time.Second            // of an Esc that quits
+	discardDelay = 300 * time.Millisecond // for an Esc that discards a search, a selection or a paste
+	quitDelay    = time.Second            // for an Esc that quits
 )
 
-// setEscapeDelay has the keyboard hold Esc back while retractEscape could not undo its effect.
+// setEscapeDelay makes the keyboard delay Esc whenever retractEscape could not undo its effect.
 func (a *app) setEscapeDelay() {
 	tty, _ := a.screen.Tty()
 	keys, ok := tty.(*keyboard)

@@ -20,11 +20,11 @@ func (a *app) showFirstNew() {
 		a.Say("no new messages here")
 		return
 	}
-	a.GoTo(strconv.FormatUint(seq, 10)) // which loads it if need be
+	a.GoTo(strconv.FormatUint(seq, 10)) // GoTo loads the message if necessary
 }
 
-// GoTo shows a message, by number, or the first of a day. One that is not loaded is loaded
-// first, and shown unless the user has gone on meanwhile.
+// GoTo jumps to a message number or to the first message of a date. If the message has to be loaded, the jump happens
+// only if the user has pressed no key in the meantime.
 func (a *app) GoTo(place string) bool {
 	r := a.st.Current()
 	seq, day, err := parsePlace(place, a.location())
@@ -55,12 +55,12 @@ func (a *app) GoTo(place string) bool {
 	return true
 }
 
-// visit shows a record of any room, and calls then after that. If it is not loaded, it is loaded first, and shown unless
-// the user has pressed a key since there were so many.
+// jumpTo shows a record of any room and then calls then. If the record has to be loaded, the jump happens only if the
+// key count (attention.keys) still equals keys.
 func (a *app) visit(name string, seq uint64, keys int, then func()) {
 	r, s := a.st.Room(name), a.session
 	if r == nil {
-		return // the user was put out of it meanwhile
+		return // the user has been removed from the room
 	}
 	if r.Has(seq) {
 		a.show(name, seq)
@@ -86,8 +86,8 @@ func (a *app) visit(name string, seq uint64, keys int, then func()) {
 	})
 }
 
-// show puts a loaded record into the middle of the screen: its first row, or the one with the
-// text that is searched for. If its room is not open, it opens there, and not at its end, which would count as read.
+// show centres a loaded record on the screen: its first row, or the row with the search match. Another room opens
+// directly at that position, because showing its end would mark it as read.
 func (a *app) show(name string, seq uint64) {
 	a.st = a.st.Update(name, func(r *state.Room) {
 		if l, ok := r.MessageOf(seq); ok {
@@ -108,11 +108,10 @@ func (a *app) show(name string, seq uint64) {
 	a.viewChanged()
 }
 
-// historyFunc asks for a page of history.
+// historyFunc fetches a page of history.
 type historyFunc func(comms.History) (comms.HistoryPage, error)
 
-// eachWithin returns a historyFunc that gives each page as long as a person waits for an
-// answer.
+// withPageTimeout returns a historyFunc that applies requestTimeout to each page.
 func eachWithin(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
 	return func(q comms.History) (comms.HistoryPage, error) {
 		ctx, cancel := context.WithTimeout(ctx, answerWithin)
@@ -130,8 +129,8 @@ func firstSince(history historyFunc, room string, since int64, last uint64) (uin
 	})
 }
 
-// parsePlace reads the number of a message, with or without a '#', or a day, as in
-// 2026-11-24, in a time zone. The other of both is zero.
+// parseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. The
+// other result is zero.
 func parsePlace(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
 	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
 		return max(seq, 1), day, nil

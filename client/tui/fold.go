@@ -8,18 +8,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file folds long messages, such as a log that somebody has pasted: only their first lines stand in the
-// conversation. Enter opens a chosen one until it is let go.
+// This file folds long messages, such as pasted logs, to their first lines. Enter expands the selected message until
+// it is deselected.
 
 const (
-	leastFolded = 5  // how many lines are left out of a message at least. Fewer are no gain
-	longLine    = 40 // rows of a line from which on it is folded, too
+	leastFolded = 5  // hiding fewer lines gains nothing
+	longLine    = 40 // rows above which a single line is folded too
 )
 
-// fold returns the start of a text that takes about so many rows, and says what is left out: "" if nothing
-// is.
+// fold returns the start of text that fills about rows rows, and a label for the hidden rest. The label is empty if
+// nothing is hidden.
 func fold(text string, width, rows int) (first, left string) {
-	if strings.Count(text, "\n") < leastFolded && len(text) < longLine*width { // as most texts
+	if strings.Count(text, "\n") < leastFolded && len(text) < longLine*width { // the common case
 		return text, ""
 	}
 	for at := 0; at < len(text); {
@@ -38,7 +38,7 @@ func fold(text string, width, rows int) (first, left string) {
 	return text, ""
 }
 
-// finds reports whether a text has what is searched for.
+// matchesSearch reports whether text matches the current search.
 func (a *app) finds(text string) bool {
 	if a.st.Search == "" {
 		return false
@@ -47,10 +47,10 @@ func (a *app) finds(text string) bool {
 	return from >= 0
 }
 
-// isOpen reports whether a message shows all of its lines, since its reader has opened it.
+// isExpanded reports whether the user has expanded a message.
 func (a *app) isOpen(l state.Line) bool { return a.opened && l.Seq != 0 && l.Seq == a.st.Chosen }
 
-// isFolded reports whether lines of a message of the open room are left out.
+// isFolded reports whether part of a message in the active room is hidden.
 func (a *app) isFolded(l state.Line) bool {
 	if a.isOpen(l) {
 		return false
@@ -63,18 +63,18 @@ func (a *app) isFolded(l state.Line) bool {
 	return left != "" && !a.finds(text)
 }
 
-// foldedRows is about how many rows a folded message has.
+// foldedRows returns the approximate height of a folded message.
 func (a *app) foldedRows() int { return max(4, min(10, a.canvas.height/4)) }
 
-// openChosen shows all lines of the chosen message, from the first one on.
+// expandSelected unfolds the selected message and scrolls to its first line.
 func (a *app) openChosen() {
 	a.opened = true
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(a.st.Chosen, 0) })
 	r := a.st.Current()
-	a.scrollRows(max(0, a.rowsOf(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may say what is above
+	a.scrollRows(max(0, a.rowsOf(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may be replaced by a header
 }
 
-// closeChosen folds the chosen message again. If its end was out of sight, it is not any more.
+// collapseSelected folds the selected message again, and brings its end into view if it was below the screen.
 func (a *app) closeChosen() {
 	a.opened = false
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) {

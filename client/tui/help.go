@@ -11,33 +11,33 @@ import (
 )
 
 const (
-	helpWidth   = 39 // columns of the help; a wide screen shows several beside each other
-	helpColumn  = 11 // column in them where the help says what something does
-	foundWidth  = 90 // the same for what the user has searched for, which is said in full
+	helpWidth   = 39 // width of one help column; a wide screen shows several
+	helpColumn  = 11 // offset of the descriptions within a column
+	foundWidth  = 90 // width of search results, which show full usage
 	foundColumn = 32
 )
 
-// help is what the user looks up.
+// help is the state of the help overlay.
 type help struct {
-	query  state.Input // what is typed to find something
-	scroll int         // rows above the screen
+	query  state.Input // the search text
+	scroll int         // rows scrolled off the top
 }
 
-// helpEntry is what the help says about a key or a command.
+// helpEntry describes a key or a command in the help.
 type helpEntry struct {
-	purpose string // what people want to do with it
+	purpose string // the group heading
 	name    string // a key, or the command without its arguments
-	whole   string // all keys, or the command with its arguments and other names
+	whole   string // all keys, or the command with its arguments and aliases
 	does    string
 }
 
-// hasWords reports whether some texts have all words of a query.
+// hasWords reports whether every word of query occurs in one of texts, ignoring case.
 func hasWords(query string, texts ...string) bool {
 	all := strings.ToLower(strings.Join(texts, " "))
 	return !slices.ContainsFunc(strings.Fields(strings.ToLower(query)), func(word string) bool { return !strings.Contains(all, word) })
 }
 
-// Help shows the help over the chat page: all of it, or what it says about something.
+// Help opens the help overlay, filtered by about unless that is empty.
 func (a *app) Help(about string) {
 	a.st.Overlay, a.help = state.OverlayHelp, help{query: state.NewInput(about)}
 }
@@ -45,10 +45,10 @@ func (a *app) Help(about string) {
 // helpStep is how many rows Up and Down scroll the help by.
 const helpStep = 5
 
-// helpKey handles a key while the help covers the screen: it scrolls the help, searches it or closes it. A second '?'
-// is the character itself.
+// helpKey handles a key in the help overlay: it scrolls, searches or closes. Typing '?' a second time closes the help
+// and inserts the character.
 func (a *app) helpKey(e *tcell.EventKey) {
-	page := max(helpStep, a.canvas.height-helpStep) // with some rows of the one before
+	page := max(helpStep, a.canvas.height-helpStep) // pages overlap by a few rows
 	switch e.Key() {
 	case tcell.KeyUp:
 		a.help.scroll -= helpStep
@@ -68,7 +68,7 @@ func (a *app) helpKey(e *tcell.EventKey) {
 	}
 }
 
-// helpEntries makes the help from the actions, the bindings and the commands.
+// helpEntries builds the help from the actions, the bindings and the commands.
 func (a *app) helpEntries() (entries []helpEntry) {
 	add := func(purpose, name, more, does string) {
 		entries = append(entries, helpEntry{purpose, name, strings.TrimSpace(name + " " + more), does})
@@ -108,8 +108,8 @@ func (a *app) helpEntries() (entries []helpEntry) {
 	return entries
 }
 
-// helpBlocks lays the help out: a block of rows for each purpose. With a query it has whatever has those words, in
-// full. Else it leaves out what edits a line, and commands that do what a key does.
+// helpBlocks lays out the help as one block of rows per group. With a query, it lists all matching entries with their
+// full usage. Without one, it omits line-editing keys and commands that duplicate a key.
 func (a *app) helpBlocks(query string, width int) (blocks [][]string) {
 	column, purpose, searched := helpColumn, "", strings.TrimSpace(query) != ""
 	said := map[string]bool{}
@@ -135,8 +135,7 @@ func (a *app) helpBlocks(query string, width int) (blocks [][]string) {
 	return blocks
 }
 
-// helpRows lays out one entry: what it is about at the left and what that does beside it, or below it if there is
-// too little room.
+// helpRows lays out one entry, with the description beside the name, or below it if width is too small.
 func helpRows(what, does string, column, width int) (rows []string) {
 	if width < 2*column {
 		rows = append(rows, shorten(what, width))
@@ -159,8 +158,7 @@ func helpRows(what, does string, column, width int) (rows []string) {
 	return rows
 }
 
-// inColumns puts blocks into at most n columns, none of which is higher than it has to be. An empty row parts two
-// blocks.
+// inColumns distributes blocks over at most n columns of minimal height. An empty row separates blocks.
 func inColumns(blocks [][]string, n int) (columns [][]string) {
 	for height := 1; ; height++ {
 		columns = [][]string{nil}
@@ -181,7 +179,7 @@ func inColumns(blocks [][]string, n int) (columns [][]string) {
 	}
 }
 
-// drawHelp draws the help, or the part of it that is scrolled to.
+// drawHelp draws the visible part of the help.
 func (a *app) drawHelp(w, h int) {
 	query, width := a.help.query.String(), helpWidth
 	if query != "" {

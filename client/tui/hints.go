@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/client/profile"
 )
 
-// asksRouter matches the commands in a notice that ask a router. Servers name such commands, too, and do not
-// know at which address people reach them.
+// routerCommand matches the px commands in a notice that contact a router. Servers suggest such commands too, without
+// knowing the address at which users reach them.
 var asksRouter = regexp.MustCompile(`\bpx (?:room|people|status|where|create|delete)\b`)
 
 // CommandsAt rewrites the px commands in a notice so that they work as printed: program is how px is started on this
@@ -28,8 +28,8 @@ func shellWord(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// commandAt returns a command of px with the flags with which it reaches some routers, but for those that it
-// asks without a flag.
+// commandAt appends to a px command the flags that it needs to reach routers. It omits --router for the default
+// address.
 func commandAt(routers, trust, command string) string {
 	if host, port, _ := strings.Cut(routers, ":"); host != "" && (host != "localhost" && host != "127.0.0.1" || port != "" && port != "8080") {
 		command += " --router " + routers

@@ -4,5 +4,5 @@ package tui
 
 import "time"
 
-// inputComes returns nil: whether input waits is not known here.
+// newInputWaiter returns nil, because this platform cannot poll the terminal.
 func inputComes() func(within time.Duration) bool { return nil }

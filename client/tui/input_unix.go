@@ -9,9 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// inputComes returns a function that waits for input of the terminal, and reports whether
-// there is some within a time. It is nil if the terminal cannot be opened once more. It uses
-// select: on macOS, poll does not know terminals.
+// newInputWaiter returns a function that reports whether terminal input is available before a timeout. It returns nil
+// if /dev/tty cannot be opened. It uses select, because poll does not support terminals on macOS.
 func inputComes() func(within time.Duration) bool {
 	tty, err := os.Open("/dev/tty")
 	if err != nil {
@@ -23,6 +22,6 @@ func inputComes() func(within time.Duration) bool {
 		set.Set(fd)
 		timeout := unix.NsecToTimeval(int64(within))
 		n, err := unix.Select(fd+1, &set, nil, nil, &timeout)
-		return n > 0 && err == nil && tty != nil // which keeps the file open
+		return n > 0 && err == nil && tty != nil // the reference to tty keeps the file open
 	}
 }

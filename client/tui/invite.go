@@ -44,19 +44,19 @@ func reachable(address string, own []net.Addr) string {
 	return net.JoinHostPort(cmp.Or(addressForOthers(own), "localhost"), port)
 }
 
-// entrance is how a cluster is reached.
+// accessInfo holds the addresses at which users reach a cluster.
 type entrance struct {
 	opts    Options
 	routers string     // addresses for px client
 	ssh     string     // address of the SSH gateway; empty: none is known
-	own     []net.Addr // of this machine
+	own     []net.Addr // this machine's addresses
 }
 
 func newEntrance(opts Options, routers string, own []net.Addr) entrance {
 	return entrance{opts, reachable(cmp.Or(opts.Public, routers), own), reachable(opts.SSH, own), own}
 }
 
-// entrance returns how the user's cluster is reached.
+// accessInfo returns the addresses of the current cluster.
 func (a *app) entrance() entrance {
 	return newEntrance(a.opts, a.st.Connect.Router.String(), ownAddresses())
 }
@@ -94,7 +94,7 @@ func (e entrance) local(user, flags string) (commands []string) {
 	return commands
 }
 
-// howIn tells how other users connect.
+// instructions returns the text that explains how other users connect.
 func (e entrance) howIn() string {
 	if e.opts.Demo != nil {
 		return e.opts.Demo.HowIn

@@ -14,20 +14,20 @@ import (
 // (framing.go), marks pastes that the terminal has not marked, and rewrites keys that tcell would misread.
 type keyboard struct {
 	tcell.Tty
-	more func(within time.Duration) bool // reports whether input comes within a time; nil: that is not known
-	// background is told the colour of the terminal's background once; nil: nobody asks.
+	more func(within time.Duration) bool // reports whether input arrives before the timeout; nil if unsupported
+	// background is called once with the terminal's background colour. It may be nil.
 	background func(tcell.Color)
-	wheel      func(tcell.ButtonMask) // is told each notch of the wheel that arrow keys stand for; nil: none do
+	wheel      func(tcell.ButtonMask) // called for each wheel notch that arrives as arrow keys; may be nil
 
 	// escapeDelay is how much longer than usual Esc is held back, as a time.Duration. The program sets it while Esc
 	// would do something that a retraction cannot undo.
 	escapeDelay atomic.Int64
 
 	framer
-	ready bytes.Buffer // what the library is to read
+	ready bytes.Buffer // normalized input that tcell has not yet read
 }
 
-// Read is what the screen library reads keys with.
+// Read returns normalized input to tcell.
 func (k *keyboard) Read(b []byte) (int, error) {
 	if k.ready.Len() == 0 {
 		wasInPaste := k.inPaste
@@ -47,11 +47,11 @@ func (k *keyboard) Read(b []byte) (int, error) {
 }
 
 const (
-	lineEndWait = 5 * time.Millisecond  // nobody types the next line sooner after the end of one
-	pasteWait   = 30 * time.Millisecond // between two parts of a paste, at most
+	lineEndWait = 5 * time.Millisecond  // text that follows a newline this quickly was not typed
+	pasteWait   = 30 * time.Millisecond // maximum gap between two chunks of a paste
 )
 
-// textAfterLine matches the end of a line that has something in it, with text right after it.
+// textAfterLine matches the end of a non-empty line that is directly followed by text.
 var textAfterLine = regexp.MustCompile(`[^\r\n][\r\n]+[\t\x20-\x7e\x80-\x{10ffff}]`)
 
 // markPaste puts paste marks around input that the terminal has pasted without them; its lines would otherwise be sent
@@ -75,8 +75,8 @@ func (k *keyboard) markPaste(read []byte) []byte {
 	return read
 }
 
-// readOn adds to what was read what comes within a time. It reports false if nothing does, or if that was
-// the end: the next read meets its error again.
+// readMore appends any input that arrives before the timeout. It reports false on a timeout or an error; the next
+// read returns that error again.
 func (k *keyboard) readOn(read []byte, within time.Duration) (all []byte, goesOn bool) {
 	if k.more == nil || !k.more(within) {
 		return read, false

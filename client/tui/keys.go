@@ -16,9 +16,8 @@ import (
 // bindings maps keys, by the names that keyName gives them, to actions.
 type bindings map[string]action
 
-// bind returns the default bindings, changed by those of a configuration, which have the
-// name of an action for a key, or "none". Bindings that are wrong are left out. The error
-// names the first of them, and its place in the file.
+// bind returns the default bindings with the configuration's overrides, which map a key to an action name or "none".
+// It skips invalid overrides; the error names the first one and its position in the file.
 func bind(c profile.Config) (b bindings, wrong error) {
 	b = bindings{}
 	names := map[string]action{}
@@ -50,13 +49,12 @@ func bind(c profile.Config) (b bindings, wrong error) {
 	return b, wrong
 }
 
-// remove takes actions away from their keys.
+// remove unbinds the named actions.
 func (b bindings) remove(actions ...string) {
 	maps.DeleteFunc(b, func(_ string, act action) bool { return slices.Contains(actions, act.name) })
 }
 
-// CheckKeys returns the first thing that is wrong with a configuration's bindings, and its
-// place in the file.
+// CheckKeys returns an error for the first invalid binding in a configuration, with its position in the file.
 func CheckKeys(c profile.Config) error {
 	_, err := bind(c)
 	return err
@@ -64,7 +62,7 @@ func CheckKeys(c profile.Config) error {
 
 // keyOf returns the first key of an action, "" if none is bound to it.
 func (a *app) keyOf(name string) string {
-	if a.firstKeys == nil { // once: each drawing asks for some
+	if a.firstKeys == nil { // cached, because every frame needs it
 		a.firstKeys = map[string]string{}
 		for _, act := range actions() {
 			a.firstKeys[act.name] = cmp.Or(a.keys.keysOf(act)...)
@@ -73,7 +71,7 @@ func (a *app) keyOf(name string) string {
 	return a.firstKeys[name]
 }
 
-// Sample is the commented configuration, with the names of all actions.
+// Sample returns the commented sample configuration, including all action names.
 func Sample() string {
 	var names strings.Builder
 	names.WriteString("\n# Actions and the keys they have:\n")
@@ -101,7 +99,7 @@ func (b bindings) keysOf(act action) []string {
 	return append(keys, own...)
 }
 
-// specialKeys has the keys that write no character, with their names.
+// specialKeys names the keys that do not produce a character.
 var specialKeys = map[tcell.Key]string{
 	tcell.KeyEnter: "Enter", tcell.KeyTab: "Tab", tcell.KeyBacktab: "Shift-Tab", tcell.KeyEscape: "Esc",
 	tcell.KeyBackspace: "Backspace", tcell.KeyBackspace2: "Backspace", tcell.KeyDelete: "Delete", tcell.KeyInsert: "Insert",
@@ -109,13 +107,13 @@ var specialKeys = map[tcell.Key]string{
 	tcell.KeyHome: "Home", tcell.KeyEnd: "End", tcell.KeyPgUp: "PgUp", tcell.KeyPgDn: "PgDn", tcell.KeyCtrlUnderscore: "Ctrl-_",
 }
 
-// modifiers has the keys that are held down with another one, in the order of their names.
+// modifiers lists the modifier keys in the order in which they appear in key names.
 var modifiers = []struct {
 	name string
 	mod  tcell.ModMask
 }{{"Alt-", tcell.ModAlt}, {"Ctrl-", tcell.ModCtrl}, {"Shift-", tcell.ModShift}}
 
-// withModifiers puts the names of modifiers before that of a key.
+// withModifiers prefixes a key name with its modifiers.
 func withModifiers(mods tcell.ModMask, name string) string {
 	for _, m := range slices.Backward(modifiers) {
 		if mods&m.mod != 0 {
@@ -125,20 +123,19 @@ func withModifiers(mods tcell.ModMask, name string) string {
 	return name
 }
 
-// keyName returns what a key is called in the help and in the configuration, "" for a
-// character that is to be written.
+// keyName returns the name of a key as used in the help and the configuration, or "" for an ordinary character.
 func keyName(e *tcell.EventKey) string {
 	key, mods := e.Key(), e.Modifiers()
 	name, special := specialKeys[key]
-	if key != tcell.KeyRune && mods&tcell.ModMeta != 0 { // some terminals call Alt so
+	if key != tcell.KeyRune && mods&tcell.ModMeta != 0 { // some terminals report Alt as Meta
 		mods |= tcell.ModAlt
 	}
 	switch {
 	case key == tcell.KeyRune:
 		return runeName(e.Rune(), mods)
-	case key == tcell.KeyBacktab: // whose name has Shift
+	case key == tcell.KeyBacktab: // its name already includes Shift
 		mods &^= tcell.ModShift
-	case special && key < tcell.KeyRune: // sent as a control character, which is Ctrl and another key
+	case special && key < tcell.KeyRune: // sent as a control character, which implies Ctrl
 		mods &^= tcell.ModCtrl
 	case special:
 	case key >= tcell.KeyCtrlA && key <= tcell.KeyCtrlZ:
@@ -151,7 +148,7 @@ func keyName(e *tcell.EventKey) string {
 	return withModifiers(mods, name)
 }
 
-// runeName is keyName for a character.
+// runeName implements keyName for character keys.
 func runeName(r rune, mods tcell.ModMask) string {
 	alt, ctrl := mods&tcell.ModAlt != 0, mods&tcell.ModCtrl != 0
 	name := strings.ToUpper(string(r))
@@ -162,19 +159,18 @@ func runeName(r rune, mods tcell.ModMask) string {
 		return "Alt-Enter"
 	case alt && ctrl && r == 'h':
 		return "Alt-Backspace"
-	case ctrl && !alt && strings.ContainsRune("_-/", r): // one character, to a terminal that does not tell them apart
+	case ctrl && !alt && strings.ContainsRune("_-/", r): // many terminals send the same byte for all three
 		return "Ctrl-_"
 	case mods&tcell.ModMeta != 0:
 		name = "Meta-" + name
 	}
-	if !ctrl { // the character has Shift in it
+	if !ctrl { // the character already reflects Shift
 		mods &^= tcell.ModShift
 	}
 	return withModifiers(mods, name)
 }
 
-// find returns the action of a key. A special key with Shift has the action of the key
-// alone, unless it has its own.
+// find returns the action of a key. An unbound special key with Shift falls back to the unshifted key.
 func (b bindings) find(e *tcell.EventKey) (act action, ok bool) {
 	name := keyName(e)
 	act, ok = b[name]
@@ -184,9 +180,9 @@ func (b bindings) find(e *tcell.EventKey) (act action, ok bool) {
 	return act, ok
 }
 
-// sentAs returns the keyName of the key that a configuration names: another name if both
-// are one key to this program, "" if there is no such key. Ctrl-I keeps its name, though
-// many terminals send Tab for it: others tell them apart.
+// sentAs returns the keyName that the key named in a configuration produces. The result differs from name if px
+// cannot distinguish the key from another, and is "" if no such key exists. Ctrl-I keeps its name, because some
+// terminals distinguish it from Tab.
 func sentAs(name string) string {
 	rest, mods := name, tcell.ModNone
 	for _, m := range modifiers {

@@ -11,31 +11,29 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// Keyboards of Russians, Greeks and many others have the letters of another script, and terminals name the
-// letter. With Ctrl or Alt people mean the key, wherever they are used to find it: so px takes it for the
-// Latin letter at its place. Terminals that speak kitty's protocol tell that letter, if they are asked.
-// For the others, latinKeys has the common layouts.
+// This file makes Ctrl and Alt shortcuts work on non-Latin keyboard layouts, by mapping a letter to the Latin letter
+// on the same physical key. Terminals that implement the kitty keyboard protocol report that letter on request. For
+// other terminals, toLatinKey has tables of the common layouts.
 
 const (
-	// The screen's library asks with the first sequence that keys be told apart; the second asks besides for
-	// their places (https://sw.kovidgoyal.net/kitty/keyboard-protocol).
+	// tcell sends the first sequence to request unambiguous key codes. The second also requests base layout keys
+	// (https://sw.kovidgoyal.net/kitty/keyboard-protocol).
 	askForKeys, askForPlaces = "\x1b[>1u", "\x1b[>5u"
 
-	keyShift, keyAlt, keyCtrl, keyMeta = 1, 2, 4, 8 // modifiers in these sequences, where 1 is added
+	keyShift, keyAlt, keyCtrl, keyMeta = 1, 2, 4, 8 // modifier bits; the sequences send their sum plus 1
 )
 
-// Write is what the screen library writes to the terminal with.
+// Write forwards tcell's output to the terminal, extending its keyboard protocol request to base layout keys.
 func (k *keyboard) Write(b []byte) (int, error) {
 	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForPlaces)))
 }
 
-// namedKey matches a key as the library does not understand it: in kitty's protocol with its letter, the
-// one that it has with Shift, the one at its place, and modifiers; in xterm's with modifiers and letter; as
-// ESC and a letter that is not ASCII.
+// namedKey matches the key encodings that tcell does not understand: kitty's, with key, shifted key, base layout key
+// and modifiers; xterm's, with modifiers and key; and ESC followed by a non-ASCII character.
 var namedKey = regexp.MustCompile(`\x1b(?:\[(\d+):(\d*)(?::(\d*))?(?:;(\d*))?[\d:;]*u|\[27;(\d+);(\d+)~|([\x{80}-\x{fffc}\x{10000}-\x{10ffff}]))`)
 
-// nameKeys writes keys that were read in the one form that the library understands, and those of other
-// scripts by the Latin letter at their place, if the terminal tells it.
+// normalizeKeys rewrites keys to the encoding that tcell understands. It replaces a non-Latin letter with its base
+// layout key if the terminal reports one.
 func nameKeys(read []byte) []byte {
 	return namedKey.ReplaceAllFunc(read, func(key []byte) []byte {
 		m := namedKey.FindSubmatch(key)
@@ -45,10 +43,10 @@ func nameKeys(read []byte) []byte {
 		case len(m[7]) > 0:
 			letter, mods = []rune(string(m[7]))[0], keyAlt
 		case number(6) > 0:
-			if letter, mods = rune(number(6)), number(5)-1; mods&keyMeta != 0 { // as xterm calls Alt
+			if letter, mods = rune(number(6)), number(5)-1; mods&keyMeta != 0 { // xterm reports Alt as Meta
 				mods = mods&^keyMeta | keyAlt
 			}
-		case mods&keyShift != 0 && shifted > 0 && !unicode.IsLetter(shifted): // as Alt-> on most keyboards
+		case mods&keyShift != 0 && shifted > 0 && !unicode.IsLetter(shifted): // for example Alt-> on most keyboards
 			letter = shifted
 		case place > 0 && isForeign(letter):
 			letter = place
@@ -57,11 +55,10 @@ func nameKeys(read []byte) []byte {
 	})
 }
 
-// isForeign reports whether a character is a letter of another script than Latin.
+// isNonLatin reports whether r is a letter of a non-Latin script.
 func isForeign(r rune) bool { return unicode.IsLetter(r) && !unicode.Is(unicode.Latin, r) }
 
-// onLatinKeys returns a key with Ctrl or Alt as the Latin one at its place, if it has a letter of another
-// script.
+// toLatinKey maps a non-Latin letter pressed with Ctrl or Alt to the Latin letter on the same key.
 func onLatinKeys(e *tcell.EventKey) *tcell.EventKey {
 	if e.Key() != tcell.KeyRune || e.Modifiers()&(tcell.ModAlt|tcell.ModCtrl) == 0 || e.Rune() < 0x80 {
 		return e
@@ -69,7 +66,7 @@ func onLatinKeys(e *tcell.EventKey) *tcell.EventKey {
 	const latin = "qwertyuiopasdfghjklzxcvbnm"
 	for _, layout := range []string{
 		"йцукенгшщзфывапролдячсмить", // Russian, and most others of the former Soviet Union
-		"        ў  і", // what Belarusian and Ukrainian have in addition
+		"        ў  і", // additional Belarusian and Ukrainian letters
 		" ςερτυθιοπασδφγηξκλζχψωβνμ", // Greek
 		"  קראטוןםפשדגכעיחלךזסבהנמצ", // Hebrew
 		"ضصثقفغعهخحشسيبلاتنمئءؤرﻻىة", // Arabic
@@ -89,7 +86,7 @@ func onLatinKeys(e *tcell.EventKey) *tcell.EventKey {
 	return e
 }
 
-// latinName returns the name of a key in a configuration with the Latin letter at its place.
+// latinName replaces a non-Latin letter in a configured key name with the Latin letter on the same key.
 func latinName(name string) string {
 	letter := []rune(name)
 	if last := len(letter) - 1; last > 0 && isForeign(letter[last]) {

@@ -11,30 +11,30 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// restWithin is how long the parts of a message may take to come before the screen says that some are missing.
+// partsTimeout is how long a multipart message may be incomplete before the screen shows that parts are missing.
 const restWithin = 5 * time.Second
 
-// layout is what the rows of a message depend on besides its text.
+// layout holds everything except the text that determines a message's rows.
 type layout struct {
 	width, foldedRows int
 	style             tcell.Style
-	search            string // text that is found
-	isOpen            bool   // the message shows all of its lines
-	lacksRest         bool   // the last parts of the message have not come
-	number            uint64 // of the message, before its text; 0: it is not shown
+	search            string // text to highlight
+	isOpen            bool
+	lacksRest         bool   // the message's last parts have not arrived
+	number            uint64 // sequence number shown before the text; 0: none
 }
 
-// laidOut are the rows of a long message. To lay it out takes long, and each key asks for them several times.
+// cachedLayout holds the rows of a long message. Layout is slow, and each key press needs the rows several times.
 type laidOut struct {
 	layout
-	seq     uint64   // of the record that the message begins with
-	text    string   // its text, as it is shown
+	seq     uint64   // the message's first record
+	text    string   // displayed text of that record
 	parts   []string // texts of all parts
 	rows    [][]cell
-	isDrawn bool // since the last drawing but one
+	isDrawn bool // used since the last pruneLayoutCache
 }
 
-// layOut returns the rows of a message, of which text is that of the first part if it has several.
+// layOut returns the rows of a message. For a multipart message, text is that of the first part.
 func (a *app) layOut(r *state.Room, l state.Line, text string, how layout) [][]cell {
 	how.lacksRest = a.st.Now.Sub(l.At()) >= restWithin && r.LacksRest(l)
 	var parts []string
@@ -45,7 +45,7 @@ func (a *app) layOut(r *state.Room, l state.Line, text string, how layout) [][]c
 		return a.layOutText(l, text, how)
 	}
 	if !state.IsConversation(r.Name) && slices.ContainsFunc(r.ForYou, func(m state.Line) bool { return m.Seq == l.Seq }) {
-		how.style = a.theme.mention // in whichever part
+		how.style = a.theme.mention // the mention may be in any part
 	}
 	for i := range a.longRows {
 		if known := &a.longRows[i]; known.layout == how && known.seq == l.Seq && known.text == text && slices.Equal(known.parts, parts) {
@@ -59,7 +59,7 @@ func (a *app) layOut(r *state.Room, l state.Line, text string, how layout) [][]c
 	return rows
 }
 
-// forgetRows forgets the rows of long messages that the last drawings have not asked for.
+// pruneLayoutCache drops the cached layouts that were not used since the previous call.
 func (a *app) forgetRows() {
 	a.longRows = slices.DeleteFunc(a.longRows, func(one laidOut) bool { return !one.isDrawn })
 	for i := range a.longRows {
@@ -67,7 +67,7 @@ func (a *app) forgetRows() {
 	}
 }
 
-// layOutText returns the rows of a text, of which the last line is the reason if the message has failed.
+// layOutText returns the rows of a text. For a failed message, the last line of text is the reason.
 func (a *app) layOutText(l state.Line, text string, how layout) (rows [][]cell) {
 	left, reason := "", ""
 	if !how.isOpen && !a.finds(text) {

@@ -14,19 +14,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file marks rooms as unread and as read for the user. Marks say only how much was read, so a fact of the user's
-// personal room says that a room counts as unread all the same, until one of the user's clients shows it again.
+// This file implements marking rooms as unread and as read. Read marks only move forward, so "unread" is stored as a
+// separate fact in the user's personal room, until one of the user's clients displays the room again.
 
-// undoReadWithin is how long the key that marks all rooms as read undoes that, though there is something new.
+// undoReadWindow is how long a second readAll undoes the first even if new messages have arrived.
 const undoReadWithin = 30 * time.Second
 
-// allRead is what the user has marked as read last, to be undone.
+// allRead is the undo information for readAll.
 type allRead struct {
-	before comms.Marks // of the rooms that had news
+	before comms.Marks // previous marks of the rooms that had unread messages
 	at     time.Time
 }
 
-// LeaveUnread marks rooms as unread, with all clients of the user.
+// LeaveUnread marks rooms as unread on all of the user's clients.
 func (a *app) LeaveUnread(marks comms.Marks) {
 	a.choose(0)
 	var facts []comms.Fact
@@ -37,7 +37,7 @@ func (a *app) LeaveUnread(marks comms.Marks) {
 	a.shareUnread(facts)
 }
 
-// shareUnread tells the user's other clients which rooms count as unread, or do not any more.
+// shareUnread applies facts that set or clear unread marks, and sends them to the user's other clients.
 func (a *app) shareUnread(facts []comms.Fact) {
 	for _, fact := range facts {
 		a.st = a.st.WithFact(fact)
@@ -62,13 +62,13 @@ func (a *app) shareUnread(facts []comms.Fact) {
 	})
 }
 
-// takeUnread follows a fact that says whether a room counts as unread.
+// handleUnreadFact applies a fact that sets or clears a room's unread mark.
 func (a *app) takeUnread(fact comms.Fact) {
 	room, is := strings.CutPrefix(fact.Key, comms.FactUnread)
 	if !is || a.st.Room(room) == nil {
 		return
 	}
-	if fact.Value == "" { // another client has shown it
+	if fact.Value == "" { // another client has displayed the room
 		a.st = a.st.Update(room, func(r *state.Room) { r.LeftUnread = false })
 		a.st = a.st.ReadElsewhere(comms.Marks{room: a.reads.told[room]})
 	} else if marks, err := comms.ParseMarks(room + ":" + fact.Value); err == nil {
@@ -76,7 +76,7 @@ func (a *app) takeUnread(fact comms.Fact) {
 	}
 }
 
-// endUnread tells the user's other clients that the open room, which counted as unread, was shown again.
+// endUnread clears the active room's unread mark on all clients once the room has been read.
 func (a *app) endUnread() {
 	if endsUnread(a.st) {
 		a.shareUnread([]comms.Fact{{Key: comms.FactUnread + a.st.Active}})
@@ -89,7 +89,8 @@ func endsUnread(st state.State) bool {
 	return r.Joined && !r.LeftUnread && r.Unread() == 0 && st.Personal.LeavesUnread(r.Name)
 }
 
-// readAll marks all rooms as read. Soon after that, or if nothing is new since, it undoes that.
+// readAll marks all rooms as read. Called again within undoReadWindow, or while nothing is unread, it undoes the
+// previous call.
 func (a *app) readAll() {
 	news, now := a.st.News(), a.opts.Now()
 	if last := a.allRead; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWithin) {
@@ -114,7 +115,7 @@ func (a *app) readAll() {
 	a.Say("marked as read: %s%s", a.someRooms(news), a.hint("; ", "read-all", "undoes that"))
 }
 
-// someRooms names up to three rooms, and says how many others there are.
+// summarizeRooms lists the rooms' names. For five or more, it names three and counts the rest.
 func (a *app) someRooms(marks comms.Marks) string {
 	var names []string
 	for _, room := range slices.Sorted(maps.Keys(marks)) {

@@ -9,29 +9,27 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file loads the records that the client lacks: those that were missed, holes
-// between loaded ones, and what the user scrolls to.
+// This file loads history: records missed while offline, holes between loaded records, and pages that the user
+// scrolls to.
 
 const (
-	historyPage = 100 // records of a page
+	historyPage = 100 // records per page
 
-	// pageWithin is how long the user waits for a page that was scrolled to. It is long:
-	// over a slow network, a second request would start from nothing.
+	// pageTimeout limits the request for a page that the user scrolled to. It is long, because on a slow network a
+	// retry would start from scratch.
 	pageWithin = 30 * time.Second
 
-	// missedWithin is how long a page may take that nobody waits for: longer than most
-	// outages, which are no reason to give it up.
+	// backgroundTimeout limits requests that the user is not waiting for. It is long enough to outlast most outages.
 	missedWithin = time.Hour
 
-	// holeAgain is the time between two requests for one hole: a server may answer with
-	// nothing.
+	// holeRetryDelay separates two requests for the same hole, since a server may return an empty page.
 	holeAgain = 200 * time.Millisecond
 
-	// refusedAgain is that time after a refusal: the store may have a record that it cannot read.
+	// refusedRetryDelay replaces holeRetryDelay after an error, since the store may hold an unreadable record.
 	refusedAgain = 30 * time.Second
 )
 
-// loadPage loads a page of history within a time and merges it. Then runs in any case.
+// loadPage fetches a page of history and merges it into the state. It calls then on both success and failure.
 func (a *app) loadPage(q comms.History, within time.Duration, then func(err error)) {
 	s := a.session
 	q.Brief = true
@@ -50,7 +48,7 @@ func (a *app) loadPage(q comms.History, within time.Duration, then func(err erro
 	})
 }
 
-// takePage merges a page of a room's history, unless the user is out of the room by now.
+// mergePage merges a page of history, unless the user is no longer in the room.
 func (a *app) takePage(room string, p comms.HistoryPage) (taken bool) {
 	r := a.st.Room(room)
 	if taken = r != nil && r.Joined; taken {
@@ -59,17 +57,16 @@ func (a *app) takePage(room string, p comms.HistoryPage) (taken bool) {
 	return taken
 }
 
-// loadMissed loads what was said in a room since the user has read it, from the newest
-// record back, since the user may be mentioned there. It also loads what may have changed the
-// messages that other rooms show. Of a long absence it loads only the newest part.
+// loadMissed loads a room's unread records, newest first, to find mentions of the user. It also loads records that
+// may have edited the mentions shown in other rooms. After a long absence it loads only the newest part.
 func (a *app) loadMissed(name string, before uint64, limit int) {
-	// No hole is filled meanwhile: a page out of its middle would not show where the store
-	// has lost its end.
+	// Do not fill holes meanwhile: a page from the middle of a hole would not reveal that the store has lost its
+	// newest records.
 	a.fillingHole[name] = true
 	a.loadPage(comms.History{Room: name, Before: before, Limit: limit}, missedWithin, func(error) {
 		delete(a.fillingHole, name)
 		if a.session == nil {
-			return // it was ended meanwhile
+			return // the session has ended in the meantime
 		}
 		if a.login.newName {
 			a.readPersonal()
@@ -90,9 +87,8 @@ func (a *app) loadMissed(name string, before uint64, limit int) {
 	})
 }
 
-// checkSent asks what has become of the messages that the user has sent in a room, before a sequence: the lines
-// can be recalled, and what was deleted while this client was away is not to be among them. What was said since
-// is not loaded as a whole, if it is much.
+// checkSent refetches the user's own messages before a sequence number, so that those deleted while this client was
+// offline leave the input history. loadMissed does not cover them after a long absence.
 func (a *app) checkSent(room string, before uint64) {
 	s := a.session
 	sent := slices.DeleteFunc(a.st.SentTo(room), func(seq uint64) bool { return seq >= before })
@@ -106,7 +102,7 @@ func (a *app) checkSent(room string, before uint64) {
 		for _, seq := range sent {
 			page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 			if err != nil {
-				break // the next login asks again
+				break // the next login retries
 			}
 			messages = append(messages, page.Records...)
 		}
@@ -114,15 +110,15 @@ func (a *app) checkSent(room string, before uint64) {
 	})
 }
 
-// fillHole loads a part of what is missing in the active room: of the gap on the screen if
-// there is one, else of the newest hole, unless that is a large one.
+// fillHole loads one page of the active room's missing records: from the gap on the screen if there is one, and
+// otherwise from the newest hole unless it is large.
 func (a *app) fillHole() {
 	r := a.st.Current()
 	if !r.Joined || r.Joining || r.Loading || a.session == nil || a.fillingHole[r.Name] || len(r.Lines) == 0 {
 		return
 	}
 	gap := a.drawn.gap
-	if gap == (seqRange{}) || a.drawn.room != r.Name { // another room was opened since the last drawing
+	if gap == (seqRange{}) || a.drawn.room != r.Name { // the active room has changed since the last frame
 		from, to, ok := r.Hole()
 		if !ok || to-from >= state.LargeHole {
 			return
@@ -131,8 +127,8 @@ func (a *app) fillHole() {
 	}
 	name := r.Name
 	a.fillingHole[name] = true
-	// The newest part first, with the record before the gap: it shows whether the store
-	// still has what was loaded.
+	// Load the newest part first. Include the record before the gap, which shows whether the store still has the
+	// loaded records.
 	from := max(gap.from-min(gap.from-1, 1), gap.to-min(gap.to-1, historyPage-1))
 	a.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, missedWithin, func(err error) {
 		pause := holeAgain
@@ -143,8 +139,9 @@ func (a *app) fillHole() {
 	})
 }
 
-// loadToFill loads the page above the loaded lines if these leave the screen empty, as lines of ignored
-// people do, or begin there within a long message. It asks for each page once, since there may be nothing.
+// loadToFill loads the previous page if the loaded lines do not fill the screen (for example, because their authors
+// are ignored), or if they visibly start in the middle of a multipart message. It requests each page only once, since
+// the page may be empty.
 func (a *app) loadToFill() {
 	r := a.st.Current()
 	q := comms.History{Room: r.Name, Before: r.Oldest(), Limit: historyPage}
@@ -155,7 +152,7 @@ func (a *app) loadToFill() {
 	}
 }
 
-// loadAnswered loads the messages that those on the screen answer, each once.
+// loadReplyTargets loads the messages to which visible messages reply, each only once.
 func (a *app) loadAnswered() {
 	r, s := a.st.Current(), a.session
 	if s == nil || !r.Joined || a.drawn.room != r.Name {
@@ -178,18 +175,18 @@ func (a *app) loadAnswered() {
 	}
 }
 
-// tellsWhole is how long records were missing if it is told that they are there. Shorter gaps are
-// filled before anybody has read of them.
+// reportCaughtUpAfter is how long records must have been missing for their arrival to be announced. Users do not
+// notice shorter gaps.
 const tellsWhole = 2 * time.Second
 
-// missing is a room whose missing records are asked for.
+// gapStatus records since when a room has had missing records.
 type missing struct {
 	room  string
 	since time.Time
 }
 
-// tellWhole says that nothing is missing any more in the active room, if the status line has
-// said for a while that something was.
+// reportCaughtUp shows a notice when the active room becomes complete, if the status line has reported missing
+// records for long enough.
 func (a *app) tellWhole() {
 	r := a.st.Current()
 	_, _, hole := r.Hole()
@@ -203,7 +200,7 @@ func (a *app) tellWhole() {
 	}
 }
 
-// seqRange is a range of sequences, both included; zero is none.
+// seqRange is an inclusive range of sequence numbers. The zero value is empty.
 type seqRange struct{ from, to uint64 }
 
 // loadScrolled loads a page that the user has scrolled to, one at a time.
@@ -214,7 +211,7 @@ func (a *app) loadScrolled(q comms.History) {
 	a.st = a.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadingSince = true, a.st.Now })
 	a.loadPage(q, pageWithin, func(err error) {
 		if a.st.Room(q.Room) == nil {
-			return // the user was put out of it meanwhile
+			return // the user has been removed from the room
 		}
 		a.st = a.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadFailed = false, err != nil })
 	})

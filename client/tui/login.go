@@ -14,25 +14,25 @@ import (
 )
 
 const (
-	connectTime = 2 * time.Second // for each router, before the user hears that none answers
-	claimTime   = 5 * time.Second // for a name to become the user's own
-	retryLogin  = connectTime / 4 // after an error, such as no agreement on TLS
+	connectTime = 2 * time.Second // per router, before the user is told that none responds
+	claimTime   = 5 * time.Second
+	retryLogin  = connectTime / 4 // after an error such as a TLS mismatch
 )
 
-// loginAttempt is the login that is under way, if there is one.
+// loginAttempt is the state of the current or most recent login.
 type loginAttempt struct {
-	number int                // counts the attempts: what an earlier one brings is dropped
-	cancel context.CancelFunc // ends the attempt; nil before the first
+	number int                // attempt counter; results of earlier attempts are dropped
+	cancel context.CancelFunc // nil before the first attempt
 
-	visit    *lastVisit         // what an owner at Options.Terminal has left behind; nil: the user is a guest
-	newName  bool               // at a first visit it has made the name the user's own: the user's personal room is not there yet
-	news     string             // about the user's name, which tellNews tells; empty: there is none
-	welcomes bool               // tellNews also tells what can be done here
-	listed   bool               // all rooms are listed, or cannot be
-	knownKey ed25519.PrivateKey // key that the user has at Connect.Known; nil: there is none
+	visit    *lastVisit         // a remote user's saved state; nil for guests and local users
+	newName  bool               // the first login has just registered the name, so the personal room does not exist yet
+	news     string             // pending text for printAccountNotice; empty if none
+	welcomes bool               // printAccountNotice also prints the welcome text
+	listed   bool               // the room list request has finished or failed
+	knownKey ed25519.PrivateKey // the user's key for the cluster at Connect.Known; nil if none
 }
 
-// abandon ends the attempt: another one is wanted, or none.
+// abandon cancels the attempt and invalidates its result.
 func (l *loginAttempt) abandon() {
 	l.number++
 	if l.cancel != nil {
@@ -40,8 +40,8 @@ func (l *loginAttempt) abandon() {
 	}
 }
 
-// start shows the rooms of the last visit at once, and logs in meanwhile. A user without a
-// last visit sees the connect page until a server has answered.
+// start shows the saved rooms immediately and logs in in the background. Without saved state, the connect page stays
+// until a server responds.
 func (a *app) start(router, name string) {
 	if !a.openProfile(profile.LastPlace(a.opts.Routers), name) {
 		a.connect()
@@ -58,7 +58,7 @@ func (a *app) start(router, name string) {
 	})
 }
 
-// connect logs in with what the connect page says.
+// connect logs in with the values on the connect page.
 func (a *app) connect() {
 	page := &a.st.Connect
 	name, code, err := page.Who()
@@ -68,12 +68,12 @@ func (a *app) connect() {
 		return
 	}
 	page.Busy = true
-	onlyServer := a.opts.Terminal != nil // nothing else could be tried
+	onlyServer := a.opts.Terminal != nil // a remote user cannot try another server
 	a.logInAs(strings.TrimSpace(page.Router.String()), loginRequest{name: name, code: code, persist: onlyServer})
 }
 
-// logIn starts a login. With persist it goes on until there is a session, or the name is
-// refused. Without, it gives up after some seconds, and the connect page says why.
+// logIn starts a login. With persist, it retries until it succeeds or is rejected. Otherwise it times out after a few
+// seconds, and the connect page shows the error.
 func (a *app) logIn(router, name string, persist bool) {
 	a.logInAs(router, loginRequest{name: name, persist: persist})
 }
@@ -123,12 +123,11 @@ func (a *app) logInAs(router string, request loginRequest) {
 	})
 }
 
-// loggedIn goes on with a new session: it opens the profile that belongs to the cluster
-// that has answered, and joins the rooms in it.
+// loggedIn adopts a new session: it opens the profile for the session's cluster and joins the profile's rooms.
 func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 	a.session, a.events = s, s.Events()
 	a.st.Connect.Busy, a.st.Connect.Taken, a.st.Offline = false, "", ""
-	a.st.Connect.Name = state.NewInput(name) // without a code, which is good once
+	a.st.Connect.Name = state.NewInput(name) // drop the single-use code
 	a.login.listed = false
 	a.noteHowIn()
 	a.st.LoggedIn, a.st.User, a.st.Since, a.st.HasNames = true, s.User(), a.opts.Now(), s.HasNames()
@@ -153,16 +152,16 @@ func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 	a.listRooms("", true)
 }
 
-// openVisit shows what the user at Options.Terminal has left behind, unless that is on the screen already. Of a guest there is
-// nothing: the name was somebody else's yesterday.
+// openRemoteState restores a remote user's saved state, unless it is already open. Guests have none, because a guest
+// name may have belonged to another user before.
 func (a *app) openVisit(name string) {
 	switch {
 	case a.login.visit == nil:
-		a.leaveProfile() //nolint:errcheck // it says so itself
+		a.leaveProfile() //nolint:errcheck // it shows its own errors
 	case a.disk.name != name+"@":
 		active := a.st.Active
 		a.openProfileOf("", name)
-		if a.st.Page == state.PageChat { // a guest has claimed the name
+		if a.st.Page == state.PageChat { // a guest has just registered
 			a.st.Active = cmp.Or(a.st.Active, active)
 			a.openFirst()
 		}
@@ -180,7 +179,7 @@ func (a *app) profileFor(cluster string, routers []string, name string) {
 		a.opts.Logger.Warn("keep the routers", "err", err)
 	}
 	if name == "" {
-		a.leaveProfile() //nolint:errcheck // it says so itself. A guest has no profile: the name is another the next time
+		a.leaveProfile() //nolint:errcheck // it shows its own errors; guests have no profile, since their name changes
 		return
 	}
 	if err := profile.KeepUser(name, name == a.opts.User); err != nil {
@@ -189,14 +188,14 @@ func (a *app) profileFor(cluster string, routers []string, name string) {
 	place := profile.Place(name, routers, cluster)
 	replaced := a.disk.name != name+"@"+place
 	if replaced {
-		a.st.Notice = oneLine(a.opts.Warning) // a notice about the other profile says nothing about this one
+		a.st.Notice = oneLine(a.opts.Warning) // discard notices about the previous profile
 		a.openProfileOf(place, name)
 	}
 	a.disk.refused = ""
 	if a.disk.profile != nil && a.disk.profile.Belong(cluster) {
-		a.disk.savedText = "" // so that the cluster is written into the file
+		a.disk.savedText = "" // force a save, to record the cluster
 	}
-	if err := profile.SetPlace(place, routers, cluster); err != nil && a.disk.blocked == nil { // else worse was said already
+	if err := profile.SetPlace(place, routers, cluster); err != nil && a.disk.blocked == nil { // otherwise a more serious error is already shown
 		a.Say("%v", err)
 	}
 	if replaced && a.st.Page == state.PageChat {
@@ -204,8 +203,8 @@ func (a *app) profileFor(cluster string, routers []string, name string) {
 	}
 }
 
-// showOtherCluster replaces the rooms on the screen: they were those of the last visit,
-// and another cluster has answered. Keys are dropped until the user has noticed.
+// showOtherCluster replaces the saved rooms on the screen after a different cluster has responded. Keys are dropped
+// until the user confirms with Enter.
 func (a *app) showOtherCluster(router string) {
 	a.st.Overlay, a.st.Paste, a.st.Search, a.editor.file = state.OverlayNone, state.Paste{Arriving: a.st.Paste.Arriving}, "", ""
 	a.dropKeys = true
@@ -217,13 +216,12 @@ func (a *app) showOtherCluster(router string) {
 	a.openFirst()
 }
 
-// openFirst opens the room that the options name, else the one of the last visit, else the
-// configuration's, else the general one. A room that the user has left is shown and not
-// joined, unless the options name it. The last room becomes the previous one: if the first
-// does not exist, Forget goes back there.
+// openFirst opens the initial room: Options.Room, the last active room, the configured room or the general room, in
+// that order of preference. A room that the user has left is shown but not joined, unless it is Options.Room. The
+// last active room becomes the previous room, to which State.Forget returns if the initial room does not exist.
 func (a *app) openFirst() {
 	notice, last := a.st.Notice, a.st.Active
-	if comms.CheckRoomName(last) != nil { // there was no visit
+	if comms.CheckRoomName(last) != nil { // no room was saved
 		last = cmp.Or(a.opts.Config.Room, state.General)
 	}
 	room := cmp.Or(state.RoomName(a.opts.Room), last)

@@ -14,20 +14,20 @@ import (
 )
 
 const (
-	frameTime = 16 * time.Millisecond  // between two drawings at least: 60 a second
-	tickTime  = 250 * time.Millisecond // how often the program looks at the clock
+	frameTime = 16 * time.Millisecond  // minimum interval between frames (60 per second)
+	tickTime  = 250 * time.Millisecond // interval for time-dependent updates
 )
 
-// run is the UI goroutine. Whatever happens changes the state, then the state is drawn.
+// run is the UI goroutine's event loop. It applies each event to the state and schedules a frame.
 func (a *app) run(ctx context.Context) error {
 	input := make(chan tcell.Event, 64)
 	a.effects.Go(func() { a.screen.ChannelEvents(input, ctx.Done()) })
 	tick := time.NewTicker(tickTime)
 	defer tick.Stop()
 	var drawnAt time.Time
-	frame := time.NewTimer(0) // the next drawing
+	frame := time.NewTimer(0) // fires when the next frame is due
 	defer frame.Stop()
-	framePlanned, inTurn := false, false // the next drawing is planned, and shows only what others have done
+	framePlanned, inTurn := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.takeTurn
 	for !a.ends() {
 		byOthers := false
 		select {
@@ -35,7 +35,7 @@ func (a *app) run(ctx context.Context) error {
 			return ctx.Err()
 		case e, ok := <-input:
 			if _, broken := e.(*tcell.EventError); !ok || broken && a.opts.Terminal != nil {
-				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // input ends with ctx too
+				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // input also closes when ctx ends
 			}
 			a.input(e)
 		case e, ok := <-a.events:
@@ -43,11 +43,11 @@ func (a *app) run(ctx context.Context) error {
 				return client.ErrClosed
 			}
 			a.apply(e)
-			for len(a.events) > 0 { // to draw once for all that are there already
+			for len(a.events) > 0 { // drain the pending events, to draw them in one frame
 				a.apply(<-a.events)
 			}
-			byOthers = a.opts.Terminal != nil && a.opts.Now().Sub(a.attention.keyAt) > time.Second // else the user may wait for it
-		case <-a.continued: // it was stopped without being asked, and others wrote on the terminal
+			byOthers = a.opts.Terminal != nil && a.opts.Now().Sub(a.attention.keyAt) > time.Second // right after a key, the user may be waiting for the event
+		case <-a.continued: // stopped externally; other programs may have written to the terminal
 			if !a.editor.open {
 				a.leaveTerminal(func() {})
 			}
@@ -57,7 +57,7 @@ func (a *app) run(ctx context.Context) error {
 			a.guessFocus()
 			a.fadeNotice()
 			a.st.Now = a.opts.Now()
-			if a.timedText() == a.drawn.timedText { // nothing to draw: each drawing costs a laptop's battery
+			if a.timedText() == a.drawn.timedText { // skip unchanged frames to save power
 				a.afterDraw()
 				continue
 			}
@@ -93,7 +93,7 @@ func (a *app) run(ctx context.Context) error {
 	return nil
 }
 
-// afterDraw does what can wait until the picture is on the screen.
+// afterDraw does the work that can wait until the frame is on the screen.
 func (a *app) afterDraw() {
 	if title := oneLine(a.st.Title()); title != a.drawn.title && !a.editor.open {
 		a.drawn.title = title
@@ -107,33 +107,33 @@ func (a *app) afterDraw() {
 	a.tellWhole()
 	a.shareRead()
 	a.requestReceipt()
-	a.save(false) //nolint:errcheck // it says so itself
+	a.save(false) //nolint:errcheck // it shows its own errors
 	a.storeVisit()
 }
 
-// answerWithin is how long a person waits for the answer to a command.
+// requestTimeout limits a request for which the user is waiting.
 const answerWithin = 5 * time.Second
 
-// effects are the goroutines that wait for a server, a clock or an editor, so that the UI
-// goroutine never does. Each hands back a function, which the UI goroutine runs.
+// effects runs blocking work (requests, timers, the editor) in goroutines, so that the UI goroutine never blocks.
+// Each returns a function for the UI goroutine to run.
 type effects struct {
-	sync.WaitGroup                 // counts the goroutines
-	ctx            context.Context // ends the goroutines
-	results        chan func()     // functions that the UI goroutine is to run. It has no buffer: a session in one that is not run would stay open
-	patience       time.Duration   // Options.Patience
+	sync.WaitGroup
+	ctx      context.Context // cancels the goroutines
+	results  chan func()     // unbuffered, because a buffered result that never ran would leak its session
+	patience time.Duration   // Options.Patience
 }
 
-// start runs wait in a goroutine, and then what it returns in the UI goroutine.
+// start runs wait in a new goroutine, and its result in the UI goroutine.
 func (e *effects) start(wait func(ctx context.Context) (then func())) {
 	e.Go(func() { e.deliver(wait(e.ctx)) })
 }
 
-// ask is start for a question that a person waits for.
+// request is like start, with requestTimeout.
 func (e *effects) ask(question func(ctx context.Context) (then func())) {
 	e.askWithin(answerWithin, question)
 }
 
-// askWithin is ask for a question whose answer may take another time.
+// requestWithTimeout is like start, with the given timeout or minTimeout, whichever is longer.
 func (e *effects) askWithin(within time.Duration, question func(ctx context.Context) (then func())) {
 	e.start(func(ctx context.Context) func() {
 		ctx, cancel := context.WithTimeout(ctx, max(e.patience, within))
@@ -142,12 +142,12 @@ func (e *effects) askWithin(within time.Duration, question func(ctx context.Cont
 	})
 }
 
-// after runs then in the UI goroutine once a time has passed.
+// after runs then in the UI goroutine after d.
 func (e *effects) after(d time.Duration, then func()) {
 	time.AfterFunc(d, func() { e.deliver(then) })
 }
 
-// deliver has the UI goroutine run a function. It reports false if that has ended.
+// deliver passes then to the UI goroutine. It reports false if the client has shut down.
 func (e *effects) deliver(then func()) bool {
 	select {
 	case e.results <- then:
