@@ -12,17 +12,17 @@ import (
 )
 
 const (
-	maxMatchName = 12 // columns of the authors in the list of matches
-	maxMatchRoom = 16 // columns of the rooms there
-	oneRowMatch  = 70 // columns of the screen from which on a match of any room has one row; below it has two
+	maxMatchName = 12 // width of the author column in search results
+	maxMatchRoom = 16 // width of the room column
+	oneRowMatch  = 70 // screen width below which a result of a multi-room search takes two rows
 )
 
-// matchList is how the matches are laid out. Nothing of it depends on what was found, so that nothing moves when more is.
+// matchList is the layout of the search results. It does not depend on the matches, so nothing shifts as more arrive.
 type matchList struct {
 	bottom, width int
-	rows          int               // of a match
-	signs         map[string]string // how the rooms are shown, by name; nil if there is only one
-	room, name    int               // columns of the room and the author; 0 if they have a row of their own
+	rows          int               // rows per match
+	signs         map[string]string // display name by room name; nil for a search in the active room
+	room, name    int               // widths of the room and author columns
 }
 
 // layoutMatches lays out the list of matches above the row bottom.
@@ -47,7 +47,7 @@ func (a *app) layoutMatches(w, bottom int) matchList {
 	return l
 }
 
-// drawMatches lists what the search has found, in the rows above bottom.
+// drawMatches draws the search results in the rows above bottom.
 func (a *app) drawMatches(w, bottom int) {
 	s, l := &a.search, a.layoutMatches(w, bottom)
 	found, height := s.matches.Found, 1
@@ -71,15 +71,14 @@ func (a *app) drawMatches(w, bottom int) {
 	}
 }
 
-// drawMatch draws one match from row y on: its room, its author, the part of the text where the match is, and at the right
-// its time.
+// drawMatch draws one match at row y: its room, its author, the matching part of its text, and its time.
 func (a *app) drawMatch(match state.Match, l matchList, y int, chosen bool) {
 	line := state.Line{Record: match.Record}
 	when := a.whenText(match.Time)
 	end := l.width - 1 - len(when) // where the time begins
 	a.put(end, y, len(when), a.theme.dim, when)
 	x, style := 1, a.theme.plain
-	if r := a.st.Room(match.Room); r != nil && r.Calls.Overlaps(match.Seq, match.Seq) { // it was on no screen yet
+	if r := a.st.Room(match.Room); r != nil && r.Calls.Overlaps(match.Seq, match.Seq) { // an unread mention
 		style = a.theme.mention
 	}
 	if l.signs != nil {
@@ -87,7 +86,7 @@ func (a *app) drawMatch(match state.Match, l matchList, y int, chosen bool) {
 		x += l.room + 1
 	}
 	name, text, style := a.lineText(line)
-	if name != "" { // not the star of an action, whose start may be left out
+	if name != "" { // show the author instead of a /me action's star, since the name in the text may be cut off
 		name = oneLine(a.st.Author(line))
 	}
 	name = shorten(name, max(1, min(l.name, end-x-1)))
@@ -106,7 +105,7 @@ func (a *app) drawMatch(match state.Match, l matchList, y int, chosen bool) {
 	}
 }
 
-// aroundMatch leaves out the start of a text if the match would not fit into width columns.
+// aroundMatch drops the start of a text if the match would otherwise not fit into width columns.
 func aroundMatch(cells []cell, width int) []cell {
 	before := 0 // columns of the text before the match
 	for i, c := range cells {
@@ -120,23 +119,23 @@ func aroundMatch(cells []cell, width int) []cell {
 	return cells
 }
 
-// isMatch reports whether a cell is a part of the text that is searched for.
+// isMatch reports whether a cell is highlighted as a search match.
 func isMatch(c cell) bool {
 	_, _, attrs := c.style.Decompose()
 	return attrs&tcell.AttrReverse != 0
 }
 
-// searchedText says where the search looks.
+// searchedText describes the search's scope.
 func (a *app) searchedText() string {
 	if m := a.search.matches; m.scope != inRoom {
 		return yourRooms(len(m.rooms))
 	} else if len(m.rooms) == 1 {
 		return a.st.Label(m.rooms[0])
 	}
-	return "the room" // the user was put out of it
+	return "the room" // the user has been removed from the room
 }
 
-// yourRooms names the rooms that the user is in.
+// yourRooms describes the user's n joined rooms.
 func yourRooms(n int) string {
 	if n == 1 {
 		return "your one room"
@@ -144,7 +143,7 @@ func yourRooms(n int) string {
 	return fmt.Sprintf("your %d rooms", n)
 }
 
-// searchText says how many matches there are, and how far back the rooms were searched.
+// searchText returns the heading of the results: the number of matches, and how far back the search has gone.
 func (a *app) searchText() string {
 	m := a.search.matches
 	back, count := m.Back(), fmt.Sprintf("%d found", len(m.Found))
@@ -177,7 +176,7 @@ func (a *app) searchText() string {
 	return count
 }
 
-// searchHint tells what keys do while the matches are listed, in width columns.
+// searchHint returns the key hints for the search results, in at most width columns.
 func (a *app) searchHint(width int) string {
 	m, more := a.search.matches, "Tab searches all rooms"
 	switch {
@@ -194,7 +193,8 @@ func (a *app) searchHint(width int) string {
 	return more
 }
 
-// unsearchedText says in width columns which of several rooms could not be searched, "" if all could.
+// unsearchedText lists, in at most width columns, the rooms in which a multi-room search failed. It returns "" if
+// there are none.
 func (a *app) unsearchedText(width int) string {
 	failed, why := a.search.matches.Failed()
 	if len(failed) == 0 || a.search.matches.scope == inRoom {
@@ -214,7 +214,7 @@ func (a *app) unsearchedText(width int) string {
 	return text
 }
 
-// whenText returns a record's time, with as much of its day as is needed.
+// whenText formats a record's time, with as much of the date as is needed.
 func (a *app) whenText(unixMilli int64) string {
 	switch at := a.local(time.UnixMilli(unixMilli)); {
 	case a.sameDay(at, a.st.Now):

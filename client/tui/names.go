@@ -5,12 +5,11 @@ import (
 	"strings"
 )
 
-// shortNames cuts names to width columns, and returns them by their whole names. Names that
-// would look the same with their ends cut off are cut where they still differ:
-// build-…-east and build-…-west.
+// shortNames maps each name to a form of at most width columns. Names that would collide if truncated are shortened
+// in the middle instead: build-…-east and build-…-west.
 func shortNames(names []string, width int) map[string]string {
 	shown := make(map[string]string, len(names))
-	alike := map[string][]string{} // names by what is left of them without their ends
+	alike := map[string][]string{} // full names by truncated form
 	for _, name := range names {
 		if _, again := shown[name]; !again {
 			short := shorten(name, width)
@@ -26,8 +25,8 @@ func shortNames(names []string, width int) map[string]string {
 	return shown
 }
 
-// tellApart finds a place to cut names where they differ, and notes how they look then. If
-// they differ too deep inside, what they begin with is left out.
+// disambiguate stores distinct short forms of names in shown. If cutting the middle does not separate them, it drops
+// their common prefix.
 func tellApart(names []string, width int, shown map[string]string) {
 	differ := func(cut func(name string) string) bool {
 		looks := map[string]bool{}
@@ -46,8 +45,7 @@ func tellApart(names []string, width int, shown map[string]string) {
 	differ(func(name string) string { return "…" + shorten(name[min(common, len(name)):], width-1) })
 }
 
-// cutMiddle leaves the first head and the last tail columns of a text, which is wider, with
-// an ellipsis between.
+// cutMiddle keeps the first head and the last tail columns of a wider text, with an ellipsis between them.
 func cutMiddle(text string, head, tail int) string {
 	before, after := "", text
 	for cluster, columns := range clusters(text) {
@@ -65,10 +63,10 @@ func cutMiddle(text string, head, tail int) string {
 	return before + "…" + after
 }
 
-// commonStart returns how many bytes texts have in common at their start.
+// commonPrefixLen returns the length of the texts' common prefix in bytes.
 func commonStart(texts []string) int {
 	first := slices.Min(texts)
-	last := slices.Max(texts) // all others lie between them
+	last := slices.Max(texts) // all other texts sort between first and last
 	n := 0
 	for i, r := range first {
 		if !strings.HasPrefix(last[i:], string(r)) {

@@ -24,7 +24,7 @@ func Revocation(user, idOrCode string) comms.ChangeName {
 	return change
 }
 
-// listInvitations carries out /newcomer list.
+// listInvitations runs /newcomer list.
 func (a *app) listInvitations() bool {
 	if !a.hasOwnName() {
 		return false
@@ -53,7 +53,7 @@ func (a *app) listInvitations() bool {
 	return true
 }
 
-// revokeInvitation carries out /newcomer revoke.
+// revokeInvitation runs /newcomer revoke.
 func (a *app) revokeInvitation(idOrCode string) bool {
 	if !a.hasOwnName() {
 		return false

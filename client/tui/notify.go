@@ -8,11 +8,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxNotification is how many columns of a message a notification has.
+// maxNotification is the maximum width of the message text in a desktop notification, in columns.
 const maxNotification = 200
 
-// notify rings the bell and shows a notification for a message that the user may miss.
-// Before is the state without the message.
+// notify rings the bell or shows a desktop notification for a message that the user might miss. before is the state
+// before the message.
 func (a *app) notify(before state.State, m client.Message) {
 	ring, show := a.alerts(before, m)
 	if !ring && !show {
@@ -25,10 +25,9 @@ func (a *app) notify(before state.State, m client.Message) {
 	a.alert(ring, show, title, state.Line{Record: m.Record}.Text())
 }
 
-// alerts decides whether a message rings the bell, and whether it shows a notification. A mention,
-// and what is written to the user alone, does both, unless it is on the screen. Any other message
-// shows a notification while nobody looks at the terminal, if its room has NotifyAll. In the quiet
-// hours and in muted rooms nothing does either, and edits and deletions never do.
+// alerts decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
+// messages do both, unless the user is watching the room. Other messages show a notification while the terminal is
+// unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and quiet hours never alert.
 func (a *app) alerts(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)
 	if r == nil || m.Kind != comms.KindMessage || m.Fields.ChangesMessages() || m.User == before.User || before.Personal.Ignores(m.User) || r.Level == state.NotifyNone {
@@ -44,7 +43,7 @@ func (a *app) alerts(before state.State, m client.Message) (ring, show bool) {
 	return mention, mention || before.Blurred && r.Level != state.NotifyMentions
 }
 
-// alert rings the bell, and shows a notification.
+// alert rings the bell and shows a desktop notification, as far as its arguments and the configuration allow.
 func (a *app) alert(ring, show bool, title, text string) {
 	if ring && a.opts.Config.Bell {
 		a.writeTTY("\a")
@@ -76,7 +75,7 @@ func notification(kind, title, text string) string {
 	return ""
 }
 
-// throughTmux wraps escape sequences so that tmux hands them on to the terminal that it runs in.
+// throughTmux wraps escape sequences so that tmux passes them to the outer terminal.
 func throughTmux(s string) string {
 	return "\x1bPtmux;" + strings.ReplaceAll(s, "\x1b", "\x1b\x1b") + "\x1b\\"
 }

@@ -10,16 +10,17 @@ import (
 	"positivity-exchange/comms"
 )
 
-// awayAfter is how long after the last key somebody who has a phone does not count as sitting at the terminal any more,
-// even if that has the focus: the computer may stand there alone, or its connection hang.
+// awayAfter is how long after the last key a user counts as away for push notifications, even if the terminal has
+// focus: the device may be unattended, or its connection may hang.
 const awayAfter = 5 * time.Minute
 
-// isAway reports whether nobody sits at the terminal.
+// isAway reports whether the terminal is unfocused or idle.
 func (a *app) isAway() bool {
 	return a.st.Blurred || a.opts.Now().Sub(a.attention.keyAt) > awayAfter
 }
 
-// Phone has the user's phone hear of mentions at the address of an ntfy topic. "off" ends that, and "" tells how it is.
+// Phone runs /phone, which sends push notifications to the URL of an ntfy topic. "off" disables them, and "" prints
+// the current setting.
 func (a *app) Phone(args string) bool {
 	if !a.hasOwnName() {
 		return false
@@ -64,7 +65,7 @@ func (a *app) notePushFailure(told client.FactTold) {
 	case a.pushFailure == "":
 	case a.st.Current().Joined:
 		a.Tell(pushFailureText(a.pushFailure))
-	default: // A line would end up above the room's history.
+	default: // a printed line would end up above the room's history
 		a.Say("%s", pushFailureText(a.pushFailure))
 	}
 }
@@ -72,7 +73,7 @@ func (a *app) notePushFailure(told client.FactTold) {
 // pushFailureText turns a failure that a shard has reported into a sentence for the user.
 func pushFailureText(failure string) string { return "Your " + oneLine(failure) + "." }
 
-// aboutPhone says what a phone hears, or how to have one hear something.
+// describePush describes the user's push notification setting, or how to enable it.
 func aboutPhone(phone comms.Phone) string {
 	switch phone = phone.Redacted(); {
 	case phone.URL == "":

@@ -11,23 +11,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// outageAfter is how long something is wrong before it is told. When a room moves or a
-// shard dies, all is well again sooner.
+// outageAfter is how long an outage must last to be reported. Room moves and shard failovers finish sooner.
 const outageAfter = 3 * time.Second
 
-// Outage finds out that a session has been waiting for long: for a shard that serves a
-// room, or for a router. The screen has a status line for that; commands that print lines
-// use Outage. Its zero value is ready.
+// Outage detects that a session has been without a router, or without a room's shard, for too long. It is for
+// line-oriented commands; the full-screen client uses its status line. The zero value is ready to use.
 type Outage struct {
-	// Due yields when Lines are to be told. It yields once, then not before all was well
-	// in between.
+	// Due fires when Lines should be printed. It fires once per outage.
 	Due <-chan time.Time
 
-	noRouter bool              // no router answers
-	unserved map[string]string // by room, why no shard serves it
+	noRouter bool              // no router is reachable
+	unserved map[string]string // by room, the reason why no shard serves it
 }
 
-// Note takes in an event of the session.
+// Note updates the outage from a session event.
 func (o *Outage) Note(e client.Event) {
 	switch e := e.(type) {
 	case client.RouterLink:
@@ -52,22 +49,20 @@ func (o *Outage) Note(e client.Event) {
 	}
 }
 
-// unservedWhy says why no shard serves a room, "" if one does. It is also "" if the session
-// joins the room again and again because it cannot read a record: that would be told at
-// each join.
+// unservedReason returns why no shard serves a room, or "" if one does. It also returns "" while the session keeps
+// rejoining because of an unreadable record, which would otherwise be reported at every join.
 func unservedWhy(link client.RoomLink) string {
 	var refused *client.RefusedError
 	switch errors.As(link.Err, &refused); {
 	case link.State != client.LinkReconnecting, refused != nil && refused.Code == comms.CodeUnreadable:
 		return ""
 	case refused != nil:
-		return strings.TrimSuffix(refused.Message, "; try again") // which the session does
+		return strings.TrimSuffix(refused.Message, "; try again") // the session retries by itself
 	}
 	return "no shard serves it just now"
 }
 
-// Lines says what is wrong, each reason once. If no router answers, that is the reason for
-// all the rest.
+// Lines describes the outage, with one line per reason. If no router is reachable, it reports only that.
 func (o *Outage) Lines() (lines []string) {
 	if o.noRouter {
 		return []string{"no router answers"}

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// tellOwnership tells whether the name of a login is the user's own, if that is news. A guest is asked
-// once whether it shall be.
+// reportAccountStatus tells the user after a login whether the name is registered to them, if that is new
+// information. A guest is offered registration once.
 func (a *app) tellOwnership(request loginRequest, result loginResult) {
 	name, isGuest := request.name, !result.session.Own()
 	news := ""
@@ -31,9 +31,9 @@ func (a *app) tellOwnership(request loginRequest, result loginResult) {
 	case isGuest && result.claimErr == nil && result.session.HasNames() && !a.st.Asked:
 		news = "Shall " + name + " be your name alone? /claim makes it so. Bots and scripts on other computers that use the name are refused then."
 	case isGuest && result.claimErr != nil:
-		a.login.news, a.login.welcomes = name+" is not your own name: "+result.claimErr.Error(), a.disk.profile == nil // who comes as if for the first time
+		a.login.news, a.login.welcomes = name+" is not your own name: "+result.claimErr.Error(), a.disk.profile == nil // without a local profile, treat it as a first login
 		a.tellNews()
-		return // it may work the next time, so the question is still open
+		return // registration may succeed next time, so leave Asked unset
 	default:
 		return
 	}
@@ -42,8 +42,8 @@ func (a *app) tellOwnership(request loginRequest, result loginResult) {
 	a.tellNews()
 }
 
-// tellNews tells the news about the user's name once the open room is joined. Before that they would
-// stand above all that was said there. Who is new is also told what can be done here, once that is known.
+// printAccountNotice prints the pending account notice once the active room is joined; any earlier, it would appear
+// above the room's history. For a new user it waits for the room list too, and adds the welcome text.
 func (a *app) tellNews() {
 	if a.login.news == "" || !a.st.Current().Joined || a.login.welcomes && !a.login.listed {
 		return
@@ -61,10 +61,10 @@ func (a *app) tellNews() {
 	a.login.news, a.login.welcomes = "", false
 }
 
-// noConnection refuses a command that needs a session.
+// noConnection is the notice for a command that needs a session when there is none.
 const noConnection = "there is no connection now; try again once there is one"
 
-// Claim makes the user's name the user's own. For that it logs in again.
+// Claim registers the user's name as an account, which requires logging in again.
 func (a *app) Claim() {
 	switch {
 	case a.session == nil:
@@ -81,7 +81,7 @@ func (a *app) Claim() {
 	}
 }
 
-// Unclaim gives the user's name back, and asks for another one. Drafts come along.
+// Unclaim unregisters the user's name and prompts for another. Drafts carry over to the new name.
 func (a *app) Unclaim() {
 	s, name := a.session, a.st.User
 	switch {
@@ -95,7 +95,7 @@ func (a *app) Unclaim() {
 		a.Say("%s stays yours: a message is on its way under it", name)
 		return
 	}
-	routers, _ := client.ParseRouters(a.st.Connect.Router.String()) //nolint:errcheck // the login has parsed them
+	routers, _ := client.ParseRouters(a.st.Connect.Router.String()) //nolint:errcheck // already parsed at login
 	keys := a.attention.keys
 	a.effects.ask(func(ctx context.Context) func() {
 		var err error
@@ -106,11 +106,11 @@ func (a *app) Unclaim() {
 		}
 		return a.orWhy(err, func() {
 			if a.session != s {
-				return // it was ended meanwhile
+				return // the session has ended in the meantime
 			}
-			a.disk.visit = nil // what was left behind under the name is being deleted
+			a.disk.visit = nil // the name's saved state is being deleted
 			a.Connect("")
-			a.dropKeys = a.attention.keys != keys // what is being typed would become the next name
+			a.dropKeys = a.attention.keys != keys // otherwise text being typed would become the next name
 			a.disk.refused = a.disk.name
 			a.closeProfile()
 			a.st.Connect.Name = state.Input{}
@@ -119,7 +119,7 @@ func (a *app) Unclaim() {
 	})
 }
 
-// ForgetMe asks the operators to delete the user, and all that the user has said, or takes that back with "no".
+// ForgetMe asks the operators to delete the user's account and messages. "no" withdraws the request.
 func (a *app) ForgetMe(args string) bool {
 	if !a.hasOwnName() {
 		return false
@@ -138,8 +138,8 @@ func (a *app) ForgetMe(args string) bool {
 	return true
 }
 
-// Device shows a code with which another computer of the user's logs in under the same name. With
-// "list" it lists the user's computers instead, and with "remove" and a name it takes that one off.
+// Device prints a code that adds another device to the user's account. "list" lists the devices instead, and "remove
+// NAME" revokes one.
 func (a *app) Device(args string) bool {
 	s := a.session
 	if !a.hasOwnName() {
@@ -176,7 +176,7 @@ func (a *app) Device(args string) bool {
 	return true
 }
 
-// hasOwnName reports whether the user is connected under a name of their own, and says what is missing.
+// requireAccount reports whether the user is logged in to an account. If not, it shows the reason.
 func (a *app) hasOwnName() bool {
 	switch s := a.session; {
 	case s == nil:
@@ -189,7 +189,7 @@ func (a *app) hasOwnName() bool {
 	return true
 }
 
-// Hook shows an address at which a tool posts into a room, under the user's name.
+// Hook creates a webhook that posts to a room as the user, and prints its URL.
 func (a *app) Hook(room string) bool {
 	if !a.hasOwnName() {
 		return false
@@ -202,7 +202,8 @@ func (a *app) Hook(room string) bool {
 	return true
 }
 
-// tellAnswer asks a question, and tells the answer in the room that is active now.
+// printResult runs a request in the background, and prints its result in the room that is active at the time of the
+// call.
 func (a *app) tellAnswer(question func(context.Context) (text string, err error)) {
 	active := a.st.Active
 	a.effects.ask(func(ctx context.Context) func() {
@@ -211,7 +212,7 @@ func (a *app) tellAnswer(question func(context.Context) (text string, err error)
 	})
 }
 
-// Newcomer shows a code with which new people come in where new names take an invitation. It also lists and
+// Newcomer prints an invitation code, which new users need if registration is by invitation only. It also lists and
 // revokes invitations.
 func (a *app) Newcomer(args string) bool {
 	places, err := strconv.Atoi(cmp.Or(args, "1"))
@@ -240,12 +241,12 @@ func (a *app) Newcomer(args string) bool {
 	return false
 }
 
-// deviceNames returns the names of a user's devices as a part of a sentence.
+// deviceNames returns a comma-separated list of a user's devices.
 func deviceNames(devices []comms.Device) string {
 	var names []string
 	for _, d := range devices {
 		if d.Room != "" {
-			continue // see hookNames
+			continue // a webhook; see webhookNames
 		}
 		name := oneLine(d.Name)
 		if d.Asks {
@@ -256,7 +257,7 @@ func deviceNames(devices []comms.Device) string {
 	return strings.Join(names, ", ")
 }
 
-// hookNames returns a sentence with a user's hooks and their rooms, "" if there are none.
+// webhookNames returns a sentence that lists a user's webhooks and their rooms, or "" if there are none.
 func hookNames(st state.State, devices []comms.Device) string {
 	var names []string
 	for _, d := range devices {
@@ -274,8 +275,8 @@ func hookNames(st state.State, devices []comms.Device) string {
 	return "Your hooks are " + strings.Join(names, ", ") + ". "
 }
 
-// isKnown answers the question of the connect page whether the cluster at this address is the one
-// that the user knows.
+// confirmKnownCluster handles the user's answer to the connect page's question whether the cluster is one that they
+// know under another address.
 func (a *app) isKnown(yes bool) {
 	page := &a.st.Connect
 	page.Known = ""

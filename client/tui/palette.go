@@ -10,14 +10,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// openPalette shows the palette.
+// openPalette opens the palette and refreshes its room list.
 func (a *app) openPalette() {
 	a.st = a.st.OpenPalette()
 	a.relist()
 }
 
-// paletteKey handles a key while the palette is open: it moves the choice, takes it, or
-// edits the query.
+// paletteKey handles a key in the palette: it moves the selection, applies it, or edits the query.
 func (a *app) paletteKey(e *tcell.EventKey) {
 	p := &a.st.Palette
 	switch e.Key() {
@@ -39,7 +38,7 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 	}
 }
 
-// noMatch says that the palette finds nothing, and how to make a room if what was typed is a name for one.
+// noMatch returns the text for an empty palette. It suggests /create if the query is a valid room name.
 func (a *app) noMatch() string {
 	name := state.RoomName(strings.ToLower(strings.TrimSpace(a.st.Palette.Query.String())))
 	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) {
@@ -48,8 +47,7 @@ func (a *app) noMatch() string {
 	return "no match; /create " + name + " makes a room"
 }
 
-// takeChoice opens the room that was chosen in the palette, or writes the person or the
-// command into the draft.
+// applyChoice opens the room selected in the palette, or inserts the selected user or command into the draft.
 func (a *app) takeChoice(c state.Choice) {
 	switch {
 	case c.Room != "":
@@ -69,11 +67,10 @@ func (a *app) takeChoice(c state.Choice) {
 	}
 }
 
-// drawPalette draws the palette, which finds rooms, people and commands by a few letters: its
-// choices stand in the rows above bottom.
+// drawPalette draws the palette, a fuzzy finder for rooms, users and commands, in the rows above bottom.
 func (a *app) drawPalette(w, bottom int) {
 	choices := a.st.Choices()
-	a.st.Palette = a.st.Palette.Choose(choices, 0) // what is marked now is what Enter takes
+	a.st.Palette = a.st.Palette.Choose(choices, 0) // Enter must apply the entry that is highlighted in this frame
 	chosen := a.st.Palette.IndexOfChosen(choices)
 	rows := min(max(1, len(choices)), max(1, bottom-2))
 	first := max(0, min(chosen-rows+1, len(choices)-rows))
@@ -83,7 +80,7 @@ func (a *app) drawPalette(w, bottom int) {
 	}
 	a.rule(0, bottom-rows-1, w, a.theme.dim, title)
 	a.fill(0, bottom-rows, w, rows, a.theme.plain, " ")
-	nameWidth := 0 // of all choices, in sight or not, so that nothing moves while one chooses
+	nameWidth := 0 // over all entries, so that the columns do not shift while scrolling
 	for _, c := range choices {
 		nameWidth = min(max(nameWidth, textWidth(oneLine(c.Name))), max(1, w/2))
 	}
@@ -96,7 +93,7 @@ func (a *app) drawPalette(w, bottom int) {
 	}
 }
 
-// drawChoice draws one choice in row y, with the characters underlined that match.
+// drawChoice draws one palette entry in row y, underlining the matched characters.
 func (a *app) drawChoice(c state.Choice, y, w, nameWidth int, chosen bool) {
 	style := a.theme.plain
 	if chosen {

@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	previewFrom = 5                 // how many lines a paste has at least that is shown before it is written
-	maxPaste    = 4 * parts.MaxText // bytes of a paste that are taken: more than a message holds, so that it can be shortened
+	previewFrom = 5                 // number of lines from which a paste needs confirmation
+	maxPaste    = 4 * parts.MaxText // bytes; above the message limit, so that an oversized paste can be shortened
 )
 
-// pasteBuffer gathers a paste, which the terminal sends as keys between two marks.
+// pasteBuffer collects a bracketed paste, which the terminal sends as keys between two marks.
 type pasteBuffer struct {
-	text    strings.Builder // at most maxPaste
+	text    strings.Builder // at most maxPaste bytes
 	size    int             // bytes of the whole paste
 	afterCR bool            // the last key was a carriage return
 }
 
-// add adds the text of one key. A line's end comes as CR, LF or both.
+// add appends the text of one key. Lines may end in CR, LF or CRLF.
 func (p *pasteBuffer) add(e *tcell.EventKey) {
 	secondHalf := p.afterCR && e.Key() == tcell.KeyCtrlJ
 	p.afterCR = e.Key() == tcell.KeyEnter
@@ -43,16 +43,14 @@ func (p *pasteBuffer) add(e *tcell.EventKey) {
 	}
 }
 
-// pasteStarts begins a paste.
 func (a *app) pasteStarts() {
 	a.paste = pasteBuffer{}
 	a.st.Paste.Arriving = true
 }
 
-// pasteEnds writes what was pasted, as one piece of text whatever is in it. A long one is
-// shown first, to be confirmed.
+// pasteEnds inserts the pasted text literally, as one edit. A long paste is first previewed for confirmation.
 func (a *app) pasteEnds() {
-	text := strings.TrimRight(a.paste.text.String(), "\n") // copied lines end with one
+	text := strings.TrimRight(a.paste.text.String(), "\n") // copied lines usually end with a newline
 	a.st.Paste.Arriving = false
 	switch {
 	case a.st.Page == state.PageConnect:
@@ -77,13 +75,13 @@ func withPaste(draft state.Input, text string) state.Input {
 	return draft.Insert(text)
 }
 
-// forField returns as much of a paste as a field can have any use for, which is no draft.
+// forField truncates a paste to the longest text that a single-line field can use.
 func forField(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), comms.MaxSearchText)], "")
 }
 
-// previewKey writes the paste into the draft, or drops it. The answer to a command may
-// have opened another room meanwhile.
+// previewKey inserts the previewed paste into its room's draft, or discards it. A command's response may have
+// switched rooms in the meantime.
 func (a *app) previewKey(e *tcell.EventKey) {
 	text, room := a.st.Paste.Text, a.st.Paste.Room
 	switch {

@@ -7,38 +7,39 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// This file makes up for what the keyboards of phones and tablets lack: Alt, and often the other keys, too.
+// This file supports phones and tablets, whose keyboards lack Alt and often other special keys.
 
-// phoneWidth is the number of columns below which the window of somebody who comes over ssh is taken for a phone's.
+// mobileWidth is the window width below which an SSH user is assumed to be on a phone.
 const phoneWidth = 60
 
-// isOnPhone reports whether the user seems to sit at a phone, where taps work without a setting.
+// isMobile reports whether the user seems to be on a phone, where taps work regardless of the mouse setting.
 func (a *app) isOnPhone() bool {
 	w, _ := a.screen.Size()
 	return a.opts.Terminal != nil && w < phoneWidth
 }
 
-// altWithin is how long after Esc a key counts as one with Alt.
+// altPrefixTimeout is how long after Esc the next key is treated as pressed with Alt.
 const altWithin = 2 * time.Second
 
-// typesOnWithin is how soon after such a key another character shows that both begin a text.
+// typingWindow is how soon after an Esc-prefixed key another character shows that the user is typing text.
 const typesOnWithin = 300 * time.Millisecond
 
-// alt is Alt as Esc and a key after it.
+// altPrefix is the state for entering Alt as Esc followed by a key.
 type alt struct {
-	taken     rune      // the last character that has counted as one with Alt
-	takenAt   time.Time // when it did
-	from      place     // that was on the screen before
-	since     time.Time // when Esc was pressed for that; zero: it was not
-	hadNotice bool      // the key that is being handled has removed a notice
+	taken     rune // the last character that was treated as pressed with Alt
+	takenAt   time.Time
+	from      place     // the viewport before that key
+	since     time.Time // when Esc was pressed as a prefix; zero if it was not
+	hadNotice bool      // the current key has dismissed a notice
 }
 
-// waitsForAlt reports whether the next key counts as one with Alt.
+// waitsForAlt reports whether the next key is treated as pressed with Alt.
 func (a *app) waitsForAlt() bool {
 	return !a.alt.since.IsZero() && a.opts.Now().Sub(a.alt.since) < altWithin
 }
 
-// escape ends the search and the choice. If there is neither, nor a notice, the next key counts as one with Alt.
+// escape ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
+// prefix for the next key.
 func (a *app) escape() {
 	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.searches()
 	a.letGo()
@@ -48,13 +49,13 @@ func (a *app) escape() {
 	}
 }
 
-// afterEscape returns the key that is meant: with Alt if Esc came before it and that key does something. A second Esc
-// is meant for nothing, and not ok.
+// afterEscape adds Alt to a key that follows an Esc prefix, if that combination is bound. A second Esc cancels the
+// prefix and returns false.
 func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 	waits := a.waitsForAlt()
 	a.alt.since = time.Time{}
 	switch with := tcell.NewEventKey(e.Key(), e.Rune(), e.Modifiers()|tcell.ModAlt); {
-	case !waits, e.Rune() == '/': // begins a command, such as one whose text is for one person alone
+	case !waits, e.Rune() == '/': // the slash starts a command, whose text may be private
 		return e, true
 	case e.Key() == tcell.KeyEscape:
 		return nil, false
@@ -69,8 +70,8 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 	}
 }
 
-// typesOn gives the line the character that has counted as one with Alt, if the next one comes at once: Esc was pressed
-// out of habit then. The room is open again in which the text was begun.
+// undoAltPrefix handles a character that arrives right after an Esc-prefixed one, which means that Esc was pressed
+// out of habit. It restores the previous viewport and inserts the first character as text.
 func (a *app) typesOn() {
 	if a.opts.Now().Sub(a.alt.takenAt) < typesOnWithin {
 		a.returnTo(a.alt.from)
@@ -79,7 +80,7 @@ func (a *app) typesOn() {
 	a.alt.takenAt = time.Time{}
 }
 
-// altHint is the status line while a key is waited for: some keys that need Alt, as many as fit into width columns.
+// altHint returns the status line for a pending Alt prefix: as many common Alt keys as fit into width columns.
 func (a *app) altHint(width int) (hint string) {
 	for _, key := range []struct{ action, does string }{
 		{"palette", "rooms"}, {"next-unread", "next"}, {"newline", "new line"}, {"first-unread", "first new"},
@@ -91,8 +92,7 @@ func (a *app) altHint(width int) (hint string) {
 	return strings.TrimPrefix(hint, " · ")
 }
 
-// tap does what the text says that is clicked in the lowest row: it presses the key that is named there, or goes to
-// what is new.
+// tap handles a click at column x of the status line: it runs the key named there, or jumps to the unread messages.
 func (a *app) tap(x int) {
 	if x >= a.canvas.width-len(statusHelp) {
 		a.Help("")

@@ -2,20 +2,19 @@ package tui
 
 import "positivity-exchange/client/state"
 
-// place is what the chat page shows of a room.
+// viewport is a snapshot of what the chat page shows: the room, the scroll position and the selection.
 type place struct {
 	room  string
-	atEnd bool   // it is the room's end; then the next two fields are zero
-	seq   uint64 // sequence of the lowest line shown
+	atEnd bool   // scrolled to the end; seq and under are then zero
+	seq   uint64 // position of the lowest visible line
 	under int    // how many rows of that line are hidden
 
-	marker   uint64 // where the line "new" stands, as in state.Reading
+	marker   uint64 // position of the "new" divider; see state.Reading
 	new      int
-	chosen   uint64 // sequence of the chosen message
-	previous string // room that was open before
+	chosen   uint64 // the selected message
+	previous string // the previously active room
 }
 
-// placeShown returns the place that is on the screen.
 func (a *app) placeShown() place {
 	r := a.st.Current()
 	p := place{room: r.Name, atEnd: true, marker: r.Marker, new: r.New, chosen: a.st.Chosen, previous: a.st.Previous}
@@ -25,7 +24,7 @@ func (a *app) placeShown() place {
 	return p
 }
 
-// returnTo shows a place again, unless the user has left its room since.
+// returnTo restores a viewport, unless the user has since left its room.
 func (a *app) returnTo(p place) {
 	r := a.st.Room(p.room)
 	if r == nil || r.Parted && p.room != a.st.Active {

@@ -15,35 +15,35 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ErrNotSent ends Plain when its input has ended and not all of it was stored.
+// ErrNotSent is returned by Plain if some of its input was not stored.
 var ErrNotSent = errors.New("not everything was sent")
 
 // PlainOptions configures Plain.
 type PlainOptions struct {
 	Session *client.Session // logged in; Plain does not close it
-	Room    string          // to be opened first
-	Named   bool            // the user has named Room; else it is where everybody begins
+	Room    string          // the initial room
+	Named   bool            // the user chose Room explicitly; otherwise it is the default room
 	In      io.Reader       // lines to send, and commands
-	Out     io.Writer       // gets what is said
-	// Script means that In was written before anybody saw an answer. If a room cannot be
-	// joined or made, the script ends with an error: the lines that follow were meant
-	// for that room and for no other. It goes on without a first room that nobody has named.
+	Out     io.Writer       // receives messages and notices
+	// Script means that In is not interactive. If a room cannot be joined or created, Plain stops with an error,
+	// because the following lines were meant only for that room. A failure to join the initial room is tolerated
+	// unless Named is set.
 	Script bool
 
 	Patience time.Duration // as in Options
 
 	Backlog    uint64         // how many earlier records are printed when a room is opened
-	Zone       *time.Location // applies unless the account has a time zone; nil: the system's
-	HowIn      string         // the answer to /invite in a public room; empty: there is none
-	HowToClaim string         // what registers the user's name; empty: px people claim
+	Zone       *time.Location // used unless the account has a time zone; nil: the system's zone
+	HowIn      string         // the output of /invite in a public room; may be empty
+	HowToClaim string         // how to register the user's name; empty: px people claim
 }
 
-// Plain is the client as lines alone, for screen readers and pipes. It writes what is
-// said as it comes, and sends what it reads to the room that was opened last. It ends
-// with its input or /quit, once everything is acknowledged, or with ctx.
+// Plain runs the line-mode client, for screen readers and pipes. It prints messages as they arrive, and sends input
+// lines to the most recently opened room. It returns when ctx ends, or after the end of input or /quit once every
+// message is acknowledged.
 func Plain(ctx context.Context, opts PlainOptions) error {
 	ctx, cancel := context.WithCancel(ctx)
-	// A read of a terminal cannot be ended: the reading goroutine ends with the process.
+	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
 	defer cancel()
 	p := &plainClient{
 		PlainOptions: opts, invitations: invitations{}, effects: effects{ctx: ctx, results: make(chan func()), patience: opts.Patience},
@@ -59,7 +59,7 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 	p.join(opts.Room)
 	p.enterPersonal()
 	for !p.ended || p.st.Waits() {
-		var input <-chan InputLine // nil, which is never ready, while a line has to wait for an answer
+		var input <-chan InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {
 			input = lines
 		}
@@ -89,42 +89,42 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 	return p.endErr
 }
 
-// goesOnAfter is how long a person waits for a room before writing what is meant for it.
+// slowJoinThreshold is how long a join may take before the user is assumed to have started typing for that room.
 const goesOnAfter = time.Second
 
-// plainClient is Plain at work. Its fields belong to the goroutine that called Plain.
+// plainClient is the running line-mode client. Only the goroutine that called Plain may access its fields.
 type plainClient struct {
 	PlainOptions
-	effects     effects         // joins and questions to the cluster
-	st          state.State     // its Active room is the one that is spoken in: joined last; empty until the first is joined
-	outage      Outage          // finds out that the session waits for a server
-	first       *client.Pending // record to be posted once its room is joined; nil: there is none
-	invitations invitations     // to conversations
-	search      plainSearch     // with which /search without a text goes on
+	effects     effects     // runs joins and requests
+	st          state.State // input goes to st.Active, which is empty until the first room is joined
+	outage      Outage
+	first       *client.Pending // record to post once its room is joined; may be nil
+	invitations invitations     // invitations sent for direct conversations
+	search      plainSearch     // the search that /search without arguments continues
 	systemZone  systemZone
 	zoneKnown   bool // st has the account's time zone, even if the personal room is not joined
 
-	linesRead int    // lines of the input that were read
-	dropsLine bool   // the next line may be meant for a room that has closed since it was begun
-	skipped   int    // number of the last line that is not sent, though parts of it are read
-	busy      bool   // a join or a question is under way: no line is read before its result
-	opening   string // room that the user has asked for, until its join has ended
-	entering  string // room that was joined, until its event Joined has come: then it is busy, too
-	late      string // first room, if it is joined later than a person has waited for it; empty: it is not
+	linesRead int    // number of the last input line
+	dropsLine bool   // discard the next line, which may have been meant for another room
+	skipped   int    // number of the last discarded line, whose remaining parts are discarded too
+	busy      bool   // a join or request is pending; no input is read until it completes
+	opening   string // the requested room whose join is pending
+	entering  string // the joined room whose Joined event is pending; busy stays set until then
+	late      string // the initial room, if input was resumed before its join completed
 	failed    bool   // a message was not stored
 	ended     bool   // no more input is read
-	endErr    error  // why the input was not read to its end; nil: it was
+	endErr    error  // why input ended early; nil if it did not
 
 	pushFailure string // why push notifications fail, as last printed; "" if they do not
 }
 
 // print writes one line.
 func (p *plainClient) print(format string, args ...any) {
-	fmt.Fprintln(p.Out, oneLine(fmt.Sprintf(format, args...))) //nolint:errcheck // nobody reads any more
+	fmt.Fprintln(p.Out, oneLine(fmt.Sprintf(format, args...))) //nolint:errcheck // the reader has gone away
 }
 
-// join joins a room in a goroutine of its own: a join ends only while events are read.
-// Until then, the room before is the one that is spoken in.
+// join joins a room in a separate goroutine, because a join completes only while events are being read. The previous
+// room stays active until then.
 func (p *plainClient) join(room string) {
 	p.busy, p.opening, p.st = true, room, p.st.Join(room)
 	asked := time.Now()
@@ -135,22 +135,22 @@ func (p *plainClient) join(room string) {
 				p.opening = ""
 			}
 			if err != nil {
-				p.outage.Note(client.Left{Room: room}) // no event tells of a room that was never joined
+				p.outage.Note(client.Left{Room: room}) // a room that was never joined produces no Left event
 				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
 			}
 			switch {
-			case room == p.late: // a person has gone on meanwhile
+			case room == p.late: // input was already resumed
 				if p.late = ""; err != nil {
 					p.Say("%s", aboutRoom(p.st.Label(room), err))
 				}
 			case err != nil:
 				p.busy = false
 				p.joinFailed(room, err)
-				p.dropsLine = !p.Script && p.st.Current().In() && time.Since(asked) > goesOnAfter // it was begun for the other room
+				p.dropsLine = !p.Script && p.st.Current().In() && time.Since(asked) > goesOnAfter // the next line was probably meant for the failed room
 			default:
 				p.st = p.st.Open(room)
 				if p.busy = !p.st.Current().In(); p.busy {
-					p.entering = room // its event is on the way
+					p.entering = room // its Joined event is still to come
 				} else {
 					p.postFirst()
 				}
@@ -173,8 +173,8 @@ func (p *plainClient) backlogStart(ctx context.Context, room string) *comms.Posi
 	return &comms.Position{Seq: max(page.Head-min(page.Head, p.Backlog), page.Records[0].Seq-1)}
 }
 
-// joinFailed goes on in the room before. If the first room cannot be joined, it opens all the same: what
-// is written is refused there, until another one is joined.
+// joinFailed stays in the previous room. If the initial room fails, it becomes active anyway, and input is rejected
+// until another room is joined.
 func (p *plainClient) joinFailed(room string, err error) {
 	p.first = nil
 	isFirst := p.st.Active == ""
@@ -192,13 +192,13 @@ func (p *plainClient) joinFailed(room string, err error) {
 	p.Say("%s; %s", aboutRoom(p.st.Label(room), err), next)
 }
 
-// endScript ends a script whose next lines were meant for a room that is not there.
+// endScript ends a script whose remaining lines were meant for an unavailable room.
 func (p *plainClient) endScript(room string, err error) {
 	p.ended, p.endErr = true, fmt.Errorf("#%s: %w: nothing from there on was sent", room, err)
 }
 
-// leaveFor goes on in another room if the one that is spoken in was left. A script
-// stays, and ends with an error if it says more, which was meant for no other room.
+// switchAwayFrom activates another joined room if the active room was left. A script never switches: its further
+// messages fail, because they were meant only for the room that was left.
 func (p *plainClient) leaveFor(left string) {
 	if left != p.st.Active || p.Script {
 		return
@@ -211,7 +211,7 @@ func (p *plainClient) leaveFor(left string) {
 	}
 }
 
-// apply takes an event of the session into the picture, and prints what it tells.
+// apply applies a session event to the state and prints it.
 func (p *plainClient) apply(e client.Event) {
 	if p.applyPersonal(e) {
 		return
@@ -260,10 +260,10 @@ func (p *plainClient) apply(e client.Event) {
 		p.Say("not sent to %s: %v", p.st.Label(e.Room), e.Err)
 	case client.RouterLink:
 		var refused *client.RefusedError
-		if errors.As(e.Err, &refused) { // no router lets the user in any more
+		if errors.As(e.Err, &refused) { // the routers now reject the user
 			p.ended, p.endErr = true, refused
 		}
-		if p.st.Foreign != "" && before.Foreign == "" { // once: each router is asked every few seconds
+		if p.st.Foreign != "" && before.Foreign == "" { // report it once; routers are polled every few seconds
 			p.Say("another cluster answers at %s: nothing is sent there", e.Addr)
 		}
 	}
@@ -280,8 +280,7 @@ func (p *plainClient) printJoined(e client.Joined) {
 	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.OpenedBy(e.Room), p.st.Label(target))
 }
 
-// printRecord prints a record of a room: what a person has said, or in words what else has
-// happened.
+// printRecord prints a message, or a description of any other record.
 func (p *plainClient) printRecord(m client.Message) {
 	line := state.Line{Record: m.Record}
 	switch {
@@ -300,24 +299,24 @@ func (p *plainClient) printRecord(m client.Message) {
 	}
 }
 
-// isOld reports whether a record was there before the client. A conversation that is taken up again
-// begins with such records.
+// isOld reports whether a record of a private room predates this client's start. A resumed conversation replays such
+// records.
 func (p *plainClient) isOld(m client.Message) bool {
 	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(-comms.ClockSkew).UnixMilli()
 }
 
-// left tells that a room was left, and where the next lines go. If another room opens now, the user may
-// be writing a line, which is not meant for that one.
+// handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
+// discarded, because the user may have been typing it for the old room.
 func (p *plainClient) left(e client.Left) {
 	text := p.st.HasLeft(e.Room)
 	switch {
-	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom): // for this user; others may be there
+	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom): // the room may still exist for other users
 		text = p.st.NotIn(e.Room) + " any more"
 	case e.Err != nil:
 		text = fmt.Sprintf("%s any more: %v", p.st.NotIn(e.Room), e.Err)
 	}
 	active := p.st.Active
-	if r := p.st.Room(e.Room); !r.Joining { // else it was left to be joined again
+	if r := p.st.Room(e.Room); !r.Joining { // otherwise the room is already being rejoined
 		p.leaveFor(e.Room)
 	}
 	if p.st.Active != active {
@@ -329,14 +328,14 @@ func (p *plainClient) left(e client.Left) {
 	p.Say("%s", text)
 }
 
-// tellOutage tells what the session has been waiting for. If that is the first room, a person can go on:
-// other rooms may be served, and what is written for this one is sent later.
+// printOutage prints what the session is waiting for. If that is the initial room, it resumes interactive input:
+// other rooms may be available, and messages for this one are sent later.
 func (p *plainClient) tellOutage() {
 	if p.busy && p.st.Active == "" && !p.Script {
 		p.busy, p.late, p.st = false, p.Room, p.st.Open(p.Room)
 	}
 	if p.st.Foreign != "" {
-		return // another cluster answers: that is the reason, and was told
+		return // the cause is a different cluster at the address, which was already reported
 	}
 	for _, line := range p.outage.Lines() {
 		p.Say("%s, trying again", line)

@@ -15,23 +15,22 @@ import (
 // plainPage is how many messages or rooms a command prints.
 const plainPage = 20
 
-// This file makes plainClient a state.Program: what commands do where lines are all
-// there is.
+// This file implements state.Program for plainClient: the commands of line mode.
 
-// State returns the picture.
+// State returns the client's state.
 func (p *plainClient) State() state.State {
 	p.st.Now = time.Now()
 	return p.st
 }
 
-// Has needs no connection: an answer may come late, and what a script says next may depend
-// on it.
+// Has reports true for every need but the screen. Requests wait for a connection instead of failing, because a
+// script's next line may depend on the result.
 func (p *plainClient) Has(need state.Need, _ string) bool { return need != state.NeedsScreen }
 
-// Say prints a line that no person has said: it begins with a star.
+// Say prints a notice, which a leading star distinguishes from messages.
 func (p *plainClient) Say(format string, args ...any) { p.print("* "+format, args...) }
 
-// Tell prints an answer.
+// Tell prints a command's output.
 func (p *plainClient) Tell(text string) { p.Say("%s", text) }
 
 // Post posts a new record. The session keeps it until it is acknowledged.
@@ -41,7 +40,7 @@ func (p *plainClient) Post(record client.Pending) bool {
 		p.st = p.st.Posted(record)
 		return true
 	}
-	if p.Script { // nobody is there to see it and go on
+	if p.Script { // no user is present to notice and retry
 		p.failed = true
 		p.Say("line %d of the input was not sent: %v", p.linesRead, err)
 	} else {
@@ -50,7 +49,7 @@ func (p *plainClient) Post(record client.Pending) bool {
 	return false
 }
 
-// Open speaks in a room from now on, or once it is joined.
+// Open makes a room the target of input, joining it first if necessary.
 func (p *plainClient) Open(room string) bool {
 	if r := p.st.Room(room); r != nil && r.In() || room == p.late {
 		p.speakIn(room)
@@ -60,8 +59,8 @@ func (p *plainClient) Open(room string) bool {
 	return true
 }
 
-// speakIn sends lines without a command to a joined room from now on. Unlike a script, a person is told so:
-// nothing else on the terminal shows it.
+// switchTo makes a joined room the target of input. It tells an interactive user, since nothing else on the terminal
+// shows the target.
 func (p *plainClient) speakIn(room string) {
 	if room != p.st.Active && !p.Script {
 		p.Say("what you write goes to %s", p.st.Label(room))
@@ -78,11 +77,11 @@ func (p *plainClient) Leave(room string) {
 		p.Say("%v", err)
 	default:
 		p.st = p.st.Leave(room)
-		p.leaveFor(room) // now: the next line may come before the event
+		p.leaveFor(room) // switch now, since the next line may arrive before the Left event
 	}
 }
 
-// Help prints the commands that lines alone can carry out: all, or those that are about something.
+// Help prints the commands available in line mode, filtered by about unless that is empty.
 func (p *plainClient) Help(about string) {
 	found := 0
 	for _, group := range state.CommandGroups() {
@@ -101,7 +100,7 @@ func (p *plainClient) Help(about string) {
 	}
 }
 
-// Quit reads no more input. Plain ends once everything is acknowledged.
+// Quit stops reading input. Plain returns once every message is acknowledged.
 func (p *plainClient) Quit() {
 	if !p.Script && p.st.Waits() {
 		p.Say("waiting until all your messages are stored; Ctrl-C quits at once")
@@ -109,9 +108,8 @@ func (p *plainClient) Quit() {
 	p.ended = true
 }
 
-// ask runs question in a goroutine of its own, since events must be read meanwhile, and then
-// what it returns. A person waits for so long; what a script says next may depend on the
-// answer.
+// request runs question in a separate goroutine, so that events are still read, and then runs the function that it
+// returns. Input is paused meanwhile. Scripts have no timeout, because their next line may depend on the result.
 func (p *plainClient) ask(question func(ctx context.Context) (then func())) {
 	p.busy = true
 	start := p.effects.ask
@@ -124,7 +122,7 @@ func (p *plainClient) ask(question func(ctx context.Context) (then func())) {
 	})
 }
 
-// Create makes a room and opens it; one that exists is opened too.
+// Create creates a room and opens it. A room that already exists is opened too.
 func (p *plainClient) Create(room, description string) bool {
 	p.ask(func(ctx context.Context) func() {
 		err := p.Session.Create(ctx, room, description)
@@ -143,7 +141,7 @@ func (p *plainClient) Create(room, description string) bool {
 	return true
 }
 
-// List prints rooms with their descriptions, those whose names begin with prefix.
+// List prints the rooms whose names begin with prefix, with their topics.
 func (p *plainClient) List(prefix string) {
 	p.ask(func(ctx context.Context) func() {
 		list, err := p.Session.Rooms(ctx, comms.ListRooms{Prefix: prefix, Limit: plainPage})
@@ -161,7 +159,7 @@ func (p *plainClient) List(prefix string) {
 	})
 }
 
-// SetFact changes a fact about a room.
+// SetFact changes a room setting (a fact).
 func (p *plainClient) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
 	setFact := setFact
 	if p.st.MayHaveParts(room, fact) {
@@ -183,7 +181,7 @@ func (p *plainClient) SetFact(room string, fact comms.Fact, only string, then ..
 	})
 }
 
-// Report tells the owners of a room of a message there.
+// Report reports a message to the room's owners.
 func (p *plainClient) Report(room string, seq uint64, reason string) {
 	p.ask(func(ctx context.Context) func() {
 		told, err := p.Session.Report(ctx, room, seq, reason)
@@ -197,7 +195,7 @@ func (p *plainClient) Report(room string, seq uint64, reason string) {
 	})
 }
 
-// Clean deletes what somebody has said lately.
+// Clean deletes a user's recent messages in a room.
 func (p *plainClient) Clean(room, user string, lately time.Duration) {
 	p.ask(func(ctx context.Context) func() {
 		text, err := clean(ctx, p.Session, room, user, lately)
@@ -222,7 +220,7 @@ func (p *plainClient) Where(room string) {
 	})
 }
 
-// GoTo prints the messages from a place on.
+// GoTo prints a page of messages, starting at a message number or a date.
 func (p *plainClient) GoTo(place string) bool {
 	p.withZone(func() { p.goTo(place, p.location()) })
 	return true

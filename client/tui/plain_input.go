@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// carryOut sends a line of the input, or carries out its command.
+// handleLine posts an input line or runs its command.
 func (p *plainClient) carryOut(line InputLine) {
 	p.linesRead = line.Number
 	command := strings.HasPrefix(line.Text, "/") && !strings.HasPrefix(line.Text, "//")
@@ -19,12 +19,12 @@ func (p *plainClient) carryOut(line InputLine) {
 		}
 	case comms.IsBlank(line.Text):
 	case line.Part == 0 && line.More && command:
-		// Its rest would be said to the open room, for which it may not be meant.
+		// The rest of the command would be posted to the active room, for which it may not be meant.
 		p.skipped, p.failed = line.Number, true
 		p.Say("line %d of the input was not sent: a command is no longer than a message may be", line.Number)
 	case line.Number == p.skipped:
 	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
-		state.Run(p, "/"+line.Text) // text, since the line began with none
+		state.Run(p, "/"+line.Text) // escape the slash: this part continues a message
 	default:
 		state.Run(p, line.Text)
 	}

@@ -10,11 +10,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file has what plainClient does about private rooms. It enters those that the user is in, and
-// those that others invite the user to, but goes on speaking where it is. A script is in no room
-// that it does not name.
+// This file handles private rooms in line mode. The client joins the user's private rooms and those to which the user
+// is invited, without changing the active room. A script joins only the rooms that it names.
 
-// enterPersonal joins the user's personal room, and then the private rooms.
+// joinPersonal joins the user's personal room, and then the private rooms.
 func (p *plainClient) enterPersonal() {
 	if p.Script || !p.Session.Own() {
 		return
@@ -34,12 +33,12 @@ func (p *plainClient) enterPersonal() {
 	})
 }
 
-// applyPersonal takes an event of the user's personal room. It returns false for all others.
+// applyPersonal handles an event of the user's personal room. It returns false for other events.
 func (p *plainClient) applyPersonal(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
-	if _, is := e.(client.Cut); is { // what was set meanwhile may have no record any more
+	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
 		p.enterPersonal()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
@@ -56,7 +55,7 @@ func (p *plainClient) applyPersonal(e client.Event) bool {
 	return true
 }
 
-// followFact joins a private room that a fact of the user's personal room names.
+// followFact joins the private room named by a fact of the user's personal room.
 func (p *plainClient) followFact(fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if r := p.st.Room(room); room == "" || fact.Value == "" || r != nil && (r.In() || r.Joining) {
@@ -73,14 +72,14 @@ func (p *plainClient) followFact(fact comms.Fact, after *comms.Position) {
 			var refused *client.RefusedError
 			if !errors.As(err, &refused) {
 				p.Say("%s: %v", p.st.Label(room), err)
-			} else if refused.Code == comms.CodeNoRoom && p.Session.Own() { // the user has been put out of it
+			} else if refused.Code == comms.CodeNoRoom && p.Session.Own() { // the user has been removed from the room
 				shareLeft(p.st.Personal, room, &p.effects, p.Session)
 			}
 		}
 	})
 }
 
-// Write speaks in a conversation from now on, and posts a record there once it is joined.
+// Write switches to a direct conversation, and posts a record there once it is joined.
 func (p *plainClient) Write(record client.Pending) bool {
 	if !p.Session.Own() {
 		p.Say("%s", ForOwners(cmp.Or(p.HowToClaim, "px people claim "+p.st.User)))
@@ -95,8 +94,8 @@ func (p *plainClient) Write(record client.Pending) bool {
 	return true
 }
 
-// postFirst posts what Write has kept for the conversation that is joined now. It invites the other
-// person before that: the program may end right after the message.
+// postFirst posts the record that Write deferred, now that its conversation is joined. It invites the other user
+// first, because the program may exit right after the message.
 func (p *plainClient) postFirst() {
 	first := p.first
 	if first == nil || first.Room != p.st.Active {
@@ -108,14 +107,14 @@ func (p *plainClient) postFirst() {
 		err := p.Session.Invite(ctx, user, first.Room)
 		return func() {
 			if err != nil {
-				delete(p.invitations, first.Room) // with the next message
+				delete(p.invitations, first.Room) // retry with the next message
 			}
 			p.Post(*first)
 		}
 	})
 }
 
-// Invite lets somebody into a private room.
+// Invite invites a user to a private room.
 func (p *plainClient) Invite(user, room string) {
 	p.ask(func(ctx context.Context) func() {
 		err := p.Session.Invite(ctx, user, room)

@@ -27,14 +27,13 @@ type RemotePlainOptions struct {
 	Out  io.Writer
 	User string // empty: a guest
 	SSH  string // as in Options
-	TZ   string // the user's variable TZ
+	TZ   string // the user's TZ environment variable
 
 	Warning string                                                                  // printed first
 	LogIn   func(ctx context.Context, opts client.Options) (*client.Session, error) // as in Options
 }
 
-// RemotePlain logs in a user at another computer, and runs Plain for that user. Like Plain, it never marks a message
-// as read.
+// RemotePlain logs in a remote user and runs Plain for that user. Like Plain, it never marks a message as read.
 func RemotePlain(ctx context.Context, opts RemotePlainOptions) error {
 	in := bufio.NewReader(opts.In)
 	notice := func(text string) { fmt.Fprintln(opts.Out, "* "+oneLine(text)) }

@@ -12,14 +12,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// plainSearch is the search that the plain client goes on with.
+// plainSearch is the state of a search in line mode, which the user can continue.
 type plainSearch struct {
 	*state.Search
-	where   string        // that is searched, in words
-	one     bool          // that is a single room
-	since   int64         // nothing older is asked for at first, in Unix milliseconds
-	began   state.State   // as the search began
-	printed []state.Match // in any order: a room that could not be searched may have newer ones later
+	where   string        // description of the scope
+	one     bool          // the scope is a single room
+	since   int64         // time limit of the first request, in Unix milliseconds; 0: none
+	began   state.State   // the state when the search began
+	printed []state.Match // unordered: a room whose search failed may yield newer matches later
 }
 
 // nextPage returns the newest matches that were not printed.
@@ -33,7 +33,8 @@ func (s *plainSearch) nextPage() (page []state.Match) {
 	return page
 }
 
-// Search prints the newest messages that have a text, and how far back it has looked. With "" it goes on from there.
+// Search prints the newest messages that contain text, and how far back it has searched. An empty text continues the
+// previous search.
 func (p *plainClient) Search(text string, all bool) bool {
 	switch {
 	case text != "" && all:
@@ -61,7 +62,7 @@ func (p *plainClient) searchAll(q state.Query) {
 	p.search = plainSearch{Search: p.st.Find(q, rooms), where: yourRooms(len(rooms)), began: p.st}
 }
 
-// searchOn prints the next matches.
+// continueSearch fetches and prints the next page of matches.
 func (p *plainClient) searchOn() {
 	s := &p.search
 	s.TryAgain("")
@@ -87,7 +88,7 @@ func (p *plainClient) searchOn() {
 				s.Fail(part.Room, why)
 				continue
 			}
-			if !s.one { // else ctx says how long that may take
+			if !s.one { // a single-room search uses the timeout of ctx
 				var stop context.CancelFunc
 				ctx, stop = context.WithTimeout(p.effects.ctx, within)
 				defer stop()
@@ -103,14 +104,14 @@ func (p *plainClient) searchOn() {
 	})
 }
 
-// printMatches prints the next page of what was found.
+// printMatches prints the next page of matches.
 func (p *plainClient) printMatches() {
 	s := &p.search
 	page, zone := s.nextPage(), p.location()
 	s.printed = append(s.printed, page...)
 	for _, m := range page {
 		if r := p.st.Room(m.Room); r == nil || !s.one && !r.In() {
-			continue // the user was put out of it meanwhile
+			continue // the user has been removed from the room
 		}
 		before := ""
 		if !s.one {
@@ -132,7 +133,7 @@ func (p *plainClient) printMatches() {
 		p.Say("%d found in all of %s", len(page), s.where)
 	case len(page) > 0 && s.one:
 		p.Say("%d found, searched back to #%d; /search goes on", len(page), page[len(page)-1].Seq)
-	case !s.one && back == 0: // but for the rooms that could not be searched
+	case !s.one && back == 0: // complete except for the rooms that failed
 		p.Say("%d found; /find tries again", len(page))
 	case !s.one && back < math.MaxInt64:
 		p.Say("%d found, searched back to %s; /find goes on", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))

@@ -11,15 +11,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file has what the screen does about private rooms. All clients of the user are in the user's
-// personal room. Its facts name the private rooms that the user is in, the invitations, and the people
-// that the user ignores.
+// This file handles private rooms in the full-screen client. All of a user's clients join the user's personal room,
+// whose facts list the user's private rooms, invitations and ignored users.
 
-// invitations has the conversations to which the session has invited the other person.
+// invitations is the set of direct conversations to which this session has invited the other user.
 type invitations map[string]bool
 
-// follow invites the other person of a conversation, if the event is a message of the user's there and
-// that person is not present. invite is called in the background.
+// inviteIfAbsent invites the other user of a direct conversation if e is the user's own message there and the other
+// user is not present. It calls invite in the background.
 func (i invitations) follow(st state.State, e client.Event, effects *effects, invite func(ctx context.Context, user, room string) error) {
 	room := state.RoomOf(e)
 	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
@@ -34,13 +33,14 @@ func (i invitations) follow(st state.State, e client.Event, effects *effects, in
 		err := invite(ctx, user, room)
 		return func() {
 			if err != nil {
-				delete(i, room) // with the next message
+				delete(i, room) // retry with the next message
 			}
 		}
 	})
 }
 
-// PersonalFacts joins the user's personal room, if the session is not there yet, and returns its facts.
+// PersonalFacts joins the user's personal room, unless it is already joined, and returns its facts (the account's
+// settings).
 func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error) {
 	room := comms.PersonalRoom(s.User())
 	err := s.Join(ctx, room, nil)
@@ -50,14 +50,14 @@ func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error)
 	return s.Facts(ctx, room)
 }
 
-// shareJoined has the user's other clients join a private room that this one has joined.
+// shareJoined records a joined private room in the personal room, so that the user's other clients join it too.
 func shareJoined(known state.Personal, room string, effects *effects, s *client.Session) {
 	if comms.IsPrivate(room) && !known.IsIn(room) {
 		setPersonal(known, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, effects, s)
 	}
 }
 
-// makeSpace leaves the quietest conversation after the user has joined a new one, if there are too many.
+// trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
 func (a *app) makeSpace(joined string) {
 	if !state.IsConversation(joined) || a.st.Personal.IsIn(joined) {
 		return
@@ -67,8 +67,8 @@ func (a *app) makeSpace(joined string) {
 	}
 }
 
-// shareLeft has the user's other clients leave a private room that this one has left. An invitation
-// from before that does not bring the room back.
+// shareLeft makes the user's other clients leave a private room too. It also clears any invitation, which would
+// otherwise bring the room back.
 func shareLeft(known state.Personal, room string, effects *effects, s *client.Session) {
 	var changes []comms.Fact
 	for _, fact := range known.About(room) {
@@ -87,27 +87,27 @@ func setPersonal(known state.Personal, changes []comms.Fact, effects *effects, s
 		defer cancel()
 		for _, fact := range changes {
 			if s.SetFact(ctx, comms.PersonalRoom(s.User()), fact) != nil {
-				break // the session has ended, or the cluster has long been gone
+				break // the session has ended, or the cluster has been down for long
 			}
 		}
 		return func() {}
 	})
 }
 
-// enterPersonal joins the user's personal room, and then the private rooms. That of a new name has still
-// to be made, which takes longer than all else at a first visit: it waits until the open room is shown.
+// joinPersonal joins the user's personal room, and then the private rooms. For a new account it waits until the
+// active room is shown, because creating the personal room is the slowest step of a first login.
 func (a *app) enterPersonal() {
-	a.st.Personal, a.reads, a.allRead = a.st.Personal.Remembered(), readMarks{}, allRead{} // of another login
+	a.st.Personal, a.reads, a.allRead = a.st.Personal.Remembered(), readMarks{}, allRead{} // discard the previous login's data
 	a.pushFailure = ""
 	switch {
 	case !a.session.Own():
-		a.st.Personal = state.Personal{} // a guest ignores nobody
+		a.st.Personal = state.Personal{} // guests have no ignore list
 	case !a.login.newName:
 		a.readPersonal()
 	}
 }
 
-// readPersonal joins the user's personal room and takes over its facts.
+// readPersonal joins the user's personal room and applies its facts.
 func (a *app) readPersonal() {
 	a.login.newName = false
 	s := a.session
@@ -120,20 +120,19 @@ func (a *app) readPersonal() {
 			}
 			a.st = a.st.WithPersonal(facts)
 			a.enterPrivate()
-			for _, fact := range facts { // first, since marks count in rooms that are known
+			for _, fact := range facts { // join first, because read marks apply only to known rooms
 				a.followFact(fact, true)
 			}
 			for _, fact := range facts {
 				a.takeRead(fact, state.State.ReadBefore)
 				a.takeUnread(fact)
 			}
-			a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just come
+			a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened it
 		}
 	})
 }
 
-// enterPrivate joins the private rooms of the last visit, without those that another client of the
-// user has left since.
+// joinPrivate joins the saved private rooms, except those that another of the user's clients has since left.
 func (a *app) enterPrivate() {
 	for _, r := range a.st.Rooms {
 		out := r.Place > 0 && !r.Joined && !r.Joining && len(r.Unposted()) == 0
@@ -141,7 +140,7 @@ func (a *app) enterPrivate() {
 		case !comms.IsPrivate(r.Name):
 		case out && !a.st.Personal.IsIn(r.Name):
 			a.st = a.st.Leave(r.Name)
-		case r.Joined: // while the facts were on their way
+		case r.Joined: // joined while the facts were loading
 			shareJoined(a.st.Personal, r.Name, &a.effects, a.session)
 		case a.joinsAtLogin(r):
 			a.join(r.Name)
@@ -149,12 +148,12 @@ func (a *app) enterPrivate() {
 	}
 }
 
-// applyPersonal takes an event of the user's personal room. It returns false for all others.
+// applyPersonal handles an event of the user's personal room. It returns false for other events.
 func (a *app) applyPersonal(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
-	if _, is := e.(client.Cut); is { // what was set meanwhile may have no record any more
+	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
 		a.readPersonal()
 	}
 	if told, is := e.(client.FactTold); is {
@@ -168,7 +167,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 			others--
 		}
 		if others > 0 {
-			a.reads.told = a.st.Personal.Marks() // who has just come knows no more
+			a.reads.told = a.st.Personal.Marks() // a newly connected client knows only the stored marks
 		}
 	}
 	m, _ := e.(client.Message)
@@ -177,7 +176,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 		return true
 	}
 	known := a.st.Personal.Has(fact)
-	if a.st = a.st.WithFact(fact); !known { // else this client has set it
+	if a.st = a.st.WithFact(fact); !known { // otherwise this client set it
 		a.takeUnread(fact)
 	}
 	a.takeRead(fact, state.State.ReadElsewhere)
@@ -190,7 +189,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 		text := "writes to you"
 		if room := fact.PrivateRoom(); !state.IsConversation(room) {
 			text = "invites you to " + a.st.Label(room)
-			a.Say("%s %s", m.User, text) // the message of a conversation tells itself
+			a.Say("%s %s", m.User, text) // a direct message announces itself
 		}
 		if !a.isQuiet() && a.invitationAlerts.allow(m.User, a.opts.Now()) {
 			a.alert(true, true, m.User, text)
@@ -199,8 +198,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 	return true
 }
 
-// tellIgnored tells that the user hears nothing of somebody any more, or hears that person again, if a fact
-// of the user's personal room says so.
+// reportIgnored shows a notice if a fact of the personal room adds a user to the ignore list or removes one.
 func tellIgnored(fact comms.Fact, say func(format string, args ...any)) {
 	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
 	case ignores && fact.Value != "":
@@ -230,8 +228,7 @@ func (a *app) followFact(fact comms.Fact, atLogin bool) {
 	}
 }
 
-// putOut forgets a private room that the user may not enter: what was said there, and what the user has
-// written for it.
+// evict forgets a private room to which the user has no access, including its messages and the user's drafts.
 func (a *app) putOut(room string) {
 	why, active := "there is no room "+a.st.Label(room)+" for you", a.st.Active
 	if r := a.st.Room(room); r != nil && r.Visited {
@@ -242,7 +239,7 @@ func (a *app) putOut(room string) {
 	}
 	shareLeft(a.st.Personal, room, &a.effects, a.session)
 	a.st = a.st.PutOut(room)
-	a.disk.savedAt = time.Time{} // saved right after this
+	a.disk.savedAt = time.Time{} // save immediately
 	if a.st.Active != active {
 		a.join(a.st.Active)
 	}
@@ -252,8 +249,8 @@ func (a *app) putOut(room string) {
 	a.Say("%s", why)
 }
 
-// notBegun takes back a conversation that the cluster has refused: the name may be mistyped. What was
-// written stands in the line again, to be corrected. If that has a draft, the user can recall it.
+// abortConversation removes a direct conversation that the cluster has rejected, perhaps because of a mistyped name.
+// It puts the unsent text back into the input line, or into the input history if the line holds a draft.
 func (a *app) notBegun(room, why string) {
 	r := a.st.Room(room)
 	var written []string
@@ -275,13 +272,13 @@ func (a *app) notBegun(room, why string) {
 	a.Say("%s", why)
 }
 
-// forOwners begins the sentence that refuses a private room to a guest. What helps follows.
+// accountRequired starts the notice that denies a guest a private room. The remedy follows it.
 const forOwners = "private rooms are for people whose names are their own: "
 
-// ForOwners says why a guest is in no private room. claim is the command that helps.
+// ForOwners returns the notice that private rooms require an account. claim is the command that registers one.
 func ForOwners(claim string) string { return forOwners + claim + " makes this one yours" }
 
-// whyNotPrivate is ForOwners for this user. A name that the router gave cannot be claimed.
+// accountRequiredText is like ForOwners for the current user. A name assigned by the router cannot be registered.
 func (a *app) whyNotPrivate() string {
 	if a.disk.saver == nil {
 		return forOwners + "/connect asks for one"
@@ -289,7 +286,7 @@ func (a *app) whyNotPrivate() string {
 	return ForOwners("/claim")
 }
 
-// Write opens a conversation and posts a record there.
+// Write opens a direct conversation and posts a record there.
 func (a *app) Write(record client.Pending) bool {
 	if a.session != nil && !a.session.Own() {
 		return a.refuse("%s", a.whyNotPrivate())
@@ -297,7 +294,7 @@ func (a *app) Write(record client.Pending) bool {
 	return a.Open(record.Room) && a.Post(record)
 }
 
-// Invite lets somebody into a private room. Its record there says so.
+// Invite invites a user to a private room. It shows no notice, since the room gets a record of the invitation.
 func (a *app) Invite(user, room string) {
 	s := a.session
 	a.effects.ask(func(ctx context.Context) func() {

@@ -12,16 +12,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// endSession ends the session; a login follows. What was written stays, and is sent then.
+// endSession ends the session before another login. Unsent messages are kept for the next session.
 func (a *app) endSession() {
 	a.closeSession()
 	a.session, a.events = nil, nil
 	a.st = a.st.LoggedOut()
 }
 
-// loginFailed shows on the connect page why there is no session. If it is the name, what was
-// written under it stays open, so that it can go on under another one. Keys that are meant for a talk
-// would change the name, or quit: they are dropped.
+// loginFailed shows the login error on the connect page. If the name was rejected, its drafts stay loaded, so that
+// they carry over to another name. Keys meant for the chat page are dropped, since they would edit the name or quit.
 func (a *app) loginFailed(why error) {
 	page := &a.st.Connect
 	a.dropKeys = a.dropKeys || a.st.Page == state.PageChat
@@ -32,9 +31,9 @@ func (a *app) loginFailed(why error) {
 		a.lookBeside(page.Router.String())
 		return
 	}
-	a.dropSearch() // somebody else may log in next
+	a.dropSearch() // another user may log in next
 	page.Error, a.disk.refused = refused.Message, a.disk.name
-	name, _, _ := page.Who() //nolint:errcheck // the login was made with it
+	name, _, _ := page.Who() //nolint:errcheck // already validated at login
 	page.GoTo(state.FieldName)
 	switch page.Taken = ""; refused.Code {
 	case comms.CodeNameTaken:
@@ -44,44 +43,44 @@ func (a *app) loginFailed(why error) {
 	}
 }
 
-// nameTaken goes on after a name was refused since it belongs to somebody. If this computer has a key for it
-// there, it was taken off the name. If it has one for the same cluster at another address, the page asks.
+// nameTaken handles a login that was rejected because the name is registered. If this device has a key for the
+// account, the device has been revoked. If it has a key for the same cluster at another address, the connect page
+// asks whether to use it.
 func (a *app) nameTaken(name string, why error) {
 	page := &a.st.Connect
 	page.Taken = name
 	if a.opts.Terminal != nil {
-		a.leaveProfile() //nolint:errcheck // it says so itself. Whose name it is may have put out the one who sits there
+		a.leaveProfile() //nolint:errcheck // it shows its own errors; the account's owner may have revoked this user's key
 		a.disk.refused = ""
 		return
 	}
-	routers, _ := client.ParseRouters(page.Router.String()) // the login has parsed it
+	routers, _ := client.ParseRouters(page.Router.String()) // already parsed at login
 	key, _ := profile.Key(name, routers)
 	login := &client.LoginError{}
 	switch atLogin := errors.As(why, &login); {
-	case key != nil && (!atLogin || a.disk.profile != nil && a.disk.profile.BelongsTo(login.Cluster)): // else other people have these names
+	case key != nil && (!atLogin || a.disk.profile != nil && a.disk.profile.BelongsTo(login.Cluster)): // in another cluster, the name belongs to a different user
 		page.Error = "this computer was taken off the name " + name
 		a.forgetPrivate()
-	case key == nil && atLogin && a.login.knownKey == nil: // else the answer was given
+	case key == nil && atLogin && a.login.knownKey == nil: // otherwise the user has already answered
 		a.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)
 		if page.Known != "" && a.opts.Serves && slices.Equal(routers, a.opts.Routers) {
-			a.isKnown(true) // it runs in this process, as px up with another --listen does
+			a.isKnown(true) // the cluster runs in this process, as with px up on another --listen address
 		}
 	}
 }
 
-// forgetPrivate forgets all private rooms, and what was written for them. Somebody else may have this
-// computer now, which the user has taken off the name.
+// forgetPrivate forgets all private rooms and their drafts, because a revoked device may be in someone else's hands.
 func (a *app) forgetPrivate() {
 	for _, r := range a.st.Rooms {
 		if comms.IsPrivate(r.Name) {
 			a.st = a.st.PutOut(r.Name)
 		}
 	}
-	a.disk.savedAt = time.Time{} // saved right after this
+	a.disk.savedAt = time.Time{} // save immediately
 }
 
-// openProfileOf opens a user's profile at a place. If the name that was used there before is refused,
-// what was written under it comes along, and is not sent under the old name, too.
+// openProfileOf opens a user's profile for a place. If the previous name was rejected there, its drafts and unsent
+// messages move to the new profile, and are no longer sent under the old name.
 func (a *app) openProfileOf(place, name string) {
 	before, refusedHere := a.st.Save(), false
 	before.User, refusedHere = strings.CutSuffix(a.disk.refused, "@"+place)

@@ -8,13 +8,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file shows what people have given messages, and gives the chosen one an emoji.
+// This file displays reactions and handles the keys that react to the selected message.
 
-// maxReactors is how many people an emoji names. Of more it has the number.
+// maxReactors is the number of users above which a reaction shows a count instead of names.
 const maxReactors = 3
 
-// withReactions adds to the rows of a message, in width columns, what people have given it. That stands behind its
-// last row: with names, else with numbers. Where there is no room for these it has a row of its own.
+// withReactions adds a message's reactions to its rows, which are width columns wide. They follow the last row's
+// text, with names or else with counts, and get their own row if neither fits.
 func (a *app) withReactions(rows []row, l state.Line, width int) []row {
 	all := a.st.Reactions(l)
 	if len(all) == 0 {
@@ -41,7 +41,7 @@ func (a *app) withReactions(rows []row, l state.Line, width int) []row {
 	return append(rows, own)
 }
 
-// reactionText returns emoji, each with its people if they are at most so many, else with their number.
+// reactionText formats reactions. Each emoji lists its users if there are at most named, and otherwise their count.
 func (a *app) reactionText(all []comms.Reactions, named int) string {
 	var said []string
 	for _, one := range all {
@@ -54,7 +54,7 @@ func (a *app) reactionText(all []comms.Reactions, named int) string {
 	return strings.Join(said, "  ")
 }
 
-// emojiText returns an emoji as the terminal can show it: the Linux console has none, but for their names.
+// emojiText returns an emoji, or its name on the Linux console, which cannot show emoji.
 func (a *app) emojiText(emoji string) string {
 	if a.opts.Terminal.isConsole() {
 		return state.EmojiName(emoji)
@@ -62,9 +62,8 @@ func (a *app) emojiText(emoji string) string {
 	return oneLine(emoji)
 }
 
-// reactKey handles '+' while a message is chosen and the line is empty: it begins the command that reacts to the
-// message. A digit then is one of the emoji that people react with most, and sent at once. It reports whether it has
-// handled the character.
+// reactKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected message and
+// an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it immediately.
 func (a *app) reactKey(character rune) bool {
 	l, offers := a.offersChosen()
 	switch {
@@ -79,15 +78,15 @@ func (a *app) reactKey(character rune) bool {
 	return true
 }
 
-// reaction returns the start of the command that reacts to a message.
+// reactCommand returns the start of the command that reacts to a message.
 func reaction(seq uint64) string { return fmt.Sprintf("/react #%d ", seq) }
 
-// reactsToChosen reports whether the line has the start of the command that reacts to the chosen message.
+// draftReactsToSelected reports whether the input line holds exactly the reactCommand of the selected message.
 func (a *app) reactsToChosen() bool {
 	return a.st.Chosen != 0 && a.st.Current().Draft.String() == reaction(a.st.Chosen)
 }
 
-// quickHint lists the emoji that a digit stands for.
+// quickHint lists the emoji that the digits select.
 func (a *app) quickHint() string {
 	var b strings.Builder
 	for i, emoji := range []rune(state.QuickEmoji) {

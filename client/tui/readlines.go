@@ -16,28 +16,26 @@ import (
 	"positivity-exchange/resources/textfile"
 )
 
-// InputLine is a line that ReadLines has read, or a part of one that is longer than a message
-// may be.
+// InputLine is a line read by ReadLines, or one part of a line that exceeds the message size limit.
 type InputLine struct {
-	Number int    // of the line in the input, from 1
-	Text   string // the text of a message, unless it is blank
-	Part   int    // how many parts of the line came before
+	Number int    // line number, starting at 1
+	Text   string // valid message text, unless blank
+	Part   int    // index of this part within the line
 	More   bool   // another part of the line follows
 }
 
-// ReadLines sends the lines of from to lines, until from or ctx ends. Whatever from holds, each
-// line can be sent: it is what a terminal would show, without colours and with the last state of
-// a progress line, in valid UTF-8. In an input without any LF, CR ends a line. The error names the line
-// that could not be read.
+// ReadLines sends the lines of from to lines until from or ctx ends. Every line is sanitized to the valid UTF-8 text
+// that a terminal would show: without colours, and with only the final state of a progress line. If the input
+// contains no LF, CR ends a line. An error names the line that could not be read.
 func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) error {
 	in := bufio.NewReader(from)
-	// Only a byte that begins no text makes this wait for a second one.
+	// Wait for a second byte only if the first may start a UTF-16 byte-order mark.
 	start, err := in.Peek(1)
 	if err == nil && start[0] >= 0xfe {
-		start, _ = in.Peek(2) //nolint:errcheck // the next read has the error
+		start, _ = in.Peek(2) //nolint:errcheck // the next read returns the error
 	}
 	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
-		in = bufio.NewReader(textfile.NewReader(in)) // it is UTF-16
+		in = bufio.NewReader(textfile.NewReader(in)) // UTF-16
 	}
 	shown := shownLines{in: bufio.NewReader(textfile.NewCRReader(in))}
 	for line := (InputLine{Number: 1}); ; {
@@ -61,19 +59,19 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	}
 }
 
-// shownLines reads lines as a terminal shows them. It knows what programs write that print
-// lines with colours and progress: a return, a backspace, and the sequences that erase the line
-// or move in it. It removes all other escape sequences.
+// lineReader reads lines as a terminal would show them. It interprets the controls that progress output uses:
+// carriage return, backspace, and the sequences that erase or move within a line. It removes all other escape
+// sequences.
 type shownLines struct {
 	in      *bufio.Reader
-	text    []byte // what the present line shows
-	anew    bool   // the cursor is at the line's start: the next character replaces the line
-	back    int    // how many characters the cursor is before the line's end: the next one replaces them
-	redrawn bool   // the line was replaced: blanks at its end only hide what was there
+	text    []byte // the visible text of the current line
+	anew    bool   // the next character replaces the whole line
+	back    int    // cursor distance from the end of the line; the next character replaces that many
+	redrawn bool   // the line was overwritten, so trailing spaces only hide old text
 }
 
-// next returns the next line without its end. A line that is longer than a message may be comes
-// in parts; more tells that another one follows.
+// next returns the next line without its terminator. A line that exceeds the message size limit is returned in parts;
+// more reports that another part follows.
 func (l *shownLines) next() (text string, more bool, err error) {
 	for {
 		if len(l.text) > comms.MaxContent {
@@ -95,14 +93,14 @@ func (l *shownLines) next() (text string, more bool, err error) {
 		case r == 0x1b:
 			l.escape()
 		case r >= 0x80 && r < 0xa0 && strings.ContainsRune(introducers, r-0x40):
-			l.sequence(r - 0x40) // in one character what ESC and another one mean
+			l.sequence(r - 0x40) // a C1 control, equivalent to ESC and this introducer
 		default:
 			l.put(r, size)
 		}
 	}
 }
 
-// end returns the line, and begins the next one.
+// end returns the current line and starts the next.
 func (l *shownLines) end() string {
 	text := string(l.text)
 	if l.redrawn {
@@ -112,11 +110,11 @@ func (l *shownLines) end() string {
 	return text
 }
 
-// put shows a character. What no message may have is replaced, so that one sees that something
-// was there.
+// put writes a character at the cursor. Characters that are invalid in a message become U+FFFD, so that the loss is
+// visible.
 func (l *shownLines) put(r rune, size int) {
 	switch {
-	case r == '\ufeff', r == 0x0e, r == 0x0f: // byte-order marks, also of files in the middle, and the change of character sets
+	case r == '\ufeff', r == 0x0e, r == 0x0f: // byte-order marks (also from concatenated files) and character set shifts
 		return
 	case r == '\f', r == '\v':
 		r = ' '
@@ -127,7 +125,7 @@ func (l *shownLines) put(r rune, size int) {
 	l.text = utf8.AppendRune(l.text, r)
 }
 
-// erase removes what is behind the cursor.
+// erase removes the text from the cursor to the end of the line.
 func (l *shownLines) erase() {
 	if l.anew {
 		l.text, l.anew, l.redrawn = l.text[:0], false, true
@@ -139,8 +137,8 @@ func (l *shownLines) erase() {
 	l.back = 0
 }
 
-// introducers are the characters that begin a longer sequence after ESC: a '[' one with numbers,
-// the others a text that is not shown, such as a title or a link's address.
+// introducers are the characters that start a longer sequence after ESC. '[' starts a control sequence with numeric
+// parameters; the others start an invisible string, such as a title or a link's URL.
 const introducers = "[]PX^_k"
 
 // escape reads the rest of a sequence after ESC.
@@ -161,8 +159,7 @@ func (l *shownLines) escape() {
 	}
 }
 
-// read returns the next character, or a line's end at the end of the input, where the next read
-// meets it again.
+// read returns the next character, or '\n' at the end of the input, which the next read reports again.
 func (l *shownLines) read() rune {
 	r, _, err := l.in.ReadRune()
 	if err != nil {
@@ -171,11 +168,10 @@ func (l *shownLines) read() rune {
 	return r
 }
 
-// unread gives back a character that is no part of a sequence: it is text.
-func (l *shownLines) unread() { l.in.UnreadRune() } //nolint:errcheck // at the end of the input there is none
+// unread pushes back a character that is text and not part of a sequence.
+func (l *shownLines) unread() { l.in.UnreadRune() } //nolint:errcheck // there is nothing to unread at the end of the input
 
-// sequence reads a sequence after its introducer. One that does not end on its line was none:
-// its text is shown.
+// sequence reads a sequence after its introducer. A string that is not terminated on its line is treated as text.
 func (l *shownLines) sequence(introducer rune) {
 	if introducer == '[' {
 		l.controlSequence()
@@ -203,7 +199,7 @@ func (l *shownLines) sequence(introducer rune) {
 	}
 }
 
-// controlSequence reads numbers and the letter that says what to do with them.
+// controlSequence reads and applies the parameters and final letter of a CSI sequence.
 func (l *shownLines) controlSequence() {
 	var numbers []byte
 	r := l.read()
@@ -216,25 +212,24 @@ func (l *shownLines) controlSequence() {
 	switch {
 	case r < 0x40 || r >= 0x7f:
 		l.unread()
-	case r == 'K' && n > 0: // erase the line, or all before the cursor
+	case r == 'K' && n > 0: // erase the line, or up to the cursor
 		l.text, l.redrawn = l.text[:0], true
 	case r == 'K', r == 'J' && n == 0:
 		l.erase()
-	case r == 'G' && n <= 1: // to the line's start
+	case r == 'G' && n <= 1: // cursor to the start of the line
 		l.anew, l.back = true, 0
-	case r == 'D': // to the left
+	case r == 'D': // cursor left
 		l.back = min(l.back+max(n, 1), comms.MaxContent)
-	case r == 'G': // to a column
+	case r == 'G': // cursor to a column
 		l.toColumn(n - 1)
-	case r == 'C' && l.anew: // to the right
+	case r == 'C' && l.anew: // cursor right
 		l.toColumn(max(n, 1))
 	case r == 'C':
 		l.toColumn(utf8.RuneCount(l.text) + max(n, 1))
 	}
 }
 
-// toColumn puts the cursor behind the text, as programs do that write at the right edge: there
-// are blanks up to the column.
+// toColumn pads the line with spaces up to column, for programs that print right-aligned text.
 func (l *shownLines) toColumn(column int) {
 	l.anew, l.back = false, 0
 	for missing := column - utf8.RuneCount(l.text); missing > 0 && missing < maxColumn; missing-- {

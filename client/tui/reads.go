@@ -11,50 +11,49 @@ import (
 )
 
 const (
-	tellReadEvery  = 500 * time.Millisecond // at most
-	readPause      = 30 * time.Second       // without reading, after which it is stored how far the user has read
-	keepReadEvery  = 5 * time.Minute        // at most
-	keepReadWithin = 10 * time.Minute       // also if the user reads without a pause
-	keepReadTime   = time.Second            // for that at the end of the program
+	tellReadEvery  = 500 * time.Millisecond // minimum interval between sending read marks
+	readPause      = 30 * time.Second       // idle time after which read marks are stored
+	keepReadEvery  = 5 * time.Minute        // minimum interval between such stores
+	keepReadWithin = 10 * time.Minute       // store after this long even if the user never pauses
+	keepReadTime   = time.Second            // timeout for storing at exit
 )
 
-// readMarks is what the user's other clients know of how far the user has read.
+// readMarks tracks the read positions that are shared with the user's other clients.
 type readMarks struct {
-	told   comms.Marks // told to those that are there, or by them
-	toldAt time.Time   // when this client told them last
-	keptAt time.Time   // when this client had it stored last, for those to come
-	alone  bool        // the cluster is too old to tell the others what counts as unread
-	unkept time.Time   // when the oldest of what may not be stored yet was told; zero: all is stored
+	told   comms.Marks // marks sent to or received from connected clients
+	toldAt time.Time   // when this client last sent marks
+	keptAt time.Time   // when this client last stored marks for future clients
+	alone  bool        // the cluster is too old to share unread marks
+	unkept time.Time   // when the oldest possibly unstored mark was shared; zero: all are stored
 
-	phone    bool      // the user has a phone, which hears of what came while no client was looked at
-	calledAt time.Time // when the last message came that the phone may hear of
-	lookedAt time.Time // when somebody was last seen to sit here
+	phone    bool      // the user gets push notifications for messages that no watched client showed
+	calledAt time.Time // when the last message arrived that may trigger a push notification
+	lookedAt time.Time // when the user was last present at this client
 
 	receipts receipts // what a remote terminal has confirmed
 }
 
-// note notes how far the user has read, as this client or another one has told or stored it.
+// record merges read marks that this or another client has sent or stored.
 func (r *readMarks) note(marks comms.Marks, now time.Time) {
 	if r.told == nil {
 		r.told = comms.Marks{}
 	}
 	if r.unkept.IsZero() {
-		r.unkept = now // also if another client has told it: that may end before it is stored
+		r.unkept = now // also for another client's marks, since it may exit before storing them
 	}
 	for room, mark := range marks {
 		r.told[room] = r.told[room].With(mark)
 	}
 }
 
-// cut notes that the store of a room ends at a sequence: what was read after it is lost, and the
-// numbers are given out again.
+// cut clamps a room's mark after its storage has lost the records after end. Their sequence numbers will be reused.
 func (r *readMarks) cut(room string, end uint64) {
 	if told := r.told[room]; told.Read > end {
 		r.told[room] = comms.Mark{Read: end, Unseen: told.Unseen.Remove(end+1, comms.MaxSeq)}
 	}
 }
 
-// takeRead marks as read what the user has read with other clients.
+// handleReadFact applies read marks from the user's other clients.
 func (a *app) takeRead(fact comms.Fact, mark func(state.State, comms.Marks) state.State) {
 	marks, err := comms.ParseMarks(fact.Value)
 	if !fact.TellsRead() || err != nil {
@@ -64,8 +63,8 @@ func (a *app) takeRead(fact comms.Fact, mark func(state.State, comms.Marks) stat
 	a.st = mark(a.st, marks)
 }
 
-// shareRead tells the user's other clients how far the user has read, and has it stored: once the user
-// pauses, or after a while in any case.
+// shareRead sends new read marks to the user's other clients. It stores them once the user pauses, or after
+// storeReadMaxDelay at the latest.
 func (a *app) shareRead() {
 	if !a.needsReceipts() {
 		a.endUnread()
@@ -79,7 +78,7 @@ func (a *app) shareRead() {
 	tells := now.Sub(r.toldAt) >= tellReadEvery
 	if !a.isAway() {
 		r.lookedAt = now
-	} else if r.phone { // it is to hear of what comes next, so what was seen before is told at once
+	} else if r.phone { // send only right after the user leaves; later marks would cancel push notifications
 		tells = now.Sub(r.lookedAt) < tellReadEvery
 	}
 	sawCall := r.phone && r.calledAt.After(r.toldAt) && !r.calledAt.After(r.lookedAt)
@@ -94,7 +93,7 @@ func (a *app) shareRead() {
 	switch tell := len(news) > 0 || tells && sawCall; {
 	case tell && (!r.phone || a.mayCancelPush()):
 		a.tellRead(news)
-	case len(news) > 0 && r.receipts.isSilent(now): // storing cancels no push notification
+	case len(news) > 0 && r.receipts.isSilent(now): // storing does not cancel push notifications
 		a.storeRead()
 	case r.unkept.IsZero():
 	case paused && now.Sub(r.keptAt) >= keepReadEvery, now.Sub(r.unkept) >= keepReadWithin:
@@ -102,21 +101,21 @@ func (a *app) shareRead() {
 	}
 }
 
-// storeRead has it stored how far the user has read.
+// storeRead stores the read marks in the background.
 func (a *app) storeRead() {
 	now, keep := a.opts.Now(), a.keepRead()
 	a.reads.keptAt, a.reads.unkept = now, time.Time{}
 	a.effects.ask(func(ctx context.Context) func() {
 		err := keep(ctx)
 		return func() {
-			if err != nil { // it is tried again, after a while
+			if err != nil { // retry later
 				a.reads.unkept = now
 			}
 		}
 	})
 }
 
-// tellRead tells the user's other clients how far the user has read in some rooms.
+// sendRead sends the read marks of some rooms to the user's other clients.
 func (a *app) tellRead(news comms.Marks) {
 	s := a.session
 	a.reads.toldAt = a.opts.Now()
@@ -125,7 +124,7 @@ func (a *app) tellRead(news comms.Marks) {
 		err := s.TellRead(ctx, news)
 		return func() {
 			for room := range news {
-				if err != nil { // it is told again
+				if err != nil { // send it again
 					delete(a.reads.told, room)
 				}
 			}
@@ -133,10 +132,10 @@ func (a *app) tellRead(news comms.Marks) {
 	})
 }
 
-// keepRead returns the function that stores how far the user has read. It may run after the state has
-// gone on.
+// prepareStoreRead snapshots the read marks and returns a function that stores them. The function may run after the
+// state has changed.
 func (a *app) keepRead() func(ctx context.Context) error {
-	a.reads.note(a.received().Marks(), a.opts.Now()) // the newest may not be told yet
+	a.reads.note(a.received().Marks(), a.opts.Now()) // include marks that have not been sent yet
 	if !a.st.Personal.Known {
 		return func(context.Context) error { return nil }
 	}

@@ -16,13 +16,13 @@ import (
 // user's other clients until the user presses a key.
 type receipts struct {
 	confirmed map[string]state.Reading // by room
-	calledAt  time.Time                // readMarks.calledAt as of the last confirmed frame
+	calledAt  time.Time                // readMarks.mentionedAt as of the last confirmed frame
 
-	mentions comms.Spans // that have appeared in the open room since the last key press
-	room     string      // that was open then
+	mentions comms.Spans // mentions shown in the active room since the last key press
+	room     string      // the room of those mentions
 	keys     int         // attention.keys at that time
 
-	frame     drawnFrame // drawn last
+	frame     drawnFrame // the last frame drawn
 	stale     bool       // the next ping is due even if the frame has nothing new
 	pinging   bool       // a ping is unanswered
 	pingedAt  time.Time  // when the last ping was sent
@@ -38,7 +38,7 @@ type drawnFrame struct {
 // needsReceipts reports whether the terminal must confirm what is drawn.
 func (a *app) needsReceipts() bool { return a.opts.Terminal != nil && a.opts.Terminal.Ping != nil }
 
-// noteFrame records that the current state has been written to the terminal.
+// recordFrame records that the current state has been written to the terminal.
 func (a *app) noteFrame() {
 	if a.needsReceipts() {
 		a.noteMentions()
@@ -46,8 +46,8 @@ func (a *app) noteFrame() {
 	}
 }
 
-// noteJoined sets the read position that applies to a room until its first frame is confirmed: that of the last
-// visit, or on a first visit the position at which the room was joined.
+// initReceipt sets the read position that applies to a room until its first frame is confirmed: the saved position,
+// or for a new room the position at which it was joined.
 func (a *app) noteJoined(before state.State, room string) {
 	if _, known := a.reads.receipts.confirmed[room]; known || !a.needsReceipts() {
 		return
@@ -104,7 +104,7 @@ func (a *app) requestReceipt() {
 	}
 	r.pinging, r.pingedAt, r.stale = true, a.opts.Now(), false
 	session, shown := a.session, r.frame
-	go func() { // Not among the effects, which Run waits for: only the end of the connection interrupts a ping.
+	go func() { // Not an effect, since Run waits for those and only the end of the connection interrupts a ping.
 		if a.opts.Terminal.Ping() != nil {
 			return
 		}

@@ -14,22 +14,22 @@ import (
 	"github.com/gdamore/tcell/v2/terminfo"
 )
 
-// Terminals opens the terminals of people who come over a connection, and share a process.
+// Terminals opens the terminals of the remote users who share this process.
 type Terminals struct {
-	known   map[string]terminfo.Terminfo // how to draw on them, by the value of TERM
-	clients atomic.Int64                 // that are shown just now
-	turn    atomic.Int64                 // when the one began that has its turn, in Unix nanoseconds; 0: none has
+	known   map[string]terminfo.Terminfo // terminal capabilities by TERM value
+	clients atomic.Int64                 // number of running clients
+	turn    atomic.Int64                 // start of the current drawing turn in Unix nanoseconds; 0: none
 }
 
-// ServeTerminals prepares the process for them: the screen's library looks into the process's environment for the
-// characters and colours that any terminal has. So it is called once, before a client is shown. One in the process's own
-// terminal needs Options.NoColor then.
+// ServeTerminals prepares the process for remote terminals. It changes the environment, from which tcell takes the
+// character set and colours of every terminal, so call it once before starting any client. Because it unsets
+// NO_COLOR, a client on the process's own terminal then needs Options.NoColor.
 func ServeTerminals() *Terminals {
 	if !strings.Contains(strings.ToUpper(locale()), "UTF") {
 		os.Setenv("LC_ALL", "C.UTF-8") //nolint:errcheck // fails only for an invalid name
 	}
 	for _, name := range []string{"NO_COLOR", "COLORTERM"} {
-		os.Unsetenv(name) //nolint:errcheck // the same
+		os.Unsetenv(name) //nolint:errcheck // fails only for an invalid name
 	}
 	ts := &Terminals{known: map[string]terminfo.Terminfo{}}
 	for _, name := range terminfo.TerminfoNames() {
@@ -40,8 +40,8 @@ func ServeTerminals() *Terminals {
 	return ts
 }
 
-// Terminal is the terminal of somebody at another computer. A client that is shown there leaves the process alone: its
-// environment, signals, terminal and home are somebody else's.
+// Terminal is a remote user's terminal. A client on it does not use the process's environment, signals, terminal or
+// home directory, which belong to someone else.
 type Terminal struct {
 	// Ping returns nil once the other end has responded, and so has received everything written before the call. It
 	// blocks until then, or until the connection ends. If Ping is nil, messages are read as soon as they are drawn.
@@ -52,17 +52,17 @@ type Terminal struct {
 	vars map[string]string
 	info terminfo.Terminfo
 	zone *time.Location
-	turn int64 // value of all.turn for the client's last one
+	turn int64 // value of all.turn during this client's last turn
 }
 
-// otherTerminal is what a terminal is taken for whose TERM is not known. To look it up, the library would start a program.
+// fallbackTerm is assumed for an unknown TERM, which tcell would otherwise look up by running a program.
 const otherTerminal = "xterm-256color"
 
-// Open returns the terminal at the other end of a connection. Of its environment variables the client uses TERM,
-// COLORTERM, NO_COLOR, TMUX, STY and TZ. Resize tells how large its window is.
+// Open returns the terminal at the other end of a connection. The client uses TERM, COLORTERM, NO_COLOR, TMUX, STY
+// and TZ from vars. Call Resize to set the window size.
 //
-// What the client draws goes to conn, which it never closes. The end of conn's input ends the client. A read of conn may
-// last until then, also after the client has ended.
+// The client draws to conn and never closes it. It exits at the end of conn's input. A read of conn may stay blocked
+// until then, even after the client has exited.
 func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal, error) {
 	name := vars["TERM"]
 	if IsLineTerminal(name) {
@@ -80,13 +80,13 @@ func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal
 	return t, nil
 }
 
-// The client uses so much of a window at most: each cell takes memory.
+// The window size is capped, because every cell takes memory.
 const (
 	maxColumns = 400
 	maxRows    = 150
 )
 
-// Resize tells the client how large the terminal's window is; 0 stands for what is not known.
+// Resize sets the window size. Pass 0 if it is unknown.
 func (t *Terminal) Resize(columns, rows int) {
 	if columns <= 0 || rows <= 0 {
 		columns, rows = 80, 24
@@ -94,20 +94,21 @@ func (t *Terminal) Resize(columns, rows int) {
 	t.conn.resize(min(columns, maxColumns), min(rows, maxRows))
 }
 
-// The clients of a room hear at the same moment what somebody does there. They draw it one after another, and each only
-// once in a while, so that nobody who types waits for all of them.
+// All clients in a room receive its events at the same moment. They take turns drawing them, at a limited rate, so
+// that a user who is typing does not wait for all of them.
 const (
-	turnTime = time.Millisecond       // of each client. A drawing takes less than half of it
-	maxRound = 500 * time.Millisecond // of all clients' turns
-	maxTurn  = 10 * time.Millisecond  // after which the next one begins: a connection may take nothing
+	turnTime = time.Millisecond       // per client; a frame takes less than half of this
+	maxRound = 500 * time.Millisecond // upper limit for one round of all clients' turns
+	maxTurn  = 10 * time.Millisecond  // a turn expires after this, since a connection may block
 )
 
-// round is how long all clients in the process have their turns.
+// round returns the time in which every client in the process gets one turn.
 func (t *Terminal) round() time.Duration {
 	return min(max(time.Duration(t.all.clients.Load())*turnTime, frameTime), maxRound)
 }
 
-// takeTurn reports whether the client may draw now what others have done. Then endTurn follows.
+// takeTurn reports whether the client may draw other users' activity now. If so, the caller must call endTurn
+// afterwards.
 func (t *Terminal) takeTurn() bool {
 	now, other := time.Now().UnixNano(), t.all.turn.Load()
 	if other != 0 && now-other < int64(maxTurn) || !t.all.turn.CompareAndSwap(other, now) {
@@ -119,7 +120,7 @@ func (t *Terminal) takeTurn() bool {
 
 func (t *Terminal) endTurn() { t.all.turn.CompareAndSwap(t.turn, 0) }
 
-// env returns the value of an environment variable. A nil Terminal is the one that the process was started in.
+// env returns an environment variable of the terminal. A nil Terminal means the process's own terminal.
 func (t *Terminal) env(name string) string {
 	if t == nil {
 		return os.Getenv(name)
@@ -127,7 +128,8 @@ func (t *Terminal) env(name string) string {
 	return t.vars[name]
 }
 
-// isConsole reports whether it is the console of Linux, which has few characters and prints some sequences.
+// isConsole reports whether this is the Linux console, which has few glyphs and prints some escape sequences
+// literally.
 func (t *Terminal) isConsole() bool { return t.env("TERM") == "linux" }
 
 // reportsFocus guesses whether the terminal reports its focus. tmux and screen do so only
@@ -137,16 +139,16 @@ func (t *Terminal) reportsFocus() bool {
 	return t.env("TMUX") == "" && t.env("STY") == "" && !strings.HasPrefix(term, "tmux") && !strings.HasPrefix(term, "screen")
 }
 
-// print writes a text after the screen, once the terminal has been given back.
+// print writes text after the screen has been released.
 func (t *Terminal) print(text string) {
 	if t == nil {
 		fmt.Fprint(os.Stderr, text)
 		return
 	}
-	io.WriteString(t.conn, strings.ReplaceAll(text, "\n", "\r\n")) //nolint:errcheck // the connection may be over
+	io.WriteString(t.conn, strings.ReplaceAll(text, "\n", "\r\n")) //nolint:errcheck // the connection may have ended
 }
 
-// tty returns the terminal as the screen's library takes it, and how to draw on it; nil: the library looks that up.
+// tty returns the terminal's tcell.Tty and capabilities. If info is nil, tcell looks them up.
 func (t *Terminal) tty() (keys *keyboard, info *terminfo.Terminfo, err error) {
 	if t != nil {
 		return &keyboard{Tty: t.conn, more: t.conn.more}, &t.info, nil

@@ -10,20 +10,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file changes messages that are longer than a record of their room.
+// This file edits and deletes multipart messages.
 
-// rewriteWithin is how long it may take to change a message in parts: the shard counts them all, and may take
-// the last ones in the next minute.
+// rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
+// ones may be delayed into the next minute.
 const rewriteWithin = 2 * time.Minute
 
-// rewrite is setFact for one that edits or deletes a message which may have parts.
+// rewrite replaces setFact for an edit or deletion of a message that may have several parts.
 func rewrite(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
 	seqs, _ := facts[0].Messages()
 	return s.Rewrite(ctx, room, seqs[0], facts[0].Value)
 }
 
-// keepEdit puts an edit that was refused back into the line, if the text is too long to be among those that
-// can be recalled, and nothing else was written meanwhile.
+// keepEdit puts a rejected edit back into an empty input line if it is too long for the input history.
 func (a *app) keepEdit(room string, fact comms.Fact) {
 	seqs, _ := fact.Messages()
 	if r := a.st.Room(room); len(fact.Value) > comms.MaxContent && r != nil && r.Draft.Empty() {

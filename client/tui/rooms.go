@@ -13,16 +13,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// joinAgain is when a join is tried again that was refused because of a wrong clock.
+// joinRetryDelay is the delay before retrying a join that was rejected because of clock skew.
 const joinAgain = 10 * time.Second
 
-// roomCommand is what the user has done last to open a room, or to leave one.
+// roomCommand is the user's last command to open or leave a room.
 type roomCommand struct {
-	room string // empty: nothing, or the cluster has answered
-	keys int    // attention.keys at that moment
+	room string // empty: none is pending
+	keys int    // attention.keys at the time of the command
 }
 
-// Open opens a room for the user.
+// Open opens a room at the user's request.
 func (a *app) Open(name string) bool {
 	a.roomCommand = roomCommand{state.RoomName(name), a.attention.keys}
 	return a.openRoom(name)
@@ -33,14 +33,14 @@ func (a *app) openRoom(name string) bool {
 	if name = state.RoomName(name); name != a.st.Active {
 		a.choose(0)
 	}
-	if a.st = a.st.Open(name); a.st.Active != name { // it is no name of a room, which the state has said
+	if a.st = a.st.Open(name); a.st.Active != name { // an invalid name, for which the state has set a notice
 		return false
 	}
 	a.join(name)
 	return true
 }
 
-// openOr opens a room. If there is none to open, with name "", it says so.
+// openOr opens a room, or shows the notice none if name is empty.
 func (a *app) openOr(name, none string) {
 	if name != "" {
 		a.Open(name)
@@ -66,15 +66,15 @@ func (a *app) openNextUnread() {
 	a.openOr(name, "no unread messages")
 }
 
-// openNext opens the room that stands by places after the active one. If there is no
-// other, nothing happens: the active one may have been left, and is not to be joined.
+// openNext opens the room at offset by from the active one. It does nothing if there is no other room, because the
+// active one may have been left and must not be rejoined.
 func (a *app) openNext(by int) {
 	if name := a.st.Next(by); name != a.st.Active {
 		a.Open(name)
 	}
 }
 
-// join joins a room unless the user is in it. What the cache has is shown at once.
+// join joins a room unless the user is already in it. Cached messages are shown immediately.
 func (a *app) join(name string) {
 	r := a.st.Room(name)
 	if r == nil || r.In() || r.Joining && !r.Parted {
@@ -91,10 +91,10 @@ func (a *app) join(name string) {
 		err := s.Join(ctx, name, nil)
 		return func() {
 			if a.session != s {
-				return // it was ended meanwhile
+				return // the session has ended in the meantime
 			}
 			r := a.st.Room(name)
-			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // after it was left
+			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // left and rejoined while this join was pending
 			if err != nil && !joinedAgain {
 				a.st = a.st.Update(name, func(r *state.Room) { r.Joining = false })
 				a.refusedRoom(name, err)
@@ -103,16 +103,16 @@ func (a *app) join(name string) {
 	})
 }
 
-// joinsAtLogin reports whether a room is to be joined at a login: the user takes part in
-// it, has it open, or has written something for it.
+// joinsAtLogin reports whether to join a room at login: it is in the user's room list, is active, or has unsent
+// messages.
 func (a *app) joinsAtLogin(r *state.Room) bool {
 	if comms.IsPrivate(r.Name) && !a.st.Personal.Known && a.session != nil && a.session.Own() {
-		return false // enterPersonal joins it, unless another client of the user has left it
+		return false // joinPersonal joins it, unless another of the user's clients has left it
 	}
 	return r.Place > 0 || r.Name == a.st.Active && !r.Parted || len(r.Unposted()) > 0
 }
 
-// submit gives the session the records that no session has, in their order.
+// submit passes a room's queued records to the session, in order.
 func (a *app) submit(name string) {
 	for _, l := range a.st.Room(name).Unposted() {
 		if _, err := a.session.PostRecord(l.Pending(name)); err != nil {
@@ -123,8 +123,8 @@ func (a *app) submit(name string) {
 	}
 }
 
-// left goes on after the user has left a room. If it is active, the previous room opens,
-// else the first of the list. If there is none, it stays open and says how to go on.
+// handleLeft runs after the user has left a room. If that room is active, it opens the previous room or else the
+// first in the list. If there is none, it prints how to continue.
 func (a *app) left(name string) {
 	if name != a.st.Active {
 		return
@@ -141,10 +141,9 @@ func (a *app) left(name string) {
 	a.tellIn(name, fmt.Sprintf("%s; %s opens it again", a.st.HasLeft(name), a.st.OpenedBy(name))+a.hint(", ", "palette", "finds others"))
 }
 
-// dropTyping drops keys up to Enter if another room has opened by itself since before: what somebody types
-// next may be meant for the room that was there. It need not be half a sentence, since the line is empty
-// between two messages, too. Nothing is dropped if the change answers the user's command, and nothing was
-// typed since.
+// dropTyping drops keys until Enter if the active room has changed since before without the user asking, because the
+// next input may be meant for the old room. This applies even to an empty line, since the user may be between two
+// messages. Nothing is dropped if the change results from the user's command and no key was pressed since.
 func (a *app) dropTyping(before state.State) {
 	asked := a.roomCommand == roomCommand{before.Active, a.attention.keys} && a.opts.Now().Sub(a.attention.keyAt) < answerWithin
 	if asked || a.st.Active == before.Active {
@@ -154,8 +153,7 @@ func (a *app) dropTyping(before state.State) {
 	a.st.Overlay, a.st.Paste = state.OverlayNone, state.Paste{Arriving: a.st.Paste.Arriving}
 }
 
-// refusesLeft reports whether the user has left a room, and says that nothing is posted
-// there before a new join.
+// rejectIfLeft reports whether the user has left a room and, if so, shows that posting requires rejoining.
 func (a *app) refusesLeft(name string) bool {
 	if !a.st.Room(name).Parted {
 		return false
@@ -164,14 +162,14 @@ func (a *app) refusesLeft(name string) bool {
 	return true
 }
 
-// refusedRoom goes on after a join that has failed, or a room that the user was put out
-// of. What waited to be posted fails, and a room that does not exist is forgotten.
+// handleJoinError handles a failed join or the user's removal from a room. Queued messages fail, and a room that does
+// not exist is forgotten.
 func (a *app) refusedRoom(name string, err error) {
 	if errors.Is(err, client.ErrLeft) {
-		a.apply(client.Left{Room: name}) // the session sends no event about a room that was never joined
+		a.apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
 		return
 	}
-	if a.login.newName && a.session != nil { // no page of the open room comes, for which this waits
+	if a.login.newName && a.session != nil { // this normally waits for the active room's first page, which will not arrive
 		a.readPersonal()
 	}
 	defer a.dropTyping(a.st)
@@ -180,7 +178,7 @@ func (a *app) refusedRoom(name string, err error) {
 	switch {
 	case !errors.As(err, &refused):
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && a.st.Room(name).Visited && a.session != nil && !a.session.Own():
-		a.Say("%s", ForOwners("/claim")) // it may exist: while the cluster cannot decide about names, the user is a guest
+		a.Say("%s", ForOwners("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		a.putOut(name)
@@ -188,14 +186,14 @@ func (a *app) refusedRoom(name string, err error) {
 	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !a.st.Room(name).Visited:
 		a.notBegun(name, refused.Message)
 		return
-	case refused.Code == comms.CodeExpired: // the clocks of two machines differ: the room is all right
+	case refused.Code == comms.CodeExpired: // clock skew between two machines; the room itself is fine
 		a.effects.after(joinAgain, func() {
 			if r := a.st.Room(name); r != nil && a.joinsAtLogin(r) {
 				a.join(name)
 			}
 		})
 	default:
-		a.st = a.st.Apply(client.Left{Room: name, Err: err}) // which forgets what the cache has shown: it may be deleted
+		a.st = a.st.Apply(client.Left{Room: name, Err: err}) // drops the cached messages, which may have been deleted
 		if refused.Code == comms.CodeNoRoom {
 			active := a.st.Active
 			if a.st = a.st.Forget(name); a.st.Active != active {
@@ -204,14 +202,14 @@ func (a *app) refusedRoom(name string, err error) {
 			a.Say("there is no room #%s; /create %s makes it", name, name)
 			return
 		}
-		if name == a.st.Active { // the notice goes, and an empty room would say nothing
+		if name == a.st.Active { // the notice fades, and would leave an empty room unexplained
 			a.tellIn(name, aboutRoom(a.st.Label(name), err)+a.hint("; ", "palette", "finds other rooms"))
 		}
 	}
 	a.Say("%s", aboutRoom(a.st.Label(name), err))
 }
 
-// aboutRoom tells an error about a room, which people know by its label, and names the room once.
+// roomErrorText formats an error about a room so that the room's label appears once.
 func aboutRoom(label string, err error) string {
 	if text := err.Error(); strings.Contains(text, label) {
 		return text

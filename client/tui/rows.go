@@ -15,29 +15,29 @@ import (
 )
 
 const (
-	pause     = 10 * time.Minute // of talk, from which on an empty row has the time
-	nextSign  = "·"              // stands where the next message of the same person begins
-	alarmSign = "🔴 "             // begins a message that is shown in red
+	pause     = 10 * time.Minute // gap between messages from which a separator row shows the time
+	nextSign  = "·"              // replaces the name for consecutive messages by one author
+	alarmSign = "🔴 "             // prefix of messages that are shown in red
 )
 
-// row is one row of the conversation: a rule with a text, or a part of a line.
+// row is one screen row of the conversation: a labelled rule, or part of a line.
 type row struct {
-	rule      string      // text in a horizontal line; empty: the row is a part of a line
-	style     tcell.Style // of rule
-	name      string      // of the author, or what stands in its place; empty in rows where no message begins
-	named     bool        // name is the author's
-	author    string      // of the message, also in rows where name is another
+	rule      string      // label of a horizontal rule; empty for a text row
+	style     tcell.Style // style of the rule
+	name      string      // the author or a placeholder; empty unless a message starts here
+	named     bool        // name is the author, not a placeholder
+	author    string      // set in every row of a message
 	guest     bool        // the author is a guest
-	cells     []cell      // the text
-	mark      string      // of an own message, in its last row: see state.Delivery
-	reactions []cell      // behind the text and the mark
-	time      string      // stands at the right, if there is room for it
-	when      string      // of the line, in its last row, also where time is empty
-	begins    uint64      // sequence of the record whose text begins here; 0: none does
-	record    uint64      // sequence of the record that the text belongs to
+	cells     []cell
+	mark      string // delivery mark in the last row of the user's own message; see state.Delivery
+	reactions []cell // drawn after the text and the mark
+	time      string // drawn at the right if it fits
+	when      string // the line's time, set in its last row even if time is empty
+	begins    uint64 // sequence number of the record whose text starts here; 0: none
+	record    uint64 // sequence number of the record to which the row belongs
 }
 
-// lineRows lays out the i-th line, and what is missing above it. A line that is left out has no rows but that.
+// lineRows lays out the i-th line, preceded by a rule for any gap above it. A hidden line yields only that rule.
 func (a *app) lineRows(r *state.Room, i int, c columns) (rows []row) {
 	if from, to, gap := r.Gap(i); gap {
 		what := "missing, asking for them"
@@ -52,13 +52,13 @@ func (a *app) lineRows(r *state.Room, i int, c columns) (rows []row) {
 	switch {
 	case !shown:
 		return rows
-	case rows == nil: // as mostly. An open log has thousands
+	case rows == nil: // the common case; avoids copying the thousands of rows of an expanded log
 		return a.textRows(r, l, a.lineAbove(r, i), c)
 	}
 	return append(rows, a.textRows(r, l, a.lineAbove(r, i), c)...)
 }
 
-// waitingRows lays out the i-th of the own messages that are not stored yet.
+// waitingRows lays out the i-th of the user's unacknowledged messages.
 func (a *app) waitingRows(r *state.Room, i int, c columns) []row {
 	if !r.Begins(r.Waiting[i]) {
 		return nil
@@ -72,11 +72,11 @@ func (a *app) waitingRows(r *state.Room, i int, c columns) []row {
 	return a.textRows(r, r.Beginning(r.Waiting[i]), above, c)
 }
 
-// partingRows lays out what parts a line from the one above: another day, a pause, the start of what is new. It
-// also returns the time that the line itself shows, "" if it needs none.
+// separatorRows lays out the separators above a line: a new day, a pause, or the "new" divider. It also returns the
+// time to show on the line itself, or "" if none is needed.
 func (a *app) partingRows(r *state.Room, l state.Line, above *state.Line, c columns) (rows []row, shown string) {
 	when := a.clock(l.At())
-	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // which was noticed at another time
+	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a cut's time is when it was noticed, so it indicates no pause
 	switch {
 	case above == nil || !a.sameDay(above.At(), l.At()):
 		rows = append(rows, row{rule: a.dayText(l.At()) + " · " + when, style: a.theme.dim})
@@ -91,7 +91,7 @@ func (a *app) partingRows(r *state.Room, l state.Line, above *state.Line, c colu
 	return rows, shown
 }
 
-// textRows lays out what a line says, below what parts it from the line above.
+// textRows lays out a line's separators, quote, text and reactions.
 func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns) []row {
 	rows, when := a.partingRows(r, l, above, c)
 	if l.Kind == state.LineCut {
@@ -101,7 +101,7 @@ func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns
 	one, search := row{record: l.Seq}, a.st.Search
 	if name != "" {
 		one.author, one.guest = oneLine(a.st.Author(l)), a.st.Guest(l)
-	} else if l.Seq == 0 { // Search looks through records alone
+	} else if l.Seq == 0 { // search covers only stored records
 		search = ""
 	}
 	add := func(cells []cell) {
@@ -135,9 +135,8 @@ func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns
 	return a.withReactions(rows, l, c.text)
 }
 
-// lineText returns how a line reads: the name before it, if a person speaks, and its text.
-// An action, as by /me, has a star before it and the name in the text. What somebody has changed about
-// the room, such as a ban, looks like no message: anybody can say the same words.
+// lineText returns a line's name column, text and style. A /me action has a star as its name, and the author in its
+// text. A change to the room, such as a ban, is styled unlike any message, so that users cannot imitate it.
 func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	if l.Kind != comms.KindMessage && (!l.Mine || l.Seq != 0) {
 		return "", oneLine(l.Words()), a.theme.dim
@@ -152,7 +151,7 @@ func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	case isMe:
 		name, text, style = "*", name+" "+what, a.theme.plain.Italic(true)
 	case strings.TrimSpace(text) == "":
-		text, style = "(blank)", a.theme.dim // an empty row looks like a fault
+		text, style = "(blank)", a.theme.dim // an empty row would look like a bug
 	}
 	switch l.Fields.Change() {
 	case comms.ChangeEdited:
@@ -160,7 +159,7 @@ func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	case comms.ChangeDeleted:
 		return name, text, a.theme.dim
 	}
-	if !l.Mine && a.st.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // each drawing asks
+	if !l.Mine && a.st.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // limited, because this runs on every frame
 		style = a.theme.mention
 	}
 	if name != "" && strings.HasPrefix(text, alarmSign) {
@@ -173,8 +172,7 @@ func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	return name, text, style
 }
 
-// quote returns the beginning of the message that a line answers, with its author; "" if it answers
-// none.
+// quote returns the author and start of the message to which a line replies, or "" if it is not a reply.
 func (a *app) quote(r *state.Room, l state.Line) string {
 	original, loaded, ok := r.AnsweredBy(l)
 	switch {
@@ -200,16 +198,16 @@ func excerpt(text string) string {
 	return oneLine(line.String())
 }
 
-// changesRoom reports whether a line tells what its author has changed about the room, such as a ban.
+// changesRoom reports whether a line records a change to the room, such as a ban.
 func changesRoom(l state.Line) bool {
 	_, sets := l.Fields.Fact()
 	return sets
 }
 
-// isAction reports whether a message tells what its author does, as by /me.
+// isAction reports whether a message is a /me action.
 func isAction(l state.Line) bool { return strings.HasPrefix(Clean(l.Text()), "/me ") }
 
-// dayText is what the rule above the first line of a day says.
+// dayText returns the label of the rule above a day's first line.
 func (a *app) dayText(day time.Time) string {
 	if day = a.local(day); day.Year() != a.local(a.st.Now).Year() {
 		return day.Format("Monday 2 January 2006")
@@ -217,7 +215,7 @@ func (a *app) dayText(day time.Time) string {
 	return day.Format("Monday 2 January")
 }
 
-// sameDay reports whether two times are on one day of the user's.
+// sameDay reports whether two times fall on the same day in the user's time zone.
 func (a *app) sameDay(one, other time.Time) bool {
 	one, other = a.local(one), a.local(other)
 	return one.YearDay() == other.YearDay() && one.Year() == other.Year()

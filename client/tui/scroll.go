@@ -5,14 +5,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// The state counts lines; this file knows how many rows each of them takes on the screen.
+// This file implements scrolling. The state counts lines; the code here converts them to screen rows.
 
-// scrollPages moves by pages, positive towards older lines. Two pages share a row.
+// scrollPages scrolls by pages; positive is towards older lines. Pages overlap by one row.
 func (a *app) scrollPages(by int) { a.scrollRows(by * max(1, a.drawn.height-1)) }
 
-// scrollRows moves by rows, positive towards older lines, and loads what is missing there.
-// It stops before a gap until the records have come: else, whoever holds the key down
-// would jump over them.
+// scrollRows scrolls by rows (positive is towards older lines) and loads missing records nearby. It stops at a gap
+// until its records arrive; otherwise holding the key down would skip them.
 func (a *app) scrollRows(by int) {
 	r := a.st.Current()
 	newest := len(r.Lines) - 1
@@ -27,7 +26,7 @@ func (a *app) scrollRows(by int) {
 		under -= a.rowsOf(r, at)
 		at--
 	}
-	for under <= 0 && at < last && a.rowsOf(r, at+1) == 0 { // else the end would not count as shown
+	for under <= 0 && at < last && a.rowsOf(r, at+1) == 0 { // skip hidden lines, so that the end counts as displayed
 		at++
 	}
 	a.st = a.st.Update(r.Name, func(r *state.Room) { r.Scroll, r.Under = newest-at, max(0, under) })
@@ -40,13 +39,12 @@ func (a *app) scrollRows(by int) {
 	}
 }
 
-// loadAround loads the next missing records above the screen, or below it, if they are
-// soon to be seen.
+// loadAround prefetches the next missing records above or below the screen if they will soon be visible.
 func (a *app) loadAround(r *state.Room, above bool) {
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll
 	first, last := r.Stretch(at)
-	soon := 2*a.drawn.lines + historyPage/4 // lines
+	soon := 2*a.drawn.lines + historyPage/4 // in lines
 	q := comms.History{Room: r.Name, Limit: historyPage}
 	switch {
 	case above && (at-first >= soon || first == 0 && r.HasOldest()), !above && (last-at >= soon || last >= newest):
@@ -65,8 +63,8 @@ func (a *app) loadAround(r *state.Room, above bool) {
 	a.loadScrolled(q)
 }
 
-// scrollRange returns the first and the last line that can be scrolled to from the i-th:
-// those without a gap between, or all lines if the missing records do not come.
+// scrollRange returns the first and last line reachable from the i-th: the range without gaps, or all lines if the
+// missing records cannot be loaded.
 func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
 	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= answerWithin
 	if late || r.LoadFailed || !r.Joined || !a.reaches(r.Name) {
@@ -75,8 +73,8 @@ func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
 	return r.Stretch(i)
 }
 
-// fillScreen scrolls a room down if rows at the top of the screen would stay empty: the
-// screen may have grown, or the user have gone to one of the first lines.
+// fillScreen scrolls down if rows at the top of the screen would otherwise be empty, as after a resize or a jump to
+// one of the first lines.
 func (a *app) fillScreen(r *state.Room) *state.Room {
 	if r.AtEnd() {
 		return r
@@ -101,8 +99,7 @@ func (a *app) fillScreen(r *state.Room) *state.Room {
 	return a.st.Current()
 }
 
-// rowsOf returns how many rows the i-th line takes. The newest counts with the own records
-// that wait below it.
+// rowsOf returns the height of the i-th line. The newest line includes the unacknowledged messages below it.
 func (a *app) rowsOf(r *state.Room, i int) (rows int) {
 	if a.st.Overlay == state.OverlayBare {
 		if i < 0 {
@@ -128,6 +125,5 @@ func (a *app) showNewest() {
 	a.viewChanged()
 }
 
-// viewChanged marks the active room as read if its end has come into sight, and somebody
-// looks at the terminal.
+// viewChanged marks the active room as read if its end is visible and the terminal has focus.
 func (a *app) viewChanged() { a.st = a.st.Focus(!a.st.Blurred) }

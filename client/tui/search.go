@@ -13,47 +13,48 @@ import (
 )
 
 const (
-	searchPage = 100                    // matches that a room's shard is asked for at once
-	loadedPage = 10                     // the same for what is loaded: that costs no time on the way
-	typingFor  = 150 * time.Millisecond // pause in typing after which a shard is asked
+	searchPage = 100                    // matches per request to a shard
+	loadedPage = 10                     // matches per step through loaded records, which needs no round trip
+	typingFor  = 150 * time.Millisecond // pause in typing before shards are queried
 
-	// recentMentions is how far back mentions are looked for at first. It takes more to go on: there may be few, and
-	// every key would have shards read all that was ever said.
+	// recentMentions is how far back a search for mentions goes until the user asks for more. Mentions may be rare,
+	// so without a limit every key would make the shards scan the entire history.
 	recentMentions = 30 * 24 * time.Hour
 )
 
-// scope is where a search looks, and for what.
+// scope selects where a search looks and what it looks for.
 type scope int
 
 const (
-	inRoom     scope = iota // in the open room, for a text
-	everywhere              // the same in all rooms that the user is in
-	forUser                 // in all of them, for what mentions the user
+	inRoom     scope = iota // text in the active room
+	everywhere              // text in all joined rooms
+	forUser                 // mentions of the user in all joined rooms
 )
 
-// search is what the user searches for. While State.Search has the text, the search is on,
-// and its matches can be listed again.
+// search is the state of the search overlay. The search stays active, and its results can be reopened, while
+// State.Search holds its text.
 type search struct {
-	query   state.Input // the line in which the text is typed
-	origin  place       // what was on the screen before the search
-	matches *matches    // of the text typed last; nil before the first search
+	query   state.Input
+	origin  place       // the viewport before the search
+	matches *matches    // results for the latest query; nil before the first search
 	chosen  int         // index into matches.Found
-	drawn   state.Match // the chosen one on the screen. Enter takes it, though newer ones may have come since
+	drawn   state.Match // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
 }
 
-// matches are what was found so far. Another text gets others, so that an answer that comes late does not mix with them.
+// matches holds the results of one query. Each query gets a new value, so that late responses cannot mix with newer
+// results.
 type matches struct {
 	*state.Search
 	scope  scope
-	rooms  []string           // that are looked through
-	text   string             // as State.Search has it
-	since  int64              // nothing older is looked at yet, in Unix milliseconds; 0: there is no such time
-	stop   context.CancelFunc // ends the question to a room's shard; nil: there is none
-	rest   time.Duration      // before the next question
+	rooms  []string           // the rooms to search
+	text   string             // the value of State.Search for this query
+	since  int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
+	stop   context.CancelFunc // cancels the pending request; nil if there is none
+	rest   time.Duration      // wait before the next request
 	silent silentShards
 }
 
-// openSearch lists the matches again if a search is on, else begins one. Another scope keeps the text.
+// openSearch reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
 func (a *app) openSearch(where scope) {
 	switch s := &a.search; {
 	case !a.searches() && a.st.Overlay != state.OverlaySearch:
@@ -66,18 +67,19 @@ func (a *app) openSearch(where scope) {
 	a.findMore()
 }
 
-// searches reports whether a search is on.
+// searchActive reports whether a search is active.
 func (a *app) searches() bool {
 	m := a.search.matches
 	return m != nil && a.st.Search != "" && m.text == a.st.Search
 }
 
-// lists reports whether these matches are listed. An answer that comes when they are not leads to no other question.
+// isListing reports whether m is on the screen. If it is not, a response triggers no further request.
 func (a *app) lists(m *matches) bool {
 	return a.search.matches == m && a.st.Overlay == state.OverlaySearch
 }
 
-// Search lists what has a text in the open room, or everywhere. With "" it shows the next older match.
+// Search lists the messages that contain text, in the active room or in all rooms. An empty text jumps to the next
+// older match.
 func (a *app) Search(text string, all bool) bool {
 	s, where := &a.search, inRoom
 	if all {
@@ -102,14 +104,14 @@ func (a *app) Search(text string, all bool) bool {
 	return true
 }
 
-// Mentions lists what mentions the user in all rooms.
+// Mentions lists the mentions of the user in all rooms.
 func (a *app) Mentions() { a.openSearch(forUser) }
 
-// searchFor begins a search for what is typed. findMore finds the matches.
+// searchFor starts a search for the current query. findMore fetches its matches.
 func (a *app) searchFor(where scope) {
 	s := &a.search
 	s.endQuestion()
-	if !a.searches() && a.st.Overlay != state.OverlaySearch { // else another text is typed
+	if !a.searches() && a.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
 		s.origin = a.placeShown()
 	}
 	m := &matches{scope: where, rooms: []string{a.st.Active}, silent: silentShards{}}
@@ -124,14 +126,14 @@ func (a *app) searchFor(where scope) {
 	s.matches, s.chosen, s.drawn, a.st.Search = m, 0, state.Match{}, m.text
 }
 
-// noteChange gives the matches the text that a message of a room says they have from now on.
+// applyChange updates the matches after a message is edited or deleted.
 func (s *search) noteChange(m client.Message) {
 	if s.matches != nil {
 		s.matches.Change(m.Room, m.Record)
 	}
 }
 
-// forget removes the matches of a room that the user is out of.
+// forget removes the matches of a room that the user is no longer in.
 func (s *search) forget(room string) {
 	if s.matches != nil {
 		s.matches.Forget(room)
@@ -140,14 +142,14 @@ func (s *search) forget(room string) {
 	}
 }
 
-// endQuestion ends the question to a room's shard, if one is under way.
+// cancelRequest cancels the pending search request, if any.
 func (s *search) endQuestion() {
 	if s.matches != nil && s.matches.stop != nil {
 		s.matches.stop()
 	}
 }
 
-// endSearch returns to what was on the screen before the search.
+// endSearch ends the search and restores the previous viewport.
 func (a *app) endSearch() {
 	listed := a.st.Overlay == state.OverlaySearch
 	if listed {
@@ -160,7 +162,7 @@ func (a *app) endSearch() {
 	a.st.Search = ""
 }
 
-// dropSearch forgets the search, with all that it has found.
+// dropSearch discards the search and its results.
 func (a *app) dropSearch() {
 	a.search.endQuestion()
 	if a.search, a.st.Search = (search{}), ""; a.st.Overlay == state.OverlaySearch {
@@ -168,8 +170,7 @@ func (a *app) dropSearch() {
 	}
 }
 
-// searchKey handles a key while the matches are listed: it moves the choice, takes it, or edits
-// the text.
+// searchKey handles a key in the search overlay: it moves the selection, opens it, or edits the query.
 func (a *app) searchKey(e *tcell.EventKey) {
 	switch act, _ := a.keys.find(e); {
 	case e.Key() == tcell.KeyEscape, e.Key() == tcell.KeyCtrlC, e.Key() == tcell.KeyCtrlG:
@@ -200,7 +201,7 @@ func (a *app) searchKey(e *tcell.EventKey) {
 	}
 }
 
-// chooseMatch moves the choice by so many matches, positive towards older ones.
+// selectMatch moves the selection by some matches; positive is towards older ones.
 func (a *app) chooseMatch(by int) {
 	s := &a.search
 	if last := len(s.matches.Found) - 1; s.chosen+by > last {
@@ -210,8 +211,7 @@ func (a *app) chooseMatch(by int) {
 	a.findMore()
 }
 
-// showMatch shows the chosen match where it was said. The message is chosen there, since others
-// around it may have the text, too.
+// showMatch jumps to the selected match in its room. It selects the message, because nearby messages may match too.
 func (a *app) showMatch() {
 	match := a.search.matches.Found[a.search.chosen]
 	a.visit(match.Room, match.Seq, a.attention.keys, func() {
@@ -223,8 +223,8 @@ func (a *app) showMatch() {
 	})
 }
 
-// editSearch changes the text that is searched for. Loaded records are searched at once, and the
-// rooms' shards when the user stops typing.
+// editSearch edits the query. It searches loaded records immediately, and queries the shards once the user stops
+// typing.
 func (a *app) editSearch(change func(state.Input) state.Input) {
 	s := &a.search
 	before := s.query.String()

@@ -9,11 +9,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file has a search find its matches: in what is loaded, and at the shards, which are asked for one room after
-// another. Each lets a person search once at a time.
+// This file fetches search results: first from loaded records, then from the shards. Rooms are queried one at a time,
+// because a shard allows only one search per user at once.
 
-// silentShards has shards that did not answer in time, by name, and what was said about that. Nobody waits for them
-// again, room after room.
+// timedOutShards maps the shards whose requests timed out to the error text. Their other rooms are skipped, to avoid
+// one timeout per room.
 type silentShards map[string]string
 
 // shardOf returns the name of the shard that serves a room, "" if it is not known.
@@ -24,7 +24,7 @@ func shardOf(st state.State, room string) string {
 	return ""
 }
 
-// note notes why a room was not searched, as search shows it.
+// recordFailure marks a room as failed in search, and remembers its shard if the request timed out.
 func (s silentShards) note(search *state.Search, room, shard string, err error) {
 	reason := oneLine(why(err))
 	if search.Fail(room, reason); shard != "" && errors.Is(err, context.DeadlineExceeded) {
@@ -32,15 +32,16 @@ func (s silentShards) note(search *state.Search, room, shard string, err error) 
 	}
 }
 
-// findMore finds older matches, until there are enough for the screen and the next one: in what is loaded, then at the
-// rooms' shards.
+// findMore fetches older matches until there are enough for two screens: first from loaded records, then from the
+// shards.
 func (a *app) findMore() {
 	for a.findLoaded(time.Hour) {
 		a.askFor(a.search.matches.Next())
 	}
 }
 
-// findLoaded finds older matches in what is loaded, for about so long. It reports whether findMore has to go on.
+// findLoaded searches loaded records for older matches, for roughly the given time. It reports whether findMore must
+// continue.
 func (a *app) findLoaded(within time.Duration) (more bool) {
 	m, began := a.search.matches, time.Now()
 	for m.stop == nil && m.Final() <= a.search.chosen+2*a.drawn.height {
@@ -58,7 +59,7 @@ func (a *app) findLoaded(within time.Duration) (more bool) {
 	return false
 }
 
-// askFor asks a room's shard for older matches.
+// requestMatches requests older matches from a room's shard.
 func (a *app) askFor(part *state.SearchPart) {
 	s, m, within, shard := a.session, a.search.matches, answerWithin, shardOf(a.st, part.Room)
 	failed := m.silent[shard]
@@ -69,7 +70,7 @@ func (a *app) askFor(part *state.SearchPart) {
 		m.Fail(part.Room, failed)
 		return
 	}
-	if len(m.rooms) == 1 { // no other room waits for the answer
+	if len(m.rooms) == 1 { // no other room is waiting for this request
 		within = pageWithin
 	}
 	ctx, stop := context.WithTimeout(a.effects.ctx, within)
@@ -99,7 +100,7 @@ func (a *app) askFor(part *state.SearchPart) {
 	})
 }
 
-// takeMatches takes a page of matches. The chosen match stays chosen, unless the newest one is.
+// addMatches merges a page of matches. The selection stays on the same match, unless it is on the newest.
 func (a *app) takeMatches(m *matches, part *state.SearchPart, page comms.SearchPage) {
 	s := &a.search
 	if s.matches != m || s.chosen == 0 {
@@ -111,7 +112,7 @@ func (a *app) takeMatches(m *matches, part *state.SearchPart, page comms.SearchP
 	s.chosen = m.Index(chosen)
 }
 
-// searchAgain looks through a room again that could not be looked through, or with "" all of them.
+// searchAgain retries the search in a room where it failed, or in all such rooms if room is empty.
 func (a *app) searchAgain(room string) {
 	if m := a.search.matches; m != nil && a.st.Overlay == state.OverlaySearch {
 		if m.TryAgain(room); room == "" {

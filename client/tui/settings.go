@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// clock writes the time of day as the user wants it.
+// clock formats a time of day in the user's zone and clock format.
 func (a *app) clock(at time.Time) string {
 	at = a.local(at)
 	if a.opts.Config.Clock == "12h" {
@@ -17,7 +17,7 @@ func (a *app) clock(at time.Time) string {
 	return at.Format("15:04")
 }
 
-// follow follows a configuration from now on.
+// applyConfig switches to a configuration.
 func (a *app) follow(c profile.Config) {
 	a.opts.Config = c
 	a.st.Highlight, a.st.NewFirst = c.Highlight, c.Order == "new"
@@ -25,8 +25,8 @@ func (a *app) follow(c profile.Config) {
 	a.canvas.forget()
 }
 
-// Set changes a setting in the configuration file, and follows it. A guest at Options.Terminal has no file. Without a
-// name it lists the settings.
+// Set changes, saves and applies a setting. A remote guest's settings are not saved. Without a value, it lists the
+// settings.
 func (a *app) Set(args string) bool {
 	name, value, hasValue := strings.Cut(args, " ")
 	if !hasValue {
@@ -68,7 +68,7 @@ func (a *app) Set(args string) bool {
 	return true
 }
 
-// moveRoom moves the open room in the room list.
+// moveRoom returns an action that moves the active room within the room list.
 func moveRoom(by int) func(*app) {
 	return func(a *app) { a.st = a.st.Move(a.st.PlaceOfOpen() + by) }
 }

@@ -9,19 +9,18 @@ import (
 )
 
 const (
-	statusHelp = "? help "       // stands at the right end of the status line
-	maxNotice  = 4               // rows that a notice takes at most
-	noticeFor  = 8 * time.Second // how long each of its rows is shown
+	statusHelp = "? help "       // shown at the right end of the status line
+	maxNotice  = 4               // maximum height of a notice, in rows
+	noticeFor  = 8 * time.Second // display time per row of a notice
 )
 
-// goOn tells how keys are taken again after dropKeys.
+// droppingKeysHint is shown while app.dropKeys is set.
 const goOn = "press Enter to go on; what you type before that is dropped"
 
 // statusWidth returns how many columns the status line has on a screen of w columns.
 func statusWidth(w int) int { return max(1, w-len(statusHelp)-2) }
 
-// noticeRows returns the rows of the notice, at most maxRows, nil if there is none. It stands in
-// the place of the status line.
+// noticeRows returns at most maxRows rows of the notice, which replaces the status line, or nil if there is none.
 func (a *app) noticeRows(w, maxRows int) []string {
 	if a.st.Notice == "" && !a.dropKeys {
 		return nil
@@ -34,7 +33,7 @@ func (a *app) noticeRows(w, maxRows int) []string {
 	return lines[:max(1, min(len(lines), maxRows, maxNotice))]
 }
 
-// statusRows returns the rows of the notice, at most maxRows, or else the status line, which has one.
+// statusRows returns at most maxRows rows of the notice, or else the single row of the status line.
 func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	if rows := a.noticeRows(w, maxRows); rows != nil {
 		return rows
@@ -53,7 +52,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	hint := ""
 	if w < narrow {
 		hint = a.hint(" · ", "palette", "rooms")
-	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.lookedAt().NextUnread() != "" { // as it will be once the key is pressed
+	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.lookedAt().NextUnread() != "" { // evaluated as if the key had been pressed
 		hint = a.hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
 		hint = " · /connect goes to another"
@@ -64,8 +63,8 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	return []string{shorten(oneLine(text), width)}
 }
 
-// hint returns " · Alt-A next" or the like: after, the key of an action, and what it does. It
-// is "" if the action has no key.
+// hint returns a key hint such as " · Alt-A next": the separator after, the action's key, and a description. It
+// returns "" if the action is unbound.
 func (a *app) hint(after, action, does string) string {
 	if key := a.keyOf(action); key != "" {
 		return strings.TrimRight(after+key+" "+does, " ")
@@ -88,8 +87,8 @@ func (a *app) drawStatus(lines []string, w, h int) {
 	a.put(w-len(statusHelp), h-1, len(statusHelp), a.theme.dim, statusHelp)
 }
 
-// timedText returns the texts on the screen that change as time passes: the status line
-// and the marks at own messages. While it stays the same, nothing has to be drawn.
+// timedText returns the screen's time-dependent text: the status line and the delivery marks. While it is unchanged,
+// a tick needs no new frame.
 func (a *app) timedText() string {
 	r := a.st.Current()
 	switch {
@@ -109,8 +108,8 @@ func (a *app) timedText() string {
 	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.local(a.st.Now).Format("-0700") // the system's zone may change
 }
 
-// fadeNotice removes a notice once there was time to read it, since it hides the status
-// line. Time counts only while the notice is drawn and somebody looks.
+// fadeNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only
+// while the notice is visible and the terminal has focus.
 func (a *app) fadeNotice() {
 	if a.asksToQuit() {
 		a.quitting.askedAt = a.opts.Now()

@@ -9,26 +9,26 @@ import (
 	"time"
 )
 
-// stopsWithin is how long a process may take to stop. The system stops none that no shell would
-// continue.
+// suspendTimeout is how long to wait for the process to be stopped. The kernel does not stop a process that no shell
+// could resume.
 const stopsWithin = 300 * time.Millisecond
 
-// continued returns what tells that px was stopped and goes on. SIGTSTP itself is not caught: the
-// runtime cannot give it back to the system, which would not stop px then.
+// continued returns a channel that receives SIGCONT. SIGTSTP is not caught, because the Go runtime cannot restore its
+// default action, and px could then no longer be stopped.
 func continued() chan os.Signal {
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGCONT)
 	return signals
 }
 
-// suspend gives the terminal back to the shell, until its user types fg.
+// suspend stops the process and returns to the shell until the user types fg.
 func (a *app) suspend() {
 	if a.continued == nil || a.opts.Serves || signal.Ignored(syscall.SIGTSTP) {
 		a.Say("px is not stopped: others talk through it")
 		return
 	}
 	a.leaveTerminal(func() {
-		if err := syscall.Kill(0, syscall.SIGTSTP); err != nil { // with the other processes of the same command line
+		if err := syscall.Kill(0, syscall.SIGTSTP); err != nil { // signals the whole process group
 			a.opts.Logger.Warn("stop", "err", err)
 		}
 		select {

@@ -11,8 +11,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// KnowsTerminal reports whether the screen can be drawn on a terminal with that name, as
-// TERM has it.
+// KnowsTerminal reports whether the full-screen client supports a TERM value.
 func KnowsTerminal(name string) bool {
 	_, err := tcell.LookupTerminfo(name)
 	return err == nil
@@ -37,27 +36,27 @@ func newScreen(t *Terminal) (tcell.Screen, error) {
 	}
 	screen, err := tcell.NewTerminfoScreenFromTtyTerminfo(keys, info)
 	keys.background = func(colour tcell.Color) {
-		screen.PostEvent(tcell.NewEventInterrupt(colour)) //nolint:errcheck // with so many keys to handle, colours can wait for ever
+		screen.PostEvent(tcell.NewEventInterrupt(colour)) //nolint:errcheck // if the event queue is full, the default colours stay
 	}
 	keys.wheel = func(button tcell.ButtonMask) {
-		screen.PostEvent(tcell.NewEventMouse(0, 0, button, tcell.ModNone)) //nolint:errcheck // with so many keys to handle, it need not turn
+		screen.PostEvent(tcell.NewEventMouse(0, 0, button, tcell.ModNone)) //nolint:errcheck // if the event queue is full, the notch can be dropped
 	}
 	return screen, err
 }
 
-// prepareEnvironment changes the process's environment, which the screen's library obeys. The locale C, as in a bare
-// container, names no character set, and typed letters would become question marks: so UTF-8 is assumed then, for the
-// editor too. NO_COLOR does not count for a theme with colours.
+// prepareEnvironment adjusts the environment variables that tcell reads. The C locale, common in containers, names no
+// character set and would turn typed letters into question marks, so it is replaced with UTF-8, for the editor too.
+// An explicit colour theme overrides NO_COLOR.
 func prepareEnvironment(theme string) {
 	if l := locale(); l == "C" || l == "POSIX" {
 		os.Setenv("LC_ALL", "C.UTF-8") //nolint:errcheck // fails only for an invalid name
 	}
 	if choosesColours(theme) {
-		os.Unsetenv("NO_COLOR") //nolint:errcheck // the same
+		os.Unsetenv("NO_COLOR") //nolint:errcheck // fails only for an invalid name
 	}
 }
 
-// locale returns the one that says which characters the process's terminal has.
+// locale returns the locale that determines the character set of the process's terminal.
 func locale() string { return cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"), os.Getenv("LANG")) }
 
 // initScreen takes over the terminal.
@@ -69,23 +68,22 @@ func initScreen(s tcell.Screen) error {
 	return err
 }
 
-// writeTTY sends the terminal bytes for which the screen's library has no call.
+// writeTTY writes an escape sequence for which tcell has no API.
 func (a *app) writeTTY(s string) {
-	if a.editor.open { // the library has given the terminal away
+	if a.editor.open { // tcell has released the terminal
 		io.WriteString(os.Stdout, s) //nolint:errcheck // it is only a bell or a notification
 		return
 	}
 	if tty, ok := a.screen.Tty(); ok {
-		io.WriteString(tty, s) //nolint:errcheck // the same
+		io.WriteString(tty, s) //nolint:errcheck // it is only a bell or a notification
 	}
 }
 
-// setClipboard puts text into the terminal's clipboard (OSC 52). The terminal may forbid
-// it, and does not say so. The library asks only the terminals that it knows to have a
-// clipboard, so that the sequence is sent here too: twice does no harm.
+// setClipboard copies text to the terminal's clipboard (OSC 52), which the terminal may silently refuse. tcell sends
+// the sequence only to terminals known to support it, so it is also written directly; a duplicate is harmless.
 func (a *app) setClipboard(text string) {
 	a.screen.SetClipboard([]byte(text))
-	if !a.opts.Terminal.isConsole() { // which would print the sequence
+	if !a.opts.Terminal.isConsole() { // the console would print the sequence
 		a.writeTTY("\x1b]52;c;" + base64.StdEncoding.EncodeToString([]byte(text)) + "\x1b\\")
 	}
 }

@@ -14,23 +14,22 @@ import (
 
 // cell is one grapheme cluster as it is drawn.
 type cell struct {
-	text  string       // the characters
+	text  string
 	width int          // in columns
-	style *tcell.Style // colours, and the link that it belongs to; many cells share one
-	code  bool         // it belongs to a fenced block of code
+	style *tcell.Style // colours and hyperlink; shared by many cells
+	code  bool         // part of a fenced code block
 }
 
-// codeBar stands before each row of a fenced block.
+// codeBar precedes each row of a fenced code block.
 const codeBar = "▌ "
 
-// blank reports whether a row may end at the cell, which is left out then.
+// blank reports whether the cell is a space, at which a row may break.
 func (c cell) blank() bool { return c.text == " " }
 
-// styled turns clean text into cells, with links, *bold*, code, and the text that is
-// searched for. The id of the message makes its links differ from the same links of
-// others: the terminal takes rows with one link for one wrapped link.
+// styled converts sanitized text to cells, with links, *bold*, code and search highlighting. id makes the message's
+// link IDs unique, because a terminal treats adjacent rows with one link ID as a single wrapped link.
 func (t theme) styled(text string, base tcell.Style, id uint64, search string) []cell {
-	if search == "" && !strings.ContainsAny(text, "*`") && !strings.Contains(text, "://") { // as most are
+	if search == "" && !strings.ContainsAny(text, "*`") && !strings.Contains(text, "://") { // the common case
 		return plainCells(text, base)
 	}
 	marked := markup.Parse(text)
@@ -59,7 +58,7 @@ func (t theme) styled(text string, base tcell.Style, id uint64, search string) [
 	return cells
 }
 
-// plainCells turns clean text into cells of one style.
+// plainCells converts sanitized text to cells of one style.
 func plainCells(text string, style tcell.Style) []cell {
 	cells := make([]cell, 0, len(text))
 	for cluster, columns := range clusters(text) {
@@ -68,7 +67,7 @@ func plainCells(text string, style tcell.Style) []cell {
 	return cells
 }
 
-// highlight reverses the colours of a text wherever it is found.
+// highlight applies reverse video to every occurrence of search in text.
 func highlight(text, search string, styles []tcell.Style) {
 	finder := comms.NewFinder(search)
 	for at := 0; ; {
@@ -83,17 +82,16 @@ func highlight(text, search string, styles []tcell.Style) {
 	}
 }
 
-// paint gives one style to all bytes of a text.
+// paint sets every element of styles to one style.
 func paint(styles []tcell.Style, with tcell.Style) {
 	for i := range styles {
 		styles[i] = with
 	}
 }
 
-// wrapCells breaks cells into rows of at most width columns, between words where it can.
-// Blanks may stand beyond the end of a row, and those before a word that is too long for
-// its row are left out: no row may be empty because of them. Rows of code begin with codeBar,
-// and keep their blanks.
+// wrapCells wraps cells into rows of at most width columns, between words where possible. Spaces may overhang the end
+// of a row, and are dropped before an overlong word, so that they never produce an empty row. Code rows start with
+// codeBar and keep their spaces.
 func wrapCells(cells []cell, width int) (rows [][]cell) {
 	for first := true; first || len(cells) > 0; first = false {
 		end := slices.IndexFunc(cells, func(c cell) bool { return c.code != cells[0].code })
@@ -102,7 +100,7 @@ func wrapCells(cells []cell, width int) (rows [][]cell) {
 		}
 		part := cells[:end]
 		if cells = cells[end:]; len(cells) > 0 && part[end-1].text == "\n" {
-			part = part[:end-1] // the next part begins in a row of its own anyway
+			part = part[:end-1] // the next part starts a new row anyway
 		}
 		if len(part) > 0 && part[0].code {
 			rows = append(rows, codeRows(part, width)...)
@@ -113,7 +111,7 @@ func wrapCells(cells []cell, width int) (rows [][]cell) {
 	return rows
 }
 
-// codeRows is wrapCells for a fenced block.
+// codeRows wraps a fenced code block.
 func codeRows(cells []cell, width int) (rows [][]cell) {
 	var bar []cell
 	for _, r := range codeBar {
@@ -134,9 +132,9 @@ func codeRows(cells []cell, width int) (rows [][]cell) {
 	return append(rows, row)
 }
 
-// wrapWords is wrapCells for what is no code.
+// wrapWords wraps text outside code blocks.
 func wrapWords(cells []cell, width int) (rows [][]cell) {
-	begin, word, used := 0, 0, 0 // where the row begins, and its last word; columns of the row so far
+	begin, word, used := 0, 0, 0 // start of the row, start of its last word, and its width so far
 	for i := range cells {
 		c := &cells[i]
 		switch {
@@ -163,7 +161,7 @@ func wrapWords(cells []cell, width int) (rows [][]cell) {
 	return append(rows, cells[begin:])
 }
 
-// cellsWidth returns how many columns cells have.
+// cellsWidth returns the total width of cells in columns.
 func cellsWidth(cells []cell) (width int) {
 	for i := range cells {
 		width += cells[i].width
@@ -171,7 +169,7 @@ func cellsWidth(cells []cell) (width int) {
 	return width
 }
 
-// wrap breaks a plain text as wrapCells does.
+// wrap wraps plain text like wrapCells.
 func wrap(text string, width int) []string {
 	var lines []string
 	for _, row := range wrapWords(plainCells(text, tcell.StyleDefault), width) {
@@ -184,14 +182,13 @@ func wrap(text string, width int) []string {
 	return lines
 }
 
-// wrapDraft breaks a draft into rows of at most width columns, after blanks where it can,
-// and returns the row and the column of the cursor, which is at a byte of the text. It
-// leaves nothing out, so that the cursor can be anywhere. A blank at the end of a full row
-// stands beyond it.
+// wrapDraft wraps a draft into rows of at most width columns, after spaces where possible, and converts the byte
+// offset cursor to a row and column. It keeps all spaces, so that the cursor can be anywhere; a space may overhang a
+// full row.
 func wrapDraft(text string, width, cursor int) (lines []string, row, column int) {
-	var begins []int             // bytes where the lines begin
-	begin, word, used := 0, 0, 0 // byte where the line begins, and its last word; columns so far
-	to := 0                      // byte after the cluster
+	var begins []int             // byte offset of each line
+	begin, word, used := 0, 0, 0 // offsets of the line and of its last word, and its width so far
+	to := 0                      // offset after the current cluster
 	flush := func(end, next int) {
 		lines, begins = append(lines, text[begin:end]), append(begins, begin)
 		begin = next

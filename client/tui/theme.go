@@ -2,26 +2,25 @@ package tui
 
 import "github.com/gdamore/tcell/v2"
 
-// theme is how things look. No colour says anything that is not also said without it.
+// theme holds the styles of the interface. Colour is never the only carrier of information.
 type theme struct {
-	plain   tcell.Style // what people say
-	dim     tcell.Style // what matters less: times, rules, notices
+	plain   tcell.Style // message text
+	dim     tcell.Style // secondary text: times, rules, notices
 	bold    tcell.Style // headings and unread rooms
-	code    tcell.Style // between backquotes
-	warn    tcell.Style // what the user should notice
-	bad     tcell.Style // what has failed
-	chosen  tcell.Style // the open room, the choice in the palette
+	code    tcell.Style // code spans and blocks
+	warn    tcell.Style // warnings
+	bad     tcell.Style // errors
+	chosen  tcell.Style // the active room, the selected message and the selected palette entry
 	mention tcell.Style // messages that mention the user
 
 	guest tcell.Style   // names of guests
-	names []tcell.Color // people have one each, while there are enough: see looks; empty: names are bold
+	names []tcell.Color // colours for usernames (see nameStyles); empty: names are bold
 }
 
-// newTheme returns the theme of a name for a terminal with so many colours and a background,
-// which is tcell.ColorDefault if it is not known. "auto", and "rich" as earlier versions have
-// it, follow the background; "dark" and "light" say what it is. People's names have colours of
-// 256 if the terminal has them. All else has the terminal's own 16, which its owner can read.
-// "mono" has no colours.
+// newTheme returns the named theme for a terminal with the given number of colours and background, which is
+// tcell.ColorDefault if unknown. "auto" and its legacy alias "rich" follow the background, "dark" and "light"
+// override it, and "mono" has no colours. Usernames use the 256-colour palette if available. Everything else uses the
+// terminal's 16 colours, which its user has chosen to be legible.
 func newTheme(name string, colours int, background tcell.Color) theme {
 	p := tcell.StyleDefault
 	t := theme{plain: p, guest: p, dim: p.Dim(true), bold: p.Bold(true), code: p.Italic(true), warn: p.Bold(true), bad: p.Bold(true), chosen: p.Reverse(true), mention: p.Bold(true)}
@@ -40,10 +39,10 @@ func newTheme(name string, colours int, background tcell.Color) theme {
 	t.mention = p.Foreground(tcell.ColorPurple).Bold(true)
 	t.names = []tcell.Color{tcell.ColorTeal, tcell.ColorGreen, tcell.ColorOlive, tcell.ColorBlue, tcell.ColorPurple, tcell.ColorMaroon}
 	if background != tcell.ColorDefault && luminance(background) > 0.5 {
-		// Yellow on white cannot be read; grey for what is faint can.
+		// Yellow is illegible on white, whereas grey works for dim text.
 		t.warn = p.Foreground(tcell.ColorBlue)
 		t.names = []tcell.Color{tcell.ColorTeal, tcell.ColorGreen, tcell.ColorBlue, tcell.ColorPurple, tcell.ColorMaroon}
-		if colours >= 16 { // with 8 there is one blue, and white in the place of grey
+		if colours >= 16 { // 8 colours have only one blue, and white instead of grey
 			t.dim = p.Foreground(tcell.ColorGray)
 			t.names = append(t.names, tcell.ColorNavy)
 		}
@@ -54,8 +53,8 @@ func newTheme(name string, colours int, background tcell.Color) theme {
 	return t
 }
 
-// themeFor returns the theme that the configuration names. One that it chooses counts more than
-// NO_COLOR, as no-color.org has it; "auto" leaves the choice to the terminal.
+// themeFor returns the configured theme. An explicit theme overrides NO_COLOR, as no-color.org specifies; "auto"
+// respects it.
 func (a *app) themeFor(background tcell.Color) theme {
 	name := a.opts.Config.Theme
 	if !choosesColours(name) && a.opts.NoColor != "" {
@@ -64,5 +63,5 @@ func (a *app) themeFor(background tcell.Color) theme {
 	return newTheme(name, a.screen.Colors(), background)
 }
 
-// choosesColours reports whether a theme asks for colours, whatever the terminal is like.
+// choosesColours reports whether a theme explicitly requests colours.
 func choosesColours(theme string) bool { return theme != "" && theme != "auto" && theme != "mono" }

@@ -48,7 +48,7 @@ func AccountZone(ctx context.Context, s *client.Session) *time.Location {
 	return nil
 }
 
-// systemZoneEvery is how often the system's zone file is read at most.
+// systemZoneEvery is the minimum interval between reads of the system's zone file.
 const systemZoneEvery = time.Second
 
 // systemZone follows the time zone of this machine. The time package reads it only once.
@@ -91,7 +91,7 @@ func (z *systemZone) location() *time.Location {
 
 // zones caches the time zones of the full-screen client.
 type zones struct {
-	name    string         // of the account's zone
+	name    string         // name of the account's zone
 	account *time.Location // nil: none is set, or the name is unknown
 	system  systemZone
 }

@@ -22,54 +22,55 @@ import (
 
 // Options configures Run.
 type Options struct {
-	Routers []string    // addresses
-	TLS     *tls.Config // nil: plain
-	Trust   string      // what TLS checks certificates against, as profile.KeepRouters takes it
-	User    string      // empty: the last one, else the connect page asks
-	Room    string      // to be opened; empty: the one of the last visit, else Config's
+	Routers []string    // router addresses
+	TLS     *tls.Config // nil: no TLS
+	Trust   string      // the trust root for TLS, in the form that profile.KeepRouters accepts
+	User    string      // empty: the last username, or else the connect page asks
+	Room    string      // the initial room; empty: the last active room, or else that of Config
 	Ask     bool        // show the connect page first
-	Serves  bool        // the process serves others too, until it ends: quitting asks for confirmation
-	Public  string      // address at which people on other computers reach it; empty: that of Routers
-	Beside  string      // address of a server to name if none answers at Routers; empty: none
-	Command string      // how px is started here, such as ./px; empty: px
+	Serves  bool        // the process also runs the cluster, so quitting needs confirmation
+	Public  string      // router address for other machines; empty: that of Routers
+	Beside  string      // fallback server to suggest if Routers do not respond; may be empty
+	Command string      // the command that starts px, such as ./px; empty: px
 	SSH     string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
 
-	Demo *Demo // the cluster is that of px demo; nil: it is not
+	Demo *Demo // non-nil under px demo
 
-	Patience time.Duration // how long at least a server may take to let the user in, and to answer; 0: some seconds
+	Patience time.Duration // minimum timeout for logins and requests; 0: the defaults of a few seconds
 
-	// BecomeOperator makes the session's user an operator. nil: the user does not run the cluster, and cannot do that.
+	// BecomeOperator grants the operator role to the session's user. It is nil unless the user runs the cluster.
 	BecomeOperator func(ctx context.Context, s *client.Session) error
 
-	// Terminal is where somebody at another computer sees the client; nil: the terminal that the process was started in.
-	// The client goes to no other server for them, and has no editor.
+	// Terminal is a remote user's terminal; nil means the process's own. A remote user cannot connect to other
+	// servers, use an editor or suspend the client.
 	Terminal *Terminal
-	// LogIn is client.Connect with what shows who is at Terminal. It may be called for another name than User, with a
-	// device code, and with Claim if a name is free. Its error then says why that cannot become the user's.
+	// LogIn is like client.Connect, but adds the credentials of the user at Terminal. It may be called with a name
+	// other than User, with a device code, or with Claim set for an unregistered name, in which case its error
+	// explains why registration failed.
 	LogIn func(ctx context.Context, opts client.Options) (*client.Session, error)
-	// Later has work done that may outlast the client: to store what somebody at Terminal leaves behind while the cluster
-	// does not answer. It returns at once; the end of ctx ends the work. nil: there is a second for that.
+	// Later runs work that may outlive the client: saving a remote user's state while the cluster is unavailable. It
+	// must return immediately; the work ends when its ctx does. If Later is nil, the work gets one second.
 	Later func(work func(ctx context.Context))
 
-	Config  profile.Config   // keys, theme, notifications. At Terminal, that of the last visit counts
-	NoColor string           // the variable NO_COLOR, where ServeTerminals has removed it
-	Warning string           // shown first: what is wrong with the configuration
-	Screen  tcell.Screen     // nil: that of Terminal
+	Config  profile.Config   // keys, theme and notifications; a remote user's saved settings replace it
+	NoColor string           // the value of NO_COLOR, if ServeTerminals has unset it
+	Warning string           // the initial notice, such as a configuration error
+	Screen  tcell.Screen     // nil: a screen on Terminal
 	Now     func() time.Time // nil: time.Now
-	Logger  *slog.Logger     // nil: none
+	Logger  *slog.Logger     // nil: discard logs
 
 	// Dial is client.Options.Dial.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// Demo is what the user of px demo is told in the place of the usual welcome: name and rooms do not outlast the client.
+// Demo replaces the welcome text under px demo, where accounts and rooms do not outlive the client.
 type Demo struct {
-	HowIn      string // how others come in
-	HowToWatch string // how to see the cluster from outside
-	IsOpen     bool   // people on other computers can come in
+	HowIn      string // how other users connect
+	HowToWatch string // how to monitor the cluster
+	IsOpen     bool   // other machines can connect
 }
 
-// welcome is what the user reads first.
+// welcome returns the demo's welcome text.
 func (d *Demo) welcome() []string {
 	if d.IsOpen {
 		return []string{d.HowIn, d.HowToWatch}
@@ -77,7 +78,7 @@ func (d *Demo) welcome() []string {
 	return []string{d.HowToWatch}
 }
 
-// Run shows the client until its user quits or ctx ends.
+// Run runs the full-screen client until the user quits or ctx ends.
 func Run(ctx context.Context, opts Options) (err error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -111,7 +112,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 		return fmt.Errorf("terminal: %w (px client --plain needs none)", err)
 	}
 	lastLine := ""
-	defer func() { opts.Terminal.print(lastLine) }() // once the screen is the shell's again
+	defer func() { opts.Terminal.print(lastLine) }() // runs after the screen is released
 	defer opts.Screen.Fini()
 	opts.Screen.EnablePaste()
 	opts.Screen.EnableFocus()
@@ -130,7 +131,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 			lastLine = waiting
 		}
 		if unsaved != nil && errors.Is(err, context.Canceled) {
-			err = nil // to be stopped is no error; what could not be saved is
+			err = nil // report the failed save, not the cancellation
 		}
 		err = errors.Join(err, unsaved)
 	}()
@@ -150,7 +151,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	return a.run(ctx)
 }
 
-// newApp makes the program, on its connect page.
+// newApp returns a client that shows the connect page.
 func newApp(ctx context.Context, opts Options, keys bindings) *app {
 	now := opts.Now()
 	a := &app{

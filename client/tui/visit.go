@@ -13,31 +13,32 @@ import (
 )
 
 const (
-	visitPause  = 3 * time.Second  // without anything new, after which it is stored what the user would leave behind
-	visitWithin = 30 * time.Second // also if the user writes on without a pause
-	visitAtEnd  = time.Second      // for the last time at the end. After that it goes on without the client: see Options.Later
+	visitPause  = 3 * time.Second  // idle time after which a remote user's state is stored
+	visitWithin = 30 * time.Second // store after this long even if the user never pauses
+	visitAtEnd  = time.Second      // wait for the final store at exit, which then continues in Options.Later
 )
 
 // errNoSpace reports that drafts or unsent messages do not fit into the personal room's fact.
 var errNoSpace = errors.New("there is no space")
 
-// lastVisit keeps the state in the user's personal room, where the next client finds it, wherever that runs: see
-// comms.FactVisit. Of several clients, the one counts in which the user has done something last.
+// remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
+// it. If several clients are running, the one that the user used last wins.
 type lastVisit struct {
-	found state.Saved // what the client before has left behind
-	wrong error       // why that cannot be read; nil: it can
+	found state.Saved // the state that the previous client saved
+	wrong error       // why that state is unreadable; nil if it is readable
 
-	seen      state.Saved // the state at the last Save, or when another client had stored its own
-	text      string      // what would be stored now
-	stored    string      // what this client has stored last, or is storing
-	since     time.Time   // when the user did something first that is not stored; zero: nothing
-	doneAt    time.Time   // when the user did something last
-	elsewhere bool        // another client has stored its own, and since then the user has done nothing here
-	storing   bool        // the shard has not answered yet
-	failure   error       // why the shard refuses it; nil: it does not
+	seen      state.Saved // the state at the last Save, or when another client stored its own
+	text      string      // the encoded state to store next
+	stored    string      // the encoded state that this client last stored or is storing
+	since     time.Time   // time of the oldest unstored user change; zero if none
+	doneAt    time.Time   // time of the latest user change
+	elsewhere bool        // another client has stored its state, and the user has been idle here since
+	storing   bool        // a store request is pending
+	failure   error       // why the last store failed; nil if it succeeded
 }
 
-// findVisit reads what the user's last client has left behind: nothing, if the name was free before this login.
+// loadRemoteState fetches the state that the user's previous client saved. There is none if the name was unregistered
+// before this login (wasFree).
 func findVisit(ctx context.Context, s *client.Session, wasFree bool) *lastVisit {
 	v := &lastVisit{}
 	if wasFree {
@@ -63,7 +64,7 @@ func (v *lastVisit) Load() (state.Saved, error) {
 	return v.found, v.wrong
 }
 
-// Save implements saver. It takes the state, which storeVisit stores.
+// Save implements saver. It only buffers the state; storeRemoteState sends it.
 func (v *lastVisit) Save(s state.Saved) error {
 	now, done := time.Now(), s.Done() != v.seen.Done()
 	switch {
@@ -83,19 +84,20 @@ func (v *lastVisit) Save(s state.Saved) error {
 	return v.failure
 }
 
-// told notes that a client of the user's has stored something. s is the state here.
+// handleFact handles a state that one of the user's clients has stored. s is this client's current state.
 func (v *lastVisit) told(fact comms.Fact, s state.Saved) {
 	if comms.ParseVisit(fact.Value).Text != v.stored && v.since.IsZero() {
 		v.seen, v.text, v.elsewhere = s, v.stored, true
 	}
 }
 
-// isDue reports whether it is time to store what the user has done.
+// isDue reports whether the buffered state should be stored now.
 func (v *lastVisit) isDue(now time.Time) bool {
 	return !v.storing && !v.since.IsZero() && (now.Sub(v.doneAt) >= visitPause || now.Sub(v.since) >= visitWithin)
 }
 
-// store returns the function that stores what Save was given last. It may run after the client has gone on, or has ended.
+// store returns a function that stores the state last passed to Save. The function may run after the state has
+// changed or the client has exited.
 func (v *lastVisit) store(s *client.Session) func(ctx context.Context) error {
 	text := v.text
 	v.stored, v.since = text, time.Time{}
@@ -108,7 +110,7 @@ func (v *lastVisit) store(s *client.Session) func(ctx context.Context) error {
 	}
 }
 
-// storeVisit has it stored what the user would leave behind, once the user pauses.
+// storeRemoteState stores a remote user's state if that is due.
 func (a *app) storeVisit() {
 	v := a.disk.visit
 	if v == nil || a.session == nil || !v.isDue(time.Now()) {
@@ -122,28 +124,28 @@ func (a *app) storeVisit() {
 		return func() {
 			v.storing, v.failure = false, nil
 			switch {
-			case late: // it is tried again
+			case late: // retry
 				v.since, v.doneAt = time.Now(), time.Now()
-			case err != nil: // with what the user does next
+			case err != nil: // retry after the user's next change
 				v.stored, v.failure = "", err
-				a.disk.savedText = "" // so that save tells it
+				a.disk.savedText = "" // make save report the failure
 			}
 		}
 	})
 }
 
-// closeSession closes the session, before which it is stored what the user leaves behind. It returns at once; stored gets
-// nil, or why that was not possible.
+// closeSession stores a remote user's state and then closes the session. It returns immediately; the result arrives
+// on stored.
 func (a *app) closeSession() (stored <-chan error) {
 	s, v, result := a.session, a.disk.visit, make(chan error, 2)
 	if v != nil {
-		a.save(true) //nolint:errcheck // it says so itself
+		a.save(true) //nolint:errcheck // it shows its own errors
 	}
 	if v == nil || v.text == v.stored && !v.storing {
 		a.effects.Go(func() { result <- s.Close() })
 		return result
 	}
-	if v.since.IsZero() && !v.storing { // the user has only read on
+	if v.since.IsZero() && !v.storing { // only read positions changed, so the caller need not wait
 		result <- nil
 	}
 	store := v.store(s)
@@ -155,7 +157,7 @@ func (a *app) closeSession() (stored <-chan error) {
 	return result
 }
 
-// awaitVisit waits a moment until what the user leaves behind is stored.
+// awaitRemoteState waits briefly for the result of closeSession.
 func awaitVisit(stored <-chan error) error {
 	select {
 	case err := <-stored:

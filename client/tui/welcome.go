@@ -10,10 +10,10 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// This file has what a user is told in the first minutes.
+// This file helps a user get connected: the welcome text, the fallback server and /connect.
 
-// welcome tells how others come in, and what one can do here. What is to be done first stands last, right above the line
-// that is for it, and is on the screen of a phone, too.
+// welcome returns the text for a new user: how others connect, and what to do first. The first step comes last,
+// directly above the input line, where it is visible even on a phone.
 func (a *app) welcome() []string {
 	lines := []string{a.st.HowIn}
 	if others := len(a.st.Rooms) - len(a.st.Mine()); others > 0 {
@@ -27,12 +27,12 @@ func (a *app) welcome() []string {
 	return append(lines, "Type here, and press Enter: all in "+a.st.Label(a.st.Active)+" read it.")
 }
 
-// guestNews tells somebody without a name what that means.
+// guestNotice explains the limits of logging in as a guest.
 func guestNews(name string) string {
 	return "You are a guest this time, as " + name + ": your name has no colour, and private rooms are closed to you. /connect asks for a name of your own."
 }
 
-// onlyHere reports whether no other computer reaches any of some addresses.
+// isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.
 func onlyHere(routers string) bool {
 	for _, address := range strings.Split(routers, ",") {
 		host, _, err := net.SplitHostPort(strings.TrimSpace(address))
@@ -46,8 +46,8 @@ func onlyHere(routers string) bool {
 	return true
 }
 
-// addressForOthers returns the address of this computer that others are likeliest to reach, "" if there is none.
-// Containers have addresses that begin with 172, and only their host reaches them.
+// externalAddress returns the local IPv4 address that other machines are most likely to reach, or "" if there is
+// none. It avoids 172.x addresses, which usually belong to containers and are reachable only from their host.
 func addressForOthers(own []net.Addr) (best string) {
 	for _, addr := range own {
 		network, ok := addr.(*net.IPNet)
@@ -61,14 +61,15 @@ func addressForOthers(own []net.Addr) (best string) {
 	return best
 }
 
-// noteHowIn notes how others come into the cluster.
+// updateAccessInstructions stores in the state how other users connect.
 func (a *app) noteHowIn() {
 	a.st.HowIn = a.entrance().howIn()
 }
 
-// lookBeside looks for a server at opts.Beside, since none answers where the user was last: that may be gone for good.
+// probeFallback suggests the server at Options.Beside if it responds. It is called when the last used server does
+// not, since that one may be gone permanently.
 func (a *app) lookBeside(last string) {
-	if a.opts.Beside == "" || a.opts.Beside == last || last != strings.Join(a.opts.Routers, ",") { // else the user has typed it
+	if a.opts.Beside == "" || a.opts.Beside == last || last != strings.Join(a.opts.Routers, ",") { // do not second-guess an address that the user typed
 		return
 	}
 	opts, request := client.Options{Routers: []string{a.opts.Beside}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{patience: a.opts.Patience}
@@ -92,8 +93,8 @@ func (a *app) lookBeside(last string) {
 	})
 }
 
-// Connect shows the connect page, where the user chooses another name or server. What was written stays with
-// the name and the cluster that it was written for.
+// Connect shows the connect page, where the user chooses another name or server. Drafts and unsent messages stay with
+// the name and cluster for which they were written.
 func (a *app) Connect(server string) bool {
 	switch {
 	case server != "" && a.opts.Serves:
@@ -105,7 +106,7 @@ func (a *app) Connect(server string) bool {
 	if a.session != nil {
 		a.endSession()
 	}
-	if a.disk.saver == nil { // a guest's rooms are nobody's
+	if a.disk.saver == nil { // a guest's rooms belong to no profile
 		a.st.RoomList = a.st.Empty()
 	}
 	page := &a.st.Connect

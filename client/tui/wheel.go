@@ -6,14 +6,14 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// While a program draws on the whole screen and leaves the mouse to the terminal, most terminals send
-// arrow keys for the wheel: some at once for each notch. They would bring older input into the line.
+// On the alternate screen without mouse reporting, most terminals send several arrow keys for each wheel notch. This
+// file detects them, since they would otherwise step through the input history.
 
-// sameArrows matches one arrow key up or down, any number of times.
+// sameArrows matches a run of only Up or only Down keys.
 var sameArrows = regexp.MustCompile(`^(?:(?:\x1b[O\[]A)+|(?:\x1b[O\[]B)+)$`)
 
-// takeWheel takes arrow keys out of what was read that come faster than anybody presses them, and
-// hands them to the program as notches of the wheel. A slow network can bring pressed ones as fast.
+// extractWheel removes arrow keys that arrive faster than a user can press them, and reports them as wheel notches. A
+// slow network can batch real key presses in the same way.
 func (k *keyboard) takeWheel(read []byte) []byte {
 	if k.wheel == nil {
 		return read
