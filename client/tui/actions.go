@@ -8,10 +8,10 @@ import (
 
 // action is an operation that can be bound to a key on the chat page.
 type action struct {
-	name string   // identifier in the configuration file
-	keys []string // default bindings
-	does string   // help text; empty: not listed in the help
-	run  func(*app)
+	name        string   // identifier in the configuration file
+	keys        []string // default bindings
+	description string   // help text; empty: not listed in the help
+	run         func(*app)
 }
 
 // forEditing is the help group of the standard line-editing keys. The help lists them only in search results.
@@ -36,10 +36,10 @@ func actionGroups() []actionGroup {
 		{state.ForTalk, []action{
 			{"send", []string{"Enter"}, "send; answer what is chosen", (*app).send},
 			{"newline", []string{"Alt-Enter", "Shift-Enter", "Ctrl-J"}, "new line", func(a *app) { a.insert("\n") }},
-			{"complete", []string{"Tab"}, "complete a name or /command", completes(1)},
+			{"complete", []string{"Tab"}, "complete a name or /command", completeAction(1)},
 			{"editor", []string{"Alt-E"}, "write in $EDITOR", (*app).openEditor},
 			{"history-older", []string{"Up"}, "older input in this room", func(a *app) { a.recall(a.st.InputsIn(a.st.Active), 1) }},
-			{"choose-older", []string{"Shift-Up"}, "choose a message", func(a *app) { a.chooseNext(-1) }},
+			{"choose-older", []string{"Shift-Up"}, "choose a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the chosen message", func(a *app) { a.Copy("") }},
 			{"retry", []string{"Alt-Y"}, "send failed messages again", func(a *app) { a.Retry() }},
 		}},
@@ -52,8 +52,8 @@ func actionGroups() []actionGroup {
 			{"read-all", []string{"Alt-H"}, "mark all rooms as read", (*app).readAll},
 			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoom(-1)},
 			{"room-down", []string{"Alt-Shift-Down"}, "move the room in the list", moveRoom(1)},
-			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.hide(&a.st.HideRooms, func(c columns) int { return c.rooms }) }},
-			{"people", []string{"F8"}, "hide or show who is here", func(a *app) { a.hide(&a.st.HidePeople, func(c columns) int { return c.side }) }},
+			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c columns) int { return c.rooms }) }},
+			{"people", []string{"F8"}, "hide or show who is here", func(a *app) { a.togglePane(&a.st.HidePeople, func(c columns) int { return c.side }) }},
 		}},
 		{state.ForReading, []action{
 			{"scroll-up", []string{"PgUp"}, "older messages", func(a *app) { a.scrollPages(1) }},
@@ -76,8 +76,8 @@ func actionGroups() []actionGroup {
 			{"quit", []string{"Ctrl-Q"}, "quit; drafts are kept", (*app).Quit},
 		}},
 		{forEditing, []action{
-			{"complete-back", []string{"Shift-Tab"}, "previous completion", completes(-1)},
-			{"choose-newer", []string{"Shift-Down"}, "choose a newer message", func(a *app) { a.chooseNext(1) }},
+			{"complete-back", []string{"Shift-Tab"}, "previous completion", completeAction(-1)},
+			{"choose-newer", []string{"Shift-Down"}, "choose a newer message", func(a *app) { a.selectNext(1) }},
 			{"history-newer", []string{"Down"}, "newer input in this room", func(a *app) { a.recall(a.st.InputsIn(a.st.Active), -1) }},
 			{"all-older", []string{"Ctrl-Up"}, "older input in all rooms", func(a *app) { a.recall(a.st.Inputs(), 1) }},
 			{"all-newer", []string{"Ctrl-Down"}, "newer input in all rooms", func(a *app) { a.recall(a.st.Inputs(), -1) }},
@@ -116,7 +116,7 @@ func actions() (all []action) {
 
 // completeAction returns an action that completes the word before the cursor. After a lone slash it lists the
 // commands.
-func completes(by int) func(*app) {
+func completeAction(by int) func(*app) {
 	return func(a *app) {
 		if a.st.Current().Draft.String() == "/" {
 			a.edit(func(in state.Input) state.Input { return in.Set("") })

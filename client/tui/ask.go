@@ -17,26 +17,26 @@ import (
 // This file implements the full-screen client's commands that query the cluster.
 
 const (
-	maxListed = 2000             // rooms per listing; a prefix finds the rest
-	listAgain = 10 * time.Second // age at which opening the palette refreshes the room list
+	maxListed      = 2000             // rooms per listing; a prefix finds the rest
+	relistInterval = 10 * time.Second // age at which opening the palette refreshes the room list
 )
 
 // canQuery reports whether the room's shard or a router is reachable. An empty room requires a router.
-func (a *app) reaches(room string) bool {
+func (a *app) canQuery(room string) bool {
 	r := a.st.Room(room)
 	return a.session != nil && (a.st.Router.Up || r != nil && r.Joined && r.Link.State != client.LinkReconnecting)
 }
 
 // showError shows a request's error as a notice. It ignores client.ErrClosed, since the end of the session has
 // already been reported.
-func (a *app) sayWhy(err error) {
+func (a *app) showError(err error) {
 	if !errors.Is(err, client.ErrClosed) {
-		a.Say("%s", why(err))
+		a.Say("%s", errorText(err))
 	}
 }
 
 // errorText describes a request's error for the user.
-func why(err error) string {
+func errorText(err error) string {
 	var refused *client.RefusedError
 	switch late := errors.Is(err, context.DeadlineExceeded); {
 	case late && errors.As(err, &refused): // every attempt before the deadline was rejected
@@ -48,9 +48,9 @@ func why(err error) string {
 }
 
 // orShowError returns then if err is nil, and otherwise a function that shows err.
-func (a *app) orWhy(err error, then func()) func() {
+func (a *app) orShowError(err error, then func()) func() {
 	if err != nil {
-		return func() { a.sayWhy(err) }
+		return func() { a.showError(err) }
 	}
 	return then
 }
@@ -62,15 +62,15 @@ func (a *app) Create(name, description string) bool {
 		return a.refuse("%v", err)
 	}
 	if comms.IsPrivate(name) && !a.session.Own() {
-		return a.refuse("%s", a.whyNotPrivate())
+		return a.refuse("%s", a.accountRequiredText())
 	}
 	s, keys := a.session, a.attention.keys
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		err := s.Create(ctx, name, description)
 		if errors.Is(err, client.ErrRoomExists) {
-			return func() { a.Open(name); a.sayWhy(err) }
+			return func() { a.Open(name); a.showError(err) }
 		}
-		return a.orWhy(err, func() {
+		return a.orShowError(err, func() {
 			a.st = a.st.WithRooms([]comms.Room{{Name: name, Description: description}})
 			if a.attention.keys != keys {
 				a.Say("%s is created; %s opens it", a.st.Label(name), a.st.OpenedBy(name))
@@ -92,25 +92,25 @@ func (a *app) SetFact(room string, fact comms.Fact, only string, then ...comms.F
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
 	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
-	setFact, within := setFact, answerWithin
+	setFact, timeout := setFact, requestTimeout
 	if a.st.MayHaveParts(room, fact) {
-		setFact, within = rewrite, rewriteWithin
+		setFact, timeout = rewrite, rewriteTimeout
 	}
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && a.st.HasSeen(room, user) // check now, before a ban removes the user
-	a.effects.askWithin(within, func(ctx context.Context) func() {
+	a.effects.requestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		if takesOwner && a.becameOperator(ctx, s, err) {
 			err = setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		}
 		notice := ""
 		if err == nil && fact.Key == comms.FactPage && fact.Value != comms.PageNone {
-			notice = published(ctx, s, room)
+			notice = publishNotice(ctx, s, room)
 		}
 		return func() {
 			switch {
 			case err != nil:
-				a.sayWhy(err)
+				a.showError(err)
 				a.keepEdit(room, fact)
 			case notice != "":
 				a.Say("%s", notice)
@@ -135,33 +135,33 @@ func (a *app) becameOperator(ctx context.Context, s *client.Session, err error, 
 }
 
 // Report reports a message to the room's owners.
-func (a *app) Report(room string, seq uint64, why string) {
+func (a *app) Report(room string, seq uint64, reason string) {
 	s := a.session
-	a.effects.ask(func(ctx context.Context) func() {
-		told, err := s.Report(ctx, room, seq, why)
-		return a.orWhy(err, func() { a.Say("%s", reported(told)) })
+	a.effects.request(func(ctx context.Context) func() {
+		told, err := s.Report(ctx, room, seq, reason)
+		return a.orShowError(err, func() { a.Say("%s", reportNotice(told)) })
 	})
 }
 
 // reportNotice returns the notice that lists who received a report.
-func reported(told []string) string {
+func reportNotice(told []string) string {
 	return strings.Join(told, ", ") + " knows of it; only you see that"
 }
 
 // Clean deletes a user's recent messages in a room.
 func (a *app) Clean(room, user string, lately time.Duration) {
 	s := a.session
-	a.effects.askWithin(rewriteWithin, func(ctx context.Context) func() {
-		text, err := clean(ctx, s, room, user, lately)
+	a.effects.requestWithTimeout(rewriteTimeout, func(ctx context.Context) func() {
+		text, err := deleteRecent(ctx, s, room, user, lately)
 		if a.becameOperator(ctx, s, err) {
-			text, err = clean(ctx, s, room, user, lately)
+			text, err = deleteRecent(ctx, s, room, user, lately)
 		}
-		return a.orWhy(err, func() { a.Say("%s", text) })
+		return a.orShowError(err, func() { a.Say("%s", text) })
 	})
 }
 
 // deleteRecent deletes a user's recent messages in a room, and returns a notice about the result.
-func clean(ctx context.Context, s *client.Session, room, user string, lately time.Duration) (text string, err error) {
+func deleteRecent(ctx context.Context, s *client.Session, room, user string, lately time.Duration) (text string, err error) {
 	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))
 	if err != nil || len(seqs) == 0 {
 		return user + " has said nothing here lately", err
@@ -170,10 +170,10 @@ func clean(ctx context.Context, s *client.Session, room, user string, lately tim
 }
 
 // publishNotice returns a notice with the address of a room's public web page.
-func published(ctx context.Context, s *client.Session, room string) string {
+func publishNotice(ctx context.Context, s *client.Session, room string) string {
 	address, err := s.PageAddress(ctx, room)
 	if err != nil {
-		return "nobody reads it on the web yet: " + why(err)
+		return "nobody reads it on the web yet: " + errorText(err)
 	}
 	return "everybody reads it at " + address
 }
@@ -200,9 +200,9 @@ func setFact(ctx context.Context, s *client.Session, room, only string, changes 
 // Where prints which shard serves a room. The result goes to the room that is active at the time of the call.
 func (a *app) Where(room string) {
 	s, active, label := a.session, a.st.Active, a.st.Label(room)
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		text, err := whereIs(ctx, s, room, label)
-		return a.orWhy(err, func() { a.tellIn(active, text) })
+		return a.orShowError(err, func() { a.printIn(active, text) })
 	})
 }
 
@@ -220,7 +220,7 @@ func whereIs(ctx context.Context, s *client.Session, room, label string) (text s
 func (a *app) List(prefix string) {
 	a.openPalette()
 	a.insert("#" + prefix)
-	if !a.reaches("") {
+	if !a.canQuery("") {
 		a.Say("no connection: only rooms seen before are listed")
 		return
 	}
@@ -234,34 +234,34 @@ func (a *app) listRooms(prefix string, asked bool) {
 		a.roomsListed = a.opts.Now()
 	}
 	s := a.session
-	a.effects.ask(func(ctx context.Context) func() {
-		rooms, more, err := roomsNamed(ctx, s, prefix)
+	a.effects.request(func(ctx context.Context) func() {
+		rooms, more, err := roomsWithPrefix(ctx, s, prefix)
 		return func() {
 			a.st = a.st.WithRooms(rooms)
 			switch {
 			case !asked && err != nil:
 				a.opts.Logger.Warn("list the rooms", "err", err)
 			case err != nil:
-				a.sayWhy(err)
+				a.showError(err)
 			case asked && more:
 				a.Say("only %d rooms are listed; /list PREFIX finds those whose names begin with PREFIX", len(rooms))
 			}
 			a.login.listed = true
-			a.tellNews()
+			a.printAccountNotice()
 		}
 	})
 }
 
 // relist refreshes the room list if it is stale. Servers do not announce new rooms.
 func (a *app) relist() {
-	if a.session != nil && a.opts.Now().Sub(a.roomsListed) >= listAgain {
+	if a.session != nil && a.opts.Now().Sub(a.roomsListed) >= relistInterval {
 		a.listRooms("", false)
 	}
 }
 
 // roomsWithPrefix fetches pages of the rooms whose names begin with prefix until it has maxListed, and reports
 // whether more exist.
-func roomsNamed(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, more bool, err error) {
+func roomsWithPrefix(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, more bool, err error) {
 	q := comms.ListRooms{Prefix: prefix}
 	for more = true; more && len(rooms) < maxListed; {
 		list, err := s.Rooms(ctx, q)

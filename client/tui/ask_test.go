@@ -20,7 +20,7 @@ func TestWhyThereIsNoAnswer(t *testing.T) {
 		"there is a room #go already":      &client.RefusedError{Code: comms.CodeRoomExists, Message: "there is a room #go already"},
 		"something that nobody thought of": errors.New("something that nobody thought of"),
 	} {
-		if got := why(err); got != want {
+		if got := errorText(err); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

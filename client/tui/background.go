@@ -15,15 +15,15 @@ import (
 // not wait: until a reply arrives, names use colours that are legible on both black and white.
 
 const (
-	askBackground = "\x1b]11;?\x1b\\"
+	backgroundQuery = "\x1b]11;?\x1b\\"
 
 	// backgroundReplyWait is the minimum time between the query and releasing the terminal. A reply after the release
 	// would be typed into the shell.
-	answerTime = 150 * time.Millisecond
+	backgroundReplyWait = 150 * time.Millisecond
 )
 
 // backgroundReply matches the terminal's reply, such as rgb:ffff/ffff/ffff.
-var backgroundAnswer = regexp.MustCompile(`\x1b]11;rgb:([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})(\a|\x1b\\)`)
+var backgroundReply = regexp.MustCompile(`\x1b]11;rgb:([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})(\a|\x1b\\)`)
 
 // background is the state of the background colour query.
 type background struct {
@@ -34,34 +34,34 @@ type background struct {
 
 // queryBackground queries the background colour if the theme depends on it. It skips the Linux console, which would
 // print the query.
-func (a *app) askForBackground() {
+func (a *app) queryBackground() {
 	theme := cmp.Or(a.opts.Config.Theme, "auto")
 	tty, ok := a.screen.Tty()
 	if ok && (theme == "auto" || theme == "rich") && len(a.theme.names) > 0 && !a.opts.Terminal.isConsole() {
 		a.background.askedAt = time.Now()
-		io.WriteString(tty, askBackground) //nolint:errcheck // the reply is optional
+		io.WriteString(tty, backgroundQuery) //nolint:errcheck // the reply is optional
 	}
 }
 
 // awaitBackground gives an outstanding reply time to arrive.
 func (a *app) awaitBackground() {
 	if !a.background.askedAt.IsZero() && !a.background.answered {
-		time.Sleep(time.Until(a.background.askedAt.Add(answerTime)))
+		time.Sleep(time.Until(a.background.askedAt.Add(backgroundReplyWait)))
 	}
 }
 
 // setBackground switches to the theme for the reported background colour.
-func (a *app) knowBackground(colour tcell.Color) {
+func (a *app) setBackground(colour tcell.Color) {
 	a.background.answered, a.background.colour = true, colour
 	a.theme = a.themeFor(colour)
 }
 
-// takeBackground removes the terminal's reply from the input, and passes the colour to the program.
-func (k *keyboard) takeBackground(read []byte) []byte {
+// extractBackground removes the terminal's reply from the input, and passes the colour to the program.
+func (k *keyboard) extractBackground(read []byte) []byte {
 	if k.background == nil {
 		return read
 	}
-	m := backgroundAnswer.FindSubmatchIndex(read)
+	m := backgroundReply.FindSubmatchIndex(read)
 	if m == nil {
 		return read
 	}

@@ -27,7 +27,7 @@ func TestTheBackgroundIsHeard(t *testing.T) {
 	} {
 		in := &reads{left: c.reads}
 		got := ""
-		k := &keyboard{Tty: in, more: func(time.Duration) bool { return len(in.left) > 0 }, background: func(colour tcell.Color) { got = fmt.Sprintf("#%06X", colour.Hex()) }}
+		k := &keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }, background: func(colour tcell.Color) { got = fmt.Sprintf("#%06X", colour.Hex()) }}
 		b, err := io.ReadAll(k)
 		if err != nil || string(b) != c.typed && name != "not at all" || got != c.want {
 			t.Errorf("%s: the background is %q, the keys are %q, %v", name, got, b, err)
@@ -48,7 +48,7 @@ func TestNoKeyIsLost(t *testing.T) {
 		cut, at := rapid.IntRange(1, len(answer)-1).Draw(t, "cut"), rapid.IntRange(0, len(in.left)).Draw(t, "at")
 		in.left = append(append(append([]string{}, in.left[:at]...), answer[:cut], answer[cut:]), in.left[at:]...)
 		heard := false
-		k := &keyboard{Tty: in, more: func(time.Duration) bool { return len(in.left) > 0 }, background: func(tcell.Color) { heard = true }}
+		k := &keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }, background: func(tcell.Color) { heard = true }}
 		if b, err := io.ReadAll(k); err != nil || string(b) != want || !heard {
 			t.Fatalf("%q became %q, heard: %v, %v", strings.Join(in.left, "|"), b, heard, err)
 		}

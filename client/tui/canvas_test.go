@@ -56,7 +56,7 @@ func TestTheLinuxConsoleShowsNoBoxes(t *testing.T) {
 	for name, want := range map[string]string{"help": "o + !", "answers": "→ bob", "format": "│ func"} {
 		a, s := showing(t, 200, 60, st[name])
 		defer s.Fini()
-		a.canvas.instead = consoleLacks()
+		a.canvas.substitutes = consoleSubstitutes()
 		a.draw()
 		if shown := dump(s); strings.ContainsAny(shown, "✓↳▌") || !strings.Contains(shown, want) {
 			t.Errorf("%s:\n%s", name, shown)

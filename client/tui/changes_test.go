@@ -95,7 +95,7 @@ func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 		a.until(t, "the room is loaded", func() bool { return a.st.Current().Has(3) })
 		a.draw()
 		a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-		a.askRole()
+		a.fetchRole()
 		a.until(t, "the key is offered", func() bool {
 			return strings.Contains(shown(), "Enter answers · Delete deletes · + reacts · Esc lets it go")
 		})
@@ -118,11 +118,11 @@ func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
 	for way, leave := range waysOut() {
 		a := inBoard(t)
 		page := comms.HistoryPage{Room: board, Head: 1, Records: []comms.Record{said(board, "bob", "a password", 1).Record}}
-		if !a.takePage(board, page) {
+		if !a.mergePage(board, page) {
 			t.Errorf("%s: the page was not taken before", way)
 		}
 		leave(a)
-		if r := a.st.Room(board); a.takePage(board, page) || r != nil && len(r.Lines) > 0 {
+		if r := a.st.Room(board); a.mergePage(board, page) || r != nil && len(r.Lines) > 0 {
 			t.Errorf("%s: the room has %+v", way, r)
 		}
 	}

@@ -15,53 +15,53 @@ import (
 
 // selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
 // starts at the lowest message on the screen.
-func (a *app) chooseNext(by int) {
+func (a *app) selectNext(by int) {
 	r := a.st.Current()
-	at := a.indexOfChosen(r.Lines)
+	at := a.indexOfSelected(r.Lines)
 	if at < 0 && by > 0 {
 		return
 	}
 	if at < 0 {
 		at = len(r.Lines) - r.Scroll
 	}
-	for at += by; at >= 0 && at < len(r.Lines) && !a.isChoosable(r.Lines[at]); at += by { // skip lines that cannot be selected
+	for at += by; at >= 0 && at < len(r.Lines) && !a.isSelectable(r.Lines[at]); at += by { // skip lines that cannot be selected
 	}
 	switch {
 	case at >= len(r.Lines): // below the newest
-		a.choose(0)
+		a.selectMessage(0)
 	case at >= 0:
-		a.choose(r.Lines[at].Seq)
-		a.scrollToChosen(-by)
+		a.selectMessage(r.Lines[at].Seq)
+		a.scrollToSelected(-by)
 	}
 }
 
 // selectMessage selects the message with a sequence number; 0 clears the selection. It removes a pending delete or
 // react command for the previous selection from the input line, since the next key would run it.
-func (a *app) choose(seq uint64) {
-	if seq != a.st.Chosen && (a.deletesChosen() || a.reactsToChosen()) {
+func (a *app) selectMessage(seq uint64) {
+	if seq != a.st.Chosen && (a.draftDeletesSelected() || a.draftReactsToSelected()) {
 		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set("") })
 	}
-	if seq != a.st.Chosen && a.opened {
-		a.closeChosen()
+	if seq != a.st.Chosen && a.expanded {
+		a.collapseSelected()
 	}
 	a.st.Chosen = seq
 }
 
 // draftDeletesSelected reports whether the input line holds the command that deletes the selected message.
-func (a *app) deletesChosen() bool {
-	return a.st.Chosen != 0 && a.st.Current().Draft.String() == deletion(a.st.Chosen)
+func (a *app) draftDeletesSelected() bool {
+	return a.st.Chosen != 0 && a.st.Current().Draft.String() == deleteCommand(a.st.Chosen)
 }
 
 // deleteCommand returns the command that deletes a message.
-func deletion(seq uint64) string { return fmt.Sprintf("/delete #%d", seq) }
+func deleteCommand(seq uint64) string { return fmt.Sprintf("/delete #%d", seq) }
 
 // indexOfSelected returns the index of the selected message in lines, or -1.
-func (a *app) indexOfChosen(lines []state.Line) int {
+func (a *app) indexOfSelected(lines []state.Line) int {
 	return slices.IndexFunc(lines, func(l state.Line) bool { return l.Seq != 0 && l.Seq == a.st.Chosen })
 }
 
 // scrollToSelected scrolls row by row (up for 1, down for -1) until the start of the selected message is visible.
-func (a *app) scrollToChosen(by int) {
+func (a *app) scrollToSelected(by int) {
 	for range 2 * a.drawn.height {
 		before := a.st.Current()
 		rows := a.visibleRows(before, a.drawn.columns, a.drawn.height)
@@ -78,14 +78,14 @@ func (a *app) scrollToChosen(by int) {
 
 // actionableSelection returns the selected message, and reports whether keys act on it. They do while the input line
 // is blank and no overlay is open.
-func (a *app) offersChosen() (l state.Line, offers bool) {
+func (a *app) actionableSelection() (l state.Line, actionable bool) {
 	l, ok := a.st.ChosenMessage()
 	return l, ok && a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && comms.IsBlank(a.st.Current().Draft.String())
 }
 
 // fetchRole checks whether the user owns the active room once another user's message is selected, because owners can
 // delete it.
-func (a *app) askRole() {
+func (a *app) fetchRole() {
 	r, s := a.st.Current(), a.session
 	if l, ok := a.st.ChosenMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
 		return
@@ -107,13 +107,13 @@ func (a *app) askRole() {
 
 // activateSelected expands the selected message if it is folded. Otherwise it fills the input line with the command
 // to edit the message or, if it cannot be edited, to reply to it.
-func (a *app) takeChosen() {
-	switch l, offers := a.offersChosen(); {
-	case offers && a.isFolded(l):
-		a.openChosen()
-	case offers && l.CanChange():
+func (a *app) activateSelected() {
+	switch l, actionable := a.actionableSelection(); {
+	case actionable && a.isFolded(l):
+		a.expandSelected()
+	case actionable && l.CanChange():
 		a.putCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
-	case offers:
+	case actionable:
 		a.putCommand("/answer #%d ", l.Seq)
 	}
 }
@@ -121,8 +121,8 @@ func (a *app) takeChosen() {
 // deleteRight deletes the character right of the cursor. In an empty line, it inserts the command that deletes the
 // selected message.
 func (a *app) deleteRight() {
-	if l, offers := a.offersChosen(); offers {
-		a.putCommand("%s", deletion(l.Seq))
+	if l, actionable := a.actionableSelection(); actionable {
+		a.putCommand("%s", deleteCommand(l.Seq))
 		return
 	}
 	a.edit(func(in state.Input) state.Input { return in.Delete(1) })
@@ -136,7 +136,7 @@ func (a *app) putCommand(format string, args ...any) {
 
 // clearSelection clears the selection and removes its command from the input line, since the next Enter would run it.
 // The text of a reply is kept.
-func (a *app) letGo() {
+func (a *app) clearSelection() {
 	line, _ := state.Parse(a.st.Current().Draft.String()) // Args is empty for anything but a command
 	number, text, _ := strings.Cut(line.Args, " ")
 	switch {
@@ -146,24 +146,24 @@ func (a *app) letGo() {
 	case line.Command == "edit", line.Command == "react":
 		a.edit(func(in state.Input) state.Input { return in.Set("") })
 	}
-	a.choose(0)
+	a.selectMessage(0)
 }
 
 // selectionHint lists the keys that act on the selected message. It omits the least important ones to fit width
 // columns.
-func (a *app) chosenHint(width int) string {
+func (a *app) selectionHint(width int) string {
 	hint, ignores := "", ""
-	l, offers := a.offersChosen()
+	l, actionable := a.actionableSelection()
 	switch {
-	case a.reactsToChosen():
+	case a.draftReactsToSelected():
 		return a.quickHint()
-	case a.deletesChosen():
+	case a.draftDeletesSelected():
 		hint = a.hint(" · ", "send", "deletes")
-	case offers && a.isFolded(l):
+	case actionable && a.isFolded(l):
 		hint = a.hint(" · ", "send", "opens")
-	case offers && l.CanChange():
+	case actionable && l.CanChange():
 		hint = a.hint(" · ", "send", "edits") + a.hint(" · ", "delete-right", "deletes")
-	case offers:
+	case actionable:
 		hint = a.hint(" · ", "send", "answers")
 		if !l.Mine && a.st.Current().Role.Name == comms.RoleOwner {
 			hint += a.hint(" · ", "delete-right", "deletes")
@@ -173,7 +173,7 @@ func (a *app) chosenHint(width int) string {
 		}
 	}
 	reacts, later := "", ""
-	if offers {
+	if actionable {
 		reacts = " · + reacts"
 		later = a.hint(" · ", "unread", "leaves it for later")
 	}
@@ -198,13 +198,13 @@ func (a *app) Copy(count string) bool {
 	if r.Scroll == 0 {
 		lines = slices.Concat(lines, r.Waiting)
 	}
-	if at := a.indexOfChosen(lines); at >= 0 {
+	if at := a.indexOfSelected(lines); at >= 0 {
 		lines = lines[:at+1]
 	}
 	var texts []string
 	for i := len(lines) - 1; i >= 0 && len(texts) < n; i-- {
-		if l := lines[i]; a.isChoosable(l) {
-			texts = append(texts, written(r.Whole(l).Text()))
+		if l := lines[i]; a.isSelectable(l) {
+			texts = append(texts, clipboardText(r.Whole(l).Text()))
 		}
 	}
 	if len(texts) == 0 {
@@ -222,7 +222,7 @@ func (a *app) Copy(count string) bool {
 
 // clipboardText removes the characters that could control the program into which text is pasted. It keeps tabs and
 // newlines.
-func written(text string) string {
+func clipboardText(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r != '\n' && r != '\t' && markup.Hidden(r) {
 			return -1

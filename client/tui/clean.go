@@ -16,12 +16,12 @@ func oneLine(s string) string { return strings.ReplaceAll(Clean(s), "\n", " ") }
 // Signed sanitizes a message and prefixes every line with its time and author, so that a continuation line cannot
 // impersonate another user.
 func Signed(at time.Time, user, text string) string {
-	return signedAfter(at.Format("15:04 "), user, text)
+	return formatWithPrefix(at.Format("15:04 "), user, text)
 }
 
 // formatWithPrefix is like Signed, with before in place of the time. It formats a /me action as the full-screen
 // client does.
-func signedAfter(before, user, text string) string {
+func formatWithPrefix(before, user, text string) string {
 	name, text := oneLine(user), Clean(text)
 	author := before + name + ": "
 	first := author

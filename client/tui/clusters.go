@@ -12,7 +12,7 @@ func clusters(text string) iter.Seq2[string, int] {
 	return func(yield func(cluster string, columns int) bool) {
 		for len(text) > 0 {
 			cluster, columns := text[:1], 1
-			if !beginsPlain(text) {
+			if !startsWithASCII(text) {
 				cluster, _, columns, _ = uniseg.FirstGraphemeClusterInString(text, -1)
 			}
 			if !yield(cluster, columns) {
@@ -25,7 +25,7 @@ func clusters(text string) iter.Seq2[string, int] {
 
 // startsWithASCII reports whether text starts with a printable ASCII character that is a complete cluster. A
 // following ASCII character never combines with it, but other characters may.
-func beginsPlain(text string) bool {
+func startsWithASCII(text string) bool {
 	return text[0] >= ' ' && text[0] <= '~' && (len(text) == 1 || text[1] < 0x80)
 }
 

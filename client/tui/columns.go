@@ -27,7 +27,7 @@ func (a *app) layoutColumns(w int) (c columns) {
 		}
 	}
 	// The name column and the room list grow at different screen widths, so that the text never shrinks.
-	c.names = max(minNames, min(a.looksOf(a.st.Active).width, maxNames, minNames+(w-narrow+2)/4))
+	c.names = max(minNames, min(a.nameStylesOf(a.st.Active).width, maxNames, minNames+(w-narrow+2)/4))
 	c.names = min(c.names, w/5)
 	beside := w - c.rooms
 	c.text = max(1, beside-margins-c.names)
@@ -56,7 +56,7 @@ func (a *app) longestRoom() (longest int) {
 }
 
 // togglePane hides or shows a pane. If the screen is too narrow for the pane, it shows a notice instead.
-func (a *app) hide(hidden *bool, pane func(columns) int) {
+func (a *app) togglePane(hidden *bool, pane func(columns) int) {
 	was, needed := *hidden, a.canvas.width
 	for *hidden = false; pane(a.layoutColumns(needed)) == 0; needed++ {
 	}

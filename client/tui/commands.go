@@ -16,22 +16,22 @@ import (
 func (a *app) send() {
 	r := a.st.Current()
 	if comms.IsBlank(r.Draft.String()) {
-		a.takeChosen()
+		a.activateSelected()
 		return
 	}
 	if line := r.Draft.String(); state.Run(a, line) {
 		if !a.quitting.wanted { // any other input cancels the quit confirmation
 			a.quitting.askedAt = time.Time{}
 		}
-		if a.opened {
-			a.closeChosen()
+		if a.expanded {
+			a.collapseSelected()
 		}
 		a.st.Chosen = 0
 		if !hasPushCredentials(line) {
 			a.st = a.st.Remember(line)
 		}
 		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Draft = r.Draft.Set("") })
-		a.disk.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
+		a.persist.savedAt = time.Time{} // save immediately, so that a crash cannot restore a line that has already run
 	}
 }
 
@@ -48,19 +48,19 @@ func (a *app) Has(need state.Need, room string) bool {
 	case state.NeedsSession:
 		return a.session != nil
 	case state.NeedsRouter:
-		return a.reaches("")
+		return a.canQuery("")
 	case state.NeedsRoom:
-		return a.reaches(room)
+		return a.canQuery(room)
 	}
 	return true
 }
 
 // Tell prints a command's output at the end of the active room.
-func (a *app) Tell(text string) { a.tellIn(a.st.Active, text) }
+func (a *app) Tell(text string) { a.printIn(a.st.Active, text) }
 
 // printIn appends a local-only line to a room. If the user has since been removed from the room, it shows a notice
 // instead.
-func (a *app) tellIn(room, text string) {
+func (a *app) printIn(room, text string) {
 	if a.st.Room(room) == nil {
 		a.Say("%s", text)
 		return
@@ -92,13 +92,13 @@ func (a *app) Post(p client.Pending) bool {
 // post posts a new record, or queues it until its room is joined. The record is saved and shown with a delivery mark
 // until it is acknowledged.
 func (a *app) post(p client.Pending) bool {
-	if a.refusesLeft(p.Room) {
+	if a.rejectIfLeft(p.Room) {
 		return false
 	}
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return a.refuse("%v", err)
 	}
-	a.disk.savedAt = time.Time{} // save immediately
+	a.persist.savedAt = time.Time{} // save immediately
 	if len(p.Content) > comms.MaxContent {
 		return a.postParts(p)
 	}
@@ -133,7 +133,7 @@ func (a *app) postParts(p client.Pending) bool {
 // Retry resends the failed messages of the active room.
 func (a *app) Retry() bool {
 	room := a.st.Active
-	if a.refusesLeft(room) {
+	if a.rejectIfLeft(room) {
 		return false
 	}
 	var failed []state.Line
@@ -155,7 +155,7 @@ func (a *app) Retry() bool {
 // postAgain resends a failed record that may have been stored anyway. It reuses the ID, which makes the retry
 // idempotent.
 func (a *app) postAgain(room string, l state.Line) {
-	a.disk.savedAt = time.Time{} // save immediately
+	a.persist.savedAt = time.Time{} // save immediately
 	a.st = a.st.Requeue(room, l)
 	a.postQueued(room)
 }

@@ -186,9 +186,9 @@ func TestQuestionsEnd(t *testing.T) {
 		defer s.Fini()
 		a.effects.ctx, a.effects.results = t.Context(), make(chan func(), 1)
 		began := time.Now()
-		a.effects.ask(func(ctx context.Context) func() {
+		a.effects.request(func(ctx context.Context) func() {
 			<-ctx.Done()
-			return func() { a.sayWhy(fmt.Errorf("ask the owner: %w", ctx.Err())) }
+			return func() { a.showError(fmt.Errorf("ask the owner: %w", ctx.Err())) }
 		})
 		(<-a.effects.results)()
 		if took := time.Since(began); a.st.Notice != "no answer from the cluster" || took > 6*time.Second {
@@ -298,7 +298,7 @@ func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
 	a, s := showing(t, 80, 24, chat().Open("milk").Take("milk"))
 	defer s.Fini()
-	a.refusedRoom("milk", client.ErrLeft)
+	a.handleJoinError("milk", client.ErrLeft)
 	if r := a.st.Room("milk"); r.Place != 0 || a.st.Active != "general" || a.st.Notice != "you have left #milk" {
 		t.Errorf("in #%s, with %q; %+v", a.st.Active, a.st.Notice, r)
 	}
@@ -326,7 +326,7 @@ func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
 	a, s := showing(t, 100, 24, st.Update("go", func(r *state.Room) { r.Joined = false }))
 	defer s.Fini()
 	for range 2 { // the second refusal adds no second line
-		a.refusedRoom("go", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"})
+		a.handleJoinError("go", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"})
 	}
 	a.st.Notice = ""
 	a.draw()
@@ -367,7 +367,7 @@ func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 		if a.st.Active != "milk" || !strings.Contains(status(), "connecting (3 s)") {
 			t.Fatalf("before, in #%s: %q", a.st.Active, status())
 		}
-		a.refusedRoom("milk", &client.RefusedError{Code: code, Message: "no"})
+		a.handleJoinError("milk", &client.RefusedError{Code: code, Message: "no"})
 		if a.st.Active != "milk" || strings.Contains(status(), "connecting") {
 			t.Errorf("%s: in #%s: %q", code, a.st.Active, status())
 		}

@@ -16,11 +16,11 @@ func (a *app) connectKey(e *tcell.EventKey) {
 	switch key := e.Key(); {
 	case key == tcell.KeyEscape, key == tcell.KeyCtrlC:
 		a.Quit()
-	case a.asksToQuit():
+	case a.confirmingQuit():
 		a.st.Notice = "" // the key only dismisses the quit prompt
 	case c.Known != "":
 		if key == tcell.KeyRune && strings.ContainsRune("yYnN", e.Rune()) {
-			a.isKnown(strings.ContainsRune("yY", e.Rune()))
+			a.confirmKnownCluster(strings.ContainsRune("yY", e.Rune()))
 		}
 	case key == tcell.KeyTab, key == tcell.KeyDown:
 		c.GoTo((c.Field + 1) % fields)
@@ -70,10 +70,10 @@ func (a *app) connectFields() int {
 
 // connectRow is one row of the connect page.
 type connectRow struct {
-	style tcell.Style
-	text  string // used if field is 0
-	field int    // field index plus 1; 0: a text row
-	spare int    // in a short window, rows with 1 are dropped first, then those with 2; 0: never
+	style     tcell.Style
+	text      string // used if field is 0
+	field     int    // field index plus 1; 0: a text row
+	dropOrder int    // in a short window, rows with 1 are dropped first, then those with 2; 0: never
 }
 
 func (a *app) drawConnect(w, h int) {
@@ -81,7 +81,7 @@ func (a *app) drawConnect(w, h int) {
 	if w < 30 {
 		labels, fields = 0, 7
 	}
-	rows := leaveOut(a.connectRows(max(1, w-labels-1)), h)
+	rows := dropOptionalRows(a.connectRows(max(1, w-labels-1)), h)
 	for y, row := range rows[:min(len(rows), max(h, 0))] {
 		if row.field == 0 {
 			a.put(labels, y, w-labels, row.style, row.text)
@@ -102,14 +102,14 @@ func (a *app) drawConnect(w, h int) {
 
 // connectRows lays the connect page out, with texts of at most width columns.
 func (a *app) connectRows(width int) []connectRow {
-	rows := []connectRow{{spare: 1}, {style: a.theme.bold, text: "Positivity Exchange", spare: 2}, {spare: 1}}
+	rows := []connectRow{{dropOrder: 1}, {style: a.theme.bold, text: "Positivity Exchange", dropOrder: 2}, {dropOrder: 1}}
 	for field := range a.connectFields() {
 		rows = append(rows, connectRow{field: field + 1})
 	}
-	rows = append(rows, connectRow{spare: 1})
+	rows = append(rows, connectRow{dropOrder: 1})
 	add := func(style tcell.Style, spare int, text string) {
 		for _, line := range wrap(text, width) {
-			rows = append(rows, connectRow{style: style, text: line, spare: spare})
+			rows = append(rows, connectRow{style: style, text: line, dropOrder: spare})
 		}
 	}
 	c := a.st.Connect
@@ -117,8 +117,8 @@ func (a *app) connectRows(width int) []connectRow {
 	switch {
 	case a.dropKeys:
 		add(a.theme.bad, 0, oneLine(c.Error))
-		add(a.theme.warn, 0, goOn)
-	case a.asksToQuit():
+		add(a.theme.warn, 0, droppingKeysHint)
+	case a.confirmingQuit():
 		add(a.theme.warn, 0, a.st.Notice)
 	case c.Busy:
 		add(a.theme.plain, 0, "connecting")
@@ -128,7 +128,7 @@ func (a *app) connectRows(width int) []connectRow {
 	case c.Error != "":
 		add(a.theme.bad, 0, oneLine(c.Error))
 		if c.Taken != "" {
-			rows = append(rows, connectRow{spare: 1})
+			rows = append(rows, connectRow{dropOrder: 1})
 			add(a.theme.plain, 0, "Choose another name. If "+oneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
 		} else if a.connectFields() > 1 {
 			keys += " · px up starts a server here"
@@ -137,20 +137,20 @@ func (a *app) connectRows(width int) []connectRow {
 		add(a.theme.warn, 0, a.st.Notice)
 	case c.Name.Empty() && c.Field == state.FieldName:
 		add(a.theme.plain, 0, "Which name will you use? A free one becomes yours. Leave it empty to be a guest this time.")
-		rows = append(rows, connectRow{spare: 1})
+		rows = append(rows, connectRow{dropOrder: 1})
 		add(a.theme.dim, 1, "Is it yours on another computer? Type /device there, and here what it shows.")
 	}
-	rows = append(rows, connectRow{spare: 1})
+	rows = append(rows, connectRow{dropOrder: 1})
 	add(a.theme.dim, 0, keys)
 	return rows
 }
 
 // dropOptionalRows removes optional rows until at most h remain. A wrapped text is removed as a whole.
-func leaveOut(rows []connectRow, h int) []connectRow {
+func dropOptionalRows(rows []connectRow, h int) []connectRow {
 	for spare := 1; spare <= 2; spare++ {
 		for i := 0; i < len(rows) && len(rows) > h; {
 			end := i
-			for end < len(rows) && rows[end].spare == spare && (end == i || rows[end-1].text != "" && rows[end].text != "") {
+			for end < len(rows) && rows[end].dropOrder == spare && (end == i || rows[end-1].text != "" && rows[end].text != "") {
 				end++
 			}
 			rows = slices.Delete(rows, i, end)

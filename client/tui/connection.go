@@ -9,7 +9,7 @@ import (
 )
 
 // remoteTTY implements tcell.Tty over a remote user's connection.
-type connection struct {
+type remoteTTY struct {
 	io.ReadWriter
 	input   chan []byte   // data read from the connection; closed when the connection ends
 	rest    []byte        // data received from input that Read has not yet returned
@@ -21,15 +21,15 @@ type connection struct {
 	resized func() // called when size changes; may be nil
 }
 
-func newConnection(conn io.ReadWriter) *connection {
-	c := &connection{ReadWriter: conn, input: make(chan []byte), stopped: make(chan struct{})}
+func newRemoteTTY(conn io.ReadWriter) *remoteTTY {
+	c := &remoteTTY{ReadWriter: conn, input: make(chan []byte), stopped: make(chan struct{})}
 	c.stop = sync.OnceFunc(func() { close(c.stopped) })
 	return c
 }
 
 // Start starts the reading goroutine. A blocked read cannot be interrupted, so the goroutine may live until the
 // connection ends.
-func (c *connection) Start() error {
+func (c *remoteTTY) Start() error {
 	go func() {
 		defer close(c.input)
 		for {
@@ -51,7 +51,7 @@ func (c *connection) Start() error {
 }
 
 // Read implements io.Reader. After Drain, it returns 0, nil instead of blocking.
-func (c *connection) Read(b []byte) (int, error) {
+func (c *remoteTTY) Read(b []byte) (int, error) {
 	if len(c.rest) == 0 {
 		select {
 		case part, ok := <-c.input:
@@ -69,42 +69,42 @@ func (c *connection) Read(b []byte) (int, error) {
 }
 
 // waitForInput reports whether input is available before the timeout.
-func (c *connection) more(within time.Duration) bool {
+func (c *remoteTTY) waitForInput(timeout time.Duration) bool {
 	if len(c.rest) == 0 {
 		select {
 		case c.rest = <-c.input:
 		case <-c.stopped:
-		case <-time.After(within):
+		case <-time.After(timeout):
 		}
 	}
 	return len(c.rest) > 0
 }
 
 // Drain unblocks Read.
-func (c *connection) Drain() error {
+func (c *remoteTTY) Drain() error {
 	c.stop()
 	return nil
 }
 
 // Stop does nothing: the terminal belongs to the client until the connection ends.
-func (c *connection) Stop() error { return nil }
+func (c *remoteTTY) Stop() error { return nil }
 
 // Close leaves the connection open for its owner to close.
-func (c *connection) Close() error { return nil }
+func (c *remoteTTY) Close() error { return nil }
 
-func (c *connection) NotifyResize(resized func()) {
+func (c *remoteTTY) NotifyResize(resized func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.resized = resized
 }
 
-func (c *connection) WindowSize() (tcell.WindowSize, error) {
+func (c *remoteTTY) WindowSize() (tcell.WindowSize, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.size, nil
 }
 
-func (c *connection) resize(width, height int) {
+func (c *remoteTTY) resize(width, height int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.size = (tcell.WindowSize{Width: width, Height: height}); c.resized != nil {

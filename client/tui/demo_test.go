@@ -20,7 +20,7 @@ func TestAnAlarmIsRed(t *testing.T) {
 
 func TestADemoSaysItselfHowOthersComeIn(t *testing.T) {
 	demo := &Demo{HowIn: "come in", HowToWatch: "watch"}
-	if got := newEntrance(Options{Serves: true, Demo: demo}, "127.0.0.1:1", nil).howIn(); got != demo.HowIn {
+	if got := newAccessInfo(Options{Serves: true, Demo: demo}, "127.0.0.1:1", nil).instructions(); got != demo.HowIn {
 		t.Errorf("/invite says %q", got)
 	}
 	closed := strings.Join(demo.welcome(), ", ")

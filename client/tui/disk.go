@@ -27,15 +27,15 @@ type saver interface {
 }
 
 // persistence tracks where the state is saved and what has been saved.
-type disk struct {
-	saver   saver            // profile or remote; nil: neither is open, or the user is a guest
-	profile *profile.Profile // local storage, including the room cache; nil for remote users
-	visit   *lastVisit       // storage in the cluster; nil for local users
-	name    string           // profile name, user@place; see profile.Place
-	blocked error            // why the profile is not writable; nil if it is
-	refused string           // name of the profile whose username the routers reject; empty if none
-	lost    error            // errors from saving previously open profiles
-	kept    state.Saved      // the state last loaded or saved
+type persistence struct {
+	saver     saver            // profile or remote; nil: neither is open, or the user is a guest
+	profile   *profile.Profile // local storage, including the room cache; nil for remote users
+	remote    *remoteState     // storage in the cluster; nil for local users
+	name      string           // profile name, user@place; see profile.Place
+	blocked   error            // why the profile is not writable; nil if it is
+	refused   string           // name of the profile whose username the routers reject; empty if none
+	lost      error            // errors from saving previously open profiles
+	lastSaved state.Saved      // the state last loaded or saved
 
 	savedAt   time.Time             // time of the last save; zero: save after the next frame
 	savedText string                // text form of the last saved state, to detect changes
@@ -56,11 +56,11 @@ func (a *app) openProfile(place, name string) bool {
 	if lost := a.leaveProfile(); lost != nil {
 		problems = append(problems, lost.Error())
 	}
-	d := &a.disk
+	d := &a.persist
 	d.name, d.savedText, a.st.User = name+"@"+place, "", name
 	if d.blocked = nil; a.opts.Terminal != nil {
-		d.visit = a.login.visit
-		d.saver = d.visit
+		d.remote = a.login.remote
+		d.saver = d.remote
 	} else {
 		d.profile, d.blocked = profile.Open(d.name)
 		d.saver = d.profile
@@ -73,7 +73,7 @@ func (a *app) openProfile(place, name string) bool {
 	if unusable {
 		problems = append(problems, "nothing you write is saved")
 	}
-	if d.kept = saved; len(problems) > 0 {
+	if d.lastSaved = saved; len(problems) > 0 {
 		a.Say("%s", strings.Join(problems, "; "))
 	}
 	if d.profile != nil {
@@ -89,11 +89,11 @@ func (a *app) openProfile(place, name string) bool {
 // leaveProfile saves and closes the open profile, if any, and removes its rooms from the screen. A save error is
 // shown now and again at exit.
 func (a *app) leaveProfile() (lost error) {
-	d := &a.disk
+	d := &a.persist
 	if d.saver == nil {
 		return nil
 	}
-	a.choose(0) // drop a pending delete command, since the selection is not restored
+	a.selectMessage(0) // drop a pending delete command, since the selection is not restored
 	if lost = a.save(true); lost != nil {
 		d.lost = errors.Join(d.lost, lost)
 		a.Say("%v", lost)
@@ -106,19 +106,19 @@ func (a *app) leaveProfile() (lost error) {
 
 // closeProfile stops saving. The user's drafts and messages stay on the screen.
 func (a *app) closeProfile() {
-	d := &a.disk
+	d := &a.persist
 	if d.profile != nil {
 		if err := d.profile.Close(); err != nil {
 			a.opts.Logger.Warn("close the profile", "err", err)
 		}
 	}
-	d.saver, d.profile, d.visit, d.name = nil, nil, nil, ""
+	d.saver, d.profile, d.remote, d.name = nil, nil, nil, ""
 }
 
 // save saves any changes if saveEvery has passed or end is set. It returns an error only if end is set and text that
 // the user wrote is lost.
 func (a *app) save(end bool) (err error) {
-	d := &a.disk
+	d := &a.persist
 	if d.saver == nil || !end && time.Since(d.savedAt) < saveEvery {
 		return nil
 	}
@@ -126,7 +126,7 @@ func (a *app) save(end bool) (err error) {
 	saved, failed := a.saved(), d.blocked
 	if text := fmt.Sprintf("%+v", saved); d.blocked == nil && text != d.savedText {
 		if failed = d.saver.Save(saved); failed == nil {
-			d.savedText, d.kept = text, saved
+			d.savedText, d.lastSaved = text, saved
 		} else {
 			d.savedText = "" // the save may have been partial
 		}
@@ -135,7 +135,7 @@ func (a *app) save(end bool) (err error) {
 	if d.blocked == nil && d.profile != nil {
 		a.saveCache(end)
 	}
-	if written := saved.Written(d.kept); end && failed != nil && written != "" {
+	if written := saved.Written(d.lastSaved); end && failed != nil && written != "" {
 		return fmt.Errorf("%s could not be kept: %w", written, failed)
 	}
 	return nil
@@ -147,7 +147,7 @@ const notSaved = "what you write is not saved: "
 // reportSave shows why a save has failed, once, because a notice hides the status line. It removes that notice after a
 // successful save. A message that is too large to save is no failure while its acknowledgement is still expected.
 func (a *app) reportSave(failed error) {
-	d := &a.disk
+	d := &a.persist
 	switch {
 	case failed == nil:
 		if d.failure = ""; strings.HasPrefix(a.st.Notice, notSaved) {
@@ -181,7 +181,7 @@ func (a *app) unsentText() string {
 	switch n := a.st.Unsent(); {
 	case n == 0:
 		return ""
-	case a.disk.saver == nil || a.opts.Demo != nil: // nothing is saved for guests or demos
+	case a.persist.saver == nil || a.opts.Demo != nil: // nothing is saved for guests or demos
 		return fmt.Sprintf("not sent, and lost: %d of your messages\n", n)
 	case n == 1:
 		return "1 message is not sent yet: the next " + next + " sends it\n"
@@ -194,29 +194,29 @@ func (a *app) unsentText() string {
 // press may be waiting. It removes rooms that the user has left, because the client no longer learns of deletions in
 // them.
 func (a *app) saveCache(end bool) {
-	for name := range a.disk.cached {
+	for name := range a.persist.cached {
 		if r := a.st.Room(name); r == nil || r.Place == 0 {
-			delete(a.disk.cached, name)
-			if err := a.disk.profile.ForgetRoom(name); err != nil {
+			delete(a.persist.cached, name)
+			if err := a.persist.profile.ForgetRoom(name); err != nil {
 				a.Say("%v", err)
 			}
 		}
 	}
 	rooms := slices.Clone(a.st.Rooms)
 	slices.SortStableFunc(rooms, func(r, other *state.Room) int { // never-written and edited rooms first
-		return a.disk.cached[r.Name].at.Compare(a.disk.cached[other.Name].at)
+		return a.persist.cached[r.Name].at.Compare(a.persist.cached[other.Name].at)
 	})
 	for _, r := range rooms {
-		done := a.disk.cached[r.Name]
-		if r.Place == 0 || r.Last == done.last || !end && a.disk.savedAt.Sub(done.at) < cacheEvery {
+		done := a.persist.cached[r.Name]
+		if r.Place == 0 || r.Last == done.last || !end && a.persist.savedAt.Sub(done.at) < cacheEvery {
 			continue
 		}
 		records := r.Records(cachedRecords)
 		if len(records) == 0 {
 			continue
 		}
-		a.disk.cached[r.Name] = cachedRoom{r.Last, a.disk.savedAt}
-		if err := a.disk.profile.SaveRoom(r.Name, records, r.Last); err != nil {
+		a.persist.cached[r.Name] = cachedRoom{r.Last, a.persist.savedAt}
+		if err := a.persist.profile.SaveRoom(r.Name, records, r.Last); err != nil {
 			a.opts.Logger.Warn("save a room", "room", r.Name, "err", err)
 		}
 		if !end {
@@ -227,7 +227,7 @@ func (a *app) saveCache(end bool) {
 
 // invalidateCache schedules a room for the next cache write if m edits or deletes a message. Otherwise a killed
 // client would show the old text at its next start.
-func (d *disk) noteChange(m client.Message) {
+func (d *persistence) invalidateCache(m client.Message) {
 	fact, _ := m.Fields.Fact()
 	_, changes := fact.Messages()
 	if _, cached := d.cached[m.Room]; cached && changes {
@@ -238,15 +238,15 @@ func (d *disk) noteChange(m client.Message) {
 // loadCache fills a room that has no lines yet from the cache.
 func (a *app) loadCache(name string) {
 	r := a.st.Room(name)
-	if a.disk.profile == nil || len(r.Lines) > 0 {
+	if a.persist.profile == nil || len(r.Lines) > 0 {
 		return
 	}
-	records, head, err := a.disk.profile.LoadRoom(name)
+	records, head, err := a.persist.profile.LoadRoom(name)
 	if err != nil {
 		a.Say("%v", err)
 	}
 	if len(records) > 0 {
 		a.st = a.st.WithHistory(name, comms.HistoryPage{Room: name, Records: records, Head: head})
-		a.disk.cached[name] = cachedRoom{last: head} // rewrite after the first page, which may contain edits
+		a.persist.cached[name] = cachedRoom{last: head} // rewrite after the first page, which may contain edits
 	}
 }

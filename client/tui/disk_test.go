@@ -31,14 +31,14 @@ func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.st = state.State{Now: noon}
-	a.disk.name, a.opts.Routers = "", []string{f.addr()}
+	a.persist.name, a.opts.Routers = "", []string{f.addr()}
 	a.start(f.addr(), "ada")
 	kept := func(want ...string) {
 		t.Helper()
 		if err := a.save(true); err != nil {
 			t.Fatal(err)
 		}
-		rooms := a.disk.profile.Rooms()
+		rooms := a.persist.profile.Rooms()
 		if !slices.Equal(rooms, want) {
 			t.Errorf("kept are %v, want %v", rooms, want)
 		}
@@ -69,11 +69,11 @@ func TestChangedTextLeavesTheDiskSoon(t *testing.T) {
 	}{{said("go", "bob", "a password", 1), "a password"}, {edit, "a secret"}, {deletion, comms.DeletedWords}} {
 		a.apply(said("busy", "eve", "and on", a.st.Room("busy").Last+1))
 		a.apply(step.event)
-		a.disk.savedAt, a.disk.cached["busy"] = time.Now().Add(-saveEvery), cachedRoom{at: time.Now().Add(-time.Hour)}
+		a.persist.savedAt, a.persist.cached["busy"] = time.Now().Add(-saveEvery), cachedRoom{at: time.Now().Add(-time.Hour)}
 		if err := a.save(false); err != nil {
 			t.Fatal(err)
 		}
-		if records, _, err := a.disk.profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
+		if records, _, err := a.persist.profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
 			t.Errorf("the disk has %+v, %v; want %q", records, err, step.want)
 		}
 	}

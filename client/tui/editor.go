@@ -17,7 +17,7 @@ import (
 )
 
 // editorExitTimeout is how long an editor may take to exit when the client shuts down.
-const editorEnds = 2 * time.Second
+const editorExitTimeout = 2 * time.Second
 
 // editorKey is the context key of the flag that WithEditor adds.
 type editorKey struct{}
@@ -102,26 +102,26 @@ func runEditor(ctx context.Context, command []string, noColor string) error {
 	}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	// SIGHUP lets the editor restore the terminal when the client shuts down.
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGHUP) }, editorEnds
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGHUP) }, editorExitTimeout
 	return cmd.Run()
 }
 
 // releaseTerminal suspends the screen while meanwhile runs, and then redraws it.
-func (a *app) leaveTerminal(meanwhile func()) {
+func (a *app) releaseTerminal(meanwhile func()) {
 	if err := a.screen.Suspend(); err != nil {
 		a.Say("%v", err)
 		return
 	}
 	meanwhile()
-	a.takeTerminal()
+	a.resumeTerminal()
 }
 
 // resumeTerminal resumes the screen and reports whether it succeeded.
-func (a *app) takeTerminal() bool {
+func (a *app) resumeTerminal() bool {
 	a.attention.reportsFocus = a.opts.Terminal.reportsFocus() // focus reports went to another program
 	a.st = a.st.Focus(true)                                   // the terminal reports only changes of focus
-	a.userIsHere()
-	a.canvas.forget()
+	a.recordActivity()
+	a.canvas.invalidate()
 	if err := a.screen.Resume(); err != nil {
 		a.opts.Logger.Error("the screen, taken back", "err", err)
 		a.quitting.wanted, a.opts.Serves = true, false // quitting cannot be confirmed without a screen
@@ -133,7 +133,7 @@ func (a *app) takeTerminal() bool {
 // editorEnded resumes the screen and copies the edited text into the draft.
 func (a *app) editorEnded(name, file, draft string, err error) {
 	a.editor.open = false
-	if !a.takeTerminal() {
+	if !a.resumeTerminal() {
 		return
 	}
 	wanted := a.editor.file == file
@@ -144,7 +144,7 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 		a.Say("%s; what you wrote for the other is in %s", a.st.Notice, file)
 		return
 	case err == nil && readErr == nil:
-		a.takeEdited(saved)
+		a.applyEditedDraft(saved)
 	case readErr == nil && string(saved) != draft:
 		a.Say("%s: %v; the line is as it was, what was saved is in %s", name, err, file)
 		return
@@ -156,7 +156,7 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 
 // applyEditedDraft makes the editor's text the draft of the room in which the editor was opened. That room is no
 // longer active if the user has been removed from it.
-func (a *app) takeEdited(saved []byte) {
+func (a *app) applyEditedDraft(saved []byte) {
 	room, text := a.editor.room, string([]rune(string(saved))) // replaces invalid UTF-8 with U+FFFD
 	if comms.IsPrivate(room) && a.st.Room(room) == nil {
 		return // the user was removed from the room

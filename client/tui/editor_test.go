@@ -66,7 +66,7 @@ func TestNoLetterIsLostWithoutAWord(t *testing.T) {
 	a, s := showing(t, 80, 24, chat())
 	defer s.Fini()
 	a.editor.room = "general"
-	a.takeEdited([]byte("M\xfcller\n\xcf\xf0\xe8\xe2\xe5\xf2\n")) // Latin-1, Windows-1251
+	a.applyEditedDraft([]byte("M\xfcller\n\xcf\xf0\xe8\xe2\xe5\xf2\n")) // Latin-1, Windows-1251
 	if got, want := a.st.Current().Draft.String(), "M\ufffdller\n"+strings.Repeat("\ufffd", 6); got != want || Clean(got) != want {
 		t.Errorf("the line is %q, and reads %q", got, Clean(got))
 	}

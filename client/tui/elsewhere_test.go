@@ -45,7 +45,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	f := serve(t, "general", "go")
 	start := func() (a *app, until func(string, func() bool)) {
 		a, until = visiting(t, "go", "")
-		a.st, a.disk.name, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr())}}, "", []string{f.addr()}
+		a.st, a.persist.name, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr())}}, "", []string{f.addr()}
 		return a, until
 	}
 	f.name = "B"
@@ -74,7 +74,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	if err := a.close(cancel); err != nil || ctx.Err() == nil {
 		t.Fatal(err)
 	}
-	a.disk.saver, a.disk.profile, a.session = nil, nil, nil
+	a.persist.saver, a.persist.profile, a.session = nil, nil, nil
 
 	f.mu.Lock()
 	f.name, f.said = "A", nil
@@ -107,7 +107,7 @@ func TestGuestHasNothingOfAnothers(t *testing.T) {
 		a.st.Page = state.PageConnect // her name was refused
 		a.logIn(f.addr(), "", false)
 		until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-		if a.st.Active != "general" || a.disk.profile != nil || len(f.texts()) > 0 {
+		if a.st.Active != "general" || a.persist.profile != nil || len(f.texts()) > 0 {
 			t.Errorf("in #%s, %q was said", a.st.Active, f.texts())
 		}
 	})

@@ -19,8 +19,8 @@ type loginRequest struct {
 	claim   bool   // register the name even if it was used as a guest name before
 	persist bool   // retry until the login succeeds or is rejected, instead of timing out
 
-	patience time.Duration // Options.Patience
-	logIn    logIn         // Options.LogIn
+	minTimeout time.Duration // Options.Patience
+	logIn      logIn         // Options.LogIn
 }
 
 // loginResult is the outcome of a successful login.
@@ -31,18 +31,18 @@ type loginResult struct {
 }
 
 // dialSession logs in. On the first login to a cluster it also registers the name, if it is unregistered.
-func enter(ctx context.Context, opts client.Options, request loginRequest) (result loginResult, err error) {
+func dialSession(ctx context.Context, opts client.Options, request loginRequest) (result loginResult, err error) {
 	if opts.Code = request.code; opts.Code != "" {
-		result.session, err = request.claimName(ctx, opts)
+		result.session, err = request.registerName(ctx, opts)
 		result.claimed = err == nil && result.session.Own()
 		return result, err
 	}
 	result.session, err = request.newSession(ctx, opts)
-	if err != nil || !request.isToClaim(result.session, opts) {
+	if err != nil || !request.shouldRegister(result.session, opts) {
 		return result, err
 	}
 	result.session.Close() //nolint:errcheck // never fails
-	if result.session, result.claimErr = request.claimName(ctx, opts); result.claimErr == nil {
+	if result.session, result.claimErr = request.registerName(ctx, opts); result.claimErr == nil {
 		result.claimed, result.claimErr = result.session.Own(), result.session.WhyGuest()
 		return result, nil
 	}
@@ -54,14 +54,14 @@ func enter(ctx context.Context, opts client.Options, request loginRequest) (resu
 
 // shouldRegister reports whether the session's name is unregistered and should be registered now. A name that was
 // used as a guest before needs the user's consent, because bots and scripts may share it.
-func (r *loginRequest) isToClaim(s *client.Session, opts client.Options) bool {
+func (r *loginRequest) shouldRegister(s *client.Session, opts client.Options) bool {
 	isFree := r.name != "" && s.HasNames() && !s.Own()
 	return isFree && (r.claim || r.logIn != nil || !profile.Visited(r.name, opts.Routers, s.Cluster()))
 }
 
 // registerName registers the name and logs in, with a timeout.
-func (r *loginRequest) claimName(ctx context.Context, opts client.Options) (*client.Session, error) {
-	ctx, stop := context.WithTimeout(ctx, max(claimTime, r.patience))
+func (r *loginRequest) registerName(ctx context.Context, opts client.Options) (*client.Session, error) {
+	ctx, stop := context.WithTimeout(ctx, max(registerTimeout, r.minTimeout))
 	defer stop()
 	if r.logIn != nil {
 		opts.Claim = true
@@ -81,7 +81,7 @@ func (r *loginRequest) newSession(ctx context.Context, opts client.Options) (s *
 		}
 	}
 	if !r.persist {
-		ctx, stop := context.WithTimeout(ctx, max(connectTime*time.Duration(len(opts.Routers)), r.patience))
+		ctx, stop := context.WithTimeout(ctx, max(connectTimeout*time.Duration(len(opts.Routers)), r.minTimeout))
 		defer stop()
 		return connect(ctx, opts)
 	}
@@ -92,7 +92,7 @@ func (r *loginRequest) newSession(ctx context.Context, opts client.Options) (s *
 			return s, err
 		}
 		select {
-		case <-time.After(retryLogin):
+		case <-time.After(loginRetryDelay):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}

@@ -50,7 +50,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		if got := a.foundIn(); !slices.Equal(got, []string{"art#123", "go#123", "tea#123"}) {
 			t.Fatalf("found %v", got)
 		}
-		for a.search.matches.Found[a.search.chosen].Room != "tea" {
+		for a.search.matches.Found[a.search.selected].Room != "tea" {
 			press(a, tcell.KeyDown)
 		}
 		press(a, tcell.KeyEnter)
@@ -217,7 +217,7 @@ func TestAClosedSearchAsksNobody(t *testing.T) {
 		a.typed("message 1")
 		press(a, tcell.KeyEscape)
 		m := a.search.matches
-		time.Sleep(2 * typingFor)
+		time.Sleep(2 * searchDebounce)
 		if a.settle(); m.stop != nil {
 			t.Error("a shard is asked")
 		}

@@ -27,7 +27,7 @@ func (a *app) showFirstNew() {
 // only if the user has pressed no key in the meantime.
 func (a *app) GoTo(place string) bool {
 	r := a.st.Current()
-	seq, day, err := parsePlace(place, a.location())
+	seq, day, err := parseGoToTarget(place, a.location())
 	switch {
 	case err != nil:
 		return a.refuse("%v", err)
@@ -40,24 +40,24 @@ func (a *app) GoTo(place string) bool {
 		a.showNewest()
 		a.Say("the newest message of %s is #%d", a.st.Label(r.Name), r.Last)
 		return true
-	case !a.reaches(r.Name):
+	case !a.canQuery(r.Name):
 		return a.refuse("no connection: it cannot be loaded now")
 	}
 	name, last, s, keys := r.Name, r.Last, a.session, a.attention.keys
 	if day.IsZero() {
-		a.visit(name, seq, keys, func() {})
+		a.jumpTo(name, seq, keys, func() {})
 		return true
 	}
 	a.effects.start(func(ctx context.Context) func() {
-		seq, err := firstSince(eachWithin(ctx, s.History), name, day.UnixMilli(), last)
-		return a.orWhy(err, func() { a.visit(name, min(seq, last), keys, func() {}) })
+		seq, err := firstSince(withPageTimeout(ctx, s.History), name, day.UnixMilli(), last)
+		return a.orShowError(err, func() { a.jumpTo(name, min(seq, last), keys, func() {}) })
 	})
 	return true
 }
 
 // jumpTo shows a record of any room and then calls then. If the record has to be loaded, the jump happens only if the
 // key count (attention.keys) still equals keys.
-func (a *app) visit(name string, seq uint64, keys int, then func()) {
+func (a *app) jumpTo(name string, seq uint64, keys int, then func()) {
 	r, s := a.st.Room(name), a.session
 	if r == nil {
 		return // the user has been removed from the room
@@ -67,15 +67,15 @@ func (a *app) visit(name string, seq uint64, keys int, then func()) {
 		then()
 		return
 	}
-	if !a.reaches(name) {
+	if !a.canQuery(name) {
 		a.Say("no connection: it cannot be loaded now")
 		return
 	}
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		page, err := s.History(ctx, comms.History{Room: name, From: seq - min(seq-1, historyPage/2), Limit: historyPage})
-		return a.orWhy(err, func() {
+		return a.orShowError(err, func() {
 			switch {
-			case !a.takePage(name, page):
+			case !a.mergePage(name, page):
 			case a.attention.keys != keys:
 				a.Say("it is loaded: /goto %d in %s shows it", seq, a.st.Label(name))
 			default:
@@ -112,9 +112,9 @@ func (a *app) show(name string, seq uint64) {
 type historyFunc func(comms.History) (comms.HistoryPage, error)
 
 // withPageTimeout returns a historyFunc that applies requestTimeout to each page.
-func eachWithin(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
+func withPageTimeout(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
 	return func(q comms.History) (comms.HistoryPage, error) {
-		ctx, cancel := context.WithTimeout(ctx, answerWithin)
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		return history(ctx, q)
 	}
@@ -131,7 +131,7 @@ func firstSince(history historyFunc, room string, since int64, last uint64) (uin
 
 // parseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. The
 // other result is zero.
-func parsePlace(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
+func parseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
 	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
 		return max(seq, 1), day, nil
 	}

@@ -19,7 +19,7 @@ func connectPages() map[string]state.State {
 		return st
 	}
 	taken := func(c *state.Connect) { c.Taken, c.Error = "ada", "the name ada belongs to somebody" }
-	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: newEntrance(Options{Serves: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")}).howIn()}}
+	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: newAccessInfo(Options{Serves: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")}).instructions()}}
 	welcome = welcome.Apply(client.Joined{Room: "general", Users: []string{"ada"}, Count: 1, Description: "Everything and nothing"}).WithRooms([]comms.Room{{Name: "go"}, {Name: "music"}}).Open("general")
 	return map[string]state.State{
 		"welcome":     welcome,
@@ -38,8 +38,8 @@ func TestFirstPages(t *testing.T) {
 		var screens strings.Builder
 		for _, size := range [][2]int{{40, 10}, {44, 22}, {80, 24}} {
 			a, s := showing(t, size[0], size[1], st)
-			a.login = loginAttempt{news: "ada is your name from now on", welcomes: st.Page == state.PageChat, listed: true}
-			a.tellNews()
+			a.login = loginAttempt{accountNotice: "ada is your name from now on", showWelcome: st.Page == state.PageChat, listed: true}
+			a.printAccountNotice()
 			a.draw()
 			fmt.Fprintf(&screens, "%d x %d\n%s\n", size[0], size[1], strings.TrimRight(dump(s), "\n")+"\n")
 			s.Fini()

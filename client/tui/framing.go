@@ -29,7 +29,7 @@ const (
 const (
 	altWait        = 50 * time.Millisecond  // a character that follows ESC this soon was pressed with Alt
 	introducerWait = 300 * time.Millisecond // how long a "[", "O" or "]" after Esc is held for the rest of a sequence
-	retractWithin  = 5 * time.Second        // how long an ambiguous key can still be retracted
+	retractWindow  = 5 * time.Second        // how long an ambiguous key can still be retracted
 	maxSequence    = 256                    // bytes; a longer incomplete sequence is passed on as it is
 )
 
@@ -62,7 +62,7 @@ func (k *keyboard) readFramed() ([]byte, error) {
 	}
 	k.held = nil
 	var framed []byte
-	if start := k.ambiguous; start != "" && time.Since(k.sentAt) < retractWithin {
+	if start := k.ambiguous; start != "" && time.Since(k.sentAt) < retractWindow {
 		var joined bool
 		if read, joined = k.rejoin(start, read); joined {
 			framed = append(framed, retraction...)
@@ -91,7 +91,7 @@ func (k *keyboard) readFramed() ([]byte, error) {
 			framed = append(framed, keys...)
 		}
 	}
-	return k.takeBackground(framed), nil
+	return k.extractBackground(framed), nil
 }
 
 // frameKeys handles the end of input outside a paste. It returns the keys that are complete, and any further input
@@ -146,7 +146,7 @@ func (k *keyboard) readRaw(before []byte) ([]byte, error) {
 
 // readRawWithin is readRaw with a timeout. It reports false on an error too, which the next read meets again.
 func (k *keyboard) readRawWithin(before []byte, timeout time.Duration) (all []byte, arrived bool) {
-	if timeout <= 0 || k.more == nil || !k.more(timeout) {
+	if timeout <= 0 || k.waitForInput == nil || !k.waitForInput(timeout) {
 		return before, false
 	}
 	all, err := k.readRaw(before)

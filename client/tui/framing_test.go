@@ -19,7 +19,7 @@ import (
 func sendSlowly(t *testing.T, a *app, escapeDelay, gap time.Duration, chunks ...string) (background tcell.Color) {
 	synctest.Test(t, func(*testing.T) {
 		r, w := io.Pipe()
-		conn := newConnection(struct {
+		conn := newRemoteTTY(struct {
 			io.Reader
 			io.Writer
 		}{r, io.Discard})
@@ -31,7 +31,7 @@ func sendSlowly(t *testing.T, a *app, escapeDelay, gap time.Duration, chunks ...
 				time.Sleep(gap)
 			}
 		}()
-		k := &keyboard{Tty: conn, more: conn.more, background: func(c tcell.Color) { background = c }}
+		k := &keyboard{Tty: conn, waitForInput: conn.waitForInput, background: func(c tcell.Color) { background = c }}
 		k.escapeDelay.Store(int64(escapeDelay))
 		events := make(chan tcell.Event, 1000)
 		parser, b := tcell.NewInputProcessor(events), make([]byte, 128)

@@ -26,7 +26,7 @@ func TestAFullDiskNamesWhatItCosts(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.st = a.st.Open("tea").Open("go").Edit(func(in state.Input) state.Input { return in.Insert(typed) })
-		a.disk.savedAt = time.Time{}
+		a.persist.savedAt = time.Time{}
 		a.save(false) //nolint:errcheck // its notice is what counts
 		if typed != "" && !strings.HasPrefix(a.st.Notice, "what you write is not saved: ") {
 			t.Errorf("while one writes, the notice is %q", a.st.Notice)

@@ -25,10 +25,10 @@ type help struct {
 
 // helpEntry describes a key or a command in the help.
 type helpEntry struct {
-	purpose string // the group heading
-	name    string // a key, or the command without its arguments
-	whole   string // all keys, or the command with its arguments and aliases
-	does    string
+	purpose     string // the group heading
+	name        string // a key, or the command without its arguments
+	usage       string // all keys, or the command with its arguments and aliases
+	description string
 }
 
 // hasWords reports whether every word of query occurs in one of texts, ignoring case.
@@ -70,14 +70,14 @@ func (a *app) helpKey(e *tcell.EventKey) {
 
 // helpEntries builds the help from the actions, the bindings and the commands.
 func (a *app) helpEntries() (entries []helpEntry) {
-	add := func(purpose, name, more, does string) {
-		entries = append(entries, helpEntry{purpose, name, strings.TrimSpace(name + " " + more), does})
+	add := func(purpose, name, more, description string) {
+		entries = append(entries, helpEntry{purpose, name, strings.TrimSpace(name + " " + more), description})
 	}
 	addKeys := func(purpose string) {
 		for _, group := range actionGroups() {
 			for _, act := range group.actions {
 				if keys := a.keys.keysOf(act); group.purpose == purpose && len(keys) > 0 {
-					add(purpose, keys[0], strings.Join(keys[1:], " "), act.does)
+					add(purpose, keys[0], strings.Join(keys[1:], " "), act.description)
 				}
 			}
 		}
@@ -117,34 +117,34 @@ func (a *app) helpBlocks(query string, width int) (blocks [][]string) {
 		column = foundColumn
 	}
 	for _, e := range a.helpEntries() {
-		if !searched && (e.purpose == forEditing || said[e.does]) || !hasWords(query, e.whole, e.does, e.purpose) {
+		if !searched && (e.purpose == forEditing || said[e.description]) || !hasWords(query, e.usage, e.description, e.purpose) {
 			continue
 		}
-		said[e.does] = true
+		said[e.description] = true
 		if e.purpose != purpose {
 			purpose = e.purpose
 			blocks = append(blocks, []string{purpose})
 		}
 		what := e.name
 		if searched {
-			what = e.whole
+			what = e.usage
 		}
 		last := &blocks[len(blocks)-1]
-		*last = append(*last, helpRows(what, e.does, column, width)...)
+		*last = append(*last, helpRows(what, e.description, column, width)...)
 	}
 	return blocks
 }
 
 // helpRows lays out one entry, with the description beside the name, or below it if width is too small.
-func helpRows(what, does string, column, width int) (rows []string) {
+func helpRows(what, description string, column, width int) (rows []string) {
 	if width < 2*column {
 		rows = append(rows, shorten(what, width))
-		for _, row := range wrap(does, max(1, width-3)) {
+		for _, row := range wrap(description, max(1, width-3)) {
 			rows = append(rows, "   "+row)
 		}
 		return rows
 	}
-	left, right := wrap(what, column-1), wrap(does, width-column)
+	left, right := wrap(what, column-1), wrap(description, width-column)
 	for i := range max(len(left), len(right)) {
 		row := ""
 		if i < len(left) {

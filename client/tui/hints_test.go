@@ -61,8 +61,8 @@ func TestAHintIsNotCut(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	for range 4 { // the own one, then others
-		a.chooseNext(-1)
-		if hint, width := a.chosenHint(statusWidth(44)), statusWidth(44); hint == "" || textWidth(hint) > width {
+		a.selectNext(-1)
+		if hint, width := a.selectionHint(statusWidth(44)), statusWidth(44); hint == "" || textWidth(hint) > width {
 			t.Errorf("at #%d: %q", a.st.Chosen, hint)
 		}
 	}

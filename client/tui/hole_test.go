@@ -91,7 +91,7 @@ func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 			if code == comms.CodeInternal {
 				until("it is refused", func() bool { return !a.st.Current().Loading })
 			} else {
-				a.st.Now = a.st.Now.Add(answerWithin)
+				a.st.Now = a.st.Now.Add(requestTimeout)
 			}
 			if got := up(); !strings.Contains(got, "message 1\n") {
 				t.Errorf("above it there is more, but shown is\n%s", got)
@@ -166,13 +166,13 @@ func TestThatAllIsThereIsSaid(t *testing.T) {
 	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "nothing is missing any more"} {
 		a, s := showing(t, 80, 24, room(1, 5).Apply(said("go", "bob", "far ahead", 8)))
 		defer s.Fini()
-		a.tellWhole()
+		a.reportCaughtUp()
 		a.st.Now = a.st.Now.Add(missing)
-		if a.tellWhole(); a.st.Notice != "" {
+		if a.reportCaughtUp(); a.st.Notice != "" {
 			t.Errorf("with a gap: %q", a.st.Notice)
 		}
 		a.st = a.st.WithHistory("go", comms.HistoryPage{Head: 8, Records: []comms.Record{said("go", "bob", "six", 6).Record, said("go", "bob", "seven", 7).Record}})
-		if a.tellWhole(); a.st.Notice != want {
+		if a.reportCaughtUp(); a.st.Notice != want {
 			t.Errorf("after %s: %q, want %q", missing, a.st.Notice, want)
 		}
 	}

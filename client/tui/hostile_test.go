@@ -86,9 +86,9 @@ func TestHostileTextStaysText(t *testing.T) {
 func TestWhyARoomWasNotSearchedIsClean(t *testing.T) {
 	for _, text := range hostile() {
 		search := state.State{}.Find(state.Query{Text: "x"}, []string{"go"})
-		silentShards{}.note(search, "go", "s1", errors.New(text))
-		if _, why := search.Failed(); why != oneLine(text) {
-			t.Errorf("%.40q", why)
+		timedOutShards{}.recordFailure(search, "go", "s1", errors.New(text))
+		if _, reason := search.Failed(); reason != oneLine(text) {
+			t.Errorf("%.40q", reason)
 		}
 	}
 }

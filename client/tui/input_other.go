@@ -5,4 +5,4 @@ package tui
 import "time"
 
 // newInputWaiter returns nil, because this platform cannot poll the terminal.
-func inputComes() func(within time.Duration) bool { return nil }
+func newInputWaiter() func(timeout time.Duration) bool { return nil }

@@ -11,7 +11,7 @@ import (
 
 // newInputWaiter returns a function that reports whether terminal input is available before a timeout. It returns nil
 // if /dev/tty cannot be opened. It uses select, because poll does not support terminals on macOS.
-func inputComes() func(within time.Duration) bool {
+func newInputWaiter() func(timeout time.Duration) bool {
 	tty, err := os.Open("/dev/tty")
 	if err != nil {
 		return nil

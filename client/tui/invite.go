@@ -15,11 +15,11 @@ const anyUser = "NAME"
 
 // SSHCommand returns the command that logs in as user at the SSH gateway with an address: a host, or host:port.
 func SSHCommand(address, user string) string {
-	return sshCommand(reachable(address, ownAddresses()), user)
+	return sshCommand(reachable(address, localAddresses()), user)
 }
 
-// ownAddresses returns this machine's network addresses.
-func ownAddresses() []net.Addr {
+// localAddresses returns this machine's network addresses.
+func localAddresses() []net.Addr {
 	own, _ := net.InterfaceAddrs() //nolint:errcheck // without them the advice is shorter
 	return own
 }
@@ -41,32 +41,32 @@ func reachable(address string, own []net.Addr) string {
 	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
 		return address
 	}
-	return net.JoinHostPort(cmp.Or(addressForOthers(own), "localhost"), port)
+	return net.JoinHostPort(cmp.Or(externalAddress(own), "localhost"), port)
 }
 
 // accessInfo holds the addresses at which users reach a cluster.
-type entrance struct {
+type accessInfo struct {
 	opts    Options
 	routers string     // addresses for px client
 	ssh     string     // address of the SSH gateway; empty: none is known
 	own     []net.Addr // this machine's addresses
 }
 
-func newEntrance(opts Options, routers string, own []net.Addr) entrance {
-	return entrance{opts, reachable(cmp.Or(opts.Public, routers), own), reachable(opts.SSH, own), own}
+func newAccessInfo(opts Options, routers string, own []net.Addr) accessInfo {
+	return accessInfo{opts, reachable(cmp.Or(opts.Public, routers), own), reachable(opts.SSH, own), own}
 }
 
 // accessInfo returns the addresses of the current cluster.
-func (a *app) entrance() entrance {
-	return newEntrance(a.opts, a.st.Connect.Router.String(), ownAddresses())
+func (a *app) accessInfo() accessInfo {
+	return newAccessInfo(a.opts, a.st.Connect.Router.String(), localAddresses())
 }
 
 // remote returns the commands that work on other computers. flags are added to px client.
-func (e entrance) remote(user, flags string) (commands []string) {
-	if e.ssh != "" && (e.opts.Terminal != nil || !onlyHere(e.ssh)) {
+func (e accessInfo) remote(user, flags string) (commands []string) {
+	if e.ssh != "" && (e.opts.Terminal != nil || !isLoopbackOnly(e.ssh)) {
 		commands = append(commands, sshCommand(e.ssh, user))
 	}
-	if e.opts.Terminal != nil || onlyHere(e.routers) {
+	if e.opts.Terminal != nil || isLoopbackOnly(e.routers) {
 		return commands
 	}
 	client := "px client" + flags + " --router " + e.routers
@@ -81,21 +81,21 @@ func (e entrance) remote(user, flags string) (commands []string) {
 }
 
 // local returns the commands that work only on this computer. flags are added to px client.
-func (e entrance) local(user, flags string) (commands []string) {
+func (e accessInfo) local(user, flags string) (commands []string) {
 	if e.opts.Terminal != nil {
 		return nil
 	}
-	if e.ssh != "" && onlyHere(e.ssh) {
+	if e.ssh != "" && isLoopbackOnly(e.ssh) {
 		commands = append(commands, sshCommand(e.ssh, user))
 	}
-	if onlyHere(e.routers) {
+	if isLoopbackOnly(e.routers) {
 		commands = append(commands, commandAt(e.routers, e.opts.Trust, cmp.Or(e.opts.Command, "px")+" client"+flags))
 	}
 	return commands
 }
 
 // instructions returns the text that explains how other users connect.
-func (e entrance) howIn() string {
+func (e accessInfo) instructions() string {
 	if e.opts.Demo != nil {
 		return e.opts.Demo.HowIn
 	}
@@ -109,7 +109,7 @@ func (e entrance) howIn() string {
 	}
 	_, port, _ := net.SplitHostPort(e.routers) //nolint:errcheck // px up listens there
 	// A certificate is only valid for certain addresses.
-	if host := addressForOthers(e.own); len(remote) == 0 && e.opts.Serves && host != "" && e.opts.Trust == "" {
+	if host := externalAddress(e.own); len(remote) == 0 && e.opts.Serves && host != "" && e.opts.Trust == "" {
 		there := net.JoinHostPort(host, port)
 		sentences = append(sentences, "For other computers, start "+cmp.Or(e.opts.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
 	}
@@ -118,7 +118,7 @@ func (e entrance) howIn() string {
 
 // withCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log
 // in under the last name that was used on that computer.
-func (e entrance) withCode(user string) string {
+func (e accessInfo) withCode(user string) string {
 	if remote := e.remote(user, " --connect"); len(remote) > 0 {
 		return strings.Join(remote, " or ")
 	}

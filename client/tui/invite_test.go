@@ -14,7 +14,7 @@ func TestCommandsForCodesWorkOnOtherComputers(t *testing.T) {
 		{Options{SSH: "10.0.0.7:22"}, "10.0.0.7:80", "ssh ada@10.0.0.7 or px client --connect --router 10.0.0.7:80"},
 		{Options{Command: "./px"}, "127.0.0.1:9000", "./px client --connect --router 127.0.0.1:9000 (only this computer can reach the server)"},
 	} {
-		if got := newEntrance(c.opts, c.routers, nil).withCode("ada"); got != c.want {
+		if got := newAccessInfo(c.opts, c.routers, nil).withCode("ada"); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}

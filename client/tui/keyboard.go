@@ -14,7 +14,7 @@ import (
 // (framing.go), marks pastes that the terminal has not marked, and rewrites keys that tcell would misread.
 type keyboard struct {
 	tcell.Tty
-	more func(within time.Duration) bool // reports whether input arrives before the timeout; nil if unsupported
+	waitForInput func(timeout time.Duration) bool // reports whether input arrives before the timeout; nil if unsupported
 	// background is called once with the terminal's background colour. It may be nil.
 	background func(tcell.Color)
 	wheel      func(tcell.ButtonMask) // called for each wheel notch that arrives as arrow keys; may be nil
@@ -36,9 +36,9 @@ func (k *keyboard) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		if !wasInPaste {
-			read = k.markPaste(k.takeWheel(read))
+			read = k.markPaste(k.extractWheel(read))
 		}
-		k.ready.Write(encodeStringKeys(nameKeys(read)))
+		k.ready.Write(encodeStringKeys(normalizeKeys(read)))
 		if k.ready.Len() == 0 {
 			return 0, nil
 		}
@@ -61,12 +61,12 @@ func (k *keyboard) markPaste(read []byte) []byte {
 		return read
 	}
 	wait := lineEndWait
-	for goesOn := true; !bytes.Contains(read, []byte(pasteBegins)); read, goesOn = k.readOn(read, wait) {
+	for continues := true; !bytes.Contains(read, []byte(pasteBegins)); read, continues = k.readMore(read, wait) {
 		pasted := textAfterLine.Match(read)
 		switch {
-		case pasted && !goesOn:
+		case pasted && !continues:
 			return fmt.Appendf(nil, "%s%s%s", pasteBegins, withoutEscapes(read), pasteEnds)
-		case !goesOn:
+		case !continues:
 			return read
 		case pasted:
 			wait = pasteWait
@@ -77,8 +77,8 @@ func (k *keyboard) markPaste(read []byte) []byte {
 
 // readMore appends any input that arrives before the timeout. It reports false on a timeout or an error; the next
 // read returns that error again.
-func (k *keyboard) readOn(read []byte, within time.Duration) (all []byte, goesOn bool) {
-	if k.more == nil || !k.more(within) {
+func (k *keyboard) readMore(read []byte, timeout time.Duration) (all []byte, continues bool) {
+	if k.waitForInput == nil || !k.waitForInput(timeout) {
 		return read, false
 	}
 	part, err := k.readFramed()

@@ -32,7 +32,7 @@ func keysIn(t *testing.T, sent ...string) string {
 	synctest.Test(t, func(t *testing.T) { // else the library takes an ESC for the key if the next read comes 50 ms later
 		events := make(chan tcell.Event, 100)
 		tty := &reads{left: sent}
-		in, k := tcell.NewInputProcessor(events), &keyboard{Tty: tty, more: func(time.Duration) bool { return len(tty.left) > 0 }}
+		in, k := tcell.NewInputProcessor(events), &keyboard{Tty: tty, waitForInput: func(time.Duration) bool { return len(tty.left) > 0 }}
 		b := make([]byte, 128)
 		for n, err := k.Read(b); err == nil; n, err = k.Read(b) {
 			in.ScanUTF8(slices.Clone(b[:n]))
@@ -43,7 +43,7 @@ func keysIn(t *testing.T, sent ...string) string {
 			case *tcell.EventPaste:
 				got = append(got, map[bool]string{true: "(", false: ")"}[e.Start()])
 			case *tcell.EventKey:
-				if name := keyName(onLatinKeys(e)); name != "" {
+				if name := keyName(toLatinKey(e)); name != "" {
 					got = append(got, name)
 				} else {
 					got = append(got, string(e.Rune()))
@@ -100,7 +100,7 @@ func TestAPasteWithoutMarksIsOne(t *testing.T) {
 		"a marked one":              {[]string{"a\r", "\x1b[200~one\rtwo\x1b[201~"}, "a\r(one\rtwo)"},
 	} {
 		in := &reads{left: c.reads}
-		k := &keyboard{Tty: in, more: func(time.Duration) bool { return len(in.left) > 0 }}
+		k := &keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }}
 		b, err := io.ReadAll(k)
 		if got := strings.NewReplacer(pasteBegins, "(", pasteEnds, ")").Replace(string(b)); got != c.want || err != nil {
 			t.Errorf("%s: %q, %v, want %q", name, got, err, c.want)
@@ -128,7 +128,7 @@ func TestTheWheelRecallsNoInput(t *testing.T) {
 	} {
 		in := &reads{left: c.reads}
 		var turns []string
-		k := &keyboard{Tty: in, more: func(time.Duration) bool { return len(in.left) > 0 }, wheel: func(button tcell.ButtonMask) {
+		k := &keyboard{Tty: in, waitForInput: func(time.Duration) bool { return len(in.left) > 0 }, wheel: func(button tcell.ButtonMask) {
 			turns = append(turns, map[tcell.ButtonMask]string{tcell.WheelUp: "up", tcell.WheelDown: "down"}[button])
 		}}
 		got, err := io.ReadAll(k)

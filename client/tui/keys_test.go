@@ -213,7 +213,7 @@ func TestDraftComesBackAfterACommand(t *testing.T) {
 		"erased":         {func(a *app) { a.edit(state.Input.KillLeft) }, "half a thought"},
 		"undone":         {func(a *app) { a.edit(state.Input.Undo) }, "half a thought"},
 		"undone, spoken": {func(a *app) { a.edit(state.Input.Undo); a.typed("\n") }, ""},
-		"another chosen": {func(a *app) { a.takeChoice(state.Choice{Name: "/whoami"}); a.typed("\n") }, "half a thought"},
+		"another chosen": {func(a *app) { a.applyChoice(state.Choice{Name: "/whoami"}); a.typed("\n") }, "half a thought"},
 		"kept": {func(a *app) {
 			a.st = state.State{Page: state.PageChat, RoomList: state.RoomList{Active: "general"}}.Restore(a.st.Save())
 			a.edit(state.Input.KillLeft)

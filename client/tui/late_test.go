@@ -36,7 +36,7 @@ func TestALateAnswerMakesNoRoom(t *testing.T) {
 		"a page": func(a *app) { a.loadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}) },
 		"an answer": func(a *app) {
 			a.st = a.st.Open("tea")
-			a.tellAnswer(func(context.Context) (string, error) { return "it is so", nil })
+			a.printResult(func(context.Context) (string, error) { return "it is so", nil })
 			a.st = a.st.Open("go")
 		},
 	} {
@@ -53,13 +53,13 @@ func TestALateAnswerMakesNoRoom(t *testing.T) {
 
 // TestWhatABanOffersIsForItsRoom: in another one, /clean would delete other messages.
 func TestWhatABanOffersIsForItsRoom(t *testing.T) {
-	for open, offers := range map[string]bool{"go": true, "tea": false} {
+	for open, actionable := range map[string]bool{"go": true, "tea": false} {
 		synctest.Test(t, func(t *testing.T) {
 			a := inTwoRooms(t)
 			a.st = a.st.Update("go", func(r *state.Room) { r.Users = map[string]bool{"eve": true} })
 			a.typed("/ban eve\n")
 			a.openRoom(open)
-			if a.settle(); strings.HasPrefix(a.st.Notice, "/clean eve") != offers {
+			if a.settle(); strings.HasPrefix(a.st.Notice, "/clean eve") != actionable {
 				t.Errorf("in #%s it says %q", open, a.st.Notice)
 			}
 		})

@@ -18,14 +18,14 @@ import (
 const (
 	// tcell sends the first sequence to request unambiguous key codes. The second also requests base layout keys
 	// (https://sw.kovidgoyal.net/kitty/keyboard-protocol).
-	askForKeys, askForPlaces = "\x1b[>1u", "\x1b[>5u"
+	askForKeys, askForBaseKeys = "\x1b[>1u", "\x1b[>5u"
 
 	keyShift, keyAlt, keyCtrl, keyMeta = 1, 2, 4, 8 // modifier bits; the sequences send their sum plus 1
 )
 
 // Write forwards tcell's output to the terminal, extending its keyboard protocol request to base layout keys.
 func (k *keyboard) Write(b []byte) (int, error) {
-	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForPlaces)))
+	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
 }
 
 // namedKey matches the key encodings that tcell does not understand: kitty's, with key, shifted key, base layout key
@@ -34,7 +34,7 @@ var namedKey = regexp.MustCompile(`\x1b(?:\[(\d+):(\d*)(?::(\d*))?(?:;(\d*))?[\d
 
 // normalizeKeys rewrites keys to the encoding that tcell understands. It replaces a non-Latin letter with its base
 // layout key if the terminal reports one.
-func nameKeys(read []byte) []byte {
+func normalizeKeys(read []byte) []byte {
 	return namedKey.ReplaceAllFunc(read, func(key []byte) []byte {
 		m := namedKey.FindSubmatch(key)
 		number := func(i int) int { n, _ := strconv.Atoi(string(m[i])); return n } //nolint:errcheck // 0 is what a missing number means
@@ -48,7 +48,7 @@ func nameKeys(read []byte) []byte {
 			}
 		case mods&keyShift != 0 && shifted > 0 && !unicode.IsLetter(shifted): // for example Alt-> on most keyboards
 			letter = shifted
-		case place > 0 && isForeign(letter):
+		case place > 0 && isNonLatin(letter):
 			letter = place
 		}
 		return fmt.Appendf(nil, "\x1b[%d;%du", letter, mods+1)
@@ -56,10 +56,10 @@ func nameKeys(read []byte) []byte {
 }
 
 // isNonLatin reports whether r is a letter of a non-Latin script.
-func isForeign(r rune) bool { return unicode.IsLetter(r) && !unicode.Is(unicode.Latin, r) }
+func isNonLatin(r rune) bool { return unicode.IsLetter(r) && !unicode.Is(unicode.Latin, r) }
 
 // toLatinKey maps a non-Latin letter pressed with Ctrl or Alt to the Latin letter on the same key.
-func onLatinKeys(e *tcell.EventKey) *tcell.EventKey {
+func toLatinKey(e *tcell.EventKey) *tcell.EventKey {
 	if e.Key() != tcell.KeyRune || e.Modifiers()&(tcell.ModAlt|tcell.ModCtrl) == 0 || e.Rune() < 0x80 {
 		return e
 	}
@@ -89,8 +89,8 @@ func onLatinKeys(e *tcell.EventKey) *tcell.EventKey {
 // latinName replaces a non-Latin letter in a configured key name with the Latin letter on the same key.
 func latinName(name string) string {
 	letter := []rune(name)
-	if last := len(letter) - 1; last > 0 && isForeign(letter[last]) {
-		e := onLatinKeys(tcell.NewEventKey(tcell.KeyRune, letter[last], tcell.ModAlt))
+	if last := len(letter) - 1; last > 0 && isNonLatin(letter[last]) {
+		e := toLatinKey(tcell.NewEventKey(tcell.KeyRune, letter[last], tcell.ModAlt))
 		return strings.TrimSuffix(name, string(letter[last])) + strings.ToUpper(string(e.Rune()))
 	}
 	return name

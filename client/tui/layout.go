@@ -12,20 +12,20 @@ import (
 )
 
 // partsTimeout is how long a multipart message may be incomplete before the screen shows that parts are missing.
-const restWithin = 5 * time.Second
+const partsTimeout = 5 * time.Second
 
 // layout holds everything except the text that determines a message's rows.
 type layout struct {
 	width, foldedRows int
 	style             tcell.Style
 	search            string // text to highlight
-	isOpen            bool
-	lacksRest         bool   // the message's last parts have not arrived
+	expanded          bool
+	incomplete        bool   // the message's last parts have not arrived
 	number            uint64 // sequence number shown before the text; 0: none
 }
 
 // cachedLayout holds the rows of a long message. Layout is slow, and each key press needs the rows several times.
-type laidOut struct {
+type cachedLayout struct {
 	layout
 	seq     uint64   // the message's first record
 	text    string   // displayed text of that record
@@ -36,12 +36,12 @@ type laidOut struct {
 
 // layOut returns the rows of a message. For a multipart message, text is that of the first part.
 func (a *app) layOut(r *state.Room, l state.Line, text string, how layout) [][]cell {
-	how.lacksRest = a.st.Now.Sub(l.At()) >= restWithin && r.LacksRest(l)
+	how.incomplete = a.st.Now.Sub(l.At()) >= partsTimeout && r.LacksRest(l)
 	var parts []string
 	for _, part := range r.Parts(l) {
 		parts = append(parts, part.Content)
 	}
-	if len(parts) < 2 && !how.lacksRest {
+	if len(parts) < 2 && !how.incomplete {
 		return a.layOutText(l, text, how)
 	}
 	if !state.IsConversation(r.Name) && slices.ContainsFunc(r.ForYou, func(m state.Line) bool { return m.Seq == l.Seq }) {
@@ -55,13 +55,13 @@ func (a *app) layOut(r *state.Room, l state.Line, text string, how layout) [][]c
 	}
 	_, whole, _ := a.lineText(r.Whole(l))
 	rows := a.layOutText(l, whole, how)
-	a.longRows = append(a.longRows, laidOut{how, l.Seq, text, parts, rows, true})
+	a.longRows = append(a.longRows, cachedLayout{how, l.Seq, text, parts, rows, true})
 	return rows
 }
 
 // pruneLayoutCache drops the cached layouts that were not used since the previous call.
-func (a *app) forgetRows() {
-	a.longRows = slices.DeleteFunc(a.longRows, func(one laidOut) bool { return !one.isDrawn })
+func (a *app) pruneLayoutCache() {
+	a.longRows = slices.DeleteFunc(a.longRows, func(one cachedLayout) bool { return !one.isDrawn })
 	for i := range a.longRows {
 		a.longRows[i].isDrawn = false
 	}
@@ -70,7 +70,7 @@ func (a *app) forgetRows() {
 // layOutText returns the rows of a text. For a failed message, the last line of text is the reason.
 func (a *app) layOutText(l state.Line, text string, how layout) (rows [][]cell) {
 	left, reason := "", ""
-	if !how.isOpen && !a.finds(text) {
+	if !how.expanded && !a.matchesSearch(text) {
 		said := text
 		if l.Reason != "" {
 			at := strings.LastIndexByte(text, '\n')
@@ -91,7 +91,7 @@ func (a *app) layOutText(l state.Line, text string, how layout) (rows [][]cell) 
 	if left != "" {
 		rows = append(rows, plainCells(left, a.theme.dim))
 	}
-	if how.lacksRest {
+	if how.incomplete {
 		rows = append(rows, plainCells("… the rest has not come", a.theme.dim))
 	}
 	if left != "" && reason != "" {

@@ -18,7 +18,7 @@ import (
 // separate fact in the user's personal room, until one of the user's clients displays the room again.
 
 // undoReadWindow is how long a second readAll undoes the first even if new messages have arrived.
-const undoReadWithin = 30 * time.Second
+const undoReadWindow = 30 * time.Second
 
 // allRead is the undo information for readAll.
 type allRead struct {
@@ -28,7 +28,7 @@ type allRead struct {
 
 // LeaveUnread marks rooms as unread on all of the user's clients.
 func (a *app) LeaveUnread(marks comms.Marks) {
-	a.choose(0)
+	a.selectMessage(0)
 	var facts []comms.Fact
 	for room, mark := range marks {
 		a.st = a.st.LeaveUnread(room, mark)
@@ -43,11 +43,11 @@ func (a *app) shareUnread(facts []comms.Fact) {
 		a.st = a.st.WithFact(fact)
 	}
 	s := a.session
-	if !a.st.Personal.Known || s == nil || len(facts) == 0 || a.reads.alone {
+	if !a.st.Personal.Known || s == nil || len(facts) == 0 || a.reads.unreadUnsupported {
 		return // a guest has no other clients
 	}
 	a.effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, missedWithin)
+		ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
 		defer cancel()
 		var err error
 		for i := 0; i < len(facts) && err == nil; i++ {
@@ -55,7 +55,7 @@ func (a *app) shareUnread(facts []comms.Fact) {
 		}
 		return func() {
 			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
-				a.reads.alone = true
+				a.reads.unreadUnsupported = true
 				a.Say("your other computers do not show it as unread: the cluster runs an earlier version of px")
 			}
 		}
@@ -63,14 +63,14 @@ func (a *app) shareUnread(facts []comms.Fact) {
 }
 
 // handleUnreadFact applies a fact that sets or clears a room's unread mark.
-func (a *app) takeUnread(fact comms.Fact) {
+func (a *app) handleUnreadFact(fact comms.Fact) {
 	room, is := strings.CutPrefix(fact.Key, comms.FactUnread)
 	if !is || a.st.Room(room) == nil {
 		return
 	}
 	if fact.Value == "" { // another client has displayed the room
 		a.st = a.st.Update(room, func(r *state.Room) { r.LeftUnread = false })
-		a.st = a.st.ReadElsewhere(comms.Marks{room: a.reads.told[room]})
+		a.st = a.st.ReadElsewhere(comms.Marks{room: a.reads.shared[room]})
 	} else if marks, err := comms.ParseMarks(room + ":" + fact.Value); err == nil {
 		a.st = a.st.LeaveUnread(room, marks[room])
 	}
@@ -93,10 +93,10 @@ func endsUnread(st state.State) bool {
 // previous call.
 func (a *app) readAll() {
 	news, now := a.st.News(), a.opts.Now()
-	if last := a.allRead; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWithin) {
+	if last := a.allRead; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWindow) {
 		a.allRead = allRead{}
 		a.LeaveUnread(last.before)
-		a.Say("unread again: %s", a.someRooms(last.before))
+		a.Say("unread again: %s", a.summarizeRooms(last.before))
 		return
 	}
 	if len(news) == 0 {
@@ -112,11 +112,11 @@ func (a *app) readAll() {
 		}
 	}
 	a.shareUnread(facts)
-	a.Say("marked as read: %s%s", a.someRooms(news), a.hint("; ", "read-all", "undoes that"))
+	a.Say("marked as read: %s%s", a.summarizeRooms(news), a.hint("; ", "read-all", "undoes that"))
 }
 
 // summarizeRooms lists the rooms' names. For five or more, it names three and counts the rest.
-func (a *app) someRooms(marks comms.Marks) string {
+func (a *app) summarizeRooms(marks comms.Marks) string {
 	var names []string
 	for _, room := range slices.Sorted(maps.Keys(marks)) {
 		names = append(names, a.st.Label(room))

@@ -46,7 +46,7 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 	for name, move := range map[string]func(a *app){
 		"to the message above":   func(a *app) { a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift)) },
 		"below the newest":       func(a *app) { a.input(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift)) },
-		"to the one clicked":     func(a *app) { a.choose(5) },
+		"to the one clicked":     func(a *app) { a.selectMessage(5) },
 		"to none, with the keys": func(a *app) { press(a, tcell.KeyEscape) },
 		"to another room":        func(a *app) { a.Open("go"); a.Open("general") },
 	} {

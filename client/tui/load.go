@@ -17,31 +17,31 @@ const (
 
 	// pageTimeout limits the request for a page that the user scrolled to. It is long, because on a slow network a
 	// retry would start from scratch.
-	pageWithin = 30 * time.Second
+	pageTimeout = 30 * time.Second
 
 	// backgroundTimeout limits requests that the user is not waiting for. It is long enough to outlast most outages.
-	missedWithin = time.Hour
+	backgroundTimeout = time.Hour
 
 	// holeRetryDelay separates two requests for the same hole, since a server may return an empty page.
-	holeAgain = 200 * time.Millisecond
+	holeRetryDelay = 200 * time.Millisecond
 
 	// refusedRetryDelay replaces holeRetryDelay after an error, since the store may hold an unreadable record.
-	refusedAgain = 30 * time.Second
+	refusedRetryDelay = 30 * time.Second
 )
 
 // loadPage fetches a page of history and merges it into the state. It calls then on both success and failure.
-func (a *app) loadPage(q comms.History, within time.Duration, then func(err error)) {
+func (a *app) loadPage(q comms.History, timeout time.Duration, then func(err error)) {
 	s := a.session
 	q.Brief = true
 	a.effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, within)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		p, err := s.History(ctx, q)
 		return func() {
 			if err != nil {
-				a.sayWhy(err)
+				a.showError(err)
 			} else {
-				a.takePage(q.Room, p)
+				a.mergePage(q.Room, p)
 			}
 			then(err)
 		}
@@ -49,7 +49,7 @@ func (a *app) loadPage(q comms.History, within time.Duration, then func(err erro
 }
 
 // mergePage merges a page of history, unless the user is no longer in the room.
-func (a *app) takePage(room string, p comms.HistoryPage) (taken bool) {
+func (a *app) mergePage(room string, p comms.HistoryPage) (taken bool) {
 	r := a.st.Room(room)
 	if taken = r != nil && r.Joined; taken {
 		a.st = a.st.WithHistory(room, p)
@@ -63,7 +63,7 @@ func (a *app) loadMissed(name string, before uint64, limit int) {
 	// Do not fill holes meanwhile: a page from the middle of a hole would not reveal that the store has lost its
 	// newest records.
 	a.fillingHole[name] = true
-	a.loadPage(comms.History{Room: name, Before: before, Limit: limit}, missedWithin, func(error) {
+	a.loadPage(comms.History{Room: name, Before: before, Limit: limit}, backgroundTimeout, func(error) {
 		delete(a.fillingHole, name)
 		if a.session == nil {
 			return // the session has ended in the meantime
@@ -96,7 +96,7 @@ func (a *app) checkSent(room string, before uint64) {
 		return
 	}
 	a.effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, missedWithin)
+		ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
 		defer cancel()
 		var messages []comms.Record
 		for _, seq := range sent {
@@ -130,10 +130,10 @@ func (a *app) fillHole() {
 	// Load the newest part first. Include the record before the gap, which shows whether the store still has the
 	// loaded records.
 	from := max(gap.from-min(gap.from-1, 1), gap.to-min(gap.to-1, historyPage-1))
-	a.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, missedWithin, func(err error) {
-		pause := holeAgain
+	a.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, backgroundTimeout, func(err error) {
+		pause := holeRetryDelay
 		if err != nil {
-			pause = refusedAgain
+			pause = refusedRetryDelay
 		}
 		a.effects.after(pause, func() { delete(a.fillingHole, name) })
 	})
@@ -146,14 +146,14 @@ func (a *app) loadToFill() {
 	r := a.st.Current()
 	q := comms.History{Room: r.Name, Before: r.Oldest(), Limit: historyPage}
 	isCut := len(r.Lines)-r.Scroll <= a.drawn.lines && r.BeginsWithin()
-	if (a.drawn.hasSpace || isCut) && a.drawn.room == r.Name && !r.HasOldest() && q != a.drawn.filledBy && !a.fillingHole[r.Name] && !r.Loading && a.reaches(r.Name) {
+	if (a.drawn.hasSpace || isCut) && a.drawn.room == r.Name && !r.HasOldest() && q != a.drawn.filledBy && !a.fillingHole[r.Name] && !r.Loading && a.canQuery(r.Name) {
 		a.drawn.filledBy = q
 		a.loadScrolled(q)
 	}
 }
 
 // loadReplyTargets loads the messages to which visible messages reply, each only once.
-func (a *app) loadAnswered() {
+func (a *app) loadReplyTargets() {
 	r, s := a.st.Current(), a.session
 	if s == nil || !r.Joined || a.drawn.room != r.Name {
 		return
@@ -177,24 +177,24 @@ func (a *app) loadAnswered() {
 
 // reportCaughtUpAfter is how long records must have been missing for their arrival to be announced. Users do not
 // notice shorter gaps.
-const tellsWhole = 2 * time.Second
+const reportCaughtUpAfter = 2 * time.Second
 
 // gapStatus records since when a room has had missing records.
-type missing struct {
+type gapStatus struct {
 	room  string
 	since time.Time
 }
 
 // reportCaughtUp shows a notice when the active room becomes complete, if the status line has reported missing
 // records for long enough.
-func (a *app) tellWhole() {
+func (a *app) reportCaughtUp() {
 	r := a.st.Current()
 	_, _, hole := r.Hole()
-	switch was := a.missing; {
+	switch was := a.gapStatus; {
 	case hole && len(r.Lines) > 0 && was.room != r.Name:
-		a.missing = missing{r.Name, a.st.Now}
+		a.gapStatus = gapStatus{r.Name, a.st.Now}
 	case !hole && was.room != "" && was.room == r.Name:
-		if a.missing = (missing{}); a.st.Now.Sub(was.since) >= tellsWhole {
+		if a.gapStatus = (gapStatus{}); a.st.Now.Sub(was.since) >= reportCaughtUpAfter {
 			a.Say("nothing is missing any more")
 		}
 	}
@@ -205,11 +205,11 @@ type seqRange struct{ from, to uint64 }
 
 // loadScrolled loads a page that the user has scrolled to, one at a time.
 func (a *app) loadScrolled(q comms.History) {
-	if !a.reaches(q.Room) || a.st.Room(q.Room).Loading {
+	if !a.canQuery(q.Room) || a.st.Room(q.Room).Loading {
 		return
 	}
 	a.st = a.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadingSince = true, a.st.Now })
-	a.loadPage(q, pageWithin, func(err error) {
+	a.loadPage(q, pageTimeout, func(err error) {
 		if a.st.Room(q.Room) == nil {
 			return // the user has been removed from the room
 		}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	connectTime = 2 * time.Second // per router, before the user is told that none responds
-	claimTime   = 5 * time.Second
-	retryLogin  = connectTime / 4 // after an error such as a TLS mismatch
+	connectTimeout  = 2 * time.Second // per router, before the user is told that none responds
+	registerTimeout = 5 * time.Second
+	loginRetryDelay = connectTimeout / 4 // after an error such as a TLS mismatch
 )
 
 // loginAttempt is the state of the current or most recent login.
@@ -24,12 +24,12 @@ type loginAttempt struct {
 	number int                // attempt counter; results of earlier attempts are dropped
 	cancel context.CancelFunc // nil before the first attempt
 
-	visit    *lastVisit         // a remote user's saved state; nil for guests and local users
-	newName  bool               // the first login has just registered the name, so the personal room does not exist yet
-	news     string             // pending text for printAccountNotice; empty if none
-	welcomes bool               // printAccountNotice also prints the welcome text
-	listed   bool               // the room list request has finished or failed
-	knownKey ed25519.PrivateKey // the user's key for the cluster at Connect.Known; nil if none
+	remote        *remoteState       // a remote user's saved state; nil for guests and local users
+	newName       bool               // the first login has just registered the name, so the personal room does not exist yet
+	accountNotice string             // pending text for printAccountNotice; empty if none
+	showWelcome   bool               // printAccountNotice also prints the welcome text
+	listed        bool               // the room list request has finished or failed
+	knownKey      ed25519.PrivateKey // the user's key for the cluster at Connect.Known; nil if none
 }
 
 // abandon cancels the attempt and invalidates its result.
@@ -50,10 +50,10 @@ func (a *app) start(router, name string) {
 	a.st.Page, a.st.User = state.PageChat, name
 	a.openFirst()
 	a.logIn(router, name, true)
-	a.effects.after(connectTime, func() {
+	a.effects.after(connectTimeout, func() {
 		if a.session == nil {
 			a.st.Offline = "no server at " + router // the log has the reasons
-			a.lookBeside(router)
+			a.probeFallback(router)
 		}
 	})
 }
@@ -88,7 +88,7 @@ func (a *app) logInAs(router string, request loginRequest) {
 		return
 	}
 	a.login.abandon()
-	request.patience, request.logIn = a.opts.Patience, a.opts.LogIn
+	request.minTimeout, request.logIn = a.opts.Patience, a.opts.LogIn
 	number := a.login.number
 	ctx, cancel := context.WithCancel(a.effects.ctx)
 	a.login.cancel = cancel
@@ -98,19 +98,19 @@ func (a *app) logInAs(router string, request loginRequest) {
 	}
 	a.effects.Go(func() {
 		defer cancel()
-		result, err := enter(ctx, opts, request)
+		result, err := dialSession(ctx, opts, request)
 		wasFree := result.claimed && request.code == ""
-		var left *lastVisit
+		var left *remoteState
 		if err == nil && a.opts.Terminal != nil && result.session.Own() {
-			left = findVisit(ctx, result.session, wasFree)
+			left = loadRemoteState(ctx, result.session, wasFree)
 		}
 		delivered := a.effects.deliver(func() {
 			switch isCurrent := a.login.number == number; {
 			case isCurrent && err == nil:
-				a.login.visit = left
+				a.login.remote = left
 				a.login.newName = wasFree && !request.claim
 				a.loggedIn(result.session, routers, request.name)
-				a.tellOwnership(request, result)
+				a.reportAccountStatus(request, result)
 			case isCurrent:
 				a.loginFailed(err)
 			case err == nil:
@@ -129,13 +129,13 @@ func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 	a.st.Connect.Busy, a.st.Connect.Taken, a.st.Offline = false, "", ""
 	a.st.Connect.Name = state.NewInput(name) // drop the single-use code
 	a.login.listed = false
-	a.noteHowIn()
+	a.updateAccessInstructions()
 	a.st.LoggedIn, a.st.User, a.st.Since, a.st.HasNames = true, s.User(), a.opts.Now(), s.HasNames()
 	if s.Own() {
 		a.st = a.st.WithOwner(s.User())
 	}
 	if a.opts.Terminal != nil {
-		a.openVisit(name)
+		a.openRemoteState(name)
 	} else {
 		a.profileFor(s.Cluster(), routers, name)
 	}
@@ -143,7 +143,7 @@ func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 		a.st.Page = state.PageChat
 		a.openFirst()
 	}
-	a.enterPersonal()
+	a.joinPersonal()
 	for _, r := range a.st.Rooms {
 		if a.joinsAtLogin(r) {
 			a.join(r.Name)
@@ -154,23 +154,23 @@ func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 
 // openRemoteState restores a remote user's saved state, unless it is already open. Guests have none, because a guest
 // name may have belonged to another user before.
-func (a *app) openVisit(name string) {
+func (a *app) openRemoteState(name string) {
 	switch {
-	case a.login.visit == nil:
+	case a.login.remote == nil:
 		a.leaveProfile() //nolint:errcheck // it shows its own errors
-	case a.disk.name != name+"@":
+	case a.persist.name != name+"@":
 		active := a.st.Active
 		a.openProfileOf("", name)
 		if a.st.Page == state.PageChat { // a guest has just registered
 			a.st.Active = cmp.Or(a.st.Active, active)
 			a.openFirst()
 		}
-		config, err := profile.ParseConfig(a.disk.kept.Settings)
-		if a.follow(config); err != nil {
+		config, err := profile.ParseConfig(a.persist.lastSaved.Settings)
+		if a.applyConfig(config); err != nil {
 			a.Say("%v", err)
 		}
 	}
-	a.disk.refused = ""
+	a.persist.refused = ""
 }
 
 // profileFor opens the profile that a user has at a cluster, unless it is open already.
@@ -186,16 +186,16 @@ func (a *app) profileFor(cluster string, routers []string, name string) {
 		a.opts.Logger.Warn("keep the name", "err", err)
 	}
 	place := profile.Place(name, routers, cluster)
-	replaced := a.disk.name != name+"@"+place
+	replaced := a.persist.name != name+"@"+place
 	if replaced {
 		a.st.Notice = oneLine(a.opts.Warning) // discard notices about the previous profile
 		a.openProfileOf(place, name)
 	}
-	a.disk.refused = ""
-	if a.disk.profile != nil && a.disk.profile.Belong(cluster) {
-		a.disk.savedText = "" // force a save, to record the cluster
+	a.persist.refused = ""
+	if a.persist.profile != nil && a.persist.profile.Belong(cluster) {
+		a.persist.savedText = "" // force a save, to record the cluster
 	}
-	if err := profile.SetPlace(place, routers, cluster); err != nil && a.disk.blocked == nil { // otherwise a more serious error is already shown
+	if err := profile.SetPlace(place, routers, cluster); err != nil && a.persist.blocked == nil { // otherwise a more serious error is already shown
 		a.Say("%v", err)
 	}
 	if replaced && a.st.Page == state.PageChat {
@@ -231,7 +231,7 @@ func (a *app) openFirst() {
 	a.st.Active = ""
 	if r := a.st.Room(room); a.opts.Room == "" && r != nil && r.Parted {
 		a.st = a.st.Open(room)
-		a.left(room)
+		a.handleLeft(room)
 	} else {
 		a.openRoom(room)
 	}

@@ -226,8 +226,8 @@ func BenchmarkLongPaste(b *testing.B) {
 		a.edit(func(in state.Input) state.Input { return in.Set("") })
 	})
 	b.Run("open", func(b *testing.B) {
-		a.choose(5)
-		a.openChosen()
+		a.selectMessage(5)
+		a.expandSelected()
 		for b.Loop() {
 			a.scrollRows(-1)
 			a.draw()

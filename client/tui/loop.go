@@ -28,7 +28,7 @@ func (a *app) run(ctx context.Context) error {
 	frame := time.NewTimer(0) // fires when the next frame is due
 	defer frame.Stop()
 	framePlanned, inTurn := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.takeTurn
-	for !a.ends() {
+	for !a.shouldQuit() {
 		byOthers := false
 		select {
 		case <-ctx.Done():
@@ -49,7 +49,7 @@ func (a *app) run(ctx context.Context) error {
 			byOthers = a.opts.Terminal != nil && a.opts.Now().Sub(a.attention.keyAt) > time.Second // right after a key, the user may be waiting for the event
 		case <-a.continued: // stopped externally; other programs may have written to the terminal
 			if !a.editor.open {
-				a.leaveTerminal(func() {})
+				a.releaseTerminal(func() {})
 			}
 		case result := <-a.effects.results:
 			result()
@@ -70,7 +70,7 @@ func (a *app) run(ctx context.Context) error {
 			a.st.Now = a.opts.Now()
 			if !a.editor.open {
 				a.draw()
-				a.noteFrame()
+				a.recordFrame()
 			}
 			if inTurn {
 				a.opts.Terminal.endTurn()
@@ -102,25 +102,25 @@ func (a *app) afterDraw() {
 	a.setEscapeDelay()
 	a.fillHole()
 	a.loadToFill()
-	a.loadAnswered()
-	a.askRole()
-	a.tellWhole()
+	a.loadReplyTargets()
+	a.fetchRole()
+	a.reportCaughtUp()
 	a.shareRead()
 	a.requestReceipt()
 	a.save(false) //nolint:errcheck // it shows its own errors
-	a.storeVisit()
+	a.storeRemoteState()
 }
 
 // requestTimeout limits a request for which the user is waiting.
-const answerWithin = 5 * time.Second
+const requestTimeout = 5 * time.Second
 
 // effects runs blocking work (requests, timers, the editor) in goroutines, so that the UI goroutine never blocks.
 // Each returns a function for the UI goroutine to run.
 type effects struct {
 	sync.WaitGroup
-	ctx      context.Context // cancels the goroutines
-	results  chan func()     // unbuffered, because a buffered result that never ran would leak its session
-	patience time.Duration   // Options.Patience
+	ctx        context.Context // cancels the goroutines
+	results    chan func()     // unbuffered, because a buffered result that never ran would leak its session
+	minTimeout time.Duration   // Options.Patience
 }
 
 // start runs wait in a new goroutine, and its result in the UI goroutine.
@@ -129,14 +129,14 @@ func (e *effects) start(wait func(ctx context.Context) (then func())) {
 }
 
 // request is like start, with requestTimeout.
-func (e *effects) ask(question func(ctx context.Context) (then func())) {
-	e.askWithin(answerWithin, question)
+func (e *effects) request(question func(ctx context.Context) (then func())) {
+	e.requestWithTimeout(requestTimeout, question)
 }
 
 // requestWithTimeout is like start, with the given timeout or minTimeout, whichever is longer.
-func (e *effects) askWithin(within time.Duration, question func(ctx context.Context) (then func())) {
+func (e *effects) requestWithTimeout(timeout time.Duration, question func(ctx context.Context) (then func())) {
 	e.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, max(e.patience, within))
+		ctx, cancel := context.WithTimeout(ctx, max(e.minTimeout, timeout))
 		defer cancel()
 		return question(ctx)
 	})

@@ -62,12 +62,12 @@ func (a *app) drawMatches(w, bottom int) {
 		a.put(1, bottom-1, w-2, a.theme.warn, text)
 	}
 	fit := max(1, height/l.rows)
-	first := max(0, min(s.chosen-fit+1, len(found)-fit))
+	first := max(0, min(s.selected-fit+1, len(found)-fit))
 	for i, match := range found[first:min(first+fit, len(found))] {
-		if first+i == s.chosen {
+		if first+i == s.selected {
 			s.drawn = match
 		}
-		a.drawMatch(match, l, top+i*l.rows, first+i == s.chosen)
+		a.drawMatch(match, l, top+i*l.rows, first+i == s.selected)
 	}
 }
 
@@ -147,7 +147,7 @@ func yourRooms(n int) string {
 func (a *app) searchText() string {
 	m := a.search.matches
 	back, count := m.Back(), fmt.Sprintf("%d found", len(m.Found))
-	failed, why := m.Failed()
+	failed, reason := m.Failed()
 	switch n := len(m.Found); {
 	case n == 0:
 		count = "nothing found"
@@ -171,7 +171,7 @@ func (a *app) searchText() string {
 	case m.stop != nil:
 		count += " …"
 	case len(failed) > 0 && m.scope == inRoom:
-		count += " · " + why
+		count += " · " + reason
 	}
 	return count
 }
@@ -196,7 +196,7 @@ func (a *app) searchHint(width int) string {
 // unsearchedText lists, in at most width columns, the rooms in which a multi-room search failed. It returns "" if
 // there are none.
 func (a *app) unsearchedText(width int) string {
-	failed, why := a.search.matches.Failed()
+	failed, reason := a.search.matches.Failed()
 	if len(failed) == 0 || a.search.matches.scope == inRoom {
 		return ""
 	}
@@ -208,7 +208,7 @@ func (a *app) unsearchedText(width int) string {
 		}
 		text = longer
 	}
-	if all := text + " (" + why + ")"; textWidth(all) <= width {
+	if all := text + " (" + reason + ")"; textWidth(all) <= width {
 		return all
 	}
 	return text

@@ -19,7 +19,7 @@ func shortNames(names []string, width int) map[string]string {
 	}
 	for _, same := range alike {
 		if len(same) > 1 {
-			tellApart(same, width, shown)
+			disambiguate(same, width, shown)
 		}
 	}
 	return shown
@@ -27,7 +27,7 @@ func shortNames(names []string, width int) map[string]string {
 
 // disambiguate stores distinct short forms of names in shown. If cutting the middle does not separate them, it drops
 // their common prefix.
-func tellApart(names []string, width int, shown map[string]string) {
+func disambiguate(names []string, width int, shown map[string]string) {
 	differ := func(cut func(name string) string) bool {
 		looks := map[string]bool{}
 		for _, name := range names {
@@ -41,7 +41,7 @@ func tellApart(names []string, width int, shown map[string]string) {
 			return
 		}
 	}
-	common := commonStart(names)
+	common := commonPrefixLen(names)
 	differ(func(name string) string { return "…" + shorten(name[min(common, len(name)):], width-1) })
 }
 
@@ -64,7 +64,7 @@ func cutMiddle(text string, head, tail int) string {
 }
 
 // commonPrefixLen returns the length of the texts' common prefix in bytes.
-func commonStart(texts []string) int {
+func commonPrefixLen(texts []string) int {
 	first := slices.Min(texts)
 	last := slices.Max(texts) // all other texts sort between first and last
 	n := 0

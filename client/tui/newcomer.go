@@ -26,15 +26,15 @@ func Revocation(user, idOrCode string) comms.ChangeName {
 
 // listInvitations runs /newcomer list.
 func (a *app) listInvitations() bool {
-	if !a.hasOwnName() {
+	if !a.requireAccount() {
 		return false
 	}
 	s, active := a.session, a.st.Active
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		list, err := s.Invitations(ctx)
-		return a.orWhy(err, func() {
+		return a.orShowError(err, func() {
 			if len(list) == 0 {
-				a.tellIn(active, "No invitations are open.")
+				a.printIn(active, "No invitations are open.")
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
@@ -42,12 +42,12 @@ func (a *app) listInvitations() bool {
 				if i.Suspended != "" {
 					line += ", suspended: " + i.Suspended
 				}
-				a.tellIn(active, oneLine(line))
+				a.printIn(active, oneLine(line))
 			}
 			if len(list) > maxInvitationsShown {
-				a.tellIn(active, fmt.Sprintf("These are the newest of %d; px people invite list prints all.", len(list)))
+				a.printIn(active, fmt.Sprintf("These are the newest of %d; px people invite list prints all.", len(list)))
 			}
-			a.tellIn(active, "/newcomer revoke ID revokes an invitation.")
+			a.printIn(active, "/newcomer revoke ID revokes an invitation.")
 		})
 	})
 	return true
@@ -55,11 +55,11 @@ func (a *app) listInvitations() bool {
 
 // revokeInvitation runs /newcomer revoke.
 func (a *app) revokeInvitation(idOrCode string) bool {
-	if !a.hasOwnName() {
+	if !a.requireAccount() {
 		return false
 	}
 	s := a.session
-	a.tellAnswer(func(ctx context.Context) (string, error) {
+	a.printResult(func(ctx context.Context) (string, error) {
 		return "The invitation is revoked.", s.ChangeName(ctx, Revocation(s.User(), idOrCode))
 	})
 	return true

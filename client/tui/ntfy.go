@@ -22,18 +22,18 @@ func (a *app) isAway() bool {
 // Phone runs /phone, which sends push notifications to the URL of an ntfy topic. "off" disables them, and "" prints
 // the current setting.
 func (a *app) Phone(args string) bool {
-	if !a.hasOwnName() {
+	if !a.requireAccount() {
 		return false
 	}
 	s := a.session
 	if args == "" {
 		failure := a.pushFailure
-		a.tellAnswer(func(ctx context.Context) (string, error) {
+		a.printResult(func(ctx context.Context) (string, error) {
 			phone, err := s.Phone(ctx)
 			if failure != "" {
-				return aboutPhone(phone) + " " + pushFailureText(failure), err
+				return describePush(phone) + " " + pushFailureText(failure), err
 			}
-			return aboutPhone(phone), err
+			return describePush(phone), err
 		})
 		return true
 	}
@@ -47,17 +47,17 @@ func (a *app) Phone(args string) bool {
 		return a.refuse("%v", err)
 	}
 	a.pushFailure = ""
-	a.tellAnswer(func(ctx context.Context) (string, error) {
+	a.printResult(func(ctx context.Context) (string, error) {
 		if phone.URL == "" {
 			return "Your phone hears nothing any more.", s.SetPhone(ctx, phone)
 		}
-		return aboutPhone(phone) + " A first notice is on its way there: if it does not come, the address is wrong.", s.SetPhone(ctx, phone)
+		return describePush(phone) + " A first notice is on its way there: if it does not come, the address is wrong.", s.SetPhone(ctx, phone)
 	})
 	return true
 }
 
-// notePushFailure tells the user once that push notifications fail, if the event reports that.
-func (a *app) notePushFailure(told client.FactTold) {
+// handlePushFailure tells the user once that push notifications fail, if the event reports that.
+func (a *app) handlePushFailure(told client.FactTold) {
 	if told.Fact.Key != comms.FactPushFailure || told.Fact.Value == a.pushFailure {
 		return
 	}
@@ -74,7 +74,7 @@ func (a *app) notePushFailure(told client.FactTold) {
 func pushFailureText(failure string) string { return "Your " + oneLine(failure) + "." }
 
 // describePush describes the user's push notification setting, or how to enable it.
-func aboutPhone(phone comms.Phone) string {
+func describePush(phone comms.Phone) string {
 	switch phone = phone.Redacted(); {
 	case phone.URL == "":
 		topic := "ntfy.sh/" + comms.NewHookSecret()

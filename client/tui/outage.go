@@ -33,11 +33,11 @@ func (o *Outage) Note(e client.Event) {
 		delete(o.unserved, e.Room)
 	case client.RoomLink:
 		delete(o.unserved, e.Room)
-		if why := unservedWhy(e); why != "" {
+		if reason := unservedReason(e); reason != "" {
 			if o.unserved == nil {
 				o.unserved = map[string]string{}
 			}
-			o.unserved[e.Room] = why
+			o.unserved[e.Room] = reason
 		}
 	default:
 		return
@@ -51,7 +51,7 @@ func (o *Outage) Note(e client.Event) {
 
 // unservedReason returns why no shard serves a room, or "" if one does. It also returns "" while the session keeps
 // rejoining because of an unreadable record, which would otherwise be reported at every join.
-func unservedWhy(link client.RoomLink) string {
+func unservedReason(link client.RoomLink) string {
 	var refused *client.RefusedError
 	switch errors.As(link.Err, &refused); {
 	case link.State != client.LinkReconnecting, refused != nil && refused.Code == comms.CodeUnreadable:
@@ -69,11 +69,11 @@ func (o *Outage) Lines() (lines []string) {
 	}
 	rooms := map[string][]string{}
 	for _, room := range slices.Sorted(maps.Keys(o.unserved)) {
-		why := o.unserved[room]
-		rooms[why] = append(rooms[why], "#"+room)
+		reason := o.unserved[room]
+		rooms[reason] = append(rooms[reason], "#"+room)
 	}
-	for _, why := range slices.Sorted(maps.Keys(rooms)) {
-		lines = append(lines, strings.Join(rooms[why], ", ")+": "+why)
+	for _, reason := range slices.Sorted(maps.Keys(rooms)) {
+		lines = append(lines, strings.Join(rooms[reason], ", ")+": "+reason)
 	}
 	return lines
 }

@@ -14,16 +14,16 @@ import (
 
 // reportAccountStatus tells the user after a login whether the name is registered to them, if that is new
 // information. A guest is offered registration once.
-func (a *app) tellOwnership(request loginRequest, result loginResult) {
+func (a *app) reportAccountStatus(request loginRequest, result loginResult) {
 	name, isGuest := request.name, !result.session.Own()
 	news := ""
 	switch {
 	case request.code != "" && result.claimed:
 		news = "you are " + name + " on this computer, too"
 	case result.claimed:
-		news, a.login.welcomes = name+" is your name from now on: nobody else can use it. If you have mistyped it, /unclaim gives it back.", !request.claim
+		news, a.login.showWelcome = name+" is your name from now on: nobody else can use it. If you have mistyped it, /unclaim gives it back.", !request.claim
 	case name == "":
-		news, a.login.welcomes = guestNews(a.st.User), true
+		news, a.login.showWelcome = guestNotice(a.st.User), true
 	case request.claim && result.claimErr != nil:
 		a.Say("%v", result.claimErr)
 	case request.claim && isGuest:
@@ -31,34 +31,34 @@ func (a *app) tellOwnership(request loginRequest, result loginResult) {
 	case isGuest && result.claimErr == nil && result.session.HasNames() && !a.st.Asked:
 		news = "Shall " + name + " be your name alone? /claim makes it so. Bots and scripts on other computers that use the name are refused then."
 	case isGuest && result.claimErr != nil:
-		a.login.news, a.login.welcomes = name+" is not your own name: "+result.claimErr.Error(), a.disk.profile == nil // without a local profile, treat it as a first login
-		a.tellNews()
+		a.login.accountNotice, a.login.showWelcome = name+" is not your own name: "+result.claimErr.Error(), a.persist.profile == nil // without a local profile, treat it as a first login
+		a.printAccountNotice()
 		return // registration may succeed next time, so leave Asked unset
 	default:
 		return
 	}
-	a.login.news = news
+	a.login.accountNotice = news
 	a.st.Asked = a.st.Asked || name != ""
-	a.tellNews()
+	a.printAccountNotice()
 }
 
 // printAccountNotice prints the pending account notice once the active room is joined; any earlier, it would appear
 // above the room's history. For a new user it waits for the room list too, and adds the welcome text.
-func (a *app) tellNews() {
-	if a.login.news == "" || !a.st.Current().Joined || a.login.welcomes && !a.login.listed {
+func (a *app) printAccountNotice() {
+	if a.login.accountNotice == "" || !a.st.Current().Joined || a.login.showWelcome && !a.login.listed {
 		return
 	}
-	lines := []string{a.login.news}
+	lines := []string{a.login.accountNotice}
 	switch {
-	case a.login.welcomes && a.opts.Demo != nil:
+	case a.login.showWelcome && a.opts.Demo != nil:
 		lines = a.opts.Demo.welcome()
-	case a.login.welcomes:
+	case a.login.showWelcome:
 		lines = append(lines, a.welcome()...)
 	}
 	for _, line := range lines {
 		a.Tell(line)
 	}
-	a.login.news, a.login.welcomes = "", false
+	a.login.accountNotice, a.login.showWelcome = "", false
 }
 
 // noConnection is the notice for a command that needs a session when there is none.
@@ -97,21 +97,21 @@ func (a *app) Unclaim() {
 	}
 	routers, _ := client.ParseRouters(a.st.Connect.Router.String()) //nolint:errcheck // already parsed at login
 	keys := a.attention.keys
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		var err error
 		if a.opts.Terminal != nil {
 			err = s.Unclaim(ctx)
 		} else {
 			err = profile.Unclaim(ctx, s, routers)
 		}
-		return a.orWhy(err, func() {
+		return a.orShowError(err, func() {
 			if a.session != s {
 				return // the session has ended in the meantime
 			}
-			a.disk.visit = nil // the name's saved state is being deleted
+			a.persist.remote = nil // the name's saved state is being deleted
 			a.Connect("")
 			a.dropKeys = a.attention.keys != keys // otherwise text being typed would become the next name
-			a.disk.refused = a.disk.name
+			a.persist.refused = a.persist.name
 			a.closeProfile()
 			a.st.Connect.Name = state.Input{}
 			a.st.Notice = name + " is free again. Which name will you use?"
@@ -121,7 +121,7 @@ func (a *app) Unclaim() {
 
 // ForgetMe asks the operators to delete the user's account and messages. "no" withdraws the request.
 func (a *app) ForgetMe(args string) bool {
-	if !a.hasOwnName() {
+	if !a.requireAccount() {
 		return false
 	}
 	s, do, done := a.session, comms.LeaveName, "The operators see that you ask to be deleted, with all that you have said, for ever. Until somebody has done it, /forget-me no takes that back."
@@ -132,7 +132,7 @@ func (a *app) ForgetMe(args string) bool {
 	default:
 		return a.refuse("/forget-me asks the operators to delete you; /forget-me no takes that back")
 	}
-	a.tellAnswer(func(ctx context.Context) (string, error) {
+	a.printResult(func(ctx context.Context) (string, error) {
 		return done, s.ChangeName(ctx, comms.ChangeName{User: s.User(), Do: do})
 	})
 	return true
@@ -142,12 +142,12 @@ func (a *app) ForgetMe(args string) bool {
 // NAME" revokes one.
 func (a *app) Device(args string) bool {
 	s := a.session
-	if !a.hasOwnName() {
+	if !a.requireAccount() {
 		return false
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	start, st := a.entrance().withCode(s.User()), a.st
+	start, st := a.accessInfo().withCode(s.User()), a.st
 	var question func(context.Context) (text string, err error)
 	switch {
 	case args == "":
@@ -162,7 +162,7 @@ func (a *app) Device(args string) bool {
 	case args == "list":
 		question = func(ctx context.Context) (string, error) {
 			devices, err := s.Devices(ctx)
-			return "You log in as " + s.User() + " on " + deviceNames(devices) + ". " + hookNames(st, devices) + "/device remove NAME takes one off your name.", err
+			return "You log in as " + s.User() + " on " + deviceNames(devices) + ". " + webhookNames(st, devices) + "/device remove NAME takes one off your name.", err
 		}
 	case do == "remove" && device != "":
 		question = func(ctx context.Context) (string, error) {
@@ -172,12 +172,12 @@ func (a *app) Device(args string) bool {
 		a.Say("/device takes nothing, list, or remove and the name of a computer that is in the list")
 		return false
 	}
-	a.tellAnswer(question)
+	a.printResult(question)
 	return true
 }
 
 // requireAccount reports whether the user is logged in to an account. If not, it shows the reason.
-func (a *app) hasOwnName() bool {
+func (a *app) requireAccount() bool {
 	switch s := a.session; {
 	case s == nil:
 		a.Say(noConnection)
@@ -191,11 +191,11 @@ func (a *app) hasOwnName() bool {
 
 // Hook creates a webhook that posts to a room as the user, and prints its URL.
 func (a *app) Hook(room string) bool {
-	if !a.hasOwnName() {
+	if !a.requireAccount() {
 		return false
 	}
 	s, label := a.session, a.st.Label(room)
-	a.tellAnswer(func(ctx context.Context) (string, error) {
+	a.printResult(func(ctx context.Context) (string, error) {
 		hook, err := s.NewHook(ctx, s.User(), room, false)
 		return "What a tool posts to " + hook.Address + " appears in " + label + " as said by you. Show the address to nobody else; /device list has its hook, and /device remove takes it back.", err
 	})
@@ -204,11 +204,11 @@ func (a *app) Hook(room string) bool {
 
 // printResult runs a request in the background, and prints its result in the room that is active at the time of the
 // call.
-func (a *app) tellAnswer(question func(context.Context) (text string, err error)) {
+func (a *app) printResult(question func(context.Context) (text string, err error)) {
 	active := a.st.Active
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		text, err := question(ctx)
-		return a.orWhy(err, func() { a.tellIn(active, text) })
+		return a.orShowError(err, func() { a.printIn(active, text) })
 	})
 }
 
@@ -227,8 +227,8 @@ func (a *app) Newcomer(args string) bool {
 	case s == nil:
 		a.Say(noConnection)
 	default:
-		start := a.entrance().withCode(anyUser)
-		a.tellAnswer(func(ctx context.Context) (string, error) {
+		start := a.accessInfo().withCode(anyUser)
+		a.printResult(func(ctx context.Context) (string, error) {
 			code, err := s.NewInvitation(ctx, places)
 			if a.becameOperator(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
@@ -258,15 +258,15 @@ func deviceNames(devices []comms.Device) string {
 }
 
 // webhookNames returns a sentence that lists a user's webhooks and their rooms, or "" if there are none.
-func hookNames(st state.State, devices []comms.Device) string {
+func webhookNames(st state.State, devices []comms.Device) string {
 	var names []string
 	for _, d := range devices {
-		does := "speaks in"
+		description := "speaks in"
 		if d.Reads {
-			does = "reads"
+			description = "reads"
 		}
 		if d.Room != "" {
-			names = append(names, oneLine(d.Name)+" ("+does+" "+st.Label(d.Room)+")")
+			names = append(names, oneLine(d.Name)+" ("+description+" "+st.Label(d.Room)+")")
 		}
 	}
 	if len(names) == 0 {
@@ -277,7 +277,7 @@ func hookNames(st state.State, devices []comms.Device) string {
 
 // confirmKnownCluster handles the user's answer to the connect page's question whether the cluster is one that they
 // know under another address.
-func (a *app) isKnown(yes bool) {
+func (a *app) confirmKnownCluster(yes bool) {
 	page := &a.st.Connect
 	page.Known = ""
 	if !yes {

@@ -29,7 +29,7 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 	case tcell.KeyEnter:
 		a.st.Overlay = state.OverlayNone
 		if p.Chosen.Name != "" {
-			a.takeChoice(p.Chosen)
+			a.applyChoice(p.Chosen)
 		} else {
 			a.Say("%s", a.noMatch())
 		}
@@ -48,7 +48,7 @@ func (a *app) noMatch() string {
 }
 
 // applyChoice opens the room selected in the palette, or inserts the selected user or command into the draft.
-func (a *app) takeChoice(c state.Choice) {
+func (a *app) applyChoice(c state.Choice) {
 	switch {
 	case c.Room != "":
 		a.Open(c.Room)
@@ -97,7 +97,7 @@ func (a *app) drawPalette(w, bottom int) {
 func (a *app) drawChoice(c state.Choice, y, w, nameWidth int, chosen bool) {
 	style := a.theme.plain
 	if chosen {
-		style = a.theme.chosen
+		style = a.theme.selected
 	}
 	name := oneLine(c.Name)
 	shown := shorten(name, nameWidth)

@@ -56,7 +56,7 @@ func (a *app) pasteEnds() {
 	case a.st.Page == state.PageConnect:
 		a.insert(strings.Join(strings.Fields(forField(text)), ""))
 	case text == "":
-	case a.typedLine() != nil:
+	case a.queryInput() != nil:
 		a.insert(oneLine(forField(text)))
 	case a.paste.size > maxPaste:
 		a.Say("nothing of the paste was taken: it has %d KiB, and a message %d. Paste it in pieces, or a link to it", a.paste.size>>10, parts.MaxText>>10)

@@ -10,39 +10,39 @@ import (
 // This file supports phones and tablets, whose keyboards lack Alt and often other special keys.
 
 // mobileWidth is the window width below which an SSH user is assumed to be on a phone.
-const phoneWidth = 60
+const mobileWidth = 60
 
 // isMobile reports whether the user seems to be on a phone, where taps work regardless of the mouse setting.
-func (a *app) isOnPhone() bool {
+func (a *app) isMobile() bool {
 	w, _ := a.screen.Size()
-	return a.opts.Terminal != nil && w < phoneWidth
+	return a.opts.Terminal != nil && w < mobileWidth
 }
 
 // altPrefixTimeout is how long after Esc the next key is treated as pressed with Alt.
-const altWithin = 2 * time.Second
+const altPrefixTimeout = 2 * time.Second
 
 // typingWindow is how soon after an Esc-prefixed key another character shows that the user is typing text.
-const typesOnWithin = 300 * time.Millisecond
+const typingWindow = 300 * time.Millisecond
 
 // altPrefix is the state for entering Alt as Esc followed by a key.
-type alt struct {
+type altPrefix struct {
 	taken     rune // the last character that was treated as pressed with Alt
 	takenAt   time.Time
-	from      place     // the viewport before that key
+	from      viewport  // the viewport before that key
 	since     time.Time // when Esc was pressed as a prefix; zero if it was not
 	hadNotice bool      // the current key has dismissed a notice
 }
 
 // waitsForAlt reports whether the next key is treated as pressed with Alt.
 func (a *app) waitsForAlt() bool {
-	return !a.alt.since.IsZero() && a.opts.Now().Sub(a.alt.since) < altWithin
+	return !a.alt.since.IsZero() && a.opts.Now().Sub(a.alt.since) < altPrefixTimeout
 }
 
 // escape ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
 // prefix for the next key.
 func (a *app) escape() {
-	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.searches()
-	a.letGo()
+	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.searchActive()
+	a.clearSelection()
 	a.endSearch()
 	if !closes {
 		a.alt.since = a.opts.Now()
@@ -64,7 +64,7 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 			return e, true
 		}
 		if keyName(e) == "" {
-			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.placeShown()
+			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.currentViewport()
 		}
 		return with, true
 	}
@@ -72,8 +72,8 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 
 // undoAltPrefix handles a character that arrives right after an Esc-prefixed one, which means that Esc was pressed
 // out of habit. It restores the previous viewport and inserts the first character as text.
-func (a *app) typesOn() {
-	if a.opts.Now().Sub(a.alt.takenAt) < typesOnWithin {
+func (a *app) undoAltPrefix() {
+	if a.opts.Now().Sub(a.alt.takenAt) < typingWindow {
 		a.returnTo(a.alt.from)
 		a.insert(string(a.alt.taken))
 	}

@@ -27,7 +27,7 @@ func TestEscAndAKey(t *testing.T) {
 		"a command":                 {nil, 0, "/msg bob a secret", "/msg bob a secret", state.OverlayNone},
 		"too late":                  {nil, 2 * time.Second, "k", "k", state.OverlayNone},
 		"Esc once more":             {nil, 0, "\x1bk", "k", state.OverlayNone},
-		"it ends a choice":          {func(a *app) { a.choose(1) }, 0, "k", "k", state.OverlayNone},
+		"it ends a choice":          {func(a *app) { a.selectMessage(1) }, 0, "k", "k", state.OverlayNone},
 		"it ends the search":        {func(a *app) { a.st.Search = "joins" }, 0, "k", "k", state.OverlayNone},
 		"it removes a notice":       {func(a *app) { a.Say("no") }, 0, "k", "k", state.OverlayNone},
 		"it closes the palette":     {func(a *app) { a.openPalette() }, 0, "k", "k", state.OverlayNone},
@@ -54,7 +54,7 @@ func TestEscAndAKey(t *testing.T) {
 // TestATextAfterEscIsSaidWhereItWasBegun: its first letter would else open another room, as with Alt. Who means Alt looks
 // at that room before writing there.
 func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
-	for wait, want := range map[time.Duration]string{typesOnWithin / 2: "general: are you there?", typesOnWithin: "go: re you there?"} {
+	for wait, want := range map[time.Duration]string{typingWindow / 2: "general: are you there?", typingWindow: "go: re you there?"} {
 		a, s := showing(t, 44, 22, chat())
 		defer s.Fini()
 		now := noon
@@ -68,7 +68,7 @@ func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
 		}
 		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set("") })
 		press(a, tcell.KeyEscape)
-		if a.typed("/ban eve"); wait < typesOnWithin && a.st.Current().Draft.String() != "/ban eve" {
+		if a.typed("/ban eve"); wait < typingWindow && a.st.Current().Draft.String() != "/ban eve" {
 			t.Errorf("a command becomes %q", a.st.Current().Draft.String())
 		}
 	}
@@ -86,7 +86,7 @@ func TestTheLowestLineCanBeTapped(t *testing.T) {
 		"1 unread":    {80, nil, func(a *app) bool { return a.st.Active == "go" }},
 		"Alt-A next":  {80, nil, func(a *app) bool { return a.st.Active == "go" }},
 		"new line":    {80, func(a *app) { press(a, tcell.KeyEscape) }, func(a *app) bool { return a.st.Current().Draft.String() == "\n" }},
-		"lets it go":  {80, func(a *app) { a.choose(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.waitsForAlt() }},
+		"lets it go":  {80, func(a *app) { a.selectMessage(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.waitsForAlt() }},
 	} {
 		a, s := showing(t, c.width, 22, chat())
 		if c.prepare != nil {

@@ -3,7 +3,7 @@ package tui
 import "positivity-exchange/client/state"
 
 // viewport is a snapshot of what the chat page shows: the room, the scroll position and the selection.
-type place struct {
+type viewport struct {
 	room  string
 	atEnd bool   // scrolled to the end; seq and under are then zero
 	seq   uint64 // position of the lowest visible line
@@ -15,9 +15,9 @@ type place struct {
 	previous string // the previously active room
 }
 
-func (a *app) placeShown() place {
+func (a *app) currentViewport() viewport {
 	r := a.st.Current()
-	p := place{room: r.Name, atEnd: true, marker: r.Marker, new: r.New, chosen: a.st.Chosen, previous: a.st.Previous}
+	p := viewport{room: r.Name, atEnd: true, marker: r.Marker, new: r.New, chosen: a.st.Chosen, previous: a.st.Previous}
 	if !r.AtEnd() && len(r.Lines) > 0 {
 		p.atEnd, p.seq, p.under = false, r.Lines[len(r.Lines)-1-r.Scroll].Position(), r.Under
 	}
@@ -25,7 +25,7 @@ func (a *app) placeShown() place {
 }
 
 // returnTo restores a viewport, unless the user has since left its room.
-func (a *app) returnTo(p place) {
+func (a *app) returnTo(p viewport) {
 	r := a.st.Room(p.room)
 	if r == nil || r.Parted && p.room != a.st.Active {
 		return
@@ -34,7 +34,7 @@ func (a *app) returnTo(p place) {
 		a.openRoom(p.room)
 		a.st.Previous = p.previous
 	}
-	a.choose(p.chosen)
+	a.selectMessage(p.chosen)
 	a.st = a.st.Update(p.room, func(r *state.Room) {
 		if r.ToEnd(); !p.atEnd {
 			r.ScrollTo(p.seq, 0)

@@ -46,7 +46,7 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
 	defer cancel()
 	p := &plainClient{
-		PlainOptions: opts, invitations: invitations{}, effects: effects{ctx: ctx, results: make(chan func()), patience: opts.Patience},
+		PlainOptions: opts, invitations: invitations{}, effects: effects{ctx: ctx, results: make(chan func()), minTimeout: opts.Patience},
 		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.HowIn}},
 		systemZone: newSystemZone(),
 	}
@@ -57,7 +57,7 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 		readErr = ReadLines(ctx, opts.In, lines)
 	}()
 	p.join(opts.Room)
-	p.enterPersonal()
+	p.joinPersonal()
 	for !p.ended || p.st.Waits() {
 		var input <-chan InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {
@@ -72,12 +72,12 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 			}
 			p.apply(e)
 		case <-p.outage.Due:
-			p.tellOutage()
+			p.printOutage()
 		case result := <-p.effects.results:
 			result()
 		case line, ok := <-input:
 			if ok {
-				p.carryOut(line)
+				p.handleLine(line)
 			} else {
 				p.ended, p.endErr = true, readErr
 			}
@@ -90,7 +90,7 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 }
 
 // slowJoinThreshold is how long a join may take before the user is assumed to have started typing for that room.
-const goesOnAfter = time.Second
+const slowJoinThreshold = time.Second
 
 // plainClient is the running line-mode client. Only the goroutine that called Plain may access its fields.
 type plainClient struct {
@@ -141,12 +141,12 @@ func (p *plainClient) join(room string) {
 			switch {
 			case room == p.late: // input was already resumed
 				if p.late = ""; err != nil {
-					p.Say("%s", aboutRoom(p.st.Label(room), err))
+					p.Say("%s", roomErrorText(p.st.Label(room), err))
 				}
 			case err != nil:
 				p.busy = false
 				p.joinFailed(room, err)
-				p.dropsLine = !p.Script && p.st.Current().In() && time.Since(asked) > goesOnAfter // the next line was probably meant for the failed room
+				p.dropsLine = !p.Script && p.st.Current().In() && time.Since(asked) > slowJoinThreshold // the next line was probably meant for the failed room
 			default:
 				p.st = p.st.Open(room)
 				if p.busy = !p.st.Current().In(); p.busy {
@@ -164,7 +164,7 @@ func (p *plainClient) backlogStart(ctx context.Context, room string) *comms.Posi
 	if p.Backlog == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	page, err := p.Session.History(ctx, comms.History{Room: room, From: 1, Limit: 1})
 	if err != nil || len(page.Records) == 0 { // the join reports what is wrong
@@ -189,7 +189,7 @@ func (p *plainClient) joinFailed(room string, err error) {
 	if !p.st.Current().In() {
 		next = "/list finds other rooms, /join ROOM opens one"
 	}
-	p.Say("%s; %s", aboutRoom(p.st.Label(room), err), next)
+	p.Say("%s; %s", roomErrorText(p.st.Label(room), err), next)
 }
 
 // endScript ends a script whose remaining lines were meant for an unavailable room.
@@ -199,7 +199,7 @@ func (p *plainClient) endScript(room string, err error) {
 
 // switchAwayFrom activates another joined room if the active room was left. A script never switches: its further
 // messages fail, because they were meant only for the room that was left.
-func (p *plainClient) leaveFor(left string) {
+func (p *plainClient) switchAwayFrom(left string) {
 	if left != p.st.Active || p.Script {
 		return
 	}
@@ -218,7 +218,7 @@ func (p *plainClient) apply(e client.Event) {
 	}
 	before := p.st
 	p.st = p.st.Apply(e)
-	p.invitations.follow(p.st, e, &p.effects, p.Session.Invite)
+	p.invitations.inviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
 	p.outage.Note(e)
 	switch e := e.(type) {
 	case client.Joined:
@@ -233,7 +233,7 @@ func (p *plainClient) apply(e client.Event) {
 		}
 	case client.Left:
 		shareLeft(p.st.Personal, e.Room, &p.effects, p.Session)
-		p.left(e)
+		p.handleLeft(e)
 	case client.Held:
 		if e.Err != nil {
 			p.Say("%s: your messages are waiting: %v", p.st.Label(e.Room), e.Err)
@@ -294,7 +294,7 @@ func (p *plainClient) printRecord(m client.Message) {
 	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
 		text += ": " + fact.Value
 	}
-	for _, row := range strings.Split(signedAfter(p.st.Label(m.Room)+" ", p.st.Author(line), text), "\n") {
+	for _, row := range strings.Split(formatWithPrefix(p.st.Label(m.Room)+" ", p.st.Author(line), text), "\n") {
 		p.print("%s", row)
 	}
 }
@@ -307,7 +307,7 @@ func (p *plainClient) isOld(m client.Message) bool {
 
 // handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
 // discarded, because the user may have been typing it for the old room.
-func (p *plainClient) left(e client.Left) {
+func (p *plainClient) handleLeft(e client.Left) {
 	text := p.st.HasLeft(e.Room)
 	switch {
 	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom): // the room may still exist for other users
@@ -317,7 +317,7 @@ func (p *plainClient) left(e client.Left) {
 	}
 	active := p.st.Active
 	if r := p.st.Room(e.Room); !r.Joining { // otherwise the room is already being rejoined
-		p.leaveFor(e.Room)
+		p.switchAwayFrom(e.Room)
 	}
 	if p.st.Active != active {
 		p.dropsLine = true
@@ -330,7 +330,7 @@ func (p *plainClient) left(e client.Left) {
 
 // printOutage prints what the session is waiting for. If that is the initial room, it resumes interactive input:
 // other rooms may be available, and messages for this one are sent later.
-func (p *plainClient) tellOutage() {
+func (p *plainClient) printOutage() {
 	if p.busy && p.st.Active == "" && !p.Script {
 		p.busy, p.late, p.st = false, p.Room, p.st.Open(p.Room)
 	}

@@ -52,7 +52,7 @@ func (p *plainClient) Post(record client.Pending) bool {
 // Open makes a room the target of input, joining it first if necessary.
 func (p *plainClient) Open(room string) bool {
 	if r := p.st.Room(room); r != nil && r.In() || room == p.late {
-		p.speakIn(room)
+		p.switchTo(room)
 	} else {
 		p.join(room)
 	}
@@ -61,7 +61,7 @@ func (p *plainClient) Open(room string) bool {
 
 // switchTo makes a joined room the target of input. It tells an interactive user, since nothing else on the terminal
 // shows the target.
-func (p *plainClient) speakIn(room string) {
+func (p *plainClient) switchTo(room string) {
 	if room != p.st.Active && !p.Script {
 		p.Say("what you write goes to %s", p.st.Label(room))
 	}
@@ -77,7 +77,7 @@ func (p *plainClient) Leave(room string) {
 		p.Say("%v", err)
 	default:
 		p.st = p.st.Leave(room)
-		p.leaveFor(room) // switch now, since the next line may arrive before the Left event
+		p.switchAwayFrom(room) // switch now, since the next line may arrive before the Left event
 	}
 }
 
@@ -110,9 +110,9 @@ func (p *plainClient) Quit() {
 
 // request runs question in a separate goroutine, so that events are still read, and then runs the function that it
 // returns. Input is paused meanwhile. Scripts have no timeout, because their next line may depend on the result.
-func (p *plainClient) ask(question func(ctx context.Context) (then func())) {
+func (p *plainClient) request(question func(ctx context.Context) (then func())) {
 	p.busy = true
-	start := p.effects.ask
+	start := p.effects.request
 	if p.Script {
 		start = p.effects.start
 	}
@@ -124,11 +124,11 @@ func (p *plainClient) ask(question func(ctx context.Context) (then func())) {
 
 // Create creates a room and opens it. A room that already exists is opened too.
 func (p *plainClient) Create(room, description string) bool {
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		err := p.Session.Create(ctx, room, description)
 		return func() {
 			if err != nil {
-				p.Say("%s", why(err))
+				p.Say("%s", errorText(err))
 			}
 			var refused *client.RefusedError
 			if err == nil || errors.As(err, &refused) && refused.Code == comms.CodeRoomExists {
@@ -143,11 +143,11 @@ func (p *plainClient) Create(room, description string) bool {
 
 // List prints the rooms whose names begin with prefix, with their topics.
 func (p *plainClient) List(prefix string) {
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		list, err := p.Session.Rooms(ctx, comms.ListRooms{Prefix: prefix, Limit: plainPage})
 		return func() {
 			if err != nil {
-				p.Say("%s", why(err))
+				p.Say("%s", errorText(err))
 			}
 			for _, r := range list.Rooms {
 				p.Say("#%s: %s", r.Name, r.Description)
@@ -165,13 +165,13 @@ func (p *plainClient) SetFact(room string, fact comms.Fact, only string, then ..
 	if p.st.MayHaveParts(room, fact) {
 		setFact = rewrite
 	}
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		err := setFact(ctx, p.Session, room, only, append([]comms.Fact{fact}, then...))
 		notice := ""
 		if err != nil {
-			notice = why(err)
+			notice = errorText(err)
 		} else if fact.Key == comms.FactPage && fact.Value != comms.PageNone {
-			notice = published(ctx, p.Session, room)
+			notice = publishNotice(ctx, p.Session, room)
 		}
 		return func() {
 			if notice != "" {
@@ -183,25 +183,25 @@ func (p *plainClient) SetFact(room string, fact comms.Fact, only string, then ..
 
 // Report reports a message to the room's owners.
 func (p *plainClient) Report(room string, seq uint64, reason string) {
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		told, err := p.Session.Report(ctx, room, seq, reason)
 		return func() {
 			if err != nil {
-				p.Say("%s", why(err))
+				p.Say("%s", errorText(err))
 				return
 			}
-			p.Say("%s", reported(told))
+			p.Say("%s", reportNotice(told))
 		}
 	})
 }
 
 // Clean deletes a user's recent messages in a room.
 func (p *plainClient) Clean(room, user string, lately time.Duration) {
-	p.ask(func(ctx context.Context) func() {
-		text, err := clean(ctx, p.Session, room, user, lately)
+	p.request(func(ctx context.Context) func() {
+		text, err := deleteRecent(ctx, p.Session, room, user, lately)
 		return func() {
 			if err != nil {
-				text = why(err)
+				text = errorText(err)
 			}
 			p.Say("%s", text)
 		}
@@ -211,10 +211,10 @@ func (p *plainClient) Clean(room, user string, lately time.Duration) {
 // Where prints which shard serves a room.
 func (p *plainClient) Where(room string) {
 	label := p.st.Label(room)
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		text, err := whereIs(ctx, p.Session, room, label)
 		if err != nil {
-			text = why(err)
+			text = errorText(err)
 		}
 		return func() { p.Tell(text) }
 	})
@@ -228,12 +228,12 @@ func (p *plainClient) GoTo(place string) bool {
 
 func (p *plainClient) goTo(place string, zone *time.Location) {
 	asked, room, last := p.st, p.st.Active, p.st.Current().Last
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		history := func(q comms.History) (comms.HistoryPage, error) { return p.Session.History(ctx, q) }
 		if !p.Script {
-			history = eachWithin(p.effects.ctx, p.Session.History)
+			history = withPageTimeout(p.effects.ctx, p.Session.History)
 		}
-		seq, day, err := parsePlace(place, zone)
+		seq, day, err := parseGoToTarget(place, zone)
 		if err != nil {
 			err = fmt.Errorf("%w, and shows the %d messages from there on", err, plainPage)
 		} else if !day.IsZero() {
@@ -245,11 +245,11 @@ func (p *plainClient) goTo(place string, zone *time.Location) {
 		}
 		return func() {
 			if err != nil {
-				p.Say("%s", why(err))
+				p.Say("%s", errorText(err))
 			}
 			for _, rec := range p.st.UpToDate(asked, room, page.Records) {
 				if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
-					p.print("%s", signedAfter(fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
+					p.print("%s", formatWithPrefix(fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
 				}
 			}
 		}

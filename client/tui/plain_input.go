@@ -8,7 +8,7 @@ import (
 )
 
 // handleLine posts an input line or runs its command.
-func (p *plainClient) carryOut(line InputLine) {
+func (p *plainClient) handleLine(line InputLine) {
 	p.linesRead = line.Number
 	command := strings.HasPrefix(line.Text, "/") && !strings.HasPrefix(line.Text, "//")
 	switch {

@@ -14,7 +14,7 @@ import (
 // is invited, without changing the active room. A script joins only the rooms that it names.
 
 // joinPersonal joins the user's personal room, and then the private rooms.
-func (p *plainClient) enterPersonal() {
+func (p *plainClient) joinPersonal() {
 	if p.Script || !p.Session.Own() {
 		return
 	}
@@ -22,7 +22,7 @@ func (p *plainClient) enterPersonal() {
 		facts, err := PersonalFacts(ctx, p.Session)
 		return func() {
 			if err != nil {
-				p.Say("what is written to you alone is not shown: %s", why(err))
+				p.Say("what is written to you alone is not shown: %s", errorText(err))
 				return
 			}
 			p.st = p.st.WithPersonal(facts)
@@ -39,7 +39,7 @@ func (p *plainClient) applyPersonal(e client.Event) bool {
 		return false
 	}
 	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
-		p.enterPersonal()
+		p.joinPersonal()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
 		if p.pushFailure = told.Fact.Value; p.pushFailure != "" {
@@ -49,7 +49,7 @@ func (p *plainClient) applyPersonal(e client.Event) bool {
 	m, _ := e.(client.Message)
 	if fact, is := m.Fields.Fact(); is {
 		p.st = p.st.WithFact(fact)
-		tellIgnored(fact, p.Say)
+		reportIgnored(fact, p.Say)
 		p.followFact(fact, client.FromStart)
 	}
 	return true
@@ -86,7 +86,7 @@ func (p *plainClient) Write(record client.Pending) bool {
 		return false
 	}
 	if r := p.st.Room(record.Room); r != nil && r.In() {
-		p.speakIn(record.Room)
+		p.switchTo(record.Room)
 		return p.Post(record)
 	}
 	p.first = &record
@@ -103,7 +103,7 @@ func (p *plainClient) postFirst() {
 	}
 	p.first, p.invitations[first.Room] = nil, true
 	user := comms.RoomTitle(first.Room, p.st.User)
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		err := p.Session.Invite(ctx, user, first.Room)
 		return func() {
 			if err != nil {
@@ -116,11 +116,11 @@ func (p *plainClient) postFirst() {
 
 // Invite invites a user to a private room.
 func (p *plainClient) Invite(user, room string) {
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		err := p.Session.Invite(ctx, user, room)
 		return func() {
 			if err != nil {
-				p.Say("%s", why(err))
+				p.Say("%s", errorText(err))
 			}
 		}
 	})

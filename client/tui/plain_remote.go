@@ -47,7 +47,7 @@ func RemotePlain(ctx context.Context, opts RemotePlainOptions) error {
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
 	err = Plain(ctx, PlainOptions{
 		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: loadZone(strings.TrimPrefix(opts.TZ, ":")), Backlog: remoteBacklog, HowToClaim: "logging in with an SSH key",
-		HowIn: newEntrance(Options{Terminal: &Terminal{}, SSH: opts.SSH}, "", nil).howIn(),
+		HowIn: newAccessInfo(Options{Terminal: &Terminal{}, SSH: opts.SSH}, "", nil).instructions(),
 	})
 	return errors.Join(err, s.Close())
 }
@@ -56,7 +56,7 @@ func RemotePlain(ctx context.Context, opts RemotePlainOptions) error {
 // connect page does.
 func logInByLines(ctx context.Context, in *bufio.Reader, notice func(string), request loginRequest) (*client.Session, error) {
 	for {
-		result, err := enter(ctx, client.Options{User: request.name}, request)
+		result, err := dialSession(ctx, client.Options{User: request.name}, request)
 		var refused *client.RefusedError
 		switch {
 		case err == nil && errors.As(result.claimErr, &refused) && refused.Code == comms.CodeNameTaken:
@@ -71,17 +71,17 @@ func logInByLines(ctx context.Context, in *bufio.Reader, notice func(string), re
 		case !errors.As(err, &refused):
 			return nil, err
 		}
-		for why := refused.Message; why != ""; {
-			notice(why)
+		for reason := refused.Message; reason != ""; {
+			notice(reason)
 			notice("type a username, followed by an invitation or device code if you have one; an empty line logs you in as a guest")
 			line, err := in.ReadSlice('\n') // a longer line than the buffer holds is an error
 			if err != nil {
 				return nil, fmt.Errorf("no username was entered: %w", err)
 			}
 			page := state.Connect{Name: state.NewInput(strings.TrimSpace(string(line)))}
-			why = ""
+			reason = ""
 			if request.name, request.code, err = page.Who(); err != nil {
-				why = err.Error()
+				reason = err.Error()
 			}
 		}
 	}

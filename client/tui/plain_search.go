@@ -45,7 +45,7 @@ func (p *plainClient) Search(text string, all bool) bool {
 		p.Say("search for what? /search TEXT, /find TEXT")
 		return false
 	}
-	p.searchOn()
+	p.continueSearch()
 	return true
 }
 
@@ -53,7 +53,7 @@ func (p *plainClient) Search(text string, all bool) bool {
 func (p *plainClient) Mentions() {
 	p.searchAll(state.Query{ForUser: true})
 	p.search.since = time.Now().Add(-recentMentions).UnixMilli()
-	p.searchOn()
+	p.continueSearch()
 }
 
 // searchAll begins a search in all rooms that the user is in.
@@ -63,7 +63,7 @@ func (p *plainClient) searchAll(q state.Query) {
 }
 
 // continueSearch fetches and prints the next page of matches.
-func (p *plainClient) searchOn() {
+func (p *plainClient) continueSearch() {
 	s := &p.search
 	s.TryAgain("")
 	if s.Next() == nil && len(s.printed) == len(s.Found) {
@@ -72,30 +72,30 @@ func (p *plainClient) searchOn() {
 	}
 	since := s.since
 	s.since = 0
-	p.ask(func(ctx context.Context) func() {
-		within := answerWithin
+	p.request(func(ctx context.Context) func() {
+		timeout := requestTimeout
 		if p.Script {
-			within = pageWithin
+			timeout = pageTimeout
 		}
-		silent := silentShards{}
+		silent := timedOutShards{}
 		for s.Final() < len(s.printed)+plainPage {
 			part := s.Next()
 			if part == nil || part.Back < since {
 				break
 			}
 			shard := shardOf(s.began, part.Room)
-			if why := silent[shard]; why != "" {
-				s.Fail(part.Room, why)
+			if reason := silent[shard]; reason != "" {
+				s.Fail(part.Room, reason)
 				continue
 			}
 			if !s.one { // a single-room search uses the timeout of ctx
 				var stop context.CancelFunc
-				ctx, stop = context.WithTimeout(p.effects.ctx, within)
+				ctx, stop = context.WithTimeout(p.effects.ctx, timeout)
 				defer stop()
 			}
 			page, err := p.Session.Search(ctx, part.Question(searchPage, since))
 			if err != nil {
-				silent.note(s.Search, part.Room, shard, err)
+				silent.recordFailure(s.Search, part.Room, shard, err)
 			} else {
 				s.Take(part, page)
 			}
@@ -118,11 +118,11 @@ func (p *plainClient) printMatches() {
 			before = time.UnixMilli(m.Time).In(zone).Format("2006-01-02 15:04 ")
 		}
 		rec := p.st.UpToDate(s.began, m.Room, []comms.Record{m.Record})[0]
-		p.print("%s", signedAfter(fmt.Sprintf("%s%s %d ", before, p.st.Label(m.Room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
+		p.print("%s", formatWithPrefix(fmt.Sprintf("%s%s %d ", before, p.st.Label(m.Room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
 	}
-	failed, why := s.Failed()
+	failed, reason := s.Failed()
 	for _, room := range failed {
-		p.Say("%s was not searched: %s", p.st.Label(room), why)
+		p.Say("%s was not searched: %s", p.st.Label(room), reason)
 	}
 	back := s.Back()
 	if len(page) == plainPage {

@@ -302,9 +302,9 @@ func TestPlainPrintsNoFormerText(t *testing.T) {
 // an answer does.
 func TestADayIsFoundOverASlowLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		slow := eachWithin(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
+		slow := withPageTimeout(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 			select {
-			case <-time.After(answerWithin / 2):
+			case <-time.After(requestTimeout / 2):
 				return comms.HistoryPage{Records: []comms.Record{{Seq: q.From, Time: int64(q.From)}}}, nil
 			case <-ctx.Done():
 				return comms.HistoryPage{}, ctx.Err()

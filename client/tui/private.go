@@ -19,7 +19,7 @@ type invitations map[string]bool
 
 // inviteIfAbsent invites the other user of a direct conversation if e is the user's own message there and the other
 // user is not present. It calls invite in the background.
-func (i invitations) follow(st state.State, e client.Event, effects *effects, invite func(ctx context.Context, user, room string) error) {
+func (i invitations) inviteIfAbsent(st state.State, e client.Event, effects *effects, invite func(ctx context.Context, user, room string) error) {
 	room := state.RoomOf(e)
 	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
 		delete(i, room)
@@ -29,7 +29,7 @@ func (i invitations) follow(st state.State, e client.Event, effects *effects, in
 		return
 	}
 	i[room] = true
-	effects.ask(func(ctx context.Context) func() {
+	effects.request(func(ctx context.Context) func() {
 		err := invite(ctx, user, room)
 		return func() {
 			if err != nil {
@@ -58,7 +58,7 @@ func shareJoined(known state.Personal, room string, effects *effects, s *client.
 }
 
 // trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
-func (a *app) makeSpace(joined string) {
+func (a *app) trimConversations(joined string) {
 	if !state.IsConversation(joined) || a.st.Personal.IsIn(joined) {
 		return
 	}
@@ -83,7 +83,7 @@ func setPersonal(known state.Personal, changes []comms.Fact, effects *effects, s
 		return
 	}
 	effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, missedWithin)
+		ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
 		defer cancel()
 		for _, fact := range changes {
 			if s.SetFact(ctx, comms.PersonalRoom(s.User()), fact) != nil {
@@ -96,7 +96,7 @@ func setPersonal(known state.Personal, changes []comms.Fact, effects *effects, s
 
 // joinPersonal joins the user's personal room, and then the private rooms. For a new account it waits until the
 // active room is shown, because creating the personal room is the slowest step of a first login.
-func (a *app) enterPersonal() {
+func (a *app) joinPersonal() {
 	a.st.Personal, a.reads, a.allRead = a.st.Personal.Remembered(), readMarks{}, allRead{} // discard the previous login's data
 	a.pushFailure = ""
 	switch {
@@ -119,13 +119,13 @@ func (a *app) readPersonal() {
 				return
 			}
 			a.st = a.st.WithPersonal(facts)
-			a.enterPrivate()
+			a.joinPrivate()
 			for _, fact := range facts { // join first, because read marks apply only to known rooms
 				a.followFact(fact, true)
 			}
 			for _, fact := range facts {
-				a.takeRead(fact, state.State.ReadBefore)
-				a.takeUnread(fact)
+				a.handleReadFact(fact, state.State.ReadBefore)
+				a.handleUnreadFact(fact)
 			}
 			a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened it
 		}
@@ -133,7 +133,7 @@ func (a *app) readPersonal() {
 }
 
 // joinPrivate joins the saved private rooms, except those that another of the user's clients has since left.
-func (a *app) enterPrivate() {
+func (a *app) joinPrivate() {
 	for _, r := range a.st.Rooms {
 		out := r.Place > 0 && !r.Joined && !r.Joining && len(r.Unposted()) == 0
 		switch {
@@ -157,17 +157,17 @@ func (a *app) applyPersonal(e client.Event) bool {
 		a.readPersonal()
 	}
 	if told, is := e.(client.FactTold); is {
-		a.notePushFailure(told)
-		a.takeRead(told.Fact, state.State.ReadElsewhere)
+		a.handlePushFailure(told)
+		a.handleReadFact(told.Fact, state.State.ReadElsewhere)
 		others := told.Clients - 1
 		if told.Clients > 0 {
-			a.reads.phone = told.Phone
+			a.reads.pushEnabled = told.Phone
 		}
 		if told.Phone {
 			others--
 		}
 		if others > 0 {
-			a.reads.told = a.st.Personal.Marks() // a newly connected client knows only the stored marks
+			a.reads.shared = a.st.Personal.Marks() // a newly connected client knows only the stored marks
 		}
 	}
 	m, _ := e.(client.Message)
@@ -177,14 +177,14 @@ func (a *app) applyPersonal(e client.Event) bool {
 	}
 	known := a.st.Personal.Has(fact)
 	if a.st = a.st.WithFact(fact); !known { // otherwise this client set it
-		a.takeUnread(fact)
+		a.handleUnreadFact(fact)
 	}
-	a.takeRead(fact, state.State.ReadElsewhere)
+	a.handleReadFact(fact, state.State.ReadElsewhere)
 	a.followFact(fact, false)
-	if a.disk.visit != nil && fact.Key == comms.FactVisit {
-		a.disk.visit.told(fact, a.saved())
+	if a.persist.remote != nil && fact.Key == comms.FactVisit {
+		a.persist.remote.handleFact(fact, a.saved())
 	}
-	tellIgnored(fact, a.Say)
+	reportIgnored(fact, a.Say)
 	if m.User != a.st.User && fact.Value != "" {
 		text := "writes to you"
 		if room := fact.PrivateRoom(); !state.IsConversation(room) {
@@ -199,7 +199,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 }
 
 // reportIgnored shows a notice if a fact of the personal room adds a user to the ignore list or removes one.
-func tellIgnored(fact comms.Fact, say func(format string, args ...any)) {
+func reportIgnored(fact comms.Fact, say func(format string, args ...any)) {
 	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
 	case ignores && fact.Value != "":
 		say("you hear nothing of %s any more; /unignore %s undoes that", user, user)
@@ -229,29 +229,29 @@ func (a *app) followFact(fact comms.Fact, atLogin bool) {
 }
 
 // evict forgets a private room to which the user has no access, including its messages and the user's drafts.
-func (a *app) putOut(room string) {
-	why, active := "there is no room "+a.st.Label(room)+" for you", a.st.Active
+func (a *app) evict(room string) {
+	reason, active := "there is no room "+a.st.Label(room)+" for you", a.st.Active
 	if r := a.st.Room(room); r != nil && r.Visited {
-		why = a.st.NotIn(room) + " any more"
+		reason = a.st.NotIn(room) + " any more"
 	}
 	if a.search.forget(room); room == active {
 		a.endSearch()
 	}
 	shareLeft(a.st.Personal, room, &a.effects, a.session)
 	a.st = a.st.PutOut(room)
-	a.disk.savedAt = time.Time{} // save immediately
+	a.persist.savedAt = time.Time{} // save immediately
 	if a.st.Active != active {
 		a.join(a.st.Active)
 	}
 	if a.session != nil && !a.session.Own() {
-		why = a.whyNotPrivate()
+		reason = a.accountRequiredText()
 	}
-	a.Say("%s", why)
+	a.Say("%s", reason)
 }
 
 // abortConversation removes a direct conversation that the cluster has rejected, perhaps because of a mistyped name.
 // It puts the unsent text back into the input line, or into the input history if the line holds a draft.
-func (a *app) notBegun(room, why string) {
+func (a *app) abortConversation(room, reason string) {
 	r := a.st.Room(room)
 	var written []string
 	for _, l := range r.Waiting {
@@ -266,22 +266,22 @@ func (a *app) notBegun(room, why string) {
 		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set(line) })
 	} else {
 		a.st = a.st.Remember(line)
-		why += a.hint("; ", "history-older", "brings back what you wrote")
+		reason += a.hint("; ", "history-older", "brings back what you wrote")
 	}
 	a.join(a.st.Active)
-	a.Say("%s", why)
+	a.Say("%s", reason)
 }
 
 // accountRequired starts the notice that denies a guest a private room. The remedy follows it.
-const forOwners = "private rooms are for people whose names are their own: "
+const accountRequired = "private rooms are for people whose names are their own: "
 
 // ForOwners returns the notice that private rooms require an account. claim is the command that registers one.
-func ForOwners(claim string) string { return forOwners + claim + " makes this one yours" }
+func ForOwners(claim string) string { return accountRequired + claim + " makes this one yours" }
 
 // accountRequiredText is like ForOwners for the current user. A name assigned by the router cannot be registered.
-func (a *app) whyNotPrivate() string {
-	if a.disk.saver == nil {
-		return forOwners + "/connect asks for one"
+func (a *app) accountRequiredText() string {
+	if a.persist.saver == nil {
+		return accountRequired + "/connect asks for one"
 	}
 	return ForOwners("/claim")
 }
@@ -289,7 +289,7 @@ func (a *app) whyNotPrivate() string {
 // Write opens a direct conversation and posts a record there.
 func (a *app) Write(record client.Pending) bool {
 	if a.session != nil && !a.session.Own() {
-		return a.refuse("%s", a.whyNotPrivate())
+		return a.refuse("%s", a.accountRequiredText())
 	}
 	return a.Open(record.Room) && a.Post(record)
 }
@@ -297,7 +297,7 @@ func (a *app) Write(record client.Pending) bool {
 // Invite invites a user to a private room. It shows no notice, since the room gets a record of the invitation.
 func (a *app) Invite(user, room string) {
 	s := a.session
-	a.effects.ask(func(ctx context.Context) func() {
-		return a.orWhy(s.Invite(ctx, user, room), func() {})
+	a.effects.request(func(ctx context.Context) func() {
+		return a.orShowError(s.Invite(ctx, user, room), func() {})
 	})
 }

@@ -23,8 +23,8 @@ func TestALatePageBringsNothingBack(t *testing.T) {
 	a.Open(board)
 	until("in the private room", func() bool { r := a.st.Room(board); return r != nil && r.Joined && len(r.Lines) > 0 })
 	answered := false
-	a.loadPage(comms.History{Room: board, From: 1, Limit: 10}, missedWithin, func(error) { answered = true })
-	a.putOut(board)
+	a.loadPage(comms.History{Room: board, From: 1, Limit: 10}, backgroundTimeout, func(error) { answered = true })
+	a.evict(board)
 	until("the page has come", func() bool { return answered })
 	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms are for people whose names are their own") {
 		t.Errorf("in #%s, with %+v; the notice is %q", a.st.Active, a.st.Room(board), a.st.Notice)
@@ -67,7 +67,7 @@ func TestAMistypedNameCanBeCorrected(t *testing.T) {
 	if a.st.Active != "ada+bbo" || len(a.st.Current().Waiting) != 1 {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
 	}
-	a.refusedRoom("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
+	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
 	if got := a.st.Current().Draft.String(); a.st.Active != "go" || got != "/msg bbo are you there?" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
 		t.Errorf("in #%s, the line is %q, the notice %q", a.st.Active, got, a.st.Notice)
 	}
@@ -77,9 +77,9 @@ func TestAMistypedNameCanBeCorrected(t *testing.T) {
 func TestNothingOfARefusedConversationIsLost(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.typed("a draft")
-	a.takeChoice(state.Choice{Name: "/msg"})
+	a.applyChoice(state.Choice{Name: "/msg"})
 	a.typed("bbo are you there?\nit is ur")
-	a.refusedRoom("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
+	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
 	if a.st.Notice != "nobody has claimed the name bbo; Up brings back what you wrote" {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}

@@ -28,7 +28,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 				a.opts.Dial = f.dial
 				wasHere(t, f.addr(), "A")
 				a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada")}}
-				a.disk.name, a.opts.Routers, f.full = "", []string{f.addr()}, true
+				a.persist.name, a.opts.Routers, f.full = "", []string{f.addr()}, true
 				if !inTalk {
 					f.refuse("ada")
 				}
@@ -57,7 +57,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 				a.Retry()
 				until("sent", func() bool { return slices.Contains(f.texts(), "meant for A") })
 
-				before, err := profile.Open("ada" + strings.TrimPrefix(a.disk.name, "ada2"))
+				before, err := profile.Open("ada" + strings.TrimPrefix(a.persist.name, "ada2"))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -83,7 +83,7 @@ func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	a.st.Connect, a.opts.Serves = state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada")}, true
 	a.logIn(f.addr(), "ada", true)
 	until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
-	if a.typed("who wants tea? "); a.ends() {
+	if a.typed("who wants tea? "); a.shouldQuit() {
 		t.Fatal("it ends in the middle of a talk")
 	}
 	f.refuse("ada")
@@ -91,7 +91,7 @@ func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	shown := func() string { a.draw(); return dump(a.screen.(tcell.SimulationScreen)) }
 	a.screen.(tcell.SimulationScreen).SetSize(40, 10)
 	for _, key := range []tcell.Key{tcell.KeyEscape, tcell.KeyCtrlC, tcell.KeyCtrlC} {
-		if press(a, key); a.ends() || !strings.Contains(shown(), "press Enter to go on") {
+		if press(a, key); a.shouldQuit() || !strings.Contains(shown(), "press Enter to go on") {
 			t.Fatalf("after %s:\n%s", tcell.KeyNames[key], shown())
 		}
 	}
@@ -101,14 +101,14 @@ func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	a.screen.(tcell.SimulationScreen).SetSize(80, 24)
 	for range 2 {
 		a.quitting.askedAt = time.Time{}
-		if press(a, tcell.KeyEscape); a.ends() || !strings.Contains(shown(), endsCluster) {
+		if press(a, tcell.KeyEscape); a.shouldQuit() || !strings.Contains(shown(), quitStopsCluster) {
 			t.Errorf("it ends the cluster, or does not ask:\n%s", shown())
 		}
-		if a.typed("y"); strings.Contains(shown(), endsCluster) || a.st.Connect.Name.String() != "ada" {
+		if a.typed("y"); strings.Contains(shown(), quitStopsCluster) || a.st.Connect.Name.String() != "ada" {
 			t.Errorf("an answer that is none leads to\n%s", shown())
 		}
 	}
-	if press(a, tcell.KeyEscape); !a.ends() {
+	if press(a, tcell.KeyEscape); !a.shouldQuit() {
 		t.Error("it asks again what can still be read")
 	}
 }
@@ -133,7 +133,7 @@ func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 			if _, err := profile.MakeKey("ada", []string{"host:1"}); err != nil {
 				t.Fatal(err)
 			}
-			a.disk.name = ""
+			a.persist.name = ""
 			wasHere(t, "host:1", "A")
 			a.st.Connect = state.Connect{Router: state.NewInput("host:1"), Name: state.NewInput("ada")}
 			a.openProfile("host:1", "ada")
@@ -145,11 +145,11 @@ func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 			a.save(true) //nolint:errcheck // what is kept is looked at
 			a.loginFailed(c.why)
 			a.save(false) //nolint:errcheck // the same
-			saved, err := a.disk.profile.Load()
+			saved, err := a.persist.profile.Load()
 			if err != nil {
 				t.Fatal(err)
 			}
-			kept := fmt.Sprintf("%+v %q", saved, a.disk.profile.Rooms())
+			kept := fmt.Sprintf("%+v %q", saved, a.persist.profile.Rooms())
 			if strings.Contains(kept, "secret") == c.forgets || strings.Contains(kept, board) == c.forgets || !strings.Contains(kept, "so ") || !strings.Contains(kept, "meant for A") {
 				t.Errorf("on the disk is %s", kept)
 			}

@@ -19,14 +19,14 @@ func TestQuittingWhereOthersAreServed(t *testing.T) {
 	a.opts.Now, a.opts.Serves = func() time.Time { return now }, true
 	quits := func() bool {
 		a.st.Notice, a.quitting.wanted = "", true // as Ctrl-C does
-		return a.ends()
+		return a.shouldQuit()
 	}
 	wait := func(d time.Duration) {
 		for end := now.Add(d); now.Before(end); now = now.Add(250 * time.Millisecond) {
 			a.fadeNotice()
 		}
 	}
-	if quits() || a.st.Notice != endsCluster {
+	if quits() || a.st.Notice != quitStopsCluster {
 		t.Errorf("it did not ask, but said %q", a.st.Notice)
 	}
 	a.st = a.st.Focus(false)
@@ -74,7 +74,7 @@ func TestAnInterruptEmptiesTheLine(t *testing.T) {
 	a.opts.Now = func() time.Time { return now }
 	interrupt := func() (ends bool) {
 		a.input(tcell.NewEventKey(tcell.KeyCtrlC, 0, tcell.ModCtrl))
-		return a.ends()
+		return a.shouldQuit()
 	}
 	a.typed("half a sentence")
 	if interrupt() || !a.st.Current().Draft.Empty() || a.st.Notice != "" {

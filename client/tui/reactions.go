@@ -65,11 +65,11 @@ func (a *app) emojiText(emoji string) string {
 // reactKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected message and
 // an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it immediately.
 func (a *app) reactKey(character rune) bool {
-	l, offers := a.offersChosen()
+	l, actionable := a.actionableSelection()
 	switch {
-	case offers && character == '+':
-		a.putCommand("%s", reaction(l.Seq))
-	case a.reactsToChosen() && character > '0' && int(character-'0') <= len([]rune(state.QuickEmoji)):
+	case actionable && character == '+':
+		a.putCommand("%s", reactCommand(l.Seq))
+	case a.draftReactsToSelected() && character > '0' && int(character-'0') <= len([]rune(state.QuickEmoji)):
 		a.insert(string(character))
 		a.send()
 	default:
@@ -79,11 +79,11 @@ func (a *app) reactKey(character rune) bool {
 }
 
 // reactCommand returns the start of the command that reacts to a message.
-func reaction(seq uint64) string { return fmt.Sprintf("/react #%d ", seq) }
+func reactCommand(seq uint64) string { return fmt.Sprintf("/react #%d ", seq) }
 
 // draftReactsToSelected reports whether the input line holds exactly the reactCommand of the selected message.
-func (a *app) reactsToChosen() bool {
-	return a.st.Chosen != 0 && a.st.Current().Draft.String() == reaction(a.st.Chosen)
+func (a *app) draftReactsToSelected() bool {
+	return a.st.Chosen != 0 && a.st.Current().Draft.String() == reactCommand(a.st.Chosen)
 }
 
 // quickHint lists the emoji that the digits select.

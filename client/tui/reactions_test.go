@@ -62,7 +62,7 @@ func TestPlusReactsToTheChosenMessage(t *testing.T) {
 	a.draw()
 	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	a.typed("+")
-	if got, hint := a.st.Current().Draft.String(), a.chosenHint(80); got != "/react #3 " || hint != "1 👍  2 ❤  3 😂  4 🎉  5 👀  6 ✅  or :name" {
+	if got, hint := a.st.Current().Draft.String(), a.selectionHint(80); got != "/react #3 " || hint != "1 👍  2 ❤  3 😂  4 🎉  5 👀  6 ✅  or :name" {
 		t.Errorf("the line is %q, below it stands %q", got, hint)
 	}
 	press(a, tcell.KeyEscape)

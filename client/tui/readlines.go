@@ -37,7 +37,7 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
 		in = bufio.NewReader(textfile.NewReader(in)) // UTF-16
 	}
-	shown := shownLines{in: bufio.NewReader(textfile.NewCRReader(in))}
+	shown := lineReader{in: bufio.NewReader(textfile.NewCRReader(in))}
 	for line := (InputLine{Number: 1}); ; {
 		if err == nil {
 			line.Text, line.More, err = shown.next()
@@ -62,17 +62,17 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 // lineReader reads lines as a terminal would show them. It interprets the controls that progress output uses:
 // carriage return, backspace, and the sequences that erase or move within a line. It removes all other escape
 // sequences.
-type shownLines struct {
-	in      *bufio.Reader
-	text    []byte // the visible text of the current line
-	anew    bool   // the next character replaces the whole line
-	back    int    // cursor distance from the end of the line; the next character replaces that many
-	redrawn bool   // the line was overwritten, so trailing spaces only hide old text
+type lineReader struct {
+	in          *bufio.Reader
+	text        []byte // the visible text of the current line
+	atLineStart bool   // the next character replaces the whole line
+	back        int    // cursor distance from the end of the line; the next character replaces that many
+	redrawn     bool   // the line was overwritten, so trailing spaces only hide old text
 }
 
 // next returns the next line without its terminator. A line that exceeds the message size limit is returned in parts;
 // more reports that another part follows.
-func (l *shownLines) next() (text string, more bool, err error) {
+func (l *lineReader) next() (text string, more bool, err error) {
 	for {
 		if len(l.text) > comms.MaxContent {
 			at := parts.Within(string(l.text), comms.MaxContent)
@@ -87,7 +87,7 @@ func (l *shownLines) next() (text string, more bool, err error) {
 		case err != nil:
 			return "", false, err
 		case r == '\r':
-			l.anew, l.back = true, 0
+			l.atLineStart, l.back = true, 0
 		case r == '\b':
 			l.back++
 		case r == 0x1b:
@@ -101,18 +101,18 @@ func (l *shownLines) next() (text string, more bool, err error) {
 }
 
 // end returns the current line and starts the next.
-func (l *shownLines) end() string {
+func (l *lineReader) end() string {
 	text := string(l.text)
 	if l.redrawn {
 		text = strings.TrimRight(text, " ")
 	}
-	*l = shownLines{in: l.in, text: l.text[:0]}
+	*l = lineReader{in: l.in, text: l.text[:0]}
 	return text
 }
 
 // put writes a character at the cursor. Characters that are invalid in a message become U+FFFD, so that the loss is
 // visible.
-func (l *shownLines) put(r rune, size int) {
+func (l *lineReader) put(r rune, size int) {
 	switch {
 	case r == '\ufeff', r == 0x0e, r == 0x0f: // byte-order marks (also from concatenated files) and character set shifts
 		return
@@ -126,9 +126,9 @@ func (l *shownLines) put(r rune, size int) {
 }
 
 // erase removes the text from the cursor to the end of the line.
-func (l *shownLines) erase() {
-	if l.anew {
-		l.text, l.anew, l.redrawn = l.text[:0], false, true
+func (l *lineReader) erase() {
+	if l.atLineStart {
+		l.text, l.atLineStart, l.redrawn = l.text[:0], false, true
 	}
 	for ; l.back > 0 && len(l.text) > 0; l.back-- {
 		_, size := utf8.DecodeLastRune(l.text)
@@ -142,7 +142,7 @@ func (l *shownLines) erase() {
 const introducers = "[]PX^_k"
 
 // escape reads the rest of a sequence after ESC.
-func (l *shownLines) escape() {
+func (l *lineReader) escape() {
 	r := l.read()
 	switch {
 	case r >= 0x30 && r < 0x7f && strings.ContainsRune(introducers, r):
@@ -160,7 +160,7 @@ func (l *shownLines) escape() {
 }
 
 // read returns the next character, or '\n' at the end of the input, which the next read reports again.
-func (l *shownLines) read() rune {
+func (l *lineReader) read() rune {
 	r, _, err := l.in.ReadRune()
 	if err != nil {
 		return '\n'
@@ -169,10 +169,10 @@ func (l *shownLines) read() rune {
 }
 
 // unread pushes back a character that is text and not part of a sequence.
-func (l *shownLines) unread() { l.in.UnreadRune() } //nolint:errcheck // there is nothing to unread at the end of the input
+func (l *lineReader) unread() { l.in.UnreadRune() } //nolint:errcheck // there is nothing to unread at the end of the input
 
 // sequence reads a sequence after its introducer. A string that is not terminated on its line is treated as text.
-func (l *shownLines) sequence(introducer rune) {
+func (l *lineReader) sequence(introducer rune) {
 	if introducer == '[' {
 		l.controlSequence()
 		return
@@ -200,7 +200,7 @@ func (l *shownLines) sequence(introducer rune) {
 }
 
 // controlSequence reads and applies the parameters and final letter of a CSI sequence.
-func (l *shownLines) controlSequence() {
+func (l *lineReader) controlSequence() {
 	var numbers []byte
 	r := l.read()
 	for ; r >= 0x20 && r < 0x40; r = l.read() {
@@ -217,12 +217,12 @@ func (l *shownLines) controlSequence() {
 	case r == 'K', r == 'J' && n == 0:
 		l.erase()
 	case r == 'G' && n <= 1: // cursor to the start of the line
-		l.anew, l.back = true, 0
+		l.atLineStart, l.back = true, 0
 	case r == 'D': // cursor left
 		l.back = min(l.back+max(n, 1), comms.MaxContent)
 	case r == 'G': // cursor to a column
 		l.toColumn(n - 1)
-	case r == 'C' && l.anew: // cursor right
+	case r == 'C' && l.atLineStart: // cursor right
 		l.toColumn(max(n, 1))
 	case r == 'C':
 		l.toColumn(utf8.RuneCount(l.text) + max(n, 1))
@@ -230,8 +230,8 @@ func (l *shownLines) controlSequence() {
 }
 
 // toColumn pads the line with spaces up to column, for programs that print right-aligned text.
-func (l *shownLines) toColumn(column int) {
-	l.anew, l.back = false, 0
+func (l *lineReader) toColumn(column int) {
+	l.atLineStart, l.back = false, 0
 	for missing := column - utf8.RuneCount(l.text); missing > 0 && missing < maxColumn; missing-- {
 		l.text = append(l.text, ' ')
 	}

@@ -11,55 +11,55 @@ import (
 )
 
 const (
-	tellReadEvery  = 500 * time.Millisecond // minimum interval between sending read marks
-	readPause      = 30 * time.Second       // idle time after which read marks are stored
-	keepReadEvery  = 5 * time.Minute        // minimum interval between such stores
-	keepReadWithin = 10 * time.Minute       // store after this long even if the user never pauses
-	keepReadTime   = time.Second            // timeout for storing at exit
+	sendReadEvery     = 500 * time.Millisecond // minimum interval between sending read marks
+	readPause         = 30 * time.Second       // idle time after which read marks are stored
+	storeReadEvery    = 5 * time.Minute        // minimum interval between such stores
+	storeReadMaxDelay = 10 * time.Minute       // store after this long even if the user never pauses
+	exitReadTimeout   = time.Second            // timeout for storing at exit
 )
 
 // readMarks tracks the read positions that are shared with the user's other clients.
 type readMarks struct {
-	told   comms.Marks // marks sent to or received from connected clients
-	toldAt time.Time   // when this client last sent marks
-	keptAt time.Time   // when this client last stored marks for future clients
-	alone  bool        // the cluster is too old to share unread marks
-	unkept time.Time   // when the oldest possibly unstored mark was shared; zero: all are stored
+	shared            comms.Marks // marks sent to or received from connected clients
+	sentAt            time.Time   // when this client last sent marks
+	storedAt          time.Time   // when this client last stored marks for future clients
+	unreadUnsupported bool        // the cluster is too old to share unread marks
+	unstoredSince     time.Time   // when the oldest possibly unstored mark was shared; zero: all are stored
 
-	phone    bool      // the user gets push notifications for messages that no watched client showed
-	calledAt time.Time // when the last message arrived that may trigger a push notification
-	lookedAt time.Time // when the user was last present at this client
+	pushEnabled bool      // the user gets push notifications for messages that no watched client showed
+	mentionedAt time.Time // when the last message arrived that may trigger a push notification
+	activeAt    time.Time // when the user was last present at this client
 
 	receipts receipts // what a remote terminal has confirmed
 }
 
 // record merges read marks that this or another client has sent or stored.
-func (r *readMarks) note(marks comms.Marks, now time.Time) {
-	if r.told == nil {
-		r.told = comms.Marks{}
+func (r *readMarks) record(marks comms.Marks, now time.Time) {
+	if r.shared == nil {
+		r.shared = comms.Marks{}
 	}
-	if r.unkept.IsZero() {
-		r.unkept = now // also for another client's marks, since it may exit before storing them
+	if r.unstoredSince.IsZero() {
+		r.unstoredSince = now // also for another client's marks, since it may exit before storing them
 	}
 	for room, mark := range marks {
-		r.told[room] = r.told[room].With(mark)
+		r.shared[room] = r.shared[room].With(mark)
 	}
 }
 
 // cut clamps a room's mark after its storage has lost the records after end. Their sequence numbers will be reused.
 func (r *readMarks) cut(room string, end uint64) {
-	if told := r.told[room]; told.Read > end {
-		r.told[room] = comms.Mark{Read: end, Unseen: told.Unseen.Remove(end+1, comms.MaxSeq)}
+	if told := r.shared[room]; told.Read > end {
+		r.shared[room] = comms.Mark{Read: end, Unseen: told.Unseen.Remove(end+1, comms.MaxSeq)}
 	}
 }
 
 // handleReadFact applies read marks from the user's other clients.
-func (a *app) takeRead(fact comms.Fact, mark func(state.State, comms.Marks) state.State) {
+func (a *app) handleReadFact(fact comms.Fact, mark func(state.State, comms.Marks) state.State) {
 	marks, err := comms.ParseMarks(fact.Value)
 	if !fact.TellsRead() || err != nil {
 		return
 	}
-	a.reads.note(marks, a.opts.Now())
+	a.reads.record(marks, a.opts.Now())
 	a.st = mark(a.st, marks)
 }
 
@@ -75,57 +75,57 @@ func (a *app) shareRead() {
 		return
 	}
 	r, now, news := &a.reads, a.opts.Now(), comms.Marks{}
-	tells := now.Sub(r.toldAt) >= tellReadEvery
+	tells := now.Sub(r.sentAt) >= sendReadEvery
 	if !a.isAway() {
-		r.lookedAt = now
-	} else if r.phone { // send only right after the user leaves; later marks would cancel push notifications
-		tells = now.Sub(r.lookedAt) < tellReadEvery
+		r.activeAt = now
+	} else if r.pushEnabled { // send only right after the user leaves; later marks would cancel push notifications
+		tells = now.Sub(r.activeAt) < sendReadEvery
 	}
-	sawCall := r.phone && r.calledAt.After(r.toldAt) && !r.calledAt.After(r.lookedAt)
+	sawCall := r.pushEnabled && r.mentionedAt.After(r.sentAt) && !r.mentionedAt.After(r.activeAt)
 	if tells {
 		for room, mark := range a.received().Marks() {
-			if !r.told[room].Covers(mark) {
+			if !r.shared[room].Covers(mark) {
 				news[room] = mark
 			}
 		}
 	}
-	paused := len(news) == 0 && r.toldAt.After(r.keptAt) && now.Sub(r.toldAt) >= readPause
+	paused := len(news) == 0 && r.sentAt.After(r.storedAt) && now.Sub(r.sentAt) >= readPause
 	switch tell := len(news) > 0 || tells && sawCall; {
-	case tell && (!r.phone || a.mayCancelPush()):
-		a.tellRead(news)
+	case tell && (!r.pushEnabled || a.mayCancelPush()):
+		a.sendRead(news)
 	case len(news) > 0 && r.receipts.isSilent(now): // storing does not cancel push notifications
 		a.storeRead()
-	case r.unkept.IsZero():
-	case paused && now.Sub(r.keptAt) >= keepReadEvery, now.Sub(r.unkept) >= keepReadWithin:
+	case r.unstoredSince.IsZero():
+	case paused && now.Sub(r.storedAt) >= storeReadEvery, now.Sub(r.unstoredSince) >= storeReadMaxDelay:
 		a.storeRead()
 	}
 }
 
 // storeRead stores the read marks in the background.
 func (a *app) storeRead() {
-	now, keep := a.opts.Now(), a.keepRead()
-	a.reads.keptAt, a.reads.unkept = now, time.Time{}
-	a.effects.ask(func(ctx context.Context) func() {
+	now, keep := a.opts.Now(), a.prepareStoreRead()
+	a.reads.storedAt, a.reads.unstoredSince = now, time.Time{}
+	a.effects.request(func(ctx context.Context) func() {
 		err := keep(ctx)
 		return func() {
 			if err != nil { // retry later
-				a.reads.unkept = now
+				a.reads.unstoredSince = now
 			}
 		}
 	})
 }
 
 // sendRead sends the read marks of some rooms to the user's other clients.
-func (a *app) tellRead(news comms.Marks) {
+func (a *app) sendRead(news comms.Marks) {
 	s := a.session
-	a.reads.toldAt = a.opts.Now()
-	a.reads.note(news, a.reads.toldAt)
-	a.effects.ask(func(ctx context.Context) func() {
+	a.reads.sentAt = a.opts.Now()
+	a.reads.record(news, a.reads.sentAt)
+	a.effects.request(func(ctx context.Context) func() {
 		err := s.TellRead(ctx, news)
 		return func() {
 			for room := range news {
 				if err != nil { // send it again
-					delete(a.reads.told, room)
+					delete(a.reads.shared, room)
 				}
 			}
 		}
@@ -134,12 +134,12 @@ func (a *app) tellRead(news comms.Marks) {
 
 // prepareStoreRead snapshots the read marks and returns a function that stores them. The function may run after the
 // state has changed.
-func (a *app) keepRead() func(ctx context.Context) error {
-	a.reads.note(a.received().Marks(), a.opts.Now()) // include marks that have not been sent yet
+func (a *app) prepareStoreRead() func(ctx context.Context) error {
+	a.reads.record(a.received().Marks(), a.opts.Now()) // include marks that have not been sent yet
 	if !a.st.Personal.Known {
 		return func(context.Context) error { return nil }
 	}
-	s, changed := a.session, slices.DeleteFunc(a.reads.told.Facts(), a.st.Personal.Has)
+	s, changed := a.session, slices.DeleteFunc(a.reads.shared.Facts(), a.st.Personal.Has)
 	return func(ctx context.Context) (err error) {
 		for _, fact := range changed {
 			err = errors.Join(err, s.SetFact(ctx, comms.PersonalRoom(s.User()), fact))

@@ -58,12 +58,12 @@ func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
 			func() { a.apply(client.Cut{Room: "go", At: 1}) },
 		} {
 			a.reads = readMarks{}
-			a.reads.note(comms.Marks{"go": {Read: 100}}, noon)
+			a.reads.record(comms.Marks{"go": {Read: 100}}, noon)
 			lose()
 			a.typed("one\n")
 			until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
-			if a.shareRead(); a.reads.told["go"].Read != uint64(seq+1) {
-				t.Errorf("the others hear of %v", a.reads.told)
+			if a.shareRead(); a.reads.shared["go"].Read != uint64(seq+1) {
+				t.Errorf("the others hear of %v", a.reads.shared)
 			}
 		}
 	})
@@ -88,7 +88,7 @@ func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
-		for ; now.Before(noon.Add(keepReadWithin)); now = now.Add(time.Minute) {
+		for ; now.Before(noon.Add(storeReadMaxDelay)); now = now.Add(time.Minute) {
 			if a.shareRead(); f.keptMarks() != nil {
 				t.Fatalf("kept after %s: the other client may do that itself", now.Sub(noon))
 			}
@@ -141,11 +141,11 @@ func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 		a.apply(said("go", "bob", "hello", 1))
 		a.shareRead()
 		until("told", func() bool { return f.told() == 1 })
-		now = now.Add(tellReadEvery)
+		now = now.Add(sendReadEvery)
 		a.apply(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
 		a.shareRead()
 		until("told again", func() bool { return f.told() == 2 })
-		now = now.Add(tellReadEvery)
+		now = now.Add(sendReadEvery)
 		a.apply(said(personal, "ada", "", 1))
 		a.shareRead()
 		if synctest.Wait(); f.told() != 2 {
@@ -173,7 +173,7 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 		f, a, _ := inOwnRoom(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
-		a.userIsHere()
+		a.recordActivity()
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
 		hears := func(room, text string, seq uint64) func() { return func() { a.apply(said(room, "bob", text, seq)) } }
 		looksAway := func() { a.input(tcell.NewEventFocus(false)) }
@@ -187,12 +187,12 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 			{time.Second, hears("tea", "ada: lunch?", 2), 2},
 			{time.Millisecond, hears("tea", "ada: now?", 3), 2},
 			{0, looksAway, 3},
-			{tellReadEvery, func() {}, 3},
+			{sendReadEvery, func() {}, 3},
 			{time.Second, hears("tea", "ada: where are you?", 4), 3},
 			{time.Minute, func() { a.input(tcell.NewEventFocus(true)) }, 4},
 			{2 * awayAfter, hears("go", "ada: it is late", 2), 4},
 			{time.Second, hears("tea", "ada: too late", 5), 4},
-			{time.Second, a.userIsHere, 5},
+			{time.Second, a.recordActivity, 5},
 		} {
 			now = now.Add(step.after)
 			step.do()
@@ -213,9 +213,9 @@ func TestWhatNobodyHasHeardIsToldAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.apply(said("go", "bob", "hello", 1))
-		if a.shareRead(); a.reads.told["go"].Read != 1 {
-			t.Fatalf("told is %v", a.reads.told)
+		if a.shareRead(); a.reads.shared["go"].Read != 1 {
+			t.Fatalf("told is %v", a.reads.shared)
 		}
-		until("to be told", func() bool { return a.reads.told["go"].Read == 0 })
+		until("to be told", func() bool { return a.reads.shared["go"].Read == 0 })
 	})
 }

@@ -15,8 +15,8 @@ import (
 // A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
 // user's other clients until the user presses a key.
 type receipts struct {
-	confirmed map[string]state.Reading // by room
-	calledAt  time.Time                // readMarks.mentionedAt as of the last confirmed frame
+	confirmed   map[string]state.Reading // by room
+	mentionedAt time.Time                // readMarks.mentionedAt as of the last confirmed frame
 
 	mentions comms.Spans // mentions shown in the active room since the last key press
 	room     string      // the room of those mentions
@@ -31,24 +31,24 @@ type receipts struct {
 
 // drawnFrame is the state of the client at the moment when it was drawn.
 type drawnFrame struct {
-	st       state.State
-	calledAt time.Time
+	st          state.State
+	mentionedAt time.Time
 }
 
 // needsReceipts reports whether the terminal must confirm what is drawn.
 func (a *app) needsReceipts() bool { return a.opts.Terminal != nil && a.opts.Terminal.Ping != nil }
 
 // recordFrame records that the current state has been written to the terminal.
-func (a *app) noteFrame() {
+func (a *app) recordFrame() {
 	if a.needsReceipts() {
-		a.noteMentions()
-		a.reads.receipts.frame = drawnFrame{a.st, a.reads.calledAt}
+		a.recordMentions()
+		a.reads.receipts.frame = drawnFrame{a.st, a.reads.mentionedAt}
 	}
 }
 
 // initReceipt sets the read position that applies to a room until its first frame is confirmed: the saved position,
 // or for a new room the position at which it was joined.
-func (a *app) noteJoined(before state.State, room string) {
+func (a *app) initReceipt(before state.State, room string) {
 	if _, known := a.reads.receipts.confirmed[room]; known || !a.needsReceipts() {
 		return
 	}
@@ -59,8 +59,8 @@ func (a *app) noteJoined(before state.State, room string) {
 	a.reads.receipts.confirm(r)
 }
 
-// noteMentions records the mentions that have arrived since the last frame in the room that the user is watching.
-func (a *app) noteMentions() {
+// recordMentions records the mentions that have arrived since the last frame in the room that the user is watching.
+func (a *app) recordMentions() {
 	r := &a.reads.receipts
 	last := r.frame.st.Room(a.st.Active)
 	if last == nil || !last.Joined || !r.frame.st.Watches(last) {
@@ -85,7 +85,7 @@ func (r *receipts) confirm(room *state.Room) {
 
 // needsPing reports whether confirming the last frame would change anything.
 func (r *receipts) needsPing() bool {
-	return r.stale || !r.frame.calledAt.Equal(r.calledAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
+	return r.stale || !r.frame.mentionedAt.Equal(r.mentionedAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
 		return room.Joined && !samePosition(room.Reading, r.confirmed[room.Name])
 	})
 }
@@ -113,7 +113,7 @@ func (a *app) requestReceipt() {
 				return
 			}
 			r.pinging = false
-			a.takeReceipt(shown)
+			a.recordReceipt(shown)
 			if shown.st.Active == a.st.Active && endsUnread(shown.st) {
 				a.endUnread()
 			}
@@ -132,10 +132,10 @@ func (r *receipts) isSilent(now time.Time) bool {
 	return r.pinging && now.Sub(r.pingedAt) >= silentAfter
 }
 
-// takeReceipt records that the terminal has received a frame.
-func (a *app) takeReceipt(shown drawnFrame) {
+// recordReceipt records that the terminal has received a frame.
+func (a *app) recordReceipt(shown drawnFrame) {
 	r := &a.reads.receipts
-	r.calledAt = shown.calledAt
+	r.mentionedAt = shown.mentionedAt
 	for _, room := range shown.st.Rooms {
 		if room.Joined {
 			r.confirm(room)
@@ -154,9 +154,9 @@ func (a *app) awaitReceipt() {
 	select {
 	case err := <-answer:
 		if err == nil {
-			a.takeReceipt(r.frame)
+			a.recordReceipt(r.frame)
 		}
-	case <-time.After(keepReadTime):
+	case <-time.After(exitReadTimeout):
 	}
 }
 
@@ -164,7 +164,7 @@ func (a *app) awaitReceipt() {
 // notifications. A remote terminal must have just responded, and must have received every mention.
 func (a *app) mayCancelPush() bool {
 	r := &a.reads.receipts
-	if !a.needsReceipts() || r.responded && r.calledAt.Equal(a.reads.calledAt) {
+	if !a.needsReceipts() || r.responded && r.mentionedAt.Equal(a.reads.mentionedAt) {
 		return true
 	}
 	r.stale = !r.pinging

@@ -24,10 +24,10 @@ func newRemoteReader(t *testing.T, phone bool) *remoteReader {
 	t.Cleanup(func() { close(r.answers) })
 	a.opts.Now = time.Now
 	a.opts.Terminal = &Terminal{zone: time.UTC, Ping: func() error { return <-r.answers }}
-	a.noteJoined(a.st, "go")
-	a.userIsHere()
+	a.initReceipt(a.st, "go")
+	a.recordActivity()
 	a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
-	r.noteFrame()
+	r.recordFrame()
 	return r
 }
 
@@ -37,7 +37,7 @@ func (r *remoteReader) show(room, text string, seq uint64) {
 	if room == r.st.Active {
 		r.st = r.st.Shown([]uint64{seq})
 	}
-	r.noteFrame()
+	r.recordFrame()
 	r.tick()
 }
 
@@ -124,7 +124,7 @@ func TestRemoteMentionKeepsItsBadgeUntilAKey(t *testing.T) {
 		r.show("go", "ada: call me", 1)
 		r.respond()
 		r.wantRead(t, "go:1!1", 1)
-		r.userIsHere()
+		r.recordActivity()
 		r.tick()
 		r.wantRead(t, "go:1", 2)
 	})
@@ -145,7 +145,7 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 			r.respond()
 			r.opts.Terminal.Ping = c.ping
 			r.apply(said("go", "bob", "two", 2))
-			r.noteFrame()
+			r.recordFrame()
 			_, cancel := context.WithCancel(t.Context())
 			if err := r.close(cancel); err != nil {
 				t.Fatal(err)

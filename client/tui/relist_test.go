@@ -31,11 +31,11 @@ func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
 	if a.openPalette(); a.roomsListed == now {
 		t.Error("what was listed just now is listed again")
 	}
-	now = now.Add(listAgain)
+	now = now.Add(relistInterval)
 	a.openPalette()
 	until("the room that bob made", func() bool { return a.st.Room("made-by-bob") != nil })
 	list("go", "old", "made-by-bob", "made-by-mia")
-	now = now.Add(listAgain)
+	now = now.Add(relistInterval)
 	a.apply(client.RouterLink{Up: true, Addr: f.addr()})
 	until("the room that mia made", func() bool { return a.st.Room("made-by-mia") != nil })
 	if a.st.Notice != "" {

@@ -48,7 +48,7 @@ type Terminal struct {
 	Ping func() error
 
 	all  *Terminals
-	conn *connection
+	conn *remoteTTY
 	vars map[string]string
 	info terminfo.Terminfo
 	zone *time.Location
@@ -56,7 +56,7 @@ type Terminal struct {
 }
 
 // fallbackTerm is assumed for an unknown TERM, which tcell would otherwise look up by running a program.
-const otherTerminal = "xterm-256color"
+const fallbackTerm = "xterm-256color"
 
 // Open returns the terminal at the other end of a connection. The client uses TERM, COLORTERM, NO_COLOR, TMUX, STY
 // and TZ from vars. Call Resize to set the window size.
@@ -70,12 +70,12 @@ func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal
 	}
 	info, ok := ts.known[name]
 	if !ok {
-		info = ts.known[otherTerminal]
+		info = ts.known[fallbackTerm]
 	}
 	if hasAll := slices.Contains([]string{"truecolor", "24bit", "24-bit"}, vars["COLORTERM"]); hasAll && info.SetFgBgRGB+info.SetFgRGB == "" {
 		info.SetFgRGB, info.SetBgRGB = "\x1b[38;2;%p1%d;%p2%d;%p3%dm", "\x1b[48;2;%p1%d;%p2%d;%p3%dm" // ISO 8613-6
 	}
-	t := &Terminal{all: ts, conn: newConnection(conn), vars: vars, info: info, zone: cmp.Or(loadZone(strings.TrimPrefix(vars["TZ"], ":")), time.Local)}
+	t := &Terminal{all: ts, conn: newRemoteTTY(conn), vars: vars, info: info, zone: cmp.Or(loadZone(strings.TrimPrefix(vars["TZ"], ":")), time.Local)}
 	t.Resize(0, 0)
 	return t, nil
 }
@@ -151,8 +151,8 @@ func (t *Terminal) print(text string) {
 // tty returns the terminal's tcell.Tty and capabilities. If info is nil, tcell looks them up.
 func (t *Terminal) tty() (keys *keyboard, info *terminfo.Terminfo, err error) {
 	if t != nil {
-		return &keyboard{Tty: t.conn, more: t.conn.more}, &t.info, nil
+		return &keyboard{Tty: t.conn, waitForInput: t.conn.waitForInput}, &t.info, nil
 	}
 	tty, err := tcell.NewDevTty()
-	return &keyboard{Tty: tty, more: inputComes()}, nil, err
+	return &keyboard{Tty: tty, waitForInput: newInputWaiter()}, nil, err
 }

@@ -14,7 +14,7 @@ import (
 
 // rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
 // ones may be delayed into the next minute.
-const rewriteWithin = 2 * time.Minute
+const rewriteTimeout = 2 * time.Minute
 
 // rewrite replaces setFact for an edit or deletion of a message that may have several parts.
 func rewrite(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {

@@ -72,7 +72,7 @@ func TestAnInterruptEmptiesNoOtherLine(t *testing.T) {
 		a.st = a.st.Update("go", func(r *state.Room) { r.Draft = state.NewInput("a draft") })
 		a.typed("the password is hun")
 		leave(a)
-		if press(a, tcell.KeyCtrlC); a.ends() || a.st.Active != "go" || a.st.Current().Draft.String() != "a draft" {
+		if press(a, tcell.KeyCtrlC); a.shouldQuit() || a.st.Active != "go" || a.st.Current().Draft.String() != "a draft" {
 			t.Errorf("%s: in #%s, the line is %q", way, a.st.Active, a.st.Current().Draft.String())
 		}
 	}

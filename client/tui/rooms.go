@@ -14,7 +14,7 @@ import (
 )
 
 // joinRetryDelay is the delay before retrying a join that was rejected because of clock skew.
-const joinAgain = 10 * time.Second
+const joinRetryDelay = 10 * time.Second
 
 // roomCommand is the user's last command to open or leave a room.
 type roomCommand struct {
@@ -31,7 +31,7 @@ func (a *app) Open(name string) bool {
 // openRoom shows a room, and joins it if need be.
 func (a *app) openRoom(name string) bool {
 	if name = state.RoomName(name); name != a.st.Active {
-		a.choose(0)
+		a.selectMessage(0)
 	}
 	if a.st = a.st.Open(name); a.st.Active != name { // an invalid name, for which the state has set a notice
 		return false
@@ -58,8 +58,8 @@ func (a *app) openNextUnread() {
 	}
 	name := a.st.NextUnread()
 	if r := a.st.Room(name); r != nil && r.ForUser() > 0 {
-		if seq := r.FirstForUser(); r.Has(seq) || a.reaches(name) {
-			a.visit(name, seq, a.attention.keys, func() {})
+		if seq := r.FirstForUser(); r.Has(seq) || a.canQuery(name) {
+			a.jumpTo(name, seq, a.attention.keys, func() {})
 			return
 		}
 	}
@@ -97,7 +97,7 @@ func (a *app) join(name string) {
 			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // left and rejoined while this join was pending
 			if err != nil && !joinedAgain {
 				a.st = a.st.Update(name, func(r *state.Room) { r.Joining = false })
-				a.refusedRoom(name, err)
+				a.handleJoinError(name, err)
 			}
 		}
 	})
@@ -125,7 +125,7 @@ func (a *app) submit(name string) {
 
 // handleLeft runs after the user has left a room. If that room is active, it opens the previous room or else the
 // first in the list. If there is none, it prints how to continue.
-func (a *app) left(name string) {
+func (a *app) handleLeft(name string) {
 	if name != a.st.Active {
 		return
 	}
@@ -138,14 +138,14 @@ func (a *app) left(name string) {
 		a.Say("%s", a.st.HasLeft(name))
 		return
 	}
-	a.tellIn(name, fmt.Sprintf("%s; %s opens it again", a.st.HasLeft(name), a.st.OpenedBy(name))+a.hint(", ", "palette", "finds others"))
+	a.printIn(name, fmt.Sprintf("%s; %s opens it again", a.st.HasLeft(name), a.st.OpenedBy(name))+a.hint(", ", "palette", "finds others"))
 }
 
 // dropTyping drops keys until Enter if the active room has changed since before without the user asking, because the
 // next input may be meant for the old room. This applies even to an empty line, since the user may be between two
 // messages. Nothing is dropped if the change results from the user's command and no key was pressed since.
 func (a *app) dropTyping(before state.State) {
-	asked := a.roomCommand == roomCommand{before.Active, a.attention.keys} && a.opts.Now().Sub(a.attention.keyAt) < answerWithin
+	asked := a.roomCommand == roomCommand{before.Active, a.attention.keys} && a.opts.Now().Sub(a.attention.keyAt) < requestTimeout
 	if asked || a.st.Active == before.Active {
 		return
 	}
@@ -154,7 +154,7 @@ func (a *app) dropTyping(before state.State) {
 }
 
 // rejectIfLeft reports whether the user has left a room and, if so, shows that posting requires rejoining.
-func (a *app) refusesLeft(name string) bool {
+func (a *app) rejectIfLeft(name string) bool {
 	if !a.st.Room(name).Parted {
 		return false
 	}
@@ -164,7 +164,7 @@ func (a *app) refusesLeft(name string) bool {
 
 // handleJoinError handles a failed join or the user's removal from a room. Queued messages fail, and a room that does
 // not exist is forgotten.
-func (a *app) refusedRoom(name string, err error) {
+func (a *app) handleJoinError(name string, err error) {
 	if errors.Is(err, client.ErrLeft) {
 		a.apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
 		return
@@ -181,13 +181,13 @@ func (a *app) refusedRoom(name string, err error) {
 		a.Say("%s", ForOwners("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
-		a.putOut(name)
+		a.evict(name)
 		return
 	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !a.st.Room(name).Visited:
-		a.notBegun(name, refused.Message)
+		a.abortConversation(name, refused.Message)
 		return
 	case refused.Code == comms.CodeExpired: // clock skew between two machines; the room itself is fine
-		a.effects.after(joinAgain, func() {
+		a.effects.after(joinRetryDelay, func() {
 			if r := a.st.Room(name); r != nil && a.joinsAtLogin(r) {
 				a.join(name)
 			}
@@ -203,14 +203,14 @@ func (a *app) refusedRoom(name string, err error) {
 			return
 		}
 		if name == a.st.Active { // the notice fades, and would leave an empty room unexplained
-			a.tellIn(name, aboutRoom(a.st.Label(name), err)+a.hint("; ", "palette", "finds other rooms"))
+			a.printIn(name, roomErrorText(a.st.Label(name), err)+a.hint("; ", "palette", "finds other rooms"))
 		}
 	}
-	a.Say("%s", aboutRoom(a.st.Label(name), err))
+	a.Say("%s", roomErrorText(a.st.Label(name), err))
 }
 
 // roomErrorText formats an error about a room so that the room's label appears once.
-func aboutRoom(label string, err error) string {
+func roomErrorText(label string, err error) string {
 	if text := err.Error(); strings.Contains(text, label) {
 		return text
 	}

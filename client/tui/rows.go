@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	pause     = 10 * time.Minute // gap between messages from which a separator row shows the time
-	nextSign  = "·"              // replaces the name for consecutive messages by one author
-	alarmSign = "🔴 "             // prefix of messages that are shown in red
+	pauseThreshold = 10 * time.Minute // gap between messages from which a separator row shows the time
+	nextSign       = "·"              // replaces the name for consecutive messages by one author
+	alarmSign      = "🔴 "             // prefix of messages that are shown in red
 )
 
 // row is one screen row of the conversation: a labelled rule, or part of a line.
@@ -74,13 +74,13 @@ func (a *app) waitingRows(r *state.Room, i int, c columns) []row {
 
 // separatorRows lays out the separators above a line: a new day, a pause, or the "new" divider. It also returns the
 // time to show on the line itself, or "" if none is needed.
-func (a *app) partingRows(r *state.Room, l state.Line, above *state.Line, c columns) (rows []row, shown string) {
+func (a *app) separatorRows(r *state.Room, l state.Line, above *state.Line, c columns) (rows []row, shown string) {
 	when := a.clock(l.At())
 	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a cut's time is when it was noticed, so it indicates no pause
 	switch {
 	case above == nil || !a.sameDay(above.At(), l.At()):
 		rows = append(rows, row{rule: a.dayText(l.At()) + " · " + when, style: a.theme.dim})
-	case l.Kind == comms.KindMessage && !cut && l.At().Sub(above.At()) >= pause:
+	case l.Kind == comms.KindMessage && !cut && l.At().Sub(above.At()) >= pauseThreshold:
 		rows = append(rows, row{cells: plainCells(strings.Repeat(" ", max(0, c.text-len(when))/2)+when, a.theme.dim)})
 	case cut || !above.At().Truncate(time.Minute).Equal(l.At().Truncate(time.Minute)):
 		shown = when
@@ -93,7 +93,7 @@ func (a *app) partingRows(r *state.Room, l state.Line, above *state.Line, c colu
 
 // textRows lays out a line's separators, quote, text and reactions.
 func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns) []row {
-	rows, when := a.partingRows(r, l, above, c)
+	rows, when := a.separatorRows(r, l, above, c)
 	if l.Kind == state.LineCut {
 		return append(rows, row{rule: Clean(l.Words()), style: a.theme.warn})
 	}
@@ -113,7 +113,7 @@ func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns
 		add(plainCells(shorten(quote, c.text), a.theme.dim))
 	}
 	begin := len(rows)
-	how := layout{width: c.text, foldedRows: a.foldedRows(), style: style, search: search, isOpen: a.isOpen(l)}
+	how := layout{width: c.text, foldedRows: a.foldedRows(), style: style, search: search, expanded: a.isExpanded(l)}
 	if a.showNumbers {
 		how.number = l.Seq
 	}

@@ -133,10 +133,10 @@ func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
 	if err := a.save(true); err != nil {
 		t.Error(err)
 	}
-	if saved, err := a.disk.profile.Load(); err != nil || saved.Rooms["go"].Draft != "a draft" {
+	if saved, err := a.persist.profile.Load(); err != nil || saved.Rooms["go"].Draft != "a draft" {
 		t.Errorf("%+v, %v", saved, err)
 	}
-	if err := a.disk.profile.Close(); err != nil {
+	if err := a.persist.profile.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -157,7 +157,7 @@ func TestAnotherNameOpensAnotherProfile(t *testing.T) {
 	if !a.openProfile("r:1", "ada") || a.st.Room("go").Draft.String() != "ada's secret" {
 		t.Error("ada's draft is gone")
 	}
-	if err := a.disk.profile.Close(); err != nil {
+	if err := a.persist.profile.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -174,7 +174,7 @@ func TestNextVisitShowsTheTopic(t *testing.T) {
 	for _, m := range []client.Message{said("go", "bob", "before", 1), topic, said("go", "bob", "after", 3)} {
 		a.apply(m)
 	}
-	if err := errors.Join(a.save(true), a.disk.profile.Close()); err != nil {
+	if err := errors.Join(a.save(true), a.persist.profile.Close()); err != nil {
 		t.Fatal(err)
 	}
 	a, s = showing(t, 80, 24, state.State{Page: state.PageChat, Login: state.Login{Offline: "no server at r:1"}})
@@ -185,7 +185,7 @@ func TestNextVisitShowsTheTopic(t *testing.T) {
 	if got := dump(s); !strings.Contains(got, "bob set the topic: Tea at four") || strings.Contains(got, "not loaded") {
 		t.Errorf("from the disk:\n%s", got)
 	}
-	if err := a.disk.profile.Close(); err != nil {
+	if err := a.persist.profile.Close(); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -56,7 +56,7 @@ func (a *app) loadAround(r *state.Room, above bool) {
 		q.Before = to + 1
 	default:
 		q.Before = r.Oldest()
-		if !a.reaches(r.Name) && len(r.Lines)-r.Scroll <= a.drawn.lines { // the oldest line is on the screen
+		if !a.canQuery(r.Name) && len(r.Lines)-r.Scroll <= a.drawn.lines { // the oldest line is on the screen
 			a.Say("no connection: what was said before #%d cannot be loaded now", q.Before)
 		}
 	}
@@ -66,8 +66,8 @@ func (a *app) loadAround(r *state.Room, above bool) {
 // scrollRange returns the first and last line reachable from the i-th: the range without gaps, or all lines if the
 // missing records cannot be loaded.
 func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
-	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= answerWithin
-	if late || r.LoadFailed || !r.Joined || !a.reaches(r.Name) {
+	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= requestTimeout
+	if late || r.LoadFailed || !r.Joined || !a.canQuery(r.Name) {
 		return 0, len(r.Lines) - 1
 	}
 	return r.Stretch(i)
@@ -106,7 +106,7 @@ func (a *app) rowsOf(r *state.Room, i int) (rows int) {
 			return 0
 		}
 		w, _ := a.screen.Size()
-		return len(a.bareRows(r, i, w))
+		return len(a.copyRows(r, i, w))
 	}
 	if i >= 0 {
 		rows = len(a.lineRows(r, i, a.drawn.columns))

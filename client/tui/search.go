@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	searchPage = 100                    // matches per request to a shard
-	loadedPage = 10                     // matches per step through loaded records, which needs no round trip
-	typingFor  = 150 * time.Millisecond // pause in typing before shards are queried
+	searchPage     = 100                    // matches per request to a shard
+	loadedPage     = 10                     // matches per step through loaded records, which needs no round trip
+	searchDebounce = 150 * time.Millisecond // pause in typing before shards are queried
 
 	// recentMentions is how far back a search for mentions goes until the user asks for more. Mentions may be rare,
 	// so without a limit every key would make the shards scan the entire history.
@@ -34,30 +34,30 @@ const (
 // search is the state of the search overlay. The search stays active, and its results can be reopened, while
 // State.Search holds its text.
 type search struct {
-	query   state.Input
-	origin  place       // the viewport before the search
-	matches *matches    // results for the latest query; nil before the first search
-	chosen  int         // index into matches.Found
-	drawn   state.Match // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
+	query    state.Input
+	origin   viewport    // the viewport before the search
+	matches  *matches    // results for the latest query; nil before the first search
+	selected int         // index into matches.Found
+	drawn    state.Match // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
 }
 
 // matches holds the results of one query. Each query gets a new value, so that late responses cannot mix with newer
 // results.
 type matches struct {
 	*state.Search
-	scope  scope
-	rooms  []string           // the rooms to search
-	text   string             // the value of State.Search for this query
-	since  int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
-	stop   context.CancelFunc // cancels the pending request; nil if there is none
-	rest   time.Duration      // wait before the next request
-	silent silentShards
+	scope    scope
+	rooms    []string           // the rooms to search
+	text     string             // the value of State.Search for this query
+	since    int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
+	stop     context.CancelFunc // cancels the pending request; nil if there is none
+	delay    time.Duration      // wait before the next request
+	timedOut timedOutShards
 }
 
 // openSearch reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
 func (a *app) openSearch(where scope) {
 	switch s := &a.search; {
-	case !a.searches() && a.st.Overlay != state.OverlaySearch:
+	case !a.searchActive() && a.st.Overlay != state.OverlaySearch:
 		s.query = state.Input{}
 		a.searchFor(where)
 	case s.matches.scope != where:
@@ -68,13 +68,13 @@ func (a *app) openSearch(where scope) {
 }
 
 // searchActive reports whether a search is active.
-func (a *app) searches() bool {
+func (a *app) searchActive() bool {
 	m := a.search.matches
 	return m != nil && a.st.Search != "" && m.text == a.st.Search
 }
 
 // isListing reports whether m is on the screen. If it is not, a response triggers no further request.
-func (a *app) lists(m *matches) bool {
+func (a *app) isListing(m *matches) bool {
 	return a.search.matches == m && a.st.Overlay == state.OverlaySearch
 }
 
@@ -88,11 +88,11 @@ func (a *app) Search(text string, all bool) bool {
 	switch {
 	case text == "" && a.st.Search == "":
 		return a.refuse("search for what? /search TEXT, /find TEXT")
-	case text != "" || !a.searches():
+	case text != "" || !a.searchActive():
 		s.query = state.NewInput(cmp.Or(text, a.st.Search))
 		a.searchFor(where)
-	case s.chosen+1 < len(s.matches.Found):
-		s.chosen++
+	case s.selected+1 < len(s.matches.Found):
+		s.selected++
 		a.showMatch()
 		return true
 	case s.matches.Back() == 0:
@@ -110,11 +110,11 @@ func (a *app) Mentions() { a.openSearch(forUser) }
 // searchFor starts a search for the current query. findMore fetches its matches.
 func (a *app) searchFor(where scope) {
 	s := &a.search
-	s.endQuestion()
-	if !a.searches() && a.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
-		s.origin = a.placeShown()
+	s.cancelRequest()
+	if !a.searchActive() && a.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
+		s.origin = a.currentViewport()
 	}
-	m := &matches{scope: where, rooms: []string{a.st.Active}, silent: silentShards{}}
+	m := &matches{scope: where, rooms: []string{a.st.Active}, timedOut: timedOutShards{}}
 	if where != inRoom {
 		m.rooms = a.st.InRooms()
 	}
@@ -123,11 +123,11 @@ func (a *app) searchFor(where scope) {
 		m.text, m.since = a.st.User, a.st.Now.Add(-recentMentions).UnixMilli()
 	}
 	m.text, m.Search = cmp.Or(q.Text, m.text), a.st.Find(q, m.rooms)
-	s.matches, s.chosen, s.drawn, a.st.Search = m, 0, state.Match{}, m.text
+	s.matches, s.selected, s.drawn, a.st.Search = m, 0, state.Match{}, m.text
 }
 
 // applyChange updates the matches after a message is edited or deleted.
-func (s *search) noteChange(m client.Message) {
+func (s *search) applyChange(m client.Message) {
 	if s.matches != nil {
 		s.matches.Change(m.Room, m.Record)
 	}
@@ -138,12 +138,12 @@ func (s *search) forget(room string) {
 	if s.matches != nil {
 		s.matches.Forget(room)
 		s.matches.rooms = slices.DeleteFunc(s.matches.rooms, func(name string) bool { return name == room })
-		s.chosen = max(0, min(s.chosen, len(s.matches.Found)-1))
+		s.selected = max(0, min(s.selected, len(s.matches.Found)-1))
 	}
 }
 
 // cancelRequest cancels the pending search request, if any.
-func (s *search) endQuestion() {
+func (s *search) cancelRequest() {
 	if s.matches != nil && s.matches.stop != nil {
 		s.matches.stop()
 	}
@@ -155,8 +155,8 @@ func (a *app) endSearch() {
 	if listed {
 		a.st.Overlay = state.OverlayNone
 	}
-	if listed || a.searches() {
-		a.search.endQuestion()
+	if listed || a.searchActive() {
+		a.search.cancelRequest()
 		a.returnTo(a.search.origin)
 	}
 	a.st.Search = ""
@@ -164,7 +164,7 @@ func (a *app) endSearch() {
 
 // dropSearch discards the search and its results.
 func (a *app) dropSearch() {
-	a.search.endQuestion()
+	a.search.cancelRequest()
 	if a.search, a.st.Search = (search{}), ""; a.st.Overlay == state.OverlaySearch {
 		a.st.Overlay = state.OverlayNone
 	}
@@ -177,7 +177,7 @@ func (a *app) searchKey(e *tcell.EventKey) {
 		a.endSearch()
 	case e.Key() == tcell.KeyEnter && len(a.search.matches.Found) > 0:
 		if drawn := a.search.matches.Index(a.search.drawn); drawn >= 0 {
-			a.search.chosen = drawn
+			a.search.selected = drawn
 		}
 		a.showMatch()
 	case e.Key() == tcell.KeyEnter:
@@ -189,36 +189,36 @@ func (a *app) searchKey(e *tcell.EventKey) {
 	case act.name == "mentions":
 		a.openSearch(forUser)
 	case e.Key() == tcell.KeyDown, e.Key() == tcell.KeyCtrlN, act.name == "search", act.name == "search-again":
-		a.chooseMatch(1)
+		a.selectMatch(1)
 	case e.Key() == tcell.KeyUp, e.Key() == tcell.KeyCtrlP, e.Key() == tcell.KeyBacktab:
-		a.chooseMatch(-1)
+		a.selectMatch(-1)
 	case e.Key() == tcell.KeyPgDn:
-		a.chooseMatch(a.drawn.height - 1)
+		a.selectMatch(a.drawn.height - 1)
 	case e.Key() == tcell.KeyPgUp:
-		a.chooseMatch(1 - a.drawn.height)
+		a.selectMatch(1 - a.drawn.height)
 	default:
 		a.fieldKey(e)
 	}
 }
 
 // selectMatch moves the selection by some matches; positive is towards older ones.
-func (a *app) chooseMatch(by int) {
+func (a *app) selectMatch(by int) {
 	s := &a.search
-	if last := len(s.matches.Found) - 1; s.chosen+by > last {
+	if last := len(s.matches.Found) - 1; s.selected+by > last {
 		s.matches.since = 0
 	}
-	s.chosen, s.drawn = max(0, min(s.chosen+by, len(s.matches.Found)-1)), state.Match{}
+	s.selected, s.drawn = max(0, min(s.selected+by, len(s.matches.Found)-1)), state.Match{}
 	a.findMore()
 }
 
 // showMatch jumps to the selected match in its room. It selects the message, because nearby messages may match too.
 func (a *app) showMatch() {
-	match := a.search.matches.Found[a.search.chosen]
-	a.visit(match.Room, match.Seq, a.attention.keys, func() {
+	match := a.search.matches.Found[a.search.selected]
+	a.jumpTo(match.Room, match.Seq, a.attention.keys, func() {
 		a.st.Overlay = state.OverlayNone
-		a.choose(0)
-		if l, ok := a.st.Current().MessageOf(match.Seq); ok && a.isChoosable(l) {
-			a.choose(l.Seq)
+		a.selectMessage(0)
+		if l, ok := a.st.Current().MessageOf(match.Seq); ok && a.isSelectable(l) {
+			a.selectMessage(l.Seq)
 		}
 	})
 }
@@ -233,8 +233,8 @@ func (a *app) editSearch(change func(state.Input) state.Input) {
 	}
 	a.searchFor(s.matches.scope)
 	if m := s.matches; a.findLoaded(frameTime) {
-		a.effects.after(typingFor, func() {
-			if a.lists(m) {
+		a.effects.after(searchDebounce, func() {
+			if a.isListing(m) {
 				a.findMore()
 			}
 		})

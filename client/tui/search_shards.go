@@ -14,7 +14,7 @@ import (
 
 // timedOutShards maps the shards whose requests timed out to the error text. Their other rooms are skipped, to avoid
 // one timeout per room.
-type silentShards map[string]string
+type timedOutShards map[string]string
 
 // shardOf returns the name of the shard that serves a room, "" if it is not known.
 func shardOf(st state.State, room string) string {
@@ -25,8 +25,8 @@ func shardOf(st state.State, room string) string {
 }
 
 // recordFailure marks a room as failed in search, and remembers its shard if the request timed out.
-func (s silentShards) note(search *state.Search, room, shard string, err error) {
-	reason := oneLine(why(err))
+func (s timedOutShards) recordFailure(search *state.Search, room, shard string, err error) {
+	reason := oneLine(errorText(err))
 	if search.Fail(room, reason); shard != "" && errors.Is(err, context.DeadlineExceeded) {
 		s[shard] = reason
 	}
@@ -36,20 +36,20 @@ func (s silentShards) note(search *state.Search, room, shard string, err error) 
 // shards.
 func (a *app) findMore() {
 	for a.findLoaded(time.Hour) {
-		a.askFor(a.search.matches.Next())
+		a.requestMatches(a.search.matches.Next())
 	}
 }
 
 // findLoaded searches loaded records for older matches, for roughly the given time. It reports whether findMore must
 // continue.
-func (a *app) findLoaded(within time.Duration) (more bool) {
+func (a *app) findLoaded(timeout time.Duration) (more bool) {
 	m, began := a.search.matches, time.Now()
-	for m.stop == nil && m.Final() <= a.search.chosen+2*a.drawn.height {
+	for m.stop == nil && m.Final() <= a.search.selected+2*a.drawn.height {
 		part := m.Next()
 		switch {
 		case part == nil:
 			return false
-		case time.Since(began) > within:
+		case time.Since(began) > timeout:
 			return true
 		}
 		if r := a.st.Room(part.Room); r == nil || !m.TakeLoaded(part, r, loadedPage) {
@@ -60,10 +60,10 @@ func (a *app) findLoaded(within time.Duration) (more bool) {
 }
 
 // requestMatches requests older matches from a room's shard.
-func (a *app) askFor(part *state.SearchPart) {
-	s, m, within, shard := a.session, a.search.matches, answerWithin, shardOf(a.st, part.Room)
-	failed := m.silent[shard]
-	if !a.reaches(part.Room) {
+func (a *app) requestMatches(part *state.SearchPart) {
+	s, m, timeout, shard := a.session, a.search.matches, requestTimeout, shardOf(a.st, part.Room)
+	failed := m.timedOut[shard]
+	if !a.canQuery(part.Room) {
 		failed = "no connection"
 	}
 	if failed != "" {
@@ -71,11 +71,11 @@ func (a *app) askFor(part *state.SearchPart) {
 		return
 	}
 	if len(m.rooms) == 1 { // no other room is waiting for this request
-		within = pageWithin
+		timeout = pageTimeout
 	}
-	ctx, stop := context.WithTimeout(a.effects.ctx, within)
+	ctx, stop := context.WithTimeout(a.effects.ctx, timeout)
 	m.stop = stop
-	asked, question, rest := a.st, part.Question(searchPage, m.since), m.rest
+	asked, question, rest := a.st, part.Question(searchPage, m.since), m.delay
 	a.effects.start(func(context.Context) func() {
 		select {
 		case <-time.After(rest):
@@ -86,14 +86,14 @@ func (a *app) askFor(part *state.SearchPart) {
 		took := time.Since(began)
 		stop()
 		return func() {
-			m.stop, m.rest = nil, m.Rest(took)
+			m.stop, m.delay = nil, m.Rest(took)
 			if err != nil {
-				m.silent.note(m.Search, part.Room, shard, err)
+				m.timedOut.recordFailure(m.Search, part.Room, shard, err)
 			} else {
 				page.Records = a.st.UpToDate(asked, part.Room, page.Records)
-				a.takeMatches(m, part, page)
+				a.addMatches(m, part, page)
 			}
-			if a.lists(m) {
+			if a.isListing(m) {
 				a.findMore()
 			}
 		}
@@ -101,15 +101,15 @@ func (a *app) askFor(part *state.SearchPart) {
 }
 
 // addMatches merges a page of matches. The selection stays on the same match, unless it is on the newest.
-func (a *app) takeMatches(m *matches, part *state.SearchPart, page comms.SearchPage) {
+func (a *app) addMatches(m *matches, part *state.SearchPart, page comms.SearchPage) {
 	s := &a.search
-	if s.matches != m || s.chosen == 0 {
+	if s.matches != m || s.selected == 0 {
 		m.Take(part, page)
 		return
 	}
-	chosen := m.Found[s.chosen]
+	chosen := m.Found[s.selected]
 	m.Take(part, page)
-	s.chosen = m.Index(chosen)
+	s.selected = m.Index(chosen)
 }
 
 // searchAgain retries the search in a room where it failed, or in all such rooms if room is empty.
@@ -118,7 +118,7 @@ func (a *app) searchAgain(room string) {
 		if m.TryAgain(room); room == "" {
 			m.since = 0
 		}
-		clear(m.silent)
+		clear(m.timedOut)
 		a.findMore()
 	}
 }

@@ -117,7 +117,7 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 			t.Error("Esc does not lead back")
 		}
 		f.kill()
-		until("cut off", func() bool { return !a.reaches("go") })
+		until("cut off", func() bool { return !a.canQuery("go") })
 		a.typed("/search nowhere\n")
 		a.draw()
 		if title := a.searchText(); !strings.Contains(title, " · no connection") {
@@ -160,11 +160,11 @@ func TestSearchForWhatIsMany(t *testing.T) {
 	for range 1000 {
 		a.input(tcell.NewEventKey(tcell.KeyPgDn, 0, tcell.ModNone))
 		until("found", func() bool { return a.search.matches.stop == nil })
-		if a.search.matches.Back() == 0 && a.search.chosen == 1999 {
+		if a.search.matches.Back() == 0 && a.search.selected == 1999 {
 			return
 		}
 	}
-	t.Errorf("the list ends at %d of %d", a.search.chosen, len(a.search.matches.Found))
+	t.Errorf("the list ends at %d of %d", a.search.selected, len(a.search.matches.Found))
 }
 
 // TestAMatchIsInSight however far behind it stands in its message, and wide the characters are.

@@ -335,8 +335,8 @@ func visiting(t *testing.T, room, routers string) (a *app, until func(what strin
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}
 	a, s := showing(t, 80, 24, st.Open(room).Take(room))
 	ctx, cancel := context.WithCancel(context.Background())
-	a.effects.ctx, a.effects.results, a.disk.name = ctx, make(chan func(), 16), "ada@"+routers
-	a.effects.patience = time.Hour
+	a.effects.ctx, a.effects.results, a.persist.name = ctx, make(chan func(), 16), "ada@"+routers
+	a.effects.minTimeout = time.Hour
 	t.Cleanup(func() {
 		if err := a.close(cancel); err != nil {
 			t.Error(err)
@@ -437,7 +437,7 @@ func TestRoomWhoseShardHasAnotherTime(t *testing.T) {
 	defer a.effects.Wait()
 	defer cancel()
 	a.st = a.st.Open("go").Take("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
-	a.refusedRoom("go", &client.RefusedError{Code: comms.CodeExpired, Message: "set both machines' clocks"})
+	a.handleJoinError("go", &client.RefusedError{Code: comms.CodeExpired, Message: "set both machines' clocks"})
 	if r := a.st.Room("go"); r.Place == 0 || len(r.Unposted()) != 1 || a.st.Notice != "#go: set both machines' clocks" {
 		t.Errorf("place %d, waiting %+v, notice %q", r.Place, r.Waiting, a.st.Notice)
 	}

@@ -18,11 +18,11 @@ func (a *app) clock(at time.Time) string {
 }
 
 // applyConfig switches to a configuration.
-func (a *app) follow(c profile.Config) {
+func (a *app) applyConfig(c profile.Config) {
 	a.opts.Config = c
 	a.st.Highlight, a.st.NewFirst = c.Highlight, c.Order == "new"
 	a.theme = a.themeFor(a.background.colour)
-	a.canvas.forget()
+	a.canvas.invalidate()
 }
 
 // Set changes, saves and applies a setting. A remote guest's settings are not saved. Without a value, it lists the
@@ -53,14 +53,14 @@ func (a *app) Set(args string) bool {
 	if a.opts.Terminal != nil {
 		set = a.opts.Config.SetHere
 	}
-	if a.disk.saver == nil {
+	if a.persist.saver == nil {
 		until = " until you leave"
 	}
 	next, err := set(name, strings.Trim(strings.TrimSpace(value), `"`))
 	if err != nil {
 		return a.refuse("%v", err)
 	}
-	a.follow(next)
+	a.applyConfig(next)
 	if a.opts.Terminal == nil {
 		until += ", in " + next.Where()
 	}

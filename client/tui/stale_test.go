@@ -17,11 +17,11 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 	st := chat().Update("general", func(r *state.Room) { r.Waiting = nil })
 	a, s := showing(t, 80, 24, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
 	defer s.Fini()
-	a.disk.saver = &lastVisit{}
+	a.persist.saver = &remoteState{}
 	if a.save(false); a.st.Notice != "" {
 		t.Errorf("a message in flight causes %q", a.st.Notice)
 	}
-	a.st.Now, a.disk.savedAt = a.st.Now.Add(time.Minute), time.Time{}
+	a.st.Now, a.persist.savedAt = a.st.Now.Add(time.Minute), time.Time{}
 	if a.save(false); !strings.Contains(a.st.Notice, "not sent") {
 		t.Errorf("an overdue message causes %q", a.st.Notice)
 	}

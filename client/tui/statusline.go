@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	statusHelp = "? help "       // shown at the right end of the status line
-	maxNotice  = 4               // maximum height of a notice, in rows
-	noticeFor  = 8 * time.Second // display time per row of a notice
+	statusHelp     = "? help "       // shown at the right end of the status line
+	maxNotice      = 4               // maximum height of a notice, in rows
+	noticeDuration = 8 * time.Second // display time per row of a notice
 )
 
 // droppingKeysHint is shown while app.dropKeys is set.
-const goOn = "press Enter to go on; what you type before that is dropped"
+const droppingKeysHint = "press Enter to go on; what you type before that is dropped"
 
 // statusWidth returns how many columns the status line has on a screen of w columns.
 func statusWidth(w int) int { return max(1, w-len(statusHelp)-2) }
@@ -28,7 +28,7 @@ func (a *app) noticeRows(w, maxRows int) []string {
 	width := statusWidth(w)
 	lines := wrap(a.st.Notice, width)
 	if a.dropKeys {
-		return append(lines[:max(0, min(len(lines), maxRows-1, maxNotice-1))], shorten(goOn, width))
+		return append(lines[:max(0, min(len(lines), maxRows-1, maxNotice-1))], shorten(droppingKeysHint, width))
 	}
 	return lines[:max(1, min(len(lines), maxRows, maxNotice))]
 }
@@ -43,7 +43,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 		return []string{a.altHint(width)}
 	}
 	if a.st.Chosen != 0 && a.st.Overlay == state.OverlayNone {
-		return []string{shorten(a.chosenHint(width), width)}
+		return []string{shorten(a.selectionHint(width), width)}
 	}
 	if a.st.Overlay == state.OverlaySearch {
 		return []string{shorten(a.searchHint(width), width)}
@@ -52,7 +52,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	hint := ""
 	if w < narrow {
 		hint = a.hint(" · ", "palette", "rooms")
-	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.lookedAt().NextUnread() != "" { // evaluated as if the key had been pressed
+	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.focusedState().NextUnread() != "" { // evaluated as if the key had been pressed
 		hint = a.hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
 		hint = " · /connect goes to another"
@@ -65,9 +65,9 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 
 // hint returns a key hint such as " · Alt-A next": the separator after, the action's key, and a description. It
 // returns "" if the action is unbound.
-func (a *app) hint(after, action, does string) string {
+func (a *app) hint(after, action, description string) string {
 	if key := a.keyOf(action); key != "" {
-		return strings.TrimRight(after+key+" "+does, " ")
+		return strings.TrimRight(after+key+" "+description, " ")
 	}
 	return ""
 }
@@ -111,7 +111,7 @@ func (a *app) timedText() string {
 // fadeNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only
 // while the notice is visible and the terminal has focus.
 func (a *app) fadeNotice() {
-	if a.asksToQuit() {
+	if a.confirmingQuit() {
 		a.quitting.askedAt = a.opts.Now()
 	}
 	w, _ := a.screen.Size()
@@ -121,7 +121,7 @@ func (a *app) fadeNotice() {
 		a.drawn.noticeSince = time.Time{}
 	case a.drawn.noticeSince.IsZero():
 		a.drawn.noticeSince = a.opts.Now()
-	case a.opts.Now().Sub(a.drawn.noticeSince) >= noticeFor*time.Duration(len(a.noticeRows(w, maxNotice))):
+	case a.opts.Now().Sub(a.drawn.noticeSince) >= noticeDuration*time.Duration(len(a.noticeRows(w, maxNotice))):
 		a.st.Notice, a.drawn.noticeSince = "", time.Time{}
 	}
 }

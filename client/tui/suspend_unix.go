@@ -11,7 +11,7 @@ import (
 
 // suspendTimeout is how long to wait for the process to be stopped. The kernel does not stop a process that no shell
 // could resume.
-const stopsWithin = 300 * time.Millisecond
+const suspendTimeout = 300 * time.Millisecond
 
 // continued returns a channel that receives SIGCONT. SIGTSTP is not caught, because the Go runtime cannot restore its
 // default action, and px could then no longer be stopped.
@@ -27,13 +27,13 @@ func (a *app) suspend() {
 		a.Say("px is not stopped: others talk through it")
 		return
 	}
-	a.leaveTerminal(func() {
+	a.releaseTerminal(func() {
 		if err := syscall.Kill(0, syscall.SIGTSTP); err != nil { // signals the whole process group
 			a.opts.Logger.Warn("stop", "err", err)
 		}
 		select {
 		case <-a.continued:
-		case <-time.After(stopsWithin):
+		case <-time.After(suspendTimeout):
 		}
 	})
 }

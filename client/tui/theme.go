@@ -4,14 +4,14 @@ import "github.com/gdamore/tcell/v2"
 
 // theme holds the styles of the interface. Colour is never the only carrier of information.
 type theme struct {
-	plain   tcell.Style // message text
-	dim     tcell.Style // secondary text: times, rules, notices
-	bold    tcell.Style // headings and unread rooms
-	code    tcell.Style // code spans and blocks
-	warn    tcell.Style // warnings
-	bad     tcell.Style // errors
-	chosen  tcell.Style // the active room, the selected message and the selected palette entry
-	mention tcell.Style // messages that mention the user
+	plain    tcell.Style // message text
+	dim      tcell.Style // secondary text: times, rules, notices
+	bold     tcell.Style // headings and unread rooms
+	code     tcell.Style // code spans and blocks
+	warn     tcell.Style // warnings
+	bad      tcell.Style // errors
+	selected tcell.Style // the active room, the selected message and the selected palette entry
+	mention  tcell.Style // messages that mention the user
 
 	guest tcell.Style   // names of guests
 	names []tcell.Color // colours for usernames (see nameStyles); empty: names are bold
@@ -23,7 +23,7 @@ type theme struct {
 // terminal's 16 colours, which its user has chosen to be legible.
 func newTheme(name string, colours int, background tcell.Color) theme {
 	p := tcell.StyleDefault
-	t := theme{plain: p, guest: p, dim: p.Dim(true), bold: p.Bold(true), code: p.Italic(true), warn: p.Bold(true), bad: p.Bold(true), chosen: p.Reverse(true), mention: p.Bold(true)}
+	t := theme{plain: p, guest: p, dim: p.Dim(true), bold: p.Bold(true), code: p.Italic(true), warn: p.Bold(true), bad: p.Bold(true), selected: p.Reverse(true), mention: p.Bold(true)}
 	if name == "mono" || colours < 8 {
 		return t
 	}

@@ -54,7 +54,7 @@ func TestNothingHasTheColourOfTheBackground(t *testing.T) {
 				palette = append(palette, tcell.PaletteColor(i))
 			}
 			look := newTheme(name, colours, tcell.ColorDefault)
-			styles := []tcell.Style{look.plain, look.dim, look.bold, look.code, look.warn, look.bad, look.chosen, look.mention, look.guest}
+			styles := []tcell.Style{look.plain, look.dim, look.bold, look.code, look.warn, look.bad, look.selected, look.mention, look.guest}
 			shown := map[tcell.Color]bool{}
 			for _, person := range look.names {
 				styles = append(styles, look.plain.Foreground(person))

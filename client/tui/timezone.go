@@ -34,7 +34,7 @@ func AccountZone(ctx context.Context, s *client.Session) *time.Location {
 	if !s.Own() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
 	if err != nil {
@@ -155,9 +155,9 @@ func (a *app) setZone(value string) bool {
 	case s == nil:
 		return a.refuse(noConnection)
 	}
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		notice, err := storeZone(ctx, s, fact)
-		return a.orWhy(err, func() {
+		return a.orShowError(err, func() {
 			if a.session == s {
 				a.st = a.st.WithFact(fact)
 				a.Say("%s", notice)
@@ -182,11 +182,11 @@ func (p *plainClient) Set(args string) bool {
 		p.Say("%v", err)
 		return false
 	}
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		notice, err := storeZone(ctx, p.Session, fact)
 		return func() {
 			if err != nil {
-				notice = why(err)
+				notice = errorText(err)
 			} else {
 				p.st, p.zoneKnown = p.st.WithFact(fact), true
 			}
@@ -203,7 +203,7 @@ func (p *plainClient) withZone(then func()) {
 		then()
 		return
 	}
-	p.ask(func(ctx context.Context) func() {
+	p.request(func(ctx context.Context) func() {
 		zone := AccountZone(ctx, p.Session)
 		return func() {
 			if p.zoneKnown = true; zone != nil {

@@ -118,7 +118,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	opts.Screen.EnableFocus()
 	ctx, cancel := context.WithCancel(ctx)
 	a := newApp(ctx, opts, keys)
-	a.askForBackground()
+	a.queryBackground()
 	if opts.Terminal == nil {
 		a.continued = continued()
 		defer signal.Stop(a.continued)
@@ -161,14 +161,14 @@ func newApp(ctx context.Context, opts Options, keys bindings) *app {
 			Notice: oneLine(opts.Warning), Shares: opts.Terminal != nil,
 		},
 		ids: comms.NewIDSource(), fillingHole: map[string]bool{}, invitations: invitations{},
-		disk:      disk{cached: map[string]cachedRoom{}},
+		persist:   persistence{cached: map[string]cachedRoom{}},
 		attention: attention{keyAt: now, reportsFocus: opts.Terminal.reportsFocus()},
-		effects:   effects{ctx: ctx, results: make(chan func()), patience: opts.Patience},
+		effects:   effects{ctx: ctx, results: make(chan func()), minTimeout: opts.Patience},
 	}
 	if a.opts.Later == nil {
 		a.opts.Later = func(work func(ctx context.Context)) {
 			a.effects.Go(func() {
-				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), visitAtEnd)
+				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), remoteSaveExitTimeout)
 				defer cancel()
 				work(ctx)
 			})
@@ -177,9 +177,9 @@ func newApp(ctx context.Context, opts Options, keys bindings) *app {
 	if opts.Terminal == nil {
 		a.zones.system = newSystemZone()
 	}
-	a.follow(opts.Config)
+	a.applyConfig(opts.Config)
 	if opts.Terminal.isConsole() {
-		a.canvas.instead = consoleLacks()
+		a.canvas.substitutes = consoleSubstitutes()
 	}
 	return a
 }

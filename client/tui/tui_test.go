@@ -100,7 +100,7 @@ func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcel
 	}
 	s := screen(t, w, h)
 	return &app{
-		screen: s, st: seen(st), keys: keys, theme: newTheme("auto", 16, tcell.ColorDefault), ids: comms.NewIDSource(), fillingHole: map[string]bool{}, disk: disk{cached: map[string]cachedRoom{}},
+		screen: s, st: seen(st), keys: keys, theme: newTheme("auto", 16, tcell.ColorDefault), ids: comms.NewIDSource(), fillingHole: map[string]bool{}, persist: persistence{cached: map[string]cachedRoom{}},
 		opts:    Options{Now: func() time.Time { return noon }, Logger: slog.New(slog.DiscardHandler)},
 		effects: effects{ctx: context.Background(), results: make(chan func(), 1024)}, // timers that are due once the test has ended must not wait for it
 	}, s

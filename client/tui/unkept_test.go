@@ -29,7 +29,7 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 			f := serve(t, "general")
 			a, until := visiting(t, "general", "")
 			ctx, cancel := context.WithCancel(t.Context())
-			a.effects.ctx, a.disk.name, a.opts.Routers = ctx, "", []string{f.addr()}
+			a.effects.ctx, a.persist.name, a.opts.Routers = ctx, "", []string{f.addr()}
 			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // where a directory should be
 				t.Fatal(err)
 			}
@@ -42,7 +42,7 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 			until("the server is missed", func() bool { return !a.st.Router.Up })
 			a.typed("\n" + c.typed) // Enter, since other rooms than before are shown
 			err := a.close(cancel)
-			a.st, a.disk, a.session = state.State{}, disk{}, nil // closed
+			a.st, a.persist, a.session = state.State{}, persistence{}, nil // closed
 			switch {
 			case c.lost == "" && err != nil:
 				t.Errorf("nothing is lost: %v", err)
@@ -60,11 +60,11 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.openProfile("r:1", "ada")
-	defer a.disk.profile.Close() //nolint:errcheck // only its lock
+	defer a.persist.profile.Close() //nolint:errcheck // only its lock
 	full := filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp")
 	saves := func(draft string) (notice string) {
 		a.st = a.st.Open("go").Edit(func(in state.Input) state.Input { return in.Set(draft) })
-		a.st.Notice, a.disk.savedAt = "", time.Time{}
+		a.st.Notice, a.persist.savedAt = "", time.Time{}
 		a.save(false) //nolint:errcheck // its notice is what counts
 		return a.st.Notice
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	visitPause  = 3 * time.Second  // idle time after which a remote user's state is stored
-	visitWithin = 30 * time.Second // store after this long even if the user never pauses
-	visitAtEnd  = time.Second      // wait for the final store at exit, which then continues in Options.Later
+	remoteSaveIdle        = 3 * time.Second  // idle time after which a remote user's state is stored
+	remoteSaveMaxDelay    = 30 * time.Second // store after this long even if the user never pauses
+	remoteSaveExitTimeout = time.Second      // wait for the final store at exit, which then continues in Options.Later
 )
 
 // errNoSpace reports that drafts or unsent messages do not fit into the personal room's fact.
@@ -23,28 +23,28 @@ var errNoSpace = errors.New("there is no space")
 
 // remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
 // it. If several clients are running, the one that the user used last wins.
-type lastVisit struct {
-	found state.Saved // the state that the previous client saved
-	wrong error       // why that state is unreadable; nil if it is readable
+type remoteState struct {
+	found   state.Saved // the state that the previous client saved
+	loadErr error       // why that state is unreadable; nil if it is readable
 
-	seen      state.Saved // the state at the last Save, or when another client stored its own
-	text      string      // the encoded state to store next
-	stored    string      // the encoded state that this client last stored or is storing
-	since     time.Time   // time of the oldest unstored user change; zero if none
-	doneAt    time.Time   // time of the latest user change
-	elsewhere bool        // another client has stored its state, and the user has been idle here since
-	storing   bool        // a store request is pending
-	failure   error       // why the last store failed; nil if it succeeded
+	seen       state.Saved // the state at the last Save, or when another client stored its own
+	text       string      // the encoded state to store next
+	stored     string      // the encoded state that this client last stored or is storing
+	since      time.Time   // time of the oldest unstored user change; zero if none
+	doneAt     time.Time   // time of the latest user change
+	superseded bool        // another client has stored its state, and the user has been idle here since
+	storing    bool        // a store request is pending
+	failure    error       // why the last store failed; nil if it succeeded
 }
 
 // loadRemoteState fetches the state that the user's previous client saved. There is none if the name was unregistered
 // before this login (wasFree).
-func findVisit(ctx context.Context, s *client.Session, wasFree bool) *lastVisit {
-	v := &lastVisit{}
+func loadRemoteState(ctx context.Context, s *client.Session, wasFree bool) *remoteState {
+	v := &remoteState{}
 	if wasFree {
 		return v
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
 	for _, fact := range facts {
@@ -53,22 +53,22 @@ func findVisit(ctx context.Context, s *client.Session, wasFree bool) *lastVisit 
 		}
 	}
 	if err != nil {
-		v.wrong = fmt.Errorf("what you have left behind cannot be read, come again in a moment: %w", err)
+		v.loadErr = fmt.Errorf("what you have left behind cannot be read, come again in a moment: %w", err)
 	}
 	return v
 }
 
 // Load implements saver.
-func (v *lastVisit) Load() (state.Saved, error) {
+func (v *remoteState) Load() (state.Saved, error) {
 	v.seen = v.found
-	return v.found, v.wrong
+	return v.found, v.loadErr
 }
 
 // Save implements saver. It only buffers the state; storeRemoteState sends it.
-func (v *lastVisit) Save(s state.Saved) error {
+func (v *remoteState) Save(s state.Saved) error {
 	now, done := time.Now(), s.Done() != v.seen.Done()
 	switch {
-	case !done && v.elsewhere:
+	case !done && v.superseded:
 		return nil
 	case done && v.since.IsZero():
 		v.since = now
@@ -77,7 +77,7 @@ func (v *lastVisit) Save(s state.Saved) error {
 		v.doneAt = now
 	}
 	text, kept := s.Within(comms.MaxContent)
-	v.text, v.seen, v.elsewhere = text, s, false
+	v.text, v.seen, v.superseded = text, s, false
 	if left := s.Written(kept); left != "" {
 		return fmt.Errorf("%w for %s", errNoSpace, left)
 	}
@@ -85,20 +85,20 @@ func (v *lastVisit) Save(s state.Saved) error {
 }
 
 // handleFact handles a state that one of the user's clients has stored. s is this client's current state.
-func (v *lastVisit) told(fact comms.Fact, s state.Saved) {
+func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) {
 	if comms.ParseVisit(fact.Value).Text != v.stored && v.since.IsZero() {
-		v.seen, v.text, v.elsewhere = s, v.stored, true
+		v.seen, v.text, v.superseded = s, v.stored, true
 	}
 }
 
 // isDue reports whether the buffered state should be stored now.
-func (v *lastVisit) isDue(now time.Time) bool {
-	return !v.storing && !v.since.IsZero() && (now.Sub(v.doneAt) >= visitPause || now.Sub(v.since) >= visitWithin)
+func (v *remoteState) isDue(now time.Time) bool {
+	return !v.storing && !v.since.IsZero() && (now.Sub(v.doneAt) >= remoteSaveIdle || now.Sub(v.since) >= remoteSaveMaxDelay)
 }
 
 // store returns a function that stores the state last passed to Save. The function may run after the state has
 // changed or the client has exited.
-func (v *lastVisit) store(s *client.Session) func(ctx context.Context) error {
+func (v *remoteState) store(s *client.Session) func(ctx context.Context) error {
 	text := v.text
 	v.stored, v.since = text, time.Time{}
 	return func(ctx context.Context) error {
@@ -111,14 +111,14 @@ func (v *lastVisit) store(s *client.Session) func(ctx context.Context) error {
 }
 
 // storeRemoteState stores a remote user's state if that is due.
-func (a *app) storeVisit() {
-	v := a.disk.visit
+func (a *app) storeRemoteState() {
+	v := a.persist.remote
 	if v == nil || a.session == nil || !v.isDue(time.Now()) {
 		return
 	}
 	store := v.store(a.session)
 	v.storing = true
-	a.effects.ask(func(ctx context.Context) func() {
+	a.effects.request(func(ctx context.Context) func() {
 		err := store(ctx)
 		late := ctx.Err() != nil
 		return func() {
@@ -128,7 +128,7 @@ func (a *app) storeVisit() {
 				v.since, v.doneAt = time.Now(), time.Now()
 			case err != nil: // retry after the user's next change
 				v.stored, v.failure = "", err
-				a.disk.savedText = "" // make save report the failure
+				a.persist.savedText = "" // make save report the failure
 			}
 		}
 	})
@@ -137,7 +137,7 @@ func (a *app) storeVisit() {
 // closeSession stores a remote user's state and then closes the session. It returns immediately; the result arrives
 // on stored.
 func (a *app) closeSession() (stored <-chan error) {
-	s, v, result := a.session, a.disk.visit, make(chan error, 2)
+	s, v, result := a.session, a.persist.remote, make(chan error, 2)
 	if v != nil {
 		a.save(true) //nolint:errcheck // it shows its own errors
 	}
@@ -158,11 +158,11 @@ func (a *app) closeSession() (stored <-chan error) {
 }
 
 // awaitRemoteState waits briefly for the result of closeSession.
-func awaitVisit(stored <-chan error) error {
+func awaitRemoteState(stored <-chan error) error {
 	select {
 	case err := <-stored:
 		return err
-	case <-time.After(visitAtEnd):
+	case <-time.After(remoteSaveExitTimeout):
 		return errors.New("the chat does not answer: what you have written last is there the next time if it does so within minutes")
 	}
 }

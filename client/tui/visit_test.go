@@ -19,14 +19,14 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 	draft := func(text string, read uint64) state.Saved {
 		return state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: text, Read: read}}}
 	}
-	laptop, phone := &lastVisit{found: draft("at home", 1)}, &lastVisit{found: draft("at home", 1)}
-	here := map[*lastVisit]state.Saved{}
-	for _, v := range []*lastVisit{laptop, phone} {
+	laptop, phone := &remoteState{found: draft("at home", 1)}, &remoteState{found: draft("at home", 1)}
+	here := map[*remoteState]state.Saved{}
+	for _, v := range []*remoteState{laptop, phone} {
 		here[v], _ = v.Load() //nolint:errcheck // it has none
 	}
 	kept := "at home"
 	for i, step := range []struct {
-		at    *lastVisit
+		at    *remoteState
 		save  state.Saved
 		ends  bool
 		want  string
@@ -43,12 +43,12 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 		if err := step.at.Save(step.save); err != nil {
 			t.Fatal(err)
 		}
-		isDue := step.at.isDue(time.Now().Add(visitPause))
+		isDue := step.at.isDue(time.Now().Add(remoteSaveIdle))
 		if (isDue || step.ends) && step.at.text != step.at.stored {
 			step.at.store(nil)
 			kept = step.at.text
 			for v, s := range here {
-				v.told(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: kept}.String()}, s)
+				v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: kept}.String()}, s)
 			}
 		}
 		if isDue != step.isDue || !strings.Contains(kept, step.want) {
@@ -59,7 +59,7 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 
 // TestWhatIsTooLongIsNamed, while there is space for the rest.
 func TestWhatIsTooLongIsNamed(t *testing.T) {
-	v := &lastVisit{}
+	v := &remoteState{}
 	err := v.Save(state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: "short"}, "tea": {Draft: strings.Repeat("x", comms.MaxContent)}}})
 	if err == nil || !strings.Contains(err.Error(), "no space for 1 draft") || !strings.Contains(v.text, "short") {
 		t.Errorf("got %v, and %s", err, v.text)

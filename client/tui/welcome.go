@@ -18,7 +18,7 @@ func (a *app) welcome() []string {
 	lines := []string{a.st.HowIn}
 	if others := len(a.st.Rooms) - len(a.st.Mine()); others > 0 {
 		if hint := a.hint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
-			if a.isOnPhone() {
+			if a.isMobile() {
 				hint += " You can tap on it below."
 			}
 			lines = append(lines, hint)
@@ -28,12 +28,12 @@ func (a *app) welcome() []string {
 }
 
 // guestNotice explains the limits of logging in as a guest.
-func guestNews(name string) string {
+func guestNotice(name string) string {
 	return "You are a guest this time, as " + name + ": your name has no colour, and private rooms are closed to you. /connect asks for a name of your own."
 }
 
 // isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.
-func onlyHere(routers string) bool {
+func isLoopbackOnly(routers string) bool {
 	for _, address := range strings.Split(routers, ",") {
 		host, _, err := net.SplitHostPort(strings.TrimSpace(address))
 		if err != nil {
@@ -48,7 +48,7 @@ func onlyHere(routers string) bool {
 
 // externalAddress returns the local IPv4 address that other machines are most likely to reach, or "" if there is
 // none. It avoids 172.x addresses, which usually belong to containers and are reachable only from their host.
-func addressForOthers(own []net.Addr) (best string) {
+func externalAddress(own []net.Addr) (best string) {
 	for _, addr := range own {
 		network, ok := addr.(*net.IPNet)
 		if !ok || network.IP.To4() == nil || !network.IP.IsGlobalUnicast() {
@@ -62,17 +62,17 @@ func addressForOthers(own []net.Addr) (best string) {
 }
 
 // updateAccessInstructions stores in the state how other users connect.
-func (a *app) noteHowIn() {
-	a.st.HowIn = a.entrance().howIn()
+func (a *app) updateAccessInstructions() {
+	a.st.HowIn = a.accessInfo().instructions()
 }
 
 // probeFallback suggests the server at Options.Beside if it responds. It is called when the last used server does
 // not, since that one may be gone permanently.
-func (a *app) lookBeside(last string) {
+func (a *app) probeFallback(last string) {
 	if a.opts.Beside == "" || a.opts.Beside == last || last != strings.Join(a.opts.Routers, ",") { // do not second-guess an address that the user typed
 		return
 	}
-	opts, request := client.Options{Routers: []string{a.opts.Beside}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{patience: a.opts.Patience}
+	opts, request := client.Options{Routers: []string{a.opts.Beside}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{minTimeout: a.opts.Patience}
 	a.effects.start(func(ctx context.Context) func() {
 		s, err := request.newSession(ctx, opts)
 		if err != nil {
@@ -106,7 +106,7 @@ func (a *app) Connect(server string) bool {
 	if a.session != nil {
 		a.endSession()
 	}
-	if a.disk.saver == nil { // a guest's rooms belong to no profile
+	if a.persist.saver == nil { // a guest's rooms belong to no profile
 		a.st.RoomList = a.st.Empty()
 	}
 	page := &a.st.Connect

@@ -38,7 +38,7 @@ func TestHowOthersComeIn(t *testing.T) {
 		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80"},
 		"some of several":                 {Options{}, "localhost:1,s2:8080", own, "Others come in with px client --router localhost:1,s2:8080"},
 	} {
-		if got := newEntrance(c.opts, c.routers, c.own).howIn(); got != c.want {
+		if got := newAccessInfo(c.opts, c.routers, c.own).instructions(); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
@@ -78,7 +78,7 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 		for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 			t.Setenv(v, home)
 		}
-		a.disk.name, a.opts.Routers, a.opts.Dial, a.opts.Beside = "", []string{last.addr()}, f.dial, f.addr()
+		a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.Beside = "", []string{last.addr()}, f.dial, f.addr()
 		a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(last.addr()), Name: state.NewInput("ada")}}
 		a.start(last.addr(), "ada")
 		isNamed := func() bool {

@@ -14,12 +14,12 @@ var sameArrows = regexp.MustCompile(`^(?:(?:\x1b[O\[]A)+|(?:\x1b[O\[]B)+)$`)
 
 // extractWheel removes arrow keys that arrive faster than a user can press them, and reports them as wheel notches. A
 // slow network can batch real key presses in the same way.
-func (k *keyboard) takeWheel(read []byte) []byte {
+func (k *keyboard) extractWheel(read []byte) []byte {
 	if k.wheel == nil {
 		return read
 	}
-	for goesOn := true; goesOn && sameArrows.Match(read); {
-		read, goesOn = k.readOn(read, lineEndWait)
+	for continues := true; continues && sameArrows.Match(read); {
+		read, continues = k.readMore(read, lineEndWait)
 	}
 	notches := len(read) / len("\x1b[A") / wheelRows
 	if notches == 0 || !sameArrows.Match(read) {
