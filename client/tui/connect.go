@@ -176,3 +176,27 @@ func window(in state.Input, width int) (text string, cursor int) {
 	}
 	return text, max(0, cursor)
 }
+
+// Connect shows the connect page, where the user chooses another name or server. Drafts and unsent messages stay with
+// the name and cluster for which they were written.
+func (a *app) Connect(server string) bool {
+	switch {
+	case server != "" && a.opts.Serves:
+		return a.refuse("this client is at its own server; px client, in another terminal, goes to others")
+	case server != "" && a.opts.Terminal != nil:
+		return a.refuse("there is one server here; px client, on your own computer, goes to others")
+	}
+	a.login.abandon()
+	if a.session != nil {
+		a.endSession()
+	}
+	if a.persist.saver == nil { // a guest's rooms belong to no profile
+		a.st.RoomList = a.st.Empty()
+	}
+	page := &a.st.Connect
+	if a.st.Page, page.Busy, page.Error, page.Taken = state.PageConnect, false, "", ""; server != "" {
+		page.Router = state.NewInput(server)
+	}
+	page.GoTo(state.FieldName)
+	return true
+}

@@ -98,3 +98,8 @@ func encodeStringKeys(read []byte) []byte {
 		return fmt.Appendf(nil, "\x1b\x1b[27;1;%d~", match[1]) // the first ESC means Alt
 	})
 }
+
+// Write forwards tcell's output to the terminal, extending its keyboard protocol request to base layout keys.
+func (k *keyboard) Write(b []byte) (int, error) {
+	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
+}

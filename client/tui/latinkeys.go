@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"bytes"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -22,11 +21,6 @@ const (
 
 	keyShift, keyAlt, keyCtrl, keyMeta = 1, 2, 4, 8 // modifier bits; the sequences send their sum plus 1
 )
-
-// Write forwards tcell's output to the terminal, extending its keyboard protocol request to base layout keys.
-func (k *keyboard) Write(b []byte) (int, error) {
-	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
-}
 
 // namedKey matches the key encodings that tcell does not understand: kitty's, with key, shifted key, base layout key
 // and modifiers; xterm's, with modifiers and key; and ESC followed by a non-ASCII character.

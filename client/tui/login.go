@@ -242,3 +242,30 @@ func (a *app) openFirst() {
 		a.st.Notice = notice
 	}
 }
+
+// probeFallback suggests the server at Options.Beside if it responds. It is called when the last used server does
+// not, since that one may be gone permanently.
+func (a *app) probeFallback(last string) {
+	if a.opts.Beside == "" || a.opts.Beside == last || last != strings.Join(a.opts.Routers, ",") { // do not second-guess an address that the user typed
+		return
+	}
+	opts, request := client.Options{Routers: []string{a.opts.Beside}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{minTimeout: a.opts.Patience}
+	a.effects.start(func(ctx context.Context) func() {
+		s, err := request.newSession(ctx, opts)
+		if err != nil {
+			return func() {}
+		}
+		s.Close() //nolint:errcheck // never fails
+		return func() {
+			page := &a.st.Connect
+			switch {
+			case a.session != nil:
+			case a.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
+				page.Router = state.NewInput(a.opts.Beside)
+				page.Error = "No server answers at " + last + ", where you were last. One does at " + a.opts.Beside + ": Enter goes there."
+			case a.st.Page == state.PageChat:
+				a.Tell("No server answers at " + last + ", where you were last. One does at " + a.opts.Beside + ": /connect " + a.opts.Beside + " goes there.")
+			}
+		}
+	})
+}

@@ -216,3 +216,27 @@ func roomErrorText(label string, err error) string {
 	}
 	return label + ": " + err.Error()
 }
+
+// moveRoom returns an action that moves the active room within the room list.
+func moveRoom(by int) func(*app) {
+	return func(a *app) { a.st = a.st.Move(a.st.PlaceOfOpen() + by) }
+}
+
+// Leave leaves a room at the user's request.
+func (a *app) Leave(room string) {
+	a.roomCommand = roomCommand{room, a.attention.keys}
+	a.leaveRoom(room)
+}
+
+// leaveRoom leaves a room. It updates the state immediately, because the next command may rejoin the room before the
+// Left event arrives.
+func (a *app) leaveRoom(room string) {
+	switch err := a.session.Leave(a.effects.ctx, room); {
+	case errors.Is(err, client.ErrNotJoined):
+		a.Say("%s", a.st.NotIn(room))
+	case err != nil:
+		a.Say("%v", err)
+	default:
+		a.st = a.st.Leave(room)
+	}
+}

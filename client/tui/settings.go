@@ -67,8 +67,3 @@ func (a *app) Set(args string) bool {
 	a.Say("%s is set%s", name, until)
 	return true
 }
-
-// moveRoom returns an action that moves the active room within the room list.
-func moveRoom(by int) func(*app) {
-	return func(a *app) { a.st = a.st.Move(a.st.PlaceOfOpen() + by) }
-}

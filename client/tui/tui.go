@@ -17,7 +17,6 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 // Options configures Run.
@@ -149,37 +148,4 @@ func Run(ctx context.Context, opts Options) (err error) {
 		a.start(router, name)
 	}
 	return a.run(ctx)
-}
-
-// newApp returns a client that shows the connect page.
-func newApp(ctx context.Context, opts Options, keys bindings) *app {
-	now := opts.Now()
-	a := &app{
-		opts: opts, screen: opts.Screen, keys: keys,
-		st: state.State{
-			Page: state.PageConnect, Now: now, Login: state.Login{Since: now},
-			Notice: oneLine(opts.Warning), Shares: opts.Terminal != nil,
-		},
-		ids: comms.NewIDSource(), fillingHole: map[string]bool{}, invitations: invitations{},
-		persist:   persistence{cached: map[string]cachedRoom{}},
-		attention: attention{keyAt: now, reportsFocus: opts.Terminal.reportsFocus()},
-		effects:   effects{ctx: ctx, results: make(chan func()), minTimeout: opts.Patience},
-	}
-	if a.opts.Later == nil {
-		a.opts.Later = func(work func(ctx context.Context)) {
-			a.effects.Go(func() {
-				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), remoteSaveExitTimeout)
-				defer cancel()
-				work(ctx)
-			})
-		}
-	}
-	if opts.Terminal == nil {
-		a.zones.system = newSystemZone()
-	}
-	a.applyConfig(opts.Config)
-	if opts.Terminal.isConsole() {
-		a.canvas.substitutes = consoleSubstitutes()
-	}
-	return a
 }

@@ -1,9 +1,7 @@
 package tui
 
 import (
-	"cmp"
 	"context"
-	"strconv"
 	"strings"
 
 	"positivity-exchange/client"
@@ -210,35 +208,6 @@ func (a *app) printResult(question func(context.Context) (text string, err error
 		text, err := question(ctx)
 		return a.orShowError(err, func() { a.printIn(active, text) })
 	})
-}
-
-// Newcomer prints an invitation code, which new users need if registration is by invitation only. It also lists and
-// revokes invitations.
-func (a *app) Newcomer(args string) bool {
-	places, err := strconv.Atoi(cmp.Or(args, "1"))
-	words := strings.Fields(args)
-	switch s := a.session; {
-	case args == "list":
-		return a.listInvitations()
-	case len(words) == 2 && words[0] == "revoke":
-		return a.revokeInvitation(words[1])
-	case err != nil || places < 1:
-		a.Say("use /newcomer, /newcomer COUNT, /newcomer list or /newcomer revoke ID")
-	case s == nil:
-		a.Say(noConnection)
-	default:
-		start := a.accessInfo().withCode(anyUser)
-		a.printResult(func(ctx context.Context) (string, error) {
-			code, err := s.NewInvitation(ctx, places)
-			if a.becameOperator(ctx, s, err, comms.CodeTooMany) {
-				code, err = s.NewInvitation(ctx, places)
-			}
-			return "New users run " + start + " (then /connect, unless asked for a name) and type a name and this code there: " + code +
-				". It is good for a week, and for so many new names: " + strconv.Itoa(places) + ".", err
-		})
-		return true
-	}
-	return false
 }
 
 // deviceNames returns a comma-separated list of a user's devices.

@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"errors"
 	"time"
 
 	"positivity-exchange/client"
@@ -168,25 +167,3 @@ func (a *app) postQueued(room string) {
 		a.join(room)
 	}
 }
-
-// Leave leaves a room at the user's request.
-func (a *app) Leave(room string) {
-	a.roomCommand = roomCommand{room, a.attention.keys}
-	a.leaveRoom(room)
-}
-
-// leaveRoom leaves a room. It updates the state immediately, because the next command may rejoin the room before the
-// Left event arrives.
-func (a *app) leaveRoom(room string) {
-	switch err := a.session.Leave(a.effects.ctx, room); {
-	case errors.Is(err, client.ErrNotJoined):
-		a.Say("%s", a.st.NotIn(room))
-	case err != nil:
-		a.Say("%v", err)
-	default:
-		a.st = a.st.Leave(room)
-	}
-}
-
-// Quit requests the program to exit, which may need confirmation; see shouldQuit.
-func (a *app) Quit() { a.quitting.wanted = true }

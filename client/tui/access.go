@@ -124,3 +124,37 @@ func (e accessInfo) withCode(user string) string {
 	}
 	return strings.Join(e.local(user, " --connect"), " or ") + " (only this computer can reach the server)"
 }
+
+// isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.
+func isLoopbackOnly(routers string) bool {
+	for _, address := range strings.Split(routers, ",") {
+		host, _, err := net.SplitHostPort(strings.TrimSpace(address))
+		if err != nil {
+			host = strings.TrimSpace(address)
+		}
+		if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+			return false
+		}
+	}
+	return true
+}
+
+// externalAddress returns the local IPv4 address that other machines are most likely to reach, or "" if there is
+// none. It avoids 172.x addresses, which usually belong to containers and are reachable only from their host.
+func externalAddress(own []net.Addr) (best string) {
+	for _, addr := range own {
+		network, ok := addr.(*net.IPNet)
+		if !ok || network.IP.To4() == nil || !network.IP.IsGlobalUnicast() {
+			continue
+		}
+		if ip := network.IP.String(); best == "" || strings.HasPrefix(best, "172.") {
+			best = ip
+		}
+	}
+	return best
+}
+
+// updateAccessInstructions stores in the state how other users connect.
+func (a *app) updateAccessInstructions() {
+	a.st.HowIn = a.accessInfo().instructions()
+}

@@ -1,0 +1,70 @@
+package tui
+
+import (
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/state"
+)
+
+// wheelRows is how many rows one notch of the wheel scrolls.
+const wheelRows = 3
+
+// mouse handles the wheel and clicks on rooms, palette entries, messages and the status line.
+func (a *app) mouse(e *tcell.EventMouse) {
+	x, y := e.Position()
+	w, rooms := a.canvas.width, a.drawn.roomRows
+	switch b := e.Buttons(); {
+	case a.st.Page != state.PageChat:
+	case b&tcell.WheelUp != 0:
+		a.wheel(1)
+	case b&tcell.WheelDown != 0:
+		a.wheel(-1)
+	case a.st.Overlay == state.OverlayPalette && b&tcell.Button1 != 0 && !a.st.Paste.Arriving:
+		if i := y - a.drawn.choicesAt; i >= 0 && i < len(a.drawn.choices) {
+			a.st.Overlay = state.OverlayNone
+			a.applyChoice(a.drawn.choices[i])
+		}
+	case a.st.Overlay != state.OverlayNone || a.st.Paste.Arriving:
+	case b&tcell.Button1 != 0 && y == a.canvas.height-1:
+		a.alt.since = time.Time{}
+		a.tap(x)
+	case b&tcell.Button1 != 0 && x < a.drawn.columns.rooms && y < len(rooms) && rooms[y] != "":
+		a.Open(rooms[y])
+	case b&tcell.Button1 != 0 && x >= a.drawn.columns.rooms && x < w-a.drawn.columns.side && y < len(a.drawn.chosen):
+		a.selectMessage(a.drawn.chosen[y])
+		if _, ok := a.st.ChosenMessage(); !ok {
+			a.selectMessage(0)
+		}
+	}
+}
+
+// wheel scrolls the topmost view by notches; positive is up.
+func (a *app) wheel(notches int) {
+	switch a.st.Overlay {
+	case state.OverlayHelp:
+		a.help.scroll -= notches * wheelRows
+	case state.OverlayPalette:
+		choices := a.st.Choices()
+		if to := a.st.Palette.IndexOfChosen(choices) - notches; to >= 0 && to < len(choices) {
+			a.st = a.st.Choose(-notches)
+		}
+	case state.OverlaySearch:
+		a.selectMatch(-notches)
+	case state.OverlayNone, state.OverlayBare:
+		a.scrollRows(notches * wheelRows)
+	}
+}
+
+// captureMouse turns mouse reporting on or off.
+func (a *app) captureMouse(take bool) {
+	switch {
+	case take == a.drawn.mouse:
+	case take:
+		a.screen.EnableMouse(tcell.MouseButtonEvents)
+	default:
+		a.screen.DisableMouse()
+	}
+	a.drawn.mouse = take
+}

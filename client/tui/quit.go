@@ -1,0 +1,53 @@
+package tui
+
+import (
+	"time"
+
+	"positivity-exchange/client/state"
+)
+
+// quitStopsCluster is the confirmation prompt for quitting while the process also serves other users.
+const quitStopsCluster = "quitting stops the cluster for everyone: quit again to confirm"
+
+// quitting tracks a request to quit and its confirmation.
+type quitting struct {
+	wanted      bool      // the user has asked to quit
+	interrupted bool      // the request came from the interrupt key (Ctrl-C)
+	question    string    // the last confirmation prompt
+	askedAt     time.Time // when the prompt was last visible
+	sawChat     bool      // the chat page has been shown; until then, stopping the cluster needs no confirmation
+}
+
+// confirmingQuit reports whether the current notice is the quit confirmation prompt.
+func (a *app) confirmingQuit() bool { return a.st.Notice != "" && a.st.Notice == a.quitting.question }
+
+// interrupt clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys are
+// being dropped, since the line is then not the one that the user was editing.
+func (a *app) interrupt() {
+	if a.dropKeys || a.st.Current().Draft.Empty() {
+		a.quitting.wanted, a.quitting.interrupted = true, true
+		return
+	}
+	a.quitting.askedAt = time.Time{} // typing after the prompt cancels the confirmation
+	a.edit(func(in state.Input) state.Input { return in.Set("") })
+}
+
+// shouldQuit reports whether the program should exit. Quitting needs confirmation after an interrupt, and while the
+// process serves other users. Confirmation is accepted while the prompt is visible and briefly afterwards, because
+// the confirming key clears the prompt first.
+func (a *app) shouldQuit() bool {
+	q := &a.quitting
+	q.sawChat = q.sawChat || a.st.Page == state.PageChat
+	if q.wanted && (a.opts.Serves && q.sawChat || q.interrupted) && a.opts.Now().Sub(q.askedAt) > noticeDuration {
+		q.wanted, q.askedAt, q.question = false, a.opts.Now(), quitStopsCluster
+		if !a.opts.Serves {
+			q.question = a.keyOf("interrupt") + " again quits"
+		}
+		a.Say("%s", q.question)
+	}
+	q.interrupted = false
+	return q.wanted
+}
+
+// Quit requests the program to exit, which may need confirmation; see shouldQuit.
+func (a *app) Quit() { a.quitting.wanted = true }
