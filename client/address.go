@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// routerPort is the port at which a router listens by default.
+// routerPort is the default port of a router.
 const routerPort = "8080"
 
-// ParseRouters takes the addresses out of a list with commas, as people type
-// it: host:port, or a host alone where the router listens at its usual port.
+// ParseRouters parses a comma-separated list of router addresses, as a user would type it. Each entry is host:port,
+// or just a host to use the default port.
 func ParseRouters(list string) ([]string, error) {
 	var addrs []string
 	for _, typed := range strings.Split(list, ",") {
@@ -30,7 +30,7 @@ func ParseRouters(list string) ([]string, error) {
 	return addrs, nil
 }
 
-// parseRouter returns one of the addresses that ParseRouters reads, as host:port.
+// parseRouter normalizes one router address to host:port.
 func parseRouter(typed string) (string, error) {
 	host, port, err := net.SplitHostPort(typed)
 	if err != nil && (!strings.Contains(typed, ":") || net.ParseIP(strings.Trim(typed, "[]")) != nil) {
@@ -40,7 +40,7 @@ func parseRouter(typed string) (string, error) {
 		port = routerPort
 	}
 	if err == nil {
-		_, err = net.LookupPort("tcp", port) // it also knows the names of services
+		_, err = net.LookupPort("tcp", port) // also accepts service names
 	}
 	if err != nil || strings.ContainsAny(host, "/ ") {
 		return "", fmt.Errorf("%q is no router's address; use host:port", typed)

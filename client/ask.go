@@ -11,24 +11,23 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// question is a request that a call of the program makes, to one server after another, until
-// one has answered it for good.
+// query is a request made by an API call. It is retried, on other servers if necessary, until it gets a final
+// response.
 type question struct {
-	request         // what is asked, for all connections
-	repeatLate bool // the command changes something, so it gets more time before it is sent again over the same connection
+	request         // template, copied for each connection
+	repeatLate bool // the command has side effects, so wait longer before resending on the same connection
 
-	// The loop changes the fields below while the call waits for it.
+	// The loop changes the fields below while the caller is blocked in Session.call.
 
 	link      *link            // connection over which the command was last sent
 	sentAt    time.Time        // when the command was last sent
-	pending   *request         // the request as it waits on link; nil if its answer has come
-	answers   chan comms.Event // gets the answer to pending, or nil if the connection ends first
-	maybeDone bool             // a server may have done what the command says, and its answer was lost
-	refusal   error            // the last refusal after which the command is sent again; nil: there was none
+	pending   *request         // the request queued on link; nil once it has a response
+	answers   chan comms.Event // receives the response to pending, or nil if the connection closes first
+	maybeDone bool             // a server may have executed the command, but its response was lost
+	refusal   error            // last retryable rejection, if any
 }
 
-// ask sends the question to the shard that serves its room, or to a router if it is about no
-// room. It returns the answer, which is an event of type Answer.
+// ask sends the query to the shard that owns its room, or to a router if it has no room, and returns the response.
 func ask[Answer comms.Event](ctx context.Context, s *Session, q *question) (answer Answer, err error) {
 	if err := checked(comms.CheckCommand(q.command)); err != nil {
 		return answer, err
@@ -50,8 +49,8 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *question) (answ
 	return answer, err
 }
 
-// answerTo sends the question until a server has answered it for good, or ctx ends. It follows
-// redirects, and asks a router for the shard where the session does not know it.
+// awaitResponse retries the query until it gets a final response or ctx ends. It follows redirects, and asks a router
+// for the room's shard if that is unknown.
 func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error) {
 	locate := &question{request: request{command: comms.Locate{Room: q.room}, room: q.room, answer: comms.Located{}}}
 	addr, redirects, began := s.servingAddr(q.room), 0, time.Now()
@@ -65,7 +64,7 @@ func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error
 			return nil, err
 		}
 		switch e := e.(type) {
-		case nil: // by now another shard may be the one to ask
+		case nil: // No response. The room may have moved meanwhile.
 			addr = s.servingAddr(q.room)
 		case comms.Error:
 			q.refusal = refusedBy(e)
@@ -79,7 +78,7 @@ func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error
 				addr = e.Addr
 				continue
 			}
-			addr, redirects = "", 0 // a router is asked, since the shard that serves the joined room may have sent the redirect
+			addr, redirects = "", 0 // Ask a router: the redirect may have come from the shard where the room is joined.
 		default:
 			if asked == q {
 				return e, nil
@@ -95,8 +94,7 @@ func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error
 	}
 }
 
-// servingAddr returns the address of the shard at which the session is in the room. It is
-// empty if the session is not.
+// servingAddr returns the address of the shard where the room is joined, or "" if it is not joined.
 func (s *Session) servingAddr(room string) (addr string) {
 	s.look(func() {
 		if r := s.rooms[room]; r != nil && r.state == stateUp {
@@ -106,8 +104,8 @@ func (s *Session) servingAddr(room string) (addr string) {
 	return addr
 }
 
-// askBriefly sends the question to the shard at addr, or to a router if addr is empty. It returns
-// nil if there is no answer within a few seconds.
+// tryQuery sends the query to the shard at addr, or to a router if addr is empty. It returns a nil event if no
+// response arrives within a few seconds.
 func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (comms.Event, error) {
 	patience := time.Duration(0)
 	if err := s.call(ctx, func() error {
@@ -132,7 +130,7 @@ func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (com
 			q.pending = nil
 			return e, nil
 		}
-		refused := (*RefusedError)(nil) // the hello was
+		refused := (*RefusedError)(nil) // set if the server rejected the hello
 		if tlsconn.Trouble(q.link.err) || errors.As(q.link.err, &refused) && refused.Code == comms.CodeExpired {
 			return nil, q.link.err
 		}
@@ -149,8 +147,8 @@ func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (com
 	}
 }
 
-// sendOver sends the command over l. If it was sent over l already and the answer is not
-// overdue, it does nothing. Only the loop calls it.
+// sendOver sends the command over l, unless it was already sent there and the response is not overdue. Only the loop
+// calls it.
 func (q *question) sendOver(l *link) {
 	now := time.Now()
 	if q.pending != nil && q.link == l {
@@ -159,8 +157,8 @@ func (q *question) sendOver(l *link) {
 			since = since.Add(answerIn)
 		}
 		if l.welcomed && l.overdue(since, now) {
-			// The first answer ends the request that the call waits for, whichever of
-			// the two commands it is meant for. The second answer is dropped.
+			// The first response completes the caller's request, whichever copy of the command it belongs to. The
+			// second response is dropped.
 			q.sentAt, q.maybeDone = now, true
 			repeat := q.request
 			repeat.done = func(comms.Event) {}
@@ -175,8 +173,8 @@ func (q *question) sendOver(l *link) {
 	l.ask(q.pending)
 }
 
-// withdraw gives up the command where it was sent last. If it still waits for the server to accept
-// the hello, it is never sent: the server might do later what no call waits for any more.
+// withdraw abandons the latest attempt. A command that is still waiting for the handshake is never sent, so that the
+// server does not execute it after the caller has given up.
 func (q *question) withdraw() {
 	if q.pending != nil && q.link.welcomed {
 		q.maybeDone = true

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// call makes the loop run f, and returns its error.
+// call runs f on the event loop and returns its error.
 func (s *Session) call(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	select {
@@ -18,8 +18,8 @@ func (s *Session) call(ctx context.Context, f func() error) error {
 	}
 }
 
-// look makes the loop run f, which only reads the session's state. Once the loop has ended, look
-// runs f itself.
+// inspect runs f, which reads the session's state, on the event loop. After the loop has stopped, it calls f
+// directly.
 func (s *Session) look(f func()) {
 	if s.call(context.Background(), func() error { f(); return nil }) != nil {
 		s.wg.Wait()
@@ -27,12 +27,11 @@ func (s *Session) look(f func()) {
 	}
 }
 
-// readsNothing reports whether the session is not to read from its connections, since too many
-// events wait for the program.
+// readsPaused reports whether the session must stop reading from its connections because too many events are unread.
 func (s *Session) readsNothing() bool { return s.events.full(s.waitingCalls.Load() > 0) }
 
-// fromNetwork makes the loop run f, for the reader of a connection. The loop does not take it
-// while too many events wait for the program, so the reader reads no further.
+// fromNetwork runs f on the event loop for a connection's reader. It blocks while too many events are unread, which
+// applies backpressure to the connection.
 func (s *Session) fromNetwork(f func()) {
 	select {
 	case s.network <- f:
@@ -40,9 +39,8 @@ func (s *Session) fromNetwork(f func()) {
 	}
 }
 
-// lateError returns the error of a call whose context ended with err before there was an answer.
-// It also says why there was none: since events are not read, since another cluster answers, or
-// since obstacle, which may be nil. Only the loop calls it.
+// timeoutError returns the error for a call whose context ended with err before a response arrived. It adds the
+// cause: ErrUnread, ErrAnotherCluster, or else lastErr, which may be nil. Only the loop calls it.
 func (s *Session) lateError(err, obstacle error) error {
 	switch {
 	case s.readsNothing():

@@ -9,19 +9,20 @@ import (
 	"positivity-exchange/comms/timeline"
 )
 
-// Edit gives the message with that sequence another text. Only its author can do that, with the key
-// of the name, which the message must have been sent with, too. The session need not have joined the room. Its
-// members get a Message that says in words what was done; Fields.Fact has the new text, and
-// Fact.Messages the sequence.
+// Edit replaces the text of the message with sequence number seq. Only the author can edit a message, and must be
+// authenticated both now and when it was sent. The session need not have joined the room.
+//
+// Room members receive a Message that describes the edit. Its Fields.Fact holds the new text, and Fact.Messages
+// returns the sequence number.
 func (s *Session) Edit(ctx context.Context, room string, seq uint64, text string) error {
-	if err := checked(comms.CheckContent(text)); err != nil { // an empty text would delete the message
+	if err := checked(comms.CheckContent(text)); err != nil { // Empty text would delete the message.
 		return err
 	}
 	return s.SetFact(ctx, room, comms.ChangeOf(seq, text))
 }
 
-// Delete deletes the messages with these sequences, which is told as for Edit. Owners of the room
-// can delete what others have said, too.
+// Delete deletes the messages with the given sequence numbers. Room members are notified as for Edit. Room owners can
+// also delete other users' messages.
 func (s *Session) Delete(ctx context.Context, room string, seqs ...uint64) error {
 	seqs = slices.Compact(slices.Sorted(slices.Values(seqs)))
 	for some := range slices.Chunk(seqs, comms.MaxChanged) {
@@ -32,8 +33,8 @@ func (s *Session) Delete(ctx context.Context, room string, seqs ...uint64) error
 	return nil
 }
 
-// SaidBy returns the sequences of what a user has said in a room since some time, without what is
-// deleted. With Delete, a moderator's program cleans up after somebody:
+// SaidBy returns the sequence numbers of the undeleted messages that a user has posted in a room
+// since the given time. A moderation bot can pass them to Delete:
 //
 //	spam, err := session.SaidBy(ctx, "general", "eve", time.Now().Add(-10*time.Minute))
 //	if err == nil {
@@ -43,7 +44,7 @@ func (s *Session) SaidBy(ctx context.Context, room, user string, since time.Time
 	return SaidBy(room, user, since, func(q comms.History) (comms.HistoryPage, error) { return s.History(ctx, q) })
 }
 
-// SaidBy is Session.SaidBy for a program that asks for the pages of the room's history in another way.
+// SaidBy is like [Session.SaidBy], but fetches pages of the room's history with the given function.
 func SaidBy(room, user string, since time.Time, history func(comms.History) (comms.HistoryPage, error)) (seqs []uint64, err error) {
 	recent := timeline.Recent[uint64]{Since: since.UnixMilli()}
 	for before := uint64(comms.MaxSeq); before > 1; {

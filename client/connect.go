@@ -8,15 +8,17 @@ import (
 	"positivity-exchange/comms"
 )
 
-// quitWithin is how long Close waits for shards to hang up.
+// quitTimeout is how long Close waits for shards to disconnect.
 const quitWithin = 200 * time.Millisecond
 
-// Connect logs in at the first router that answers. It fails if none does before ctx ends
-// (*UnreachableError), if a router refuses the login for good (*LoginError, with a *RefusedError), or if none agrees
-// with Options on TLS (tlsconn.Trouble reports whether that is the error).
+// Connect logs in at the first router that responds, and returns the session.
 //
-// Until then it tries all routers again and again: for ever, if ctx has no deadline. Meanwhile it
-// logs every few seconds which routers it has tried, and why it could not reach them.
+// It returns an *UnreachableError if no router responds before ctx ends, and a *LoginError (wrapping a *RefusedError)
+// if a router permanently rejects the login. It also fails if no router matches the TLS settings in opts;
+// tlsconn.Trouble detects that error.
+//
+// Otherwise Connect keeps retrying all routers, indefinitely if ctx has no deadline. Every few seconds it logs which
+// routers it has tried and why they failed.
 func Connect(ctx context.Context, opts Options) (*Session, error) {
 	if err := opts.check(); err != nil {
 		return nil, err
@@ -37,7 +39,7 @@ func Connect(ctx context.Context, opts Options) (*Session, error) {
 	}
 }
 
-// newSession returns a session that has not started: Connect starts its loop.
+// newSession returns a session whose event loop has not been started.
 func newSession(opts Options) *Session {
 	s := &Session{
 		opts:     opts,
@@ -56,14 +58,15 @@ func newSession(opts Options) *Session {
 	return s
 }
 
-// Close ends the session, and waits until everything that it started has ended. Then Events is
-// closed. Close tells the shards, so that others see at once that the user has left, and reads on
-// until they hang up: a shard may lose what was posted last if its answers cannot be delivered.
+// Close ends the session, waits for its goroutines to stop, and closes the Events channel.
+//
+// It notifies the shards, so that other users see the departure immediately. It then keeps reading until they
+// disconnect, because a shard that cannot deliver its responses may drop the last messages posted.
 func (s *Session) Close() error {
-	limit := time.AfterFunc(quitWithin, s.cancel) // a connection may hang
+	limit := time.AfterFunc(quitWithin, s.cancel) // A connection may hang.
 	defer limit.Stop()
 	var told []*link
-	s.call(s.ctx, func() error { //nolint:errcheck // the session is closed already
+	s.call(s.ctx, func() error { //nolint:errcheck // fails only if the session is already closed
 		s.closing = true
 		for _, l := range s.shards.links {
 			if l.send(comms.Quit{}); l.writer != nil {
@@ -84,26 +87,26 @@ func (s *Session) Close() error {
 	return nil
 }
 
-// Events returns the channel with everything that happens, in order for each room. The program must
-// read it, unless Options.EventBuffer is below 0: while it is full and no call waits for a server,
-// the session reads nothing from its servers. All calls may be made where Events is read.
+// Events returns the channel of the session's events, which are ordered within each room. The application must read
+// it unless Options.EventBuffer is negative: while the channel is full and no call is waiting for a server, the
+// session stops reading from its servers. Every method is safe to call from the goroutine that reads events.
 func (s *Session) Events() <-chan Event { return s.events.program }
 
-// User returns the name that the router gave the user.
+// User returns the user name that the router assigned at login.
 func (s *Session) User() (user string) {
 	s.look(func() { user = s.user })
 	return user
 }
 
-// Own reports whether the name is the user's own: the session has logged in with Options.Key, and
-// nobody without that key can use the name.
+// Own reports whether the session is authenticated to an account: it logged in with Options.Key, and the name cannot
+// be used without the account's keys.
 func (s *Session) Own() (own bool) {
 	s.look(func() { own = s.own })
 	return own
 }
 
-// WhyGuest returns why a free name has not become the user's own in spite of Options.Claim; nil: it has, or the router does
-// not say why.
+// WhyGuest returns the reason why Options.Claim did not register the name. It returns nil if registration succeeded
+// or the router gave no reason.
 func (s *Session) WhyGuest() (why error) {
 	s.look(func() {
 		if s.guest != "" {
@@ -113,15 +116,15 @@ func (s *Session) WhyGuest() (why error) {
 	return why
 }
 
-// HasNames reports whether names can belong to somebody in this cluster: see Options.Claim. Where
-// the data are still those of the first release, all are guests.
+// HasNames reports whether the cluster supports accounts; see Options.Claim. In a cluster whose data is still in the
+// first release's format, all users are guests.
 func (s *Session) HasNames() (has bool) {
 	s.look(func() { has = s.names })
 	return has
 }
 
-// Cluster returns the identifier of the cluster that the session belongs to (comms.Keys.Cluster).
-// It never changes. It is empty if the routers are of a version that does not tell it.
+// Cluster returns the ID of the session's cluster (comms.Keys.Cluster), which never changes. It is empty if the
+// routers are too old to report it.
 func (s *Session) Cluster() (cluster string) {
 	s.look(func() { cluster = s.routers.cluster })
 	return cluster

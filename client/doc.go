@@ -1,101 +1,177 @@
-// Package client is the SDK: one logical session over routers and shards. It
-// locates rooms, connects, follows redirects, resumes and sends again by
-// itself; its user sees each record of a room once and in order (but see Message).
+// Package client is the Go SDK for px, a clustered chat server. Use it to write
+// bots, integrations and other clients. It has no user interface; the terminal
+// client is in client/tui.
 //
-// # What a bot's author must know
+// A [Session] presents the cluster as a single connection. It logs in at a
+// router, finds the shard (server process) that owns each room, follows
+// redirects, reconnects and retries. The application receives each record of a
+// room exactly once and in order; [Message] lists the exceptions.
 //
-// Reading. Read Events until it is closed, which only Close does. Call whatever you like in the loop
-// that reads it. Post, PostRecord, Repost and Leave return at once. Send, Join, Create, History and
-// others wait for a server; events that come meanwhile wait in memory until you read on.
+// # Getting started
 //
-// If you read nothing for long and make no such call, the session reads nothing from its servers,
-// and after a time they hang up. A bot that only sends sets Options.EventBuffer to -1: then there is
-// nothing to read. Without that its calls get no answers once too many events wait, and end with
-// ErrUnread.
+//	session, err := client.Connect(ctx, client.Options{Routers: []string{"localhost:8080"}, User: "bot"})
+//	if err != nil {
+//		return err
+//	}
+//	defer session.Close()
 //
-// Trouble. You need not do anything about a lost connection, a room that moved or a shard that
-// died. The session connects again, continues after the last record that it has seen, and sends
-// again what has no answer. RoomLink and RouterLink tell people how things stand. Held says that a
-// shard takes no messages for now. A call gives up when its context ends, and its error says what
-// it was waiting for. If a server refuses it for good, it returns a RefusedError at once: errors.Is
-// tells the usual ones apart, such as ErrNoRoom.
+//	if err := session.Join(ctx, "general", nil); err != nil {
+//		return err
+//	}
+//	if _, err := session.Send(ctx, "general", "hello"); err != nil {
+//		return err
+//	}
+//	for event := range session.Events() {
+//		if m, ok := event.(client.Message); ok {
+//			fmt.Printf("%s: %s\n", m.User, m.Content)
+//		}
+//	}
 //
-// Three things are for you to handle. Left with an error means that the room was refused for good.
-// RouterLink with a RefusedError means that the cluster lets the user in no more: the name belongs to
-// somebody else by now, or an operator has blocked it. The session is out of all rooms, what was not
-// stored has failed, and all calls fail: close it. RouterLink with ErrAnotherCluster means
-// that another cluster answers at the router's address, as after yours was created anew. The session
-// waits for its own cluster, for ever if need be, and posts nothing to the other. If the other is the
-// right one, close the session and connect again.
+// # Terms
 //
-// Restarts. Within a session you get every record once, and Message.Seq counts up by one, except
-// over records of kinds that this version of the package cannot show. To continue in a later
-// session, save the position (Seq and Epoch) of the last record that you have dealt with, and give
-// it to Join: you get the records after it. With nil you get only new ones, with FromStart all
-// that the room ever had. A bot should begin with nil and save Joined.Head at once. Cut means
-// that the store has lost the end of the room: the sequences after the cut are given out again.
+//   - A record is an entry in a room's log: a message, a topic change or a
+//     change of a setting. Records have consecutive sequence numbers.
+//   - An epoch identifies one shard's period of ownership of a room. A sequence
+//     number and an epoch together form a [comms.Position].
+//   - A fact is a key-value room setting, such as a user's role.
+//   - An account is a user name that is registered ("claimed") with a key. Fields
+//     and methods named Own refer to accounts. A user without one is a guest.
+//   - In exported names, a hook is a webhook, a phone is a push notification
+//     target, an act is an audit log entry, and an answer is a reply.
 //
-// Answering once. If you posted a message and saw neither a Message that is Mine nor a SendFailed,
-// it may be stored or not. Repost it with the same id, as the same user: it is stored once, however
-// often you do that. A bot that may be killed at any moment therefore posts with Repost from the
-// start, and makes the id from the record that it answers. The example of an echo does so. It also
-// keeps these rules:
+// # Receiving events
 //
-//   - Read up to Joined.Head before you answer anything, and leave out what you find
-//     answered by an earlier run of the bot.
-//   - Then give Repost the newest sequence that you have read as seen. With an old one
-//     the shard has to search the room from there on, for each message.
-//   - Have only a few answers under way at a time, so that seen stays new.
-//   - SendFailed with comms.CodeConflict means that the id is taken: an earlier run has
-//     answered, in other words.
+// Read [Session.Events] until the channel is closed, which only [Session.Close]
+// does. Every method is safe to call from the loop that reads events. Post,
+// PostRecord, Repost and Leave return immediately. Send, Join, Create, History
+// and others wait for a server; events that arrive meanwhile are buffered in
+// memory.
 //
-// Answers. Session.Answer posts a message that answers another one, as people do in the terminal
-// client. Message.Answer returns what a message answers.
+// If the application stops reading events and has no call in progress, the
+// session stops reading from its servers, which eventually disconnect it. A bot
+// that only sends must set Options.EventBuffer to -1 to discard events.
+// Otherwise its calls fail with [ErrUnread] once the buffer is full.
 //
-// Long messages. Post and Send take 16 KiB, and PostLong 256, which a room keeps as several messages. People
-// see one in px client. A Joiner makes one of them for a program, too, and Rewrite edits and deletes them all.
+// Message.Mine is true only for records posted by this session. Compare
+// Message.User as well, or a bot will respond to its own messages from an
+// earlier run or another session.
 //
-// Other speakers. Message.Mine is true only for what this session posted. Compare Message.User as
-// well, or the bot answers what it said in an earlier run or from another session.
+// # Sending messages
 //
-// A name of its own. px people claim NAME makes a key for the bot's name, so that nobody else can use
-// it. profile.Key finds the key on the same computer, profile.ReadKey reads a copy of its file
-// elsewhere; give it as Options.Key. Under such a name a bot can change what it has said, be in
-// private rooms and own rooms. As an owner it deletes what others say (see SaidBy).
+// [Session.Send] waits until a message is stored. [Session.Post] only queues it,
+// and the result arrives as an event. [Session.Answer] posts a reply, and the
+// Answer method of a Message identifies the message that it replies to.
 //
-// # How it works
+// Post and Send accept up to 16 KiB. [Session.PostLong] accepts 256 KiB, which
+// is stored as several parts. px client displays the parts as one message, a
+// [Joiner] reassembles them, and [Session.Rewrite] edits or deletes them together.
 //
-// The loop (loop.go) is one goroutine that alone changes the session's state, and never waits for
-// the network. Each connection (link.go) has two more: a reader, which dials and passes events to
-// the loop, and a writer of the commands that the loop queues. Close ends all of them and waits.
+// # Errors and failover
 //
-// A post walked through: PostRecord puts the record into its room's outbox and wakes the loop. The
-// loop's next step calls sendRecords, which makes the record a command (record.go) and sends it to
-// the room's shard. The shard stores the record and sends it to all in the room. When it arrives
-// here, fromShard passes it to the room's deliver. That finds the record in the outbox and takes it
-// out, and the program gets a Message that is Mine.
+// Lost connections, moved rooms and crashed shards need no handling. The session
+// reconnects, resumes after the last record it delivered, and resends whatever
+// is unacknowledged. [RoomLink] and [RouterLink] report the connection state for
+// display, and [Held] reports that a shard is temporarily rejecting messages.
 //
-// If the shard moves the room or dies, the room looks for its next shard (search.go), joins there
-// with the position of the last record delivered, and sends the outbox again, with the same ids.
+// A call returns when its context ends, with an error that describes what it was
+// waiting for. A permanent rejection is returned immediately as a
+// [RefusedError]; use errors.Is to test for common ones such as [ErrNoRoom].
 //
-// A router has one session for all people that are in rooms through it, a Relay (relay.go). It works like any
-// other, and besides gives each person a seat in the rooms.
+// The application must handle three events:
 //
-// Joins, leaves and questions have answers of their own. Each is a request (requests.go), which waits
-// in its connection's list until the answer comes.
+//   - [Left] with an error: the server permanently refused to rejoin the room.
+//   - RouterLink with a RefusedError: the login was revoked, because someone else
+//     registered the name or an operator blocked it. The session has left all
+//     rooms, unacknowledged messages have failed, and all calls fail. Close it.
+//   - RouterLink with [ErrAnotherCluster]: a different cluster is running at the
+//     router's address, for example because the cluster was recreated. The
+//     session waits indefinitely for its original cluster and posts nothing to
+//     the new one. To switch, close the session and connect again.
 //
-// To add a kind of record, add a case to command and to recordOf in record.go. To add a question to
-// a server, add a function to questions.go.
+// # Resuming after a restart
+//
+// Within a session, Message.Seq increases by one, except that it skips records
+// of kinds unknown to this version of the package. To resume in a later session,
+// save the position (Seq and Epoch) of the last record processed and pass it to
+// [Session.Join], which then delivers the records after it. Pass nil to receive
+// only new records, or [FromStart] for the whole history. On its first run, a bot
+// should pass nil and save Joined.Head immediately.
+//
+// A [Cut] event can mean that storage has lost the newest records of a room. The
+// sequence numbers after the cut are then reused.
+//
+// # Idempotent posting
+//
+// If neither a Message with Mine set nor a [SendFailed] arrived for a posted
+// message, it may or may not be stored. Call [Session.Repost] with the same ID, as
+// the same user: the message is stored once, however often it is reposted. A bot
+// that can be killed at any moment should therefore always post with Repost, and
+// derive the ID from the record that it responds to. The echo example does this,
+// and follows these rules:
+//
+//   - Read up to Joined.Head before responding, and skip messages that an earlier
+//     run has already responded to.
+//   - Pass the newest sequence number read as Repost's seen argument. The shard
+//     searches the room for a duplicate from there on, for every message.
+//   - Keep only a few responses in flight, so that seen stays recent.
+//   - Treat SendFailed with comms.CodeConflict as success: an earlier run stored a
+//     different text under that ID.
+//
+// # Accounts
+//
+// The command "px people claim NAME" registers a name and creates its key, so
+// that nobody else can use the name. Pass the key as Options.Key. In package
+// client/profile, Key finds it on the same device, and ReadKey reads a copy of
+// the key file. With an account, a bot can edit and delete its messages, join
+// private rooms and own rooms. A room owner can also delete other users'
+// messages; see [Session.SaidBy].
+//
+// # Exports for px's own servers
+//
+// Applications can ignore the following, which exist for px's router, gateway
+// and administrative commands:
+//
+//   - [Relay], [NewRelay], [RelayOptions] and [Seat], the events [Seated],
+//     [Unseated] and [Said], and [Message.Line]. A router uses them to proxy
+//     clients that cannot connect to shards.
+//   - Options.Vouch and [Session.NewHookBy], which require the cluster secret.
 package client
 
-// The files use one another in one direction. Whoever changes the package can read them in this order:
+// Implementation notes
 //
-//   - events.go, record.go, eventqueue.go: what the program gets, and what it posts.
-//   - session.go: what a session knows of its connections and rooms.
-//   - calls.go: the ways to the loop. requests.go, writer.go, link.go: a connection.
-//   - long.go, joiner.go: messages that are longer than a room's records.
-//   - outbox.go, leave.go, moves.go: a room's records are sent, the room is left, or loses its shard.
-//   - position.go, seats.go, ticket.go, shard.go: what follows from all that a shard sends.
-//   - watch.go, join.go, search.go: a room finds its shard. login.go, routers.go: a session finds its router.
-//   - room.go, loop.go, connect.go: what is due in a room, in the session, and how it begins and ends.
-//   - post.go, ask.go, questions.go, changes.go, relay.go: the program's calls.
+// Read session.go first, then loop.go and room.go.
+//
+// The event loop (loop.go) is the only goroutine that changes the session's
+// state, and it never blocks on the network. Each connection (link.go) adds two
+// goroutines: a reader, which dials and passes events to the loop, and a writer
+// for the commands that the loop queues. Close stops all of them and waits.
+//
+// To post, PostRecord adds the record to its room's outbox and wakes the loop.
+// The loop's next step calls sendRecords, which converts the record to a command
+// (record.go) and sends it to the room's shard. The shard stores the record and
+// broadcasts it to the room. When it comes back, handleShardEvent passes it to
+// room.deliver, which removes it from the outbox and emits a Message with Mine set.
+//
+// If the shard hands the room over or crashes, the session locates the new owner
+// (locate.go), joins there at the position of the last delivered record, and
+// resends the outbox with the same IDs.
+//
+// A Relay (relay.go) is a session that a router shares among all its relayed
+// users. It works like any other, and also obtains a seat for each user in each room.
+//
+// Joins, leaves and queries each have a response. They wait for it as a request
+// (requests.go) in their connection's list.
+//
+// To add a record kind, add a case to command and recordOf in record.go. To add
+// a query, add a method to queries.go.
+//
+// The files by topic:
+//
+//   - Session: session.go, connect.go, options.go, loop.go, calls.go, backoff.go.
+//   - Events and errors: events.go, eventqueue.go, errors.go.
+//   - Connections: link.go, writer.go, requests.go, routers.go, login.go, shard.go, ticket.go.
+//   - Rooms: room.go, locate.go, join.go, position.go, moves.go, failover.go, leave.go.
+//   - Posting: post.go, record.go, outbox.go, multipart.go, joiner.go.
+//   - Other calls: ask.go, queries.go, edit.go, reactions.go, report.go, admin.go,
+//     invitations.go, webhooks.go, push.go.
+//   - Relay: relay.go, seats.go.

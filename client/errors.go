@@ -14,26 +14,26 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ErrClosed is returned by calls on a closed Session, and by those that Close ends.
+// ErrClosed is returned by calls on a closed Session, and by calls that Close interrupts.
 var ErrClosed = errors.New("the session is closed")
 
-// ErrNotJoined is returned by Leave, Post and the like for a room that the program has not joined.
+// ErrNotJoined is returned by Leave, Post and similar methods for a room that has not been joined.
 var ErrNotJoined = errors.New("not in the room: join it first")
 
-// ErrLeft is returned by Join if Leave came before the room was joined.
+// ErrLeft is returned by Join if Leave is called before the join completes.
 var ErrLeft = errors.New("the room was left before it was joined")
 
-// ErrAnotherCluster is in a RouterLink if the router belongs to another cluster than the session does.
-// The session tells that router nothing of its rooms, and posts nothing there.
+// ErrAnotherCluster is reported in a RouterLink if the router belongs to a different cluster than the session. The
+// session does not reveal its rooms to that router or post through it.
 var ErrAnotherCluster = errors.New("another cluster answers")
 
-// ErrUnread is in the error of a call if its context ended while too many events waited to be read: the
-// session then reads nothing from its servers. That happens only to a program that has never read
-// an event. One that wants no events says so in Options.EventBuffer.
+// ErrUnread is wrapped in a call's error if its context ended while the session had stopped reading from its servers
+// because too many events were unread. This happens only if the application has never read an event. To discard
+// events, set Options.EventBuffer to -1.
 var ErrUnread = errors.New("Events is not being read, so no answers can arrive")
 
-// The refusals that programs most often tell apart. errors.Is finds them in a RefusedError, whose
-// Code tells all others apart.
+// These errors match the most common kinds of RefusedError when used with errors.Is. For other kinds, check
+// RefusedError.Code.
 var (
 	ErrNoRoom     = errors.New("the room does not exist")            // comms.CodeNoRoom
 	ErrRoomExists = errors.New("the room exists already")            // comms.CodeRoomExists
@@ -41,32 +41,32 @@ var (
 	ErrNotAllowed = errors.New("the user may not do that")           // comms.CodeNotAllowed
 )
 
-// RefusedError is a refusal in a server's words. If a call returns it, or SendFailed, Left or RouterLink
-// has it, it is final: the session does not try again. In RoomLink and Held, and in an error together
-// with that of a context, it is the reason why the session waits, or has waited:
-// comms.Retryable is true for its code then.
+// RefusedError is a rejection by a server. It is final when returned by a call or reported in
+// SendFailed, Left or RouterLink: the session does not retry. In RoomLink and Held, or wrapped
+// together with a context's error, it is the reason why the session is or was waiting, and
+// comms.Retryable is true for its code.
 //
 //	err := session.Join(ctx, "general", nil)
 //	if errors.Is(err, client.ErrNoRoom) {
 //		err = session.Create(ctx, "general", "") // then join it
 //	}
 type RefusedError struct {
-	Code    string // one of comms' constants that begin with Code, such as comms.CodeNoRoom
-	Message string // one line for people
-	// Retry is after how long the same request may succeed, if the server says so: it has reached a limit,
-	// for example. 0: the request would be refused again.
+	Code    string // a comms.Code… constant, such as comms.CodeNoRoom
+	Message string // one human-readable line
+	// Retry is the server's hint for how long to wait before retrying, for example after a rate limit. Zero means
+	// that a retry would be rejected too.
 	Retry time.Duration
 }
 
-// refusedBy returns the refusal that a server has sent.
+// refusedBy converts a server's error event to a RefusedError.
 func refusedBy(e comms.Error) *RefusedError {
 	return &RefusedError{Code: e.Code, Message: e.Message, Retry: milliseconds(e.Retry)}
 }
 
-// Error returns the message alone. The caller knows what it has asked for.
+// Error returns the server's message.
 func (e *RefusedError) Error() string { return e.Message }
 
-// Is reports whether target is the error in this package that stands for e.Code.
+// Is reports whether target is this package's sentinel error for e.Code.
 func (e *RefusedError) Is(target error) bool {
 	switch e.Code {
 	case comms.CodeNoRoom:
@@ -81,22 +81,22 @@ func (e *RefusedError) Is(target error) bool {
 	return false
 }
 
-// LoginError is what Connect returns if a router lets the user in under no circumstances, since the
-// name belongs to somebody else for example. errors.As also finds the RefusedError in it.
+// LoginError is returned by Connect if a router permanently rejects the login, for example because the name is
+// registered to someone else. It wraps a RefusedError.
 type LoginError struct {
 	Router  string        // address of the router
-	Cluster string        // what the router says its cluster is, as Session.Cluster has it; empty: it does not say
-	Refused *RefusedError // why
+	Cluster string        // the router's cluster ID (see Session.Cluster); empty if not reported
+	Refused *RefusedError // reason for the rejection
 }
 
-// Error names the router and the reason.
+// Error returns the router's address and the reason.
 func (e *LoginError) Error() string { return "router " + e.Router + ": " + e.Refused.Message }
 
 // Unwrap returns e.Refused.
 func (e *LoginError) Unwrap() error { return e.Refused }
 
-// checked returns the error of one of the checks in comms as the refusal that a server would
-// send, or nil.
+// asRefusal converts a validation error from package comms to the RefusedError that a server would send. It returns
+// nil if err is nil.
 func checked(err error) error {
 	if err == nil {
 		return nil
@@ -104,30 +104,29 @@ func checked(err error) error {
 	return &RefusedError{Code: comms.AsError(err).Code, Message: err.Error()}
 }
 
-// UnreachableError is what Connect returns when no router answered before its
-// context ended; errors.Is finds the context's error in it, too.
+// UnreachableError is returned by Connect if no router responded before the context ended. It wraps
+// the context's error.
 //
 //	session, err := client.Connect(ctx, opts)
 //	var unreachable *client.UnreachableError
 //	if errors.As(err, &unreachable) {
-//		log.Printf("is the cluster up? Asked was %q", unreachable.Routers)
+//		log.Printf("is the cluster up? Tried %q", unreachable.Routers)
 //	}
 type UnreachableError struct {
-	Routers []string // as in Options
-	Err     error    // the context's error, and that of the last try if one has failed
-	reasons []string // why each router was not reached, in the order of Routers
+	Routers []string // the addresses from Options.Routers
+	Err     error    // the context's error, joined with that of the last failed attempt
+	reasons []string // why each router was unreachable, in the order of Routers
 }
 
-// Error returns one line with the innermost reason for each router. Routers with the same reason
-// share it.
+// Error returns one line with the root cause for each router. Routers with the same cause are grouped.
 func (e *UnreachableError) Error() string {
-	if e.reasons == nil { // a program has made the error
+	if e.reasons == nil { // The error was constructed outside this package.
 		return fmt.Sprintf("could not reach %s: %s", strings.Join(e.Routers, ","), reason(e.Err))
 	}
 	var parts []string
 	for i, why := range e.reasons {
 		if slices.Index(e.reasons, why) < i {
-			continue // it is in the part of an earlier router
+			continue // Already grouped with an earlier router.
 		}
 		var addrs []string
 		for j, addr := range e.Routers {
@@ -143,8 +142,7 @@ func (e *UnreachableError) Error() string {
 // Unwrap returns e.Err.
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
-// reason says in a few words why a router could not be reached: err is the error of the dial or of
-// the first read. The address is left out, since the caller names it.
+// reason summarizes the error of a dial or first read. It omits the router's address, which the caller adds.
 func reason(err error) string {
 	var name *net.DNSError
 	var slow net.Error
@@ -168,12 +166,12 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// errSilentRouter is why the session gives up a connection to a router, or a dial that takes long.
+// errSilentRouter is the reason for abandoning an unresponsive connection or slow dial to a router.
 var errSilentRouter = errors.New("the router does not answer")
 
-// errNoAnswer is why the session gives up a connection to a shard that is silent.
+// errNoAnswer is the reason for abandoning an unresponsive connection to a shard.
 var errNoAnswer = errors.New("the shard does not answer")
 
-// errSeatEnded is why a record of a client that repeats by itself has no answer: the room has another
-// owner, or the client has joined over another connection.
+// errSeatEnded fails the unacknowledged records of a relayed client that does its own retries. The seat ended because
+// the room moved or the client joined over another connection.
 var errSeatEnded = errors.New("the seat has ended")

@@ -2,21 +2,21 @@ package client
 
 import "time"
 
-// eventQueue has the events that the program has not read yet. Only the loop uses it.
+// eventQueue holds the events that the application has not read yet. Only the loop uses it.
 type eventQueue struct {
-	program  chan Event    // Session.Events: the channel from which the program reads
-	waiting  []queuedEvent // events that did not fit into program yet, oldest first
-	limit    int           // if more events than this wait, the session does not read from its connections (but see full); below 0: events are dropped
-	backlog  int           // how many of the waiting events are records that their room had when it was joined
-	passed   uint64        // how many events were put into program
-	lastFull time.Time     // when the session last did not read from its connections since too many events waited
+	program  chan Event    // the channel returned by Session.Events
+	waiting  []queuedEvent // events that did not fit into out yet, oldest first
+	limit    int           // reads pause when more events than this are waiting (see full); negative: events are dropped
+	backlog  int           // number of waiting events that are history requested by Join
+	passed   uint64        // number of events sent to out
+	lastFull time.Time     // when reads were last paused because the queue was full
 }
 
-// queuedEvent is an event that waits to be read.
+// queuedEvent is an unread event.
 type queuedEvent struct {
-	event     Event     // event for the program
-	outcomeOf *outgoing // record whose outcome the event tells; nil if it tells none
-	backlog   bool      // the event is a record that its room had when it was joined
+	event     Event
+	outcomeOf *outgoing // the posted record whose outcome this event reports, if any
+	backlog   bool      // the event is a record that predates the join
 }
 
 // newEventQueue returns an empty queue. limit is Options.EventBuffer.
@@ -24,10 +24,10 @@ func newEventQueue(limit int) eventQueue {
 	return eventQueue{program: make(chan Event, max(limit, 0)), limit: limit}
 }
 
-// add queues an event for the program.
+// add queues an event for the application.
 func (q *eventQueue) add(e Event) { q.push(queuedEvent{event: e}) }
 
-// push queues an event for the program, with what the session notes of it.
+// push queues an event together with its metadata.
 func (q *eventQueue) push(e queuedEvent) {
 	if q.limit < 0 {
 		return
@@ -38,25 +38,25 @@ func (q *eventQueue) push(e queuedEvent) {
 	}
 }
 
-// full reports whether so many events wait that the session is not to read from its connections.
-// While a call of the program waits for a server, there is no limit: the program may make the call
-// where it reads events, and the answer comes after all that the server has sent before.
+// full reports whether the session must stop reading from its connections. There is no limit while a call is waiting
+// for a server: the caller may be the goroutine that reads events, and the response arrives after everything the
+// server sent earlier.
 //
-// A program that has read no event yet may never read one, and its calls would fill the memory.
-// For its calls the limit holds, but does not count the records that it asked for with Join.
+// An application that has not read any event may never do so, and its calls would exhaust memory. The limit therefore
+// still applies to it, excluding history requested by Join.
 func (q *eventQueue) full(callWaits bool) bool {
 	counted := len(q.waiting)
 	if callWaits {
 		if q.passed > uint64(len(q.program)) {
-			return false // the program has read at least one event
+			return false // The application has read at least one event.
 		}
 		counted -= q.backlog
 	}
 	return counted > max(q.limit, 0)
 }
 
-// next returns the oldest event, and the channel to send it to. If no event waits, the channel
-// is nil: a select never chooses it.
+// next returns the oldest event and the channel to send it on. If the queue is empty, the channel is nil, so a select
+// never chooses it.
 func (q *eventQueue) next() (chan<- Event, Event) {
 	if len(q.waiting) == 0 {
 		return nil, nil
@@ -69,16 +69,16 @@ func (q *eventQueue) sent() {
 	if q.waiting[0].backlog {
 		q.backlog--
 	}
-	q.waiting[0] = queuedEvent{} // the array may stay for long
+	q.waiting[0] = queuedEvent{} // The backing array may be long-lived.
 	q.waiting = q.waiting[1:]
 	q.passed++
 }
 
-// close closes the program's channel. Before that it puts as many events into the channel as
-// its buffer takes; the program can still read those.
+// close moves as many events as fit into the channel's buffer, where the application can still read them, and closes
+// the channel.
 func (q *eventQueue) close() {
 	for len(q.waiting) > 0 && len(q.program) < cap(q.program) {
-		q.program <- q.waiting[0].event // it does not wait: nothing else sends to the channel
+		q.program <- q.waiting[0].event // Cannot block: there is no other sender.
 		q.sent()
 	}
 	close(q.program)

@@ -6,17 +6,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Event is one of Message, Joined, Left, Presence, People, NamesTaken, FactTold, Cut, SendFailed, Held, RoomLink, RouterLink;
-// a Relay also has Seated, Unseated and Said.
+// Event is a value received from [Session.Events]. It is one of [Message], [Joined], [Left], [Presence], [People],
+// [NamesTaken], [FactTold], [Cut], [SendFailed], [Held], [RoomLink] and [RouterLink]. A Relay also emits Seated,
+// Unseated and Said.
 type Event interface{ event() }
 
-// Message is a record of a room: a message (comms.KindMessage) or another kind. If somebody has set or
-// changed something there, it is a message that says so in words, and Fields.Fact tells what.
+// Message delivers one record of a room: a chat message (comms.KindMessage) or another kind. A change of a setting,
+// an edit or a reaction arrives as a message that describes it in words, and Fields.Fact returns the details.
 //
-// Every sequence arrives exactly once, in order, whatever happened to the cluster,
-// with three exceptions. What Repost repeats is acknowledged with its own sequence, though
-// it may have arrived before. Cut takes sequences back, or leaves out removed ones. A record that this version of the
-// package cannot show leaves out its sequence.
+// Every sequence number arrives exactly once and in order, even across failovers, with three exceptions:
+//
+//   - The acknowledgement of a Repost has the original sequence number, which may have been delivered before.
+//   - A Cut rewinds the sequence, or skips expired records.
+//   - Records of kinds unknown to this version of the package are skipped.
 type Message struct {
 	Room string
 	comms.Record
@@ -24,27 +26,25 @@ type Message struct {
 	line string // see Line
 }
 
-// Line returns the record as the room's owner sent it, without the end of the line. Only a Relay's
-// messages have it.
+// Line returns the record's protocol line as the shard sent it, without the line ending. It is empty except for
+// messages from a Relay.
 func (m Message) Line() string { return m.line }
 
-// Joined tells that a room was joined for the first time. When the session joins it again
-// after a move, there is no Joined.
+// Joined reports that a Join has succeeded. It is not repeated when the session rejoins the room automatically.
 type Joined struct {
 	Room        string
 	Users       []string       // participants, at most comms.MaxUsersListed
 	Count       int            // number of participants
 	Description string         // the room's topic
-	Head        comms.Position // of the room's newest record
-	Epoch       uint64         // of the ownership under which the room is served
-	Keeps       time.Duration  // for how long the room keeps what is said; 0: for ever
-	First       uint64         // sequence of the oldest record that is left; 0: none was removed
-	Own         []string       // as in People
+	Head        comms.Position // position of the room's newest record
+	Epoch       uint64         // ownership epoch of the room's shard
+	Keeps       time.Duration  // retention period; 0 means forever
+	First       uint64         // sequence number of the oldest remaining record; 0 if none has expired
+	Own         []string       // see People.Own
 }
 
-// Left tells that the session is out of a room: after Leave, or because the room was refused
-// for good when it was to be joined again, as when the store has lost it. The program may
-// create or join it anew.
+// Left reports that the session is no longer in a room. It follows Leave, or a permanent rejection of an automatic
+// rejoin, for example because storage has lost the room. The application may create or join the room again.
 type Left struct {
 	Room string
 	Err  error // *RefusedError; nil after Leave
@@ -55,7 +55,7 @@ type Presence struct {
 	Room         string
 	Joined, Left []string // users
 	Count        int      // number of participants after the change
-	Own          []string // those of Joined who have an account; see People
+	Own          []string // the users in Joined who have an account; see People.Own
 }
 
 // People replaces the list of a room's participants.
@@ -63,117 +63,115 @@ type People struct {
 	Room  string
 	Users []string // participants, at most comms.MaxUsersListed
 	Count int      // number of participants
-	Head  uint64   // sequence of the room's newest record at that time, 0 if it is not known; records up to there are older than the list
-	Own   []string // those of Users who have an account; nil in private rooms, which have no guests
+	Head  uint64   // the room's newest sequence number when the list was taken; 0 if unknown
+	Own   []string // the Users who have an account; nil in private rooms, which have no guests
 }
 
-// NamesTaken tells which names belong to somebody by now under which guests have lately spoken in a room.
+// NamesTaken lists names that guests recently posted under in a room, and that have since been registered as
+// accounts.
 type NamesTaken struct {
 	Room  string
 	Users []string
 }
 
-// FactTold tells of a fact that is not stored: see Session.TellRead.
+// FactTold delivers a transient fact, which is broadcast but not stored. See [Session.TellRead].
 type FactTold struct {
 	Room    string
 	Fact    comms.Fact
-	Clients int  // as comms.FactTold has it
-	Phone   bool // the same
+	Clients int  // see comms.FactTold.Clients
+	Phone   bool // the user has push notifications enabled
 }
 
-// Cut tells that the store has lost the end of a room: the records after the sequence At, of
-// which the program may have got some, do not exist any more.
+// Cut reports a discontinuity in a room's records. The next record follows sequence number At.
 //
-// With Removed, it tells instead that the program has missed records up to At, which were removed meanwhile, since the
-// room keeps what is said for a time alone. The next record is the one after At.
+// If Removed is false, storage has lost the records after At, some of which may already have been delivered. If
+// Removed is true, the records up to At expired under the room's retention policy before they could be delivered.
 type Cut struct {
 	Room    string
 	At      uint64
 	Removed bool
 }
 
-// SendFailed tells that a record was refused for good.
+// SendFailed reports that a posted record was permanently rejected.
 type SendFailed struct {
 	Room, ID string
 	Err      error // *RefusedError
 }
 
-// Held tells that what was posted in a room has waited for more than a second, since the
-// room's shard refuses it for now: its disk may be full. The session goes on sending it.
-// Without an error, Held tells that the shard takes records again.
+// Held reports that posted records have been waiting for over a second because the room's shard is temporarily
+// rejecting them, for example because its disk is full. The session keeps retrying. A Held with a nil Err reports
+// that the shard accepts records again.
 type Held struct {
 	Room string
 	Err  error // *RefusedError
 }
 
-// States of a RoomLink.
+// Values of RoomLink.State.
 const (
 	LinkUp           = "up"           // a shard serves the room
 	LinkMoving       = "moving"       // the room will move soon; its shard still serves it
-	LinkReconnecting = "reconnecting" // no shard serves the room to this session now; Err says why. It comes again if a better reason is known
+	LinkReconnecting = "reconnecting" // no shard serves the room now; see Err. Repeated if a better reason becomes known
 )
 
-// RoomLink tells how a joined room is served from now on.
+// RoomLink reports a change in the connection state of a joined room.
 type RoomLink struct {
 	Room  string
 	State string // LinkUp, LinkMoving or LinkReconnecting
 	Shard string // name of the shard that serves the room; empty if none does
 	Addr  string // address of that shard
-	Epoch uint64 // of the ownership under which it serves the room
+	Epoch uint64 // ownership epoch of that shard
 	Err   error  // why no shard serves the room
 }
 
-// RouterLink tells whether the session has a connection to a router. Rooms are served without
-// one, too.
+// RouterLink reports whether the session is connected to a router. Joined rooms keep working without one.
 type RouterLink struct {
 	Up   bool
-	Addr string // of the router
-	Err  error  // why the connection ended. ErrAnotherCluster is one reason; a *RefusedError is final: no router lets the user in any more
+	Addr string // address of the router
+	Err  error  // why the connection closed, such as ErrAnotherCluster; a *RefusedError means that the login is permanently revoked
 }
 
-// Seat is a person in a room of a Relay.
+// Seat represents one user's presence in one room of a Relay.
 type Seat struct {
 	Room string // name of the room
-	User string // name of the person; empty: the program only reads the room, and nobody sees that
-	Key  string // as in comms.Person
-	// Client is the id of the person's client program, if that repeats by itself what it gets no
-	// answer to. Then the seat ends when the room gets another owner, and the program must join
-	// again before it repeats: an older copy, which came through here, could be stored as well. If
-	// Client is empty, the Relay keeps what the person says until it is stored, and takes the seat
-	// again at the next owner.
+	User string // user name; empty for an invisible, read-only subscription
+	Key  string // see comms.Person.Key
+	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The seat then
+	// ends when the room moves to another shard, and the client must rejoin before retrying, or a copy sent through
+	// the old seat could be stored as well. If Client is empty, the Relay keeps the user's messages until they are
+	// stored, and renews the seat at the new shard.
 	Client string
-	After  *comms.Position // as in comms.JoinRoom. The program reads older records with History
-	Back   bool            // as in comms.LeaveRoom, for Leave
-	Data   any             // whatever the program wants to find with the seat in Events
+	After  *comms.Position // see comms.JoinRoom.After; fetch older records with History
+	Back   bool            // see comms.LeaveRoom.Back; used by Leave
+	Data   any             // arbitrary caller data, for use when handling events
 
 	// Only the session's loop changes the fields below.
 
-	number  uint64      // of the seat at the room's present owner; 0: it has not given one yet
-	join    *request    // the newest join, until its answer has come; nil: there is none
-	told    bool        // the program got Seated
-	waiting []*outgoing // what the person has posted and is not in the room's outbox yet: see postWaiting
-	posted  int         // how many records of the person are in the room's outbox
+	number  uint64      // assigned by the room's current shard; 0 until then
+	join    *request    // the latest join, while it awaits a response
+	told    bool        // Seated has been emitted
+	waiting []*outgoing // posted records not yet in the room's outbox; see postWaiting
+	posted  int         // number of this seat's records in the room's outbox
 }
 
-// Seated tells that the room's owner has given a person a seat: see Relay.Join.
+// Seated reports that the room's shard has granted a seat. See [Relay.Join].
 type Seated struct {
 	Seat   *Seat
-	Answer comms.UserJoinedRoom // of the owner; without users
+	Answer comms.UserJoinedRoom // the shard's response, without the user list
 }
 
-// Unseated tells that a person's seat has ended, or that the room's owner gives none.
+// Unseated reports that a seat has ended or was denied.
 type Unseated struct {
 	Seat *Seat
-	Err  error // ErrLeft after Relay.Leave; *RefusedError if the owner refuses the person; nil if the person's client has to join again
+	Err  error // ErrLeft after Relay.Leave; *RefusedError if the shard rejected the user; nil if the client must rejoin
 }
 
-// Said tells that a record of Relay.Post is stored, or why it is not.
+// Said reports the outcome of a [Relay.Post].
 type Said struct {
 	Seat   *Seat
-	Record Pending // as it was posted
-	Err    error   // *RefusedError, or that the seat has ended; nil if it is stored
-	Retry  int64   // with a RefusedError: comms.Error.Retry
-	Line   string  // if its Message came long ago: the record as the owner sent it again. Otherwise its Message has come just before
+	Record Pending // the record as posted
+	Err    error   // nil if stored; otherwise a *RefusedError, or an error reporting that the seat ended
+	Retry  int64   // comms.Error.Retry in milliseconds, if Err is a *RefusedError
+	Line   string  // the record's protocol line, if its Message was delivered earlier; empty if the Message directly precedes this event
 }
 
 func (Said) event()       {}

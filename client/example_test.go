@@ -13,10 +13,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A program logs in, joins a room, posts a message and reads what is said. Meanwhile the room
-// moves to another shard, which the program does not notice.
+// This example logs in, joins a room, posts a message and prints the room's messages. Meanwhile the room moves to
+// another shard, which the program does not have to handle.
 func Example() {
-	cluster := newCluster("s1", "s2") // in a real program: px up, and its router's address below
+	cluster := newCluster("s1", "s2") // a fake; in practice, run "px up" and use its router's address
 	defer cluster.close()
 	ctx := context.Background()
 
@@ -38,7 +38,7 @@ func Example() {
 		}
 		fmt.Printf("#%s %d %s: %s\n", m.Room, m.Seq, m.User, m.Content)
 		switch m.Seq {
-		case 1: // the bot's own message is stored
+		case 1: // The bot's first message has been stored.
 			cluster.move("general", "s2", false)
 			if _, err := session.Post("general", "still here"); err != nil {
 				log.Fatal(err)
@@ -52,25 +52,25 @@ func Example() {
 	// #general 2 bot: still here
 }
 
-// echo repeats what is said in a room, each message once, however often the bot is killed and
-// started. It begins after the position from, up to which all messages are answered, and gives
-// later positions to save. In the bot's first run from is nil: it begins with new messages.
+// echo repeats each message in a room exactly once, however often the bot is killed and restarted. It resumes after
+// from, the position up to which all messages have been echoed, and calls save with later positions. On the first
+// run, from is nil and the bot starts with new messages.
 func echo(ctx context.Context, opts client.Options, room string, from *comms.Position, save func(comms.Position)) error {
 	session, err := client.Connect(ctx, opts)
 	if err != nil {
 		return err
 	}
 	defer session.Close()
-	stop := context.AfterFunc(ctx, func() { session.Close() }) // ends the events
+	stop := context.AfterFunc(ctx, func() { session.Close() }) // closes the Events channel
 	defer stop()
 	if err := session.Join(ctx, room, from); err != nil {
 		return err
 	}
 	user := session.User()
-	var todo []client.Message // messages without an answer, oldest first
-	var under bool            // the answer to the first of them is under way
-	var head, last uint64     // the newest message when the bot came, and the newest it has read
-	// The id is made from the message, so that each run makes the same one.
+	var todo []client.Message // messages not yet echoed, oldest first
+	var under bool            // the echo of todo[0] is in flight
+	var head, last uint64     // newest sequence number at the join, and newest read
+	// Derive the ID from the message, so that every run uses the same one.
 	idFor := func(m client.Message) string { return fmt.Sprintf("echo.%d.%d", m.Epoch, m.Seq) }
 	answered := func(id string) {
 		if len(todo) > 0 && id == idFor(todo[0]) {
@@ -84,7 +84,7 @@ func echo(ctx context.Context, opts client.Options, room string, from *comms.Pos
 			head = e.Head.Seq
 			if from == nil {
 				last = head
-				save(e.Head) // or the next run would miss what is said until the first answer
+				save(e.Head) // Otherwise the next run could miss messages sent before the first echo.
 			} else {
 				last = from.Seq
 			}
@@ -102,15 +102,15 @@ func echo(ctx context.Context, opts client.Options, room string, from *comms.Pos
 			if !errors.As(e.Err, &refused) || refused.Code != comms.CodeConflict {
 				return fmt.Errorf("answer %s: %w", e.ID, e.Err)
 			}
-			answered(e.ID) // by an earlier run, in other words
+			answered(e.ID) // An earlier run stored a different text under this ID.
 		case client.Left:
 			return e.Err
 		case client.RouterLink:
 			if errors.Is(e.Err, client.ErrAnotherCluster) {
-				return e.Err // otherwise the bot would wait for ever
+				return e.Err // Otherwise the bot would wait forever.
 			}
 		}
-		// An earlier run may have answered anything up to head: read that first.
+		// Read up to head first: an earlier run may already have echoed those messages.
 		if len(todo) > 0 && !under && last >= head {
 			under = true
 			if err := session.Repost(room, todo[0].Content, idFor(todo[0]), last); err != nil {
@@ -121,10 +121,10 @@ func echo(ctx context.Context, opts client.Options, room string, from *comms.Pos
 	return ctx.Err()
 }
 
-// A bot answers every message once. Here it is ended after its first answer, and starts again
-// from its first position, as if it had been killed before it saved another one.
+// This example runs a bot that echoes every message exactly once. The bot is stopped after its first echo and
+// restarted from its initial position, as if it had crashed before saving a newer one.
 func Example_echo() {
-	cluster := newCluster("s1") // in a real program: px up, and its router's address below
+	cluster := newCluster("s1") // a fake; in practice, run "px up" and use its router's address
 	defer cluster.close()
 	ctx := context.Background()
 	routers := []string{cluster.router.addr()}
@@ -137,7 +137,7 @@ func Example_echo() {
 	if err := ada.Join(ctx, "general", nil); err != nil {
 		log.Fatal(err)
 	}
-	saved := make(chan comms.Position, 10) // in a real program: a file that the next run reads
+	saved := make(chan comms.Position, 10) // in practice, a file that the next run reads
 	var from *comms.Position
 	for _, text := range []string{"hello", "are you there?"} {
 		life, kill := context.WithCancel(ctx)
@@ -146,7 +146,7 @@ func Example_echo() {
 			ended <- echo(life, client.Options{Routers: routers, User: "echo"}, "general", from, func(p comms.Position) { saved <- p })
 		}(from)
 		if from == nil {
-			first := <-saved // the bot has joined
+			first := <-saved // The bot has joined.
 			from = &first
 		}
 		if _, err := ada.Post("general", text); err != nil {
@@ -172,9 +172,9 @@ func Example_echo() {
 	// 4 echo: are you there?
 }
 
-// A program finds all that was ever said about lunch, the newest first.
+// This example finds all messages that mention lunch, newest first.
 func ExampleSession_Search() {
-	cluster := newCluster("s1") // in a real program: px up, and its router's address below
+	cluster := newCluster("s1") // a fake; in practice, run "px up" and use its router's address
 	defer cluster.close()
 	cluster.records["general"] = []comms.Record{
 		{Seq: 1, User: "ada", Content: "Lunch?"}, {Seq: 2, User: "bob", Content: "at noon"},
@@ -203,8 +203,8 @@ func ExampleSession_Search() {
 	// 1 ada: Lunch?
 }
 
-// A moderator's program bans people for spam, and deletes what they have said in the last minutes. Its
-// user owns the room, so it needs the key of that name: see px people claim. It leaves other owners alone.
+// This example is a moderation bot that bans spammers and deletes their recent messages, but never bans a room owner.
+// The bot must own the room, so it needs an account; see "px people claim".
 func ExampleSession_SaidBy() {
 	moderate := func(ctx context.Context, session *client.Session) error {
 		for e := range session.Events() {
@@ -232,11 +232,10 @@ func ExampleSession_SaidBy() {
 		}
 		return nil
 	}
-	_ = moderate // give it a session that has joined the room
+	_ = moderate // Call it with a session that has joined the room.
 }
 
-// A name that no server accepts is refused before one is asked. A refusal by a server looks the
-// same.
+// An invalid user name is rejected before any server is contacted. The error is the same as a server would return.
 func ExampleRefusedError() {
 	_, err := client.Connect(context.Background(), client.Options{Routers: []string{"localhost:8080"}, User: "Ada"})
 	var refused *client.RefusedError

@@ -7,29 +7,32 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Hook is how a tool comes into one room by HTTP, without a login. Whoever knows its Secret can do what it may, and no more.
+// Hook is a webhook, which gives an integration HTTP access to one room without a login. Anyone who knows the Secret
+// has the webhook's permissions, and no others.
 type Hook struct {
-	Address string // the tool posts there, and the Secret is in it. If it reads, it says that in the header: "Authorization: Bearer SECRET"
+	Address string // URL; it contains the Secret for posting, while readers send "Authorization: Bearer SECRET"
 	Secret  string
 }
 
-// NewHook lets a tool speak under a name in one room. With reads, the tool reads the room there, as the name may, and says
-// nothing. The name is the user's own. For operators it may also be a free one, which becomes the hook's own, or one that
-// was made for hooks. Session.RemoveDevice takes a hook back.
+// NewHook creates a webhook that posts to one room under the given name. If reads is true, the
+// webhook instead reads the room with that user's permissions, and cannot post. The name must be
+// the user's account. Operators may also pass an unregistered name, which is then registered for
+// the webhook, or an account created that way. Session.RemoveDevice revokes a webhook.
 //
 //	hook, err := session.NewHook(ctx, session.User(), "ops", false)
 func (s *Session) NewHook(ctx context.Context, name, room string, reads bool) (Hook, error) {
 	return s.NewHookBy(ctx, s.ChangeName, name, room, reads)
 }
 
-// NewHookBy is NewHook for operators with the cluster's secret: change asks a shard to change the name.
+// NewHookBy is like NewHook, for operators who have the cluster secret. It calls change to send the account change to
+// a shard.
 func (s *Session) NewHookBy(ctx context.Context, change func(context.Context, comms.ChangeName) error, name, room string, reads bool) (Hook, error) {
 	url, err := s.webAddress(ctx)
 	if err != nil {
 		return Hook{}, err
 	}
 	if name == s.User() {
-		_, err = s.Facts(ctx, room) // is refused where the user is
+		_, err = s.Facts(ctx, room) // Fails if the user has no access to the room.
 	} else if !comms.IsPrivate(room) {
 		_, err = s.Where(ctx, room)
 	}
@@ -45,13 +48,14 @@ func (s *Session) NewHookBy(ctx context.Context, change func(context.Context, co
 	return hook, change(ctx, c)
 }
 
-// PageAddress returns where everybody reads a room on the web, once an owner has published it: see comms.FactPage.
+// PageAddress returns the URL of a room's public web page, which exists once a room owner has published it. See
+// comms.FactPage.
 func (s *Session) PageAddress(ctx context.Context, room string) (string, error) {
 	url, err := s.webAddress(ctx)
 	return url + "/pages/" + room, err
 }
 
-// webAddress returns the URL at which routers answer by HTTP.
+// webAddress returns the base URL of the routers' HTTP API.
 func (s *Session) webAddress(ctx context.Context) (string, error) {
 	report, err := s.Status(ctx)
 	if err == nil && report.Hooks == "" {

@@ -9,23 +9,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// FromStart is the position to give to Join for all records that the room has. All sessions share
-// it, so a program must not change what it points to.
+// FromStart is the position to pass to Join to receive a room's whole history. It is shared by all sessions and must
+// not be modified.
 var FromStart = &comms.Position{}
 
-// fullShardPause is the pause before the next join at a shard that refused one since the session has too
-// many rooms there.
+// fullShardPause is the delay before rejoining at a shard that reported that the session has too many rooms there.
 const fullShardPause = 5 * time.Second
 
-// Join joins a room, and returns once its owner has answered. The details come as a Joined event.
-// The session joins the room again by itself whenever that is necessary. If ctx ends before the
-// answer, the session leaves the room, and what was posted in it fails. Right after Leave, Join
-// waits until the room is left.
+// Join joins a room and waits for the shard to confirm. The details follow in a Joined event. The session rejoins
+// automatically whenever necessary. If ctx ends first, the session leaves the room and any messages posted to it
+// fail. If called right after Leave, Join waits for the leave to complete.
 //
-// With nil as after, the program gets only new records. With FromStart it gets all that the room
-// has, and with another position those after it, as Message events. If the store has lost the
-// record at that position, a Cut event tells so, unless after has no epoch by which the shard can
-// recognise it.
+// The after argument selects the records to deliver as Message events: nil for new records only, FromStart for the
+// whole history, or a position for the records after it. If storage has lost the record at that position, a Cut event
+// follows, provided that the position includes an epoch.
 func (s *Session) Join(ctx context.Context, name string, after *comms.Position) error {
 	if err := checked(comms.CheckRoomName(name)); err != nil {
 		return err
@@ -33,7 +30,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 	s.waitingCalls.Add(1)
 	defer s.waitingCalls.Add(-1)
 	if after != nil {
-		position := *after // the program may change its own as soon as Join returns
+		position := *after // The caller may modify *after once Join returns.
 		after = &position
 	}
 	caller := make(chan error, 1)
@@ -67,26 +64,25 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 		}); err != nil {
 			return errors.Join(ctx.Err(), err)
 		}
-		return <-caller // the room may have been joined just before: then it is nil
+		return <-caller // nil if the join succeeded at the last moment
 	}
 }
 
-// joinAt joins the room at the shard with that address, and dials the shard if necessary.
+// joinAt joins the room at the shard at addr, dialing it if necessary.
 func (r *room) joinAt(addr string, now time.Time) {
 	r.shard = r.session.shardAt(addr)
 	r.state, r.search.hint, r.search.askedAt = stateJoining, "", now
 	r.position.aheadSince = time.Time{}
 	r.outbox.underWay, r.outbox.waitingSince = 0, time.Time{}
 	if r.mayJoin() {
-		r.sendJoin(now) // at once: the loop's next step may be a tick away
+		r.sendJoin(now) // Do not wait for the loop's next tick.
 	}
 	r.watch.disagrees = false
-	r.reportShard() // now: if the shard never answers, the router is to say so
+	r.reportShard() // Report now, so that the router notifies us if this shard is dead.
 }
 
-// mayJoin reports whether the join can be sent to the shard. If an earlier join or leave of the room
-// has no answer yet, that comes first: the shard would refuse the new join if the user is still in
-// the room.
+// mayJoin reports whether the join can be sent. It must wait for the response to any earlier join or leave of the
+// room, because the shard rejects a join while the user is still in the room.
 func (r *room) mayJoin() bool {
 	return r.shard.welcomed && !slices.ContainsFunc(r.shard.requests, func(q *request) bool {
 		switch q.command.(type) {
@@ -97,7 +93,7 @@ func (r *room) mayJoin() bool {
 	})
 }
 
-// sendJoin sends the join, which also asks for the records after the last one delivered.
+// sendJoin sends the join command, which also requests the records after the last one delivered.
 func (r *room) sendJoin(now time.Time) {
 	l, after := r.shard, r.join.after
 	if r.join.caller == nil {
@@ -110,13 +106,13 @@ func (r *room) sendJoin(now time.Time) {
 	})
 }
 
-// joinAnswered follows the answer of the shard at l to the join; nil means that the connection has
-// ended. If the session has given up the join meanwhile and is in the room all the same, it leaves
-// the room there, for a moment if it is about to join it again.
+// handleJoinResponse handles the response to a join sent over l; nil means that the connection closed. If the join
+// was abandoned but succeeded anyway, the session leaves the room at that shard, and marks the leave as temporary if
+// it is about to rejoin.
 func (r *room) joinAnswered(l *link, answer comms.Event) {
 	if r.shard != l || r.state != stateJoining {
 		refused, _ := answer.(comms.Error)
-		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined { // by this join or an earlier one
+		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined { // joined by this attempt or an earlier one
 			l.leaveRoom(comms.LeaveRoom{Room: r.name, Back: l.session.joinedRoom(r.name) != nil}, func(comms.Event) {})
 		}
 		return
@@ -131,24 +127,22 @@ func (r *room) joinAnswered(l *link, answer comms.Event) {
 	}
 }
 
-// joinRefused follows the shard's refusal of the join: the room is joined later, or ended for
-// good.
+// handleJoinError handles a rejected join by retrying later or dropping the room.
 func (r *room) joinRefused(e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
 	case e.Code == comms.CodeJoined:
-		r.session.shardLost(r.shard, refusal) // an earlier join over this connection still counts, and ends with it
+		r.session.shardLost(r.shard, refusal) // An earlier join on this connection is still active; closing ends it.
 	case comms.Retryable(e.Code):
 		r.retryLater(refusal, milliseconds(e.Retry))
 	case e.Code == comms.CodeTooMany && r.join.caller == nil:
-		r.retryLater(refusal, fullShardPause) // the room has moved to this shard; other rooms may be left, or move on
+		r.retryLater(refusal, fullShardPause) // The room moved to a full shard; space may free up later.
 	default:
 		r.forget(refusal)
 	}
 }
 
-// stepJoining sends the join as soon as that is possible, and tries another shard if this one
-// does not answer.
+// stepJoining sends the join as soon as possible, and tries another shard if this one does not respond.
 func (r *room) stepJoining(now time.Time) {
 	s, l := r.session, r.shard
 	limit, suspect := s.shards.suspects[l.addr]
@@ -157,13 +151,13 @@ func (r *room) stepJoining(now time.Time) {
 		r.sendJoin(now)
 	case suspect && now.Sub(r.search.askedAt) > limit && now.Sub(s.events.lastFull) > limit:
 		r.retryLater(errNoAnswer, 0)
-		s.markSuspect(l, 2*limit) // the shard may only be slow
+		s.markSuspect(l, 2*limit) // The shard may just be slow.
 	case l.overdue(r.search.askedAt, now):
 		s.shardLost(l, errNoAnswer)
 	}
 }
 
-// joined follows the answer to the join: the shard serves the room from now on.
+// handleJoined handles a successful join: the shard now serves the room.
 func (r *room) joined(e comms.UserJoinedRoom) {
 	s := r.session
 	r.state, r.epoch, r.obstacle, r.outage = stateUp, e.Epoch, nil, nil
@@ -178,7 +172,7 @@ func (r *room) joined(e comms.UserJoinedRoom) {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}
 	if r.watch.disagrees {
-		r.watch.addr, r.watch.disagrees = "", false // it may know of the shard by now, so it gets the report again
+		r.watch.addr, r.watch.disagrees = "", false // The router may know the shard by now, so report it again.
 	}
 	r.reportShard()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch})

@@ -7,11 +7,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxBegun is how many messages a Joiner keeps of which parts are still to come. Somebody may never send
-// them.
+// maxPartial limits the incomplete messages that a Joiner keeps, because their remaining parts may never arrive.
 const maxBegun = 16
 
-// Joiner makes one message of the parts in which a long one arrives. The zero value is ready:
+// Joiner reassembles long messages that were posted in several parts. The zero value is ready to
+// use:
 //
 //	var joiner client.Joiner
 //	for event := range session.Events() {
@@ -25,15 +25,15 @@ type Joiner struct {
 	begun []begun // oldest first
 }
 
-// begun is a message of which parts are still to come.
+// partialMessage is a multipart message whose last part has not arrived.
 type begun struct {
-	first Message // the first part that has come
-	of    string  // as in comms.Part
+	first Message // the first part received
+	of    string  // ID of the whole message; see comms.Part
 	texts []string
 }
 
-// Add takes the next message of a room. It returns that, or with the last part of a long message the whole
-// one: its first part, with the text of all. It is not ok while parts are still to come.
+// Add processes the next message. An ordinary message is returned unchanged. For a multipart message, ok is false
+// until the last part arrives; Add then returns the first part with the text of all parts.
 func (j *Joiner) Add(m Message) (whole Message, ok bool) {
 	part, isPart := comms.FindPart(m.ID)
 	if !isPart {
@@ -54,7 +54,7 @@ func (j *Joiner) Add(m Message) (whole Message, ok bool) {
 	return whole, true
 }
 
-// Unfinished returns the messages of which parts are still to come, with the text that has come.
+// Unfinished returns the incomplete multipart messages, with the text received so far.
 func (j *Joiner) Unfinished() (messages []Message) {
 	for _, b := range j.begun {
 		messages = append(messages, b.whole())
@@ -75,7 +75,8 @@ func (b *begun) add(part Message) {
 	b.texts = append(b.texts, text)
 }
 
-// whole returns the message with the text of the parts that have come. If all are deleted, it is.
+// assemble returns the message with the text of the parts received so far. If all of them are deleted, so is the
+// result.
 func (b *begun) whole() Message {
 	whole := b.first
 	if len(b.texts) == 0 {

@@ -8,10 +8,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Leave leaves a room. It does not wait until the room's shard agrees: Left follows then, or when
-// the connection ends. Messages that are not acknowledged by then fail, with
-// comms.CodeUnknownFate if they were sent. From now on nothing can be posted in the room, and it
-// can be joined again. The context may have ended.
+// Leave leaves a room without waiting for the shard. A Left event follows when the shard confirms or the connection
+// closes. Messages still unacknowledged at that point fail, with comms.CodeUnknownFate if they had been sent.
+//
+// After Leave returns, posting to the room fails and the room can be joined again. The context is ignored, so it may
+// already be canceled.
 func (s *Session) Leave(_ context.Context, name string) error {
 	return s.call(context.Background(), func() error {
 		r := s.joinedRoom(name)
@@ -27,24 +28,22 @@ func (s *Session) Leave(_ context.Context, name string) error {
 	})
 }
 
-// sendLeave tells the shard that the user leaves the room.
+// sendLeave sends the leave command to the room's shard.
 func (r *room) sendLeave() {
 	r.leave.begun, r.leave.askedAt, r.leave.repeatAt = true, time.Now(), time.Time{}
 	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: r.leave.back}, r.leaveAnswered)
 }
 
-// leaveRoom tells a shard that the session leaves the room. It calls done with the answer, or with
-// nil if the connection ends first.
+// leaveRoom sends a leave command. It calls done with the response, or with nil if the connection closes first.
 func (l *link) leaveRoom(leave comms.LeaveRoom, done func(comms.Event)) {
 	l.ask(&request{command: leave, room: leave.Room, answer: comms.RoomLeft{}, done: done})
 }
 
-// leaveAnswered follows the shard's answer to the leave; nil means that the connection has
-// ended. Unless the leave is refused for now, the user is out of the room: a shard that says
-// that the user is not in it, or that another shard serves it, has agreed as well.
+// handleLeaveResponse handles the response to a leave; nil means that the connection closed. Anything but a retryable
+// error counts as success, including "not joined" and a redirect.
 func (r *room) leaveAnswered(answer comms.Event) {
 	if answer == nil || r.shard == nil {
-		return // connectionLost forgets the room, or moveTo has
+		return // connectionLost will drop the room, or moveTo already has.
 	}
 	if refused, ok := answer.(comms.Error); ok && comms.Retryable(refused.Code) {
 		r.leave.repeatAt = time.Now().Add(max(milliseconds(refused.Retry), minBackoff))
@@ -53,9 +52,8 @@ func (r *room) leaveAnswered(answer comms.Event) {
 	r.forget(nil)
 }
 
-// forget ends the room for the session, and tells the program. err is nil if the program has
-// left the room, or says why the room is refused for good. Records without an acknowledgement
-// fail.
+// drop removes the room from the session, fails its unacknowledged records and notifies the application. err is nil
+// if the application left the room, and otherwise the permanent rejection.
 func (r *room) forget(err error) {
 	s := r.session
 	r.state, r.shard = stateIdle, nil
@@ -88,7 +86,7 @@ func (r *room) forget(err error) {
 	}
 }
 
-// unseatPeople ends all seats of a room that the Relay is out of.
+// endAllSeats ends every seat in a room that the Relay has left.
 func (r *room) unseatPeople(err error) {
 	for seat := range r.people.seats {
 		r.dropWaiting(seat, cmp.Or(err, errSeatEnded))
@@ -97,7 +95,7 @@ func (r *room) unseatPeople(err error) {
 	r.people = people{}
 }
 
-// dropWaiting has what waits for a seat fail with err.
+// dropWaiting fails a seat's waiting records with err.
 func (r *room) dropWaiting(seat *Seat, err error) {
 	for _, o := range seat.waiting {
 		r.session.reportOutcome(o, outcome{err: err})

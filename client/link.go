@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	silentFor    = 75 * time.Second // a connection over which nothing comes for so long is closed; servers ping after comms.PingAfter
-	answerIn     = 3 * time.Second  // an answer that takes longer is overdue if nothing else came meanwhile
-	slowAnswerIn = 30 * time.Second // an answer that takes longer is overdue even if other things came
+	silentFor    = 75 * time.Second // a connection that receives nothing for this long is closed; servers ping after comms.PingAfter
+	answerIn     = 3 * time.Second  // a response is overdue after this long if nothing else has arrived
+	slowAnswerIn = 30 * time.Second // a response is overdue after this long even if other data has arrived
 )
 
-// update notes whether something was read from conn since the last update.
+// update records whether anything was read from conn since the last update.
 func (t *traffic) update(conn *comms.Conn, now time.Time) {
 	if conn == nil {
 		return
@@ -27,17 +27,16 @@ func (t *traffic) update(conn *comms.Conn, now time.Time) {
 	}
 }
 
-// overdue reports whether the server should have answered by now what it was asked at since.
-// It should if nothing came from it for a while. If other things came, the answer may only be
-// long, or the network slow, and the server gets more time. Time in which the session did not
-// read from its connections does not count.
+// overdue reports whether the response to a command sent at since is overdue. If other data is arriving, the server
+// gets more time, because the response may be large or the network slow. Time during which the session paused its
+// reads does not count.
 func (l *link) overdue(since, now time.Time) bool {
 	owed := now.Sub(since)
 	return owed > answerIn && now.Sub(l.session.events.lastFull) > answerIn && (now.Sub(l.traffic.lastRead) > answerIn || owed > slowAnswerIn)
 }
 
-// open dials the server and says hello, in a goroutine that then reads. The loop calls handle
-// with each event, and lost with the reason once the connection has ended.
+// open starts a goroutine that dials the server, sends the hello and reads. The loop calls handle for each event, and
+// lost with the reason when the connection ends.
 func (l *link) open(hello comms.Hello, handle func(comms.Event), lost func(error)) {
 	ctx, end := context.WithCancel(l.session.ctx)
 	l.end, l.readerDone = end, make(chan struct{})
@@ -49,8 +48,7 @@ func (l *link) open(hello comms.Hello, handle func(comms.Event), lost func(error
 	})
 }
 
-// read dials the server, says hello and passes events to handle until the connection ends. It
-// returns the reason for that.
+// read dials the server, sends the hello and passes events to handle. It returns the error that ended the connection.
 func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Event)) error {
 	s := l.session
 	nc, err := s.opts.Dial(ctx, l.addr)
@@ -58,9 +56,9 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 		return err
 	}
 	conn := comms.NewClientConn(nc)
-	defer conn.Close() //nolint:errcheck // what is returned says more
+	defer conn.Close() //nolint:errcheck // the returned error is more informative
 	conn.SetIdle(silentFor)
-	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // ends the reads
+	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // interrupts blocked reads
 	switch {
 	case hello.Ticket == "" && hello.Client == "" && (s.opts.Key != nil || s.opts.Vouch != nil): // Only routers send a greeting to sign.
 		if hello, err = signed(conn, nc, hello, &s.opts); err != nil {
@@ -90,7 +88,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 				return &e
 			}
 		}
-		kept := "" // only a Relay needs the line, which the next read overwrites
+		kept := "" // Only a Relay needs a copy of the line, which the next read overwrites.
 		if s.relay != nil {
 			kept = string(line)
 		}
@@ -103,12 +101,12 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 	}
 }
 
-// noBinding stands in a login for the bytes that only the two ends of the connection know, if TLS has none.
-// Only a router with --behind-proxy takes it.
+// noBinding replaces the TLS channel binding in a login when none is available. Only a router with --behind-proxy
+// accepts it.
 const noBinding = "none"
 
-// signed waits for the router's greeting, and returns the hello with a signature for this very
-// connection, or with a gateway's word.
+// signHello waits for the router's greeting and returns the hello, signed for this specific connection or vouched for
+// by a gateway.
 func signed(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) (comms.Hello, error) {
 	binding, err := tlsconn.Binding(nc)
 	if err != nil {
@@ -131,8 +129,7 @@ func signed(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) (co
 	return hello.Sign(opts.Key, greeting.Session, binding), nil
 }
 
-// noteWelcome notes that the server has accepted the hello, and sends the requests that
-// waited for that.
+// handleWelcome records that the server accepted the hello, and sends the queued requests.
 func (l *link) noteWelcome(name string) {
 	l.welcomed, l.name = true, name
 	for _, r := range l.requests {
@@ -140,7 +137,7 @@ func (l *link) noteWelcome(name string) {
 	}
 }
 
-// ask sends a request, as soon as the server has accepted the hello.
+// ask sends a request, or queues it until the server has accepted the hello.
 func (l *link) ask(r *request) {
 	if l.session.relay != nil && r.tag == "" {
 		r.addedTag = l.session.ids.Next()
@@ -152,9 +149,8 @@ func (l *link) ask(r *request) {
 	}
 }
 
-// takeAnswer passes e to the request that it answers, and returns that request's command. A server
-// answers commands in their order, and many refusals do not say which command they refuse: the
-// oldest one that fits is meant. If there is none, e is dropped.
+// dispatchResponse passes e to the matching request and returns that request's command. Servers respond in order, and
+// many errors do not identify their command, so the oldest match wins. If nothing matches, e is dropped.
 func (l *link) takeAnswer(e comms.Event) comms.Command {
 	room, tag := subject(e)
 	if l.line != "" {
@@ -165,7 +161,7 @@ func (l *link) takeAnswer(e comms.Event) comms.Command {
 		return nil
 	}
 	r := l.requests[i]
-	l.session.agenda.add(r.room) // which the answer may change
+	l.session.agenda.add(r.room) // The response may change the room's state.
 	l.requests = slices.Delete(l.requests, i, i+1)
 	r.done(e)
 	return r.command
@@ -174,7 +170,7 @@ func (l *link) takeAnswer(e comms.Event) comms.Command {
 // send queues a command for the writer. Without an open connection the command is dropped.
 func (l *link) send(command comms.Command) { l.sendFor(command, comms.Person{}, "") }
 
-// sendFor is send of a command that a Relay gives for a person.
+// sendFor is like send, for a command that a Relay sends on behalf of a user.
 func (l *link) sendFor(command comms.Command, who comms.Person, tag string) {
 	if l.conn == nil || l.closed {
 		return
@@ -185,7 +181,7 @@ func (l *link) sendFor(command comms.Command, who comms.Person, tag string) {
 	l.writer.send(command, who, tag)
 }
 
-// close ends the connection and the requests that wait for answers over it.
+// close closes the connection and completes its pending requests with nil.
 func (l *link) close() {
 	l.closed = true
 	l.end()

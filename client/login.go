@@ -10,23 +10,21 @@ import (
 )
 
 const (
-	firstWaitLog = time.Second     // how long Connect waits before it first logs what it waits for
-	nextWaitLog  = 5 * time.Second // how long it then waits before it logs that again
+	firstWaitLog = time.Second     // delay before Connect first logs that it is waiting
+	nextWaitLog  = 5 * time.Second // interval between further log entries
 )
 
-// newLogin returns the login of a session that has not started.
 func newLogin() login { return login{outcome: make(chan error, 1), tried: map[string]error{}} }
 
-// noteDial notes that a router is dialled. If an earlier try there has failed, the reason stays
-// until this one fails, too.
+// recordDial records that a router is being dialed. The error from an earlier attempt is kept until this one fails
+// too.
 func (l *login) noteDial(addr string) {
 	if _, tried := l.tried[addr]; !tried {
 		l.tried[addr] = nil
 	}
 }
 
-// end tells Connect that the session is logged in, or why it never will be. Only the first time
-// counts.
+// end reports the result of the login to Connect. Only the first call has an effect.
 func (l *login) end(err error) {
 	select {
 	case l.outcome <- err:
@@ -34,8 +32,7 @@ func (l *login) end(err error) {
 	}
 }
 
-// loginFailed notes why the router at addr has not let the session in. It ends the login if no
-// router ever will.
+// loginFailed records why the login at addr failed, and ends the login if no router can ever accept it.
 func (s *Session) loginFailed(addr string, err error) {
 	s.opts.Logger.Debug("no login", "addr", addr, "err", err)
 	s.login.lastError, s.login.tried[addr] = err, err
@@ -45,7 +42,7 @@ func (s *Session) loginFailed(addr string, err error) {
 	}
 }
 
-// loginRefusal returns the error for a refused hello. A server that asks for a ticket is a shard.
+// loginRefusal returns the error for a rejected hello. A server that requires a ticket must be a shard.
 func loginRefusal(addr string, e comms.Error) *RefusedError {
 	if e.Code == comms.CodeBadTicket {
 		e.Message = addr + " is a shard, not a router"
@@ -53,7 +50,7 @@ func loginRefusal(addr string, e comms.Error) *RefusedError {
 	return refusedBy(e)
 }
 
-// logLoginWait logs now and then which routers were tried, and why they could not be reached.
+// logLoginWait periodically logs which routers were tried and why they failed.
 func (s *Session) logLoginWait(now time.Time) {
 	l := &s.login
 	if l.began.IsZero() {
@@ -65,7 +62,7 @@ func (s *Session) logLoginWait(now time.Time) {
 	}
 }
 
-// unreachable returns why no router has let the session in so far. Its Err is that of the last try.
+// unreachable describes why no login has succeeded so far. Its Err is that of the last attempt.
 func (s *Session) unreachable() *UnreachableError {
 	e := &UnreachableError{Routers: s.opts.Routers, Err: s.login.lastError}
 	for _, addr := range e.Routers {

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Parts returns the records that a message is posted as. They are p itself, or if its Content is longer
-// than a message may be, parts whose ids are made from p.ID. px client shows these as one message.
+// Parts splits p into the records to post. It returns just p if Content fits into one message, and otherwise parts
+// whose IDs are derived from p.ID. px client displays the parts as one message.
 func (p Pending) Parts() (records []Pending, err error) {
 	if len(p.Content) <= comms.MaxContent || p.Kind == comms.KindTopic || p.Topic {
 		return []Pending{p}, nil
@@ -43,8 +43,8 @@ func (p Pending) Parts() (records []Pending, err error) {
 	return records, nil
 }
 
-// PostLong is PostRecord of a message of up to parts.MaxText bytes. If it has to be posted in parts, each
-// of them has an id, and a Message or SendFailed of its own. Joiner joins them again.
+// PostLong is like PostRecord, but accepts up to parts.MaxText bytes. If the message has to be split, each part has
+// its own ID and its own Message or SendFailed event. Use a [Joiner] to reassemble the parts.
 func (s *Session) PostLong(p Pending) (ids []string, err error) {
 	if p.ID == "" && len(p.Content) > comms.MaxContent {
 		s.look(func() {
@@ -68,8 +68,8 @@ func (s *Session) PostLong(p Pending) (ids []string, err error) {
 	return ids, nil
 }
 
-// Rewrite is Edit of a whole message of up to parts.MaxText bytes, also if it was posted in parts. The new
-// text may be shorter, or longer by as much as the parts have room for. With "" it deletes the message.
+// Rewrite is like Edit, but also handles multipart messages of up to parts.MaxText bytes. The new text must fit into
+// the existing parts. Empty text deletes the message.
 func (s *Session) Rewrite(ctx context.Context, room string, seq uint64, text string) error {
 	records, err := PartsOf(room, seq, func(q comms.History) (comms.HistoryPage, error) { return s.History(ctx, q) })
 	if err != nil {
@@ -84,8 +84,8 @@ func (s *Session) Rewrite(ctx context.Context, room string, seq uint64, text str
 	return err
 }
 
-// setPatiently is SetFact, which waits if that is refused because too much was changed lately: the other
-// half of a message would keep its former text.
+// setFactWithRetry is like SetFact, but waits and retries when rate limited. Giving up would leave a multipart
+// message half edited.
 func (s *Session) setPatiently(ctx context.Context, room string, fact comms.Fact) error {
 	for {
 		err := s.SetFact(ctx, room, fact)
@@ -101,7 +101,7 @@ func (s *Session) setPatiently(ctx context.Context, room string, fact comms.Fact
 	}
 }
 
-// rewriting returns the facts that give the message in some records another text; "" deletes it.
+// rewriteFacts returns the facts that replace the text of the message stored in records. Empty text deletes it.
 func rewriting(records []comms.Record, text string) (changes []comms.Fact, err error) {
 	if len(records) == 1 {
 		return []comms.Fact{comms.ChangeOf(records[0].Seq, text)}, nil
@@ -133,15 +133,15 @@ func rewriting(records []comms.Record, text string) (changes []comms.Fact, err e
 	return changes, nil
 }
 
-// partsWithin is how many records before and after a part the others are looked for.
+// partSearchRange is how many records before and after a part are searched for the other parts.
 const partsWithin = 1000
 
-// PartsOf returns the records of the message that the record with a sequence belongs to, without deleted
-// ones: one, or more if the message was posted in parts. It asks for pages of the room's history.
+// PartsOf returns the undeleted records of the message that includes record seq: one record, or several for a
+// multipart message. It calls history to fetch pages of the room's history.
 func PartsOf(room string, seq uint64, history func(comms.History) (comms.HistoryPage, error)) (records []comms.Record, err error) {
 	page, err := history(comms.History{Room: room, From: seq, Limit: 1})
 	if err != nil || len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return []comms.Record{{Seq: seq}}, err // to change it is refused
+		return []comms.Record{{Seq: seq}}, err // The shard will reject any change to it.
 	}
 	one := page.Records[0]
 	part, isPart := comms.FindPart(one.ID)
@@ -149,7 +149,7 @@ func PartsOf(room string, seq uint64, history func(comms.History) (comms.History
 		return page.Records, nil
 	}
 	found := map[int]comms.Record{part.Number: one}
-	// look takes the parts from a page, and reports whether the next page may have others.
+	// look collects the parts in one page, and reports whether the next page may have more.
 	look := func(q comms.History, last int) (goesOn bool) {
 		if _, known := found[last]; known || err != nil {
 			return false
@@ -180,7 +180,7 @@ func PartsOf(room string, seq uint64, history func(comms.History) (comms.History
 	return records, err
 }
 
-// partNumber returns which part of its message a record is.
+// partNumber returns the record's position within its multipart message.
 func partNumber(rec comms.Record) int {
 	part, _ := comms.FindPart(rec.ID)
 	return part.Number

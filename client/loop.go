@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// loop is the goroutine that alone changes the session's state. It runs the functions that the
-// program's calls and the connections' readers send to it, and does what is due. It never waits
-// for the network. When the session's context ends, it returns, and all connections are closed.
+// loop is the event loop, the only goroutine that changes the session's state. It runs the functions sent by API
+// calls and connection readers, and performs timed work. It never blocks on the network. It returns when the
+// session's context ends, which also closes all connections.
 func (s *Session) loop() {
 	defer s.events.close()
 	timer := time.NewTimer(0)
@@ -37,7 +37,7 @@ func (s *Session) loop() {
 	}
 }
 
-// step does what is due at this time: with connections, with routers and in each room.
+// step performs the work that is due for connections, routers and rooms.
 func (s *Session) step(now time.Time) {
 	if s.closing || s.refused != nil {
 		return
@@ -49,19 +49,20 @@ func (s *Session) step(now time.Time) {
 	s.agenda.step(s.rooms, now)
 }
 
-// step does what is due in the listed rooms at this time, and strikes off those that wait for nothing.
+// step performs the work that is due in the dirty rooms, or periodically in all rooms, and removes settled rooms from
+// the set.
 func (a *agenda) step(rooms map[string]*room, now time.Time) {
 	due := maps.Keys(a.rooms)
 	if !now.Before(a.allAt) {
 		a.allAt = now.Add(allEvery)
-		a.rooms = map[string]bool{} // one that was large stays slow to go through
+		a.rooms = map[string]bool{} // A map that was once large stays slow to iterate.
 		due = maps.Keys(rooms)
 	}
 	for name := range due {
 		if r := rooms[name]; r != nil {
 			r.step(now)
 		}
-		if r := rooms[name]; r != nil && !r.rests() { // the step may have ended it, or put another in its place
+		if r := rooms[name]; r != nil && !r.rests() { // The step may have dropped or replaced the room.
 			a.add(name)
 		} else {
 			delete(a.rooms, name)
@@ -69,8 +70,8 @@ func (a *agenda) step(rooms map[string]*room, now time.Time) {
 	}
 }
 
-// pause returns how long the loop may wait before the next step, if nothing happens until then. A
-// session that waits for nothing makes few steps, since a program may have many.
+// nextDelay returns how long the loop may sleep before its next step. Idle sessions wake rarely, because one process
+// may have many of them.
 func (s *Session) pause(now time.Time) time.Duration {
 	if s.refused != nil || s.closing {
 		return restEvery
@@ -82,7 +83,7 @@ func (s *Session) pause(now time.Time) time.Duration {
 	return min(pause, s.agenda.pause(s.rooms, now))
 }
 
-// pause returns how long the loop may wait before the next step.
+// nextDelay returns how long the loop may sleep before a room needs attention.
 func (a *agenda) pause(rooms map[string]*room, now time.Time) time.Duration {
 	pause := min(restEvery, a.allAt.Sub(now))
 	for name := range a.rooms {

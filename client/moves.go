@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	maxRedirects     = 2                      // so many redirects are followed in a row; at the next one a router is asked
-	suspectJoinLimit = 500 * time.Millisecond // how long the first join at a suspect may take
+	maxRedirects     = 2                      // consecutive redirects to follow before asking a router
+	suspectJoinLimit = 500 * time.Millisecond // timeout for the first join at a suspect shard
 )
 
-// moveTo leaves the present shard, which does not serve the room any more, and joins the room
-// at addr from the given time on. If addr is empty, a router is asked for the shard. A room that the
-// user leaves is forgotten instead: no other shard shows the user in it.
+// moveTo detaches the room from its current shard and schedules a join at addr, no earlier than notBefore. If addr is
+// empty, a router is asked for the shard. A room that is being left is dropped instead, since no other shard lists
+// the user in it.
 func (r *room) moveTo(addr string, notBefore time.Time) {
 	if r.leave.begun {
 		r.forget(nil)
@@ -24,13 +24,13 @@ func (r *room) moveTo(addr string, notBefore time.Time) {
 	r.state, r.shard, r.search.hint, r.search.retryAt = stateIdle, nil, addr, notBefore
 }
 
-// redirected follows a redirect: the shard says that another one serves the room.
+// handleRedirect handles a shard's response that another shard owns the room.
 func (r *room) redirected(e comms.Redirect) {
 	if e.Epoch != 0 && e.Epoch < r.epoch {
-		e.Addr = "" // it is older than what an owner has said
+		e.Addr = "" // The redirect is stale.
 	}
 	if e.Epoch > r.epoch {
-		delete(r.session.shards.suspects, e.Addr) // that shard has taken the room since, so it answers
+		delete(r.session.shards.suspects, e.Addr) // That shard has since acquired the room, so it is alive.
 	}
 	pause := milliseconds(e.Retry)
 	r.search.redirects++
@@ -42,8 +42,8 @@ func (r *room) redirected(e comms.Redirect) {
 	r.moveTo(e.Addr, time.Now().Add(pause))
 }
 
-// retryLater ends a try that failed with err. The next one starts after a pause, which grows
-// with each failure and is at least minPause.
+// retryLater ends an attempt that failed with err, and schedules the next one with exponential backoff, after at
+// least minPause.
 func (r *room) retryLater(err error, minPause time.Duration) {
 	r.moveTo("", time.Now().Add(max(minPause, backoff(r.search.failures))))
 	r.search.failures++
@@ -53,11 +53,11 @@ func (r *room) retryLater(err error, minPause time.Duration) {
 	}
 }
 
-// reportOutage tells the program that no shard serves the room, and why. It does so once, and
-// again if a later refusal gives a better reason.
+// reportOutage emits a RoomLink reporting that no shard serves the room. It does so once per outage, and again if a
+// later rejection gives a better reason.
 func (r *room) reportOutage(err error) {
 	var refused, told *RefusedError
-	better := errors.As(err, &refused) && refused.Code != comms.CodeNotReady // which says little, and is over soon
+	better := errors.As(err, &refused) && refused.Code != comms.CodeNotReady // CodeNotReady is uninformative and brief.
 	if errors.As(r.outage, &told) && better {
 		better = refused.Code != told.Code
 	}
@@ -67,8 +67,8 @@ func (r *room) reportOutage(err error) {
 	}
 }
 
-// connectionLost looks for the room's shard anew, since the connection to it has ended. If the
-// shard served the room, it is tried once more, at once: perhaps only the network failed.
+// connectionLost starts locating the room again after its connection has closed. A shard that was serving the room is
+// retried once immediately, in case only the network failed.
 func (r *room) connectionLost(err error) {
 	served, addr := r.state == stateUp, r.shard.addr
 	r.retryLater(err, 0)
@@ -77,26 +77,26 @@ func (r *room) connectionLost(err error) {
 	}
 }
 
-// tlsWithin is how long calls go on while a room's shard does not agree with the client on TLS. Such a shard serves
-// no rooms in a cluster of others, but for a moment routers may take it for one that does.
+// tlsMismatchTimeout is how long calls keep retrying when a room's shard does not match the client's TLS settings.
+// Such a shard cannot serve rooms in a cluster that is configured differently, but routers may briefly direct clients
+// to it.
 const tlsWithin = 4 * time.Second
 
-// shardLost closes a connection that has ended, or is to end with err. The rooms on it look for a
-// shard anew.
+// shardLost closes a shard connection that failed with err. Its rooms start locating their shard again.
 func (s *Session) shardLost(l *link, err error) {
 	if l.closed {
-		return // it was given up before
+		return // Already handled.
 	}
 	l.err = err
 	s.closeShard(l)
 	if s.closing {
-		return // the shard hung up since it was told to
+		return // The shard disconnected in response to Quit.
 	}
 	s.agenda.lookAtAll()
 	for _, r := range s.rooms {
 		switch {
 		case r.shard != l:
-		case tlsconn.Trouble(err) && r.join.caller != nil && time.Since(r.join.began) > tlsWithin: // a call waits for the first join: its error says what is wrong
+		case tlsconn.Trouble(err) && r.join.caller != nil && time.Since(r.join.began) > tlsWithin: // Join is waiting: return the TLS error to it.
 			r.forget(err)
 		default:
 			r.connectionLost(err)
@@ -104,16 +104,15 @@ func (s *Session) shardLost(l *link, err error) {
 	}
 }
 
-// closeShard closes a connection and forgets it.
+// closeShard closes a shard connection and removes it from the session.
 func (s *Session) closeShard(l *link) {
 	l.close()
 	delete(s.shards.links, l.addr)
 }
 
-// markSuspect notes that a room has just left a shard that does not answer, and how long the next
-// join there may take. It closes the connection if no room uses it any more. A room that returns to
-// the shard later gets a new one, and need not wait until the network has delivered what is queued
-// on the old one.
+// markSuspect records that a room has just left an unresponsive shard, and sets the timeout for the next join there.
+// It closes the connection if no other room uses it, so that a returning room gets a new connection and does not wait
+// behind data queued on the old one.
 func (s *Session) markSuspect(l *link, joinLimit time.Duration) {
 	s.shards.suspects[l.addr] = joinLimit
 	for _, r := range s.rooms {

@@ -15,41 +15,43 @@ import (
 
 // Options configures a Session.
 type Options struct {
-	// Routers are addresses: host:port (see ParseRouters), or what Dial takes. The session
-	// tries them in turn, and the next one also if one is slow to answer.
+	// Routers lists router addresses as host:port (see ParseRouters), or in any form that Dial accepts. The session
+	// tries them in turn, and also dials the next one if a router is slow to respond.
 	Routers []string
-	User    string // name that the user wishes; empty: the router gives a guest name
-	// Key shows that the name is the user's own; nil: the user is a guest. The package profile
-	// finds the one that px people claim has made, with profile.Key. Use a key of its own
-	// for each cluster, since a cluster could else log in at another one with the user's signature.
+	User    string // requested user name; if empty, the router assigns a guest name
+	// Key authenticates the user's account. If it is nil, the user is a guest. profile.Key finds the key created by
+	// "px people claim". Use a separate key for each cluster; otherwise one cluster could use the user's signature to
+	// log in to another.
 	Key ed25519.PrivateKey
-	// Claim makes a free name the user's own at the login, with Key. Session.Own tells whether it is.
+	// Claim registers User as an account with Key at login, if the name is unregistered. Session.Own reports the
+	// result.
 	Claim bool
-	// Code is a device code of the name, which Session.NewDeviceCode has returned to the same person on
-	// another computer. With it, Claim adds Key to a name that belongs to that person already.
+	// Code is a device code that Session.NewDeviceCode returned on another of the user's devices. Together with
+	// Claim, it adds Key to the existing account.
 	Code string
-	// Device is how this computer or program is called in the list of the user's devices, which
-	// Session.Devices returns: see comms.DeviceName. It counts with Key alone. Empty: the servers draw a name.
+	// Device names this device or program in the list returned by Session.Devices; see comms.DeviceName. It is
+	// ignored for guests. If it is empty, the servers generate a random name.
 	Device string
-	// Vouch takes the place of Key in a gateway, which lets people in by another protocol and has the cluster's secret. It
-	// returns a hello with comms.Keys.Vouch. session is that of the router's greeting, and channel tlsconn.Binding's.
+	// Vouch replaces Key in a gateway, which authenticates users over another protocol and has the cluster secret. It
+	// returns the hello as processed by comms.Keys.Vouch. session comes from the router's greeting, and channel from
+	// tlsconn.Binding.
 	Vouch  func(hello comms.Hello, session string, channel []byte) comms.Hello
-	Logger *slog.Logger // nil: nothing is logged
-	// TLS configures TLS over the connections that Dial's default makes; nil: there is no
-	// TLS. The server's name is the host of its address unless ServerName is set.
+	Logger *slog.Logger // nil disables logging
+	// TLS configures TLS for the default dialer; nil disables TLS. If ServerName is empty, the host in the server's
+	// address is used.
 	TLS *tls.Config
-	// Dial opens connections to routers and shards; nil means TCP with
-	// comms.DialTimeout, and TLS as above.
+	// Dial opens connections to routers and shards. If it is nil, the session uses TCP with comms.DialTimeout and the
+	// TLS field.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
-	// EventBuffer is how many events may wait to be read from Session.Events before the
-	// session stops reading from its connections. 0 means 256. While a call waits for a
-	// server, more may wait, without a limit. Below 0 all events are dropped, for a
-	// program that only sends or asks. Such a program uses Send with a deadline, since it
-	// cannot learn what became of a Post.
+	// EventBuffer is how many events may be unread before the session stops reading from its connections. Zero means
+	// 256. The limit is lifted while a call is waiting for a server.
+	//
+	// A negative value discards all events, which suits applications that only send or query. They should use Send
+	// with a deadline, because they cannot see the outcome of a Post.
 	EventBuffer int
 }
 
-// check returns an error if no session can work with these options.
+// check validates the options.
 func (o *Options) check() error {
 	if len(o.Routers) == 0 {
 		return errors.New("no router to connect to")
@@ -71,7 +73,7 @@ func (o Options) withDefaults() Options {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	if o.Key == nil && o.Vouch == nil {
-		o.Device = "" // nobody sees it: a guest has no devices
+		o.Device = "" // Guests have no device list.
 	}
 	if o.Dial == nil {
 		o.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
@@ -84,11 +86,11 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// RelayOptions configures a Relay. All but Logger are needed.
+// RelayOptions configures a Relay. All fields except Logger are required.
 type RelayOptions struct {
-	Name, Boot string        // of the router
-	Ticket     func() string // makes a member's ticket for Name
-	Router     string        // address of the router, as Dial takes it: the Relay asks it where rooms are
+	Name, Boot string        // the router's node name and process instance ID
+	Ticket     func() string // returns a ticket that authenticates Name as a cluster node
+	Router     string        // address, passed to Dial, of the router that locates rooms
 	Dial       func(ctx context.Context, addr string) (net.Conn, error)
 	Logger     *slog.Logger
 }

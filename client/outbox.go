@@ -8,30 +8,30 @@ import (
 )
 
 const (
-	window    = 32          // how many records of a room, and of one person, are sent before the oldest has to be acknowledged
-	windowAll = 32 * window // the same for all people of a Relay together
-	heldAfter = time.Second // how long a shard refuses records before the program is told
+	window    = 32          // maximum unacknowledged records in flight, per room and user
+	windowAll = 32 * window // maximum in flight per room for all users of a Relay
+	heldAfter = time.Second // how long a shard may reject records before Held is emitted
 )
 
-// find returns the index of the record with that id, or -1.
+// find returns the index of the record with the given ID, or -1.
 func (b *outbox) find(id string) int {
 	return slices.IndexFunc(b.records, func(o *outgoing) bool { return o.ID == id })
 }
 
-// findBy returns the index of the record that a user of a Relay has posted under an id, or -1. It
-// looks only at the first records, which may have been sent: there may be many.
+// findByUser returns the index of the record that a relayed user posted with the given ID, or -1. The outbox may be
+// long, so only records that may have been sent are searched.
 func (b *outbox) findBy(user, id string) int {
 	sent := b.records[:min(b.underWay+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
 }
 
-// findOf returns the index of the record with an id that came from a seat, or -1.
+// findBySeat returns the index of the record with the given seat number and ID, or -1.
 func (b *outbox) findOf(seat uint64, id string) int {
 	return slices.IndexFunc(b.records, func(o *outgoing) bool { return o.ID == id && o.seat.number == seat })
 }
 
-// take removes the record with that index and returns it. It moves only the records before it:
-// an acknowledgement is for one of the first few, and the outbox may be long.
+// take removes and returns the record at index i. It shifts only the records before it, because acknowledgements are
+// for the first few and the outbox may be long.
 func (b *outbox) take(i int) *outgoing {
 	o := b.records[i]
 	copy(b.records[1:i+1], b.records[:i])
@@ -48,7 +48,7 @@ func (b *outbox) take(i int) *outgoing {
 	return o
 }
 
-// waited returns for how long the oldest record has waited for the present shard to store it.
+// waited returns how long the oldest record has been waiting for the current shard to store it.
 func (b *outbox) waited(now time.Time) time.Duration {
 	if b.waitingSince.IsZero() {
 		return 0
@@ -56,8 +56,8 @@ func (b *outbox) waited(now time.Time) time.Duration {
 	return now.Sub(b.waitingSince)
 }
 
-// resendAfter makes all records go to the present shard again after a pause, since it refused
-// one for now and with it those that came later. It recognises records that it has stored.
+// resendAfter schedules all records to be resent after a pause. When a shard temporarily rejects one record, it also
+// rejects all later ones. It deduplicates any that it has already stored.
 func (b *outbox) resendAfter(pause time.Duration) {
 	b.underWay = 0
 	if now := time.Now(); !b.pausedUntil.After(now) {
@@ -65,17 +65,16 @@ func (b *outbox) resendAfter(pause time.Duration) {
 	}
 }
 
-// cut notes that the store has lost the room's records after the sequence end. It gives out
-// the later sequences again, so a record that is sent again may be anywhere after end.
+// cut handles the loss of the room's records after sequence number end. The later numbers are reused, so the
+// duplicate of a resent record may be anywhere after end.
 func (b *outbox) cut(end uint64) {
 	for _, o := range b.records {
 		o.Seen = min(o.Seen, end)
 	}
 }
 
-// postWaiting puts what a person has posted into the room's outbox, once there is a seat, and not
-// more than window records at a time. The owner takes them slowly if the person speaks too fast, and
-// they must not hold up the others in the room.
+// postWaiting moves a relayed user's waiting records into the room's outbox once the seat is granted, at most window
+// at a time. The limit keeps a throttled user from delaying others in the room.
 func (r *room) postWaiting(seat *Seat) {
 	if n := min(len(seat.waiting), window-seat.posted); seat.number != 0 && n > 0 {
 		r.outbox.records = append(r.outbox.records, seat.waiting[:n]...)
@@ -84,8 +83,8 @@ func (r *room) postWaiting(seat *Seat) {
 	}
 }
 
-// sendRecords sends the oldest records that are not under way, as many as the window and the
-// connection take.
+// sendRecords sends the oldest records that are not in flight, as far as the window and the connection's buffer
+// allow.
 func (r *room) sendRecords(now time.Time) {
 	b := &r.outbox
 	if len(b.records) > 0 && b.waitingSince.IsZero() {
@@ -98,7 +97,7 @@ func (r *room) sendRecords(now time.Time) {
 	for b.underWay < min(len(b.records), limit) && !now.Before(b.pausedUntil) && !r.shard.writer.full() {
 		o := b.records[b.underWay]
 		b.underWay++
-		if o.passedOn { // a repeat could overtake an earlier record, of which the client knows already that it is refused
+		if o.passedOn { // A resend could overtake an earlier record that the client already knows was rejected.
 			continue
 		}
 		var who comms.Person
@@ -113,7 +112,7 @@ func (r *room) sendRecords(now time.Time) {
 	}
 }
 
-// reportHeld tells the program, once, that the shard has refused records for a while.
+// reportHeld emits Held, once, if the shard has been rejecting records for longer than heldAfter.
 func (r *room) reportHeld(now time.Time) {
 	if r.obstacle != nil && !r.outbox.heldTold && r.outbox.waited(now) > heldAfter {
 		r.outbox.heldTold = true
@@ -121,8 +120,8 @@ func (r *room) reportHeld(now time.Time) {
 	}
 }
 
-// finish removes the record with that index from the outbox, and tells the program its outcome.
-// A shard that decides about one record takes the others again, too.
+// finish removes the record at index i from the outbox and reports its outcome. It also clears any Held state, since
+// the shard is processing records again.
 func (r *room) finish(i int, result outcome) {
 	o := r.outbox.take(i)
 	r.session.reportOutcome(o, result)
@@ -137,12 +136,12 @@ func (r *room) finish(i int, result outcome) {
 	}
 }
 
-// reportOutcome tells the program what became of a record, and Session.Send if that waits for it.
-// The record counts as unacknowledged until the program has read the event.
+// reportOutcome emits the event for a record's outcome, and wakes Session.Send if it is waiting. The record counts as
+// unacknowledged until the event is in the Events channel.
 func (s *Session) reportOutcome(o *outgoing, result outcome) {
 	if o.seat != nil {
 		s.events.add(Said{o.seat, o.Pending, result.err, result.retry, result.message.line})
-		return // a Relay gets the record itself in any case
+		return // A Relay receives the Message separately.
 	}
 	if o.caller != nil {
 		o.caller <- result

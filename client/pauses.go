@@ -6,19 +6,19 @@ import (
 )
 
 const (
-	tickEvery  = 50 * time.Millisecond // how often the loop does what is due while the session waits for something
-	restEvery  = time.Second           // how often it does so otherwise
-	allEvery   = 5 * time.Second       // how often it looks at each room, also at those that wait for nothing
-	minBackoff = 50 * time.Millisecond // pause after a first failure, and the shortest pause before any repeat
-	maxBackoff = 2 * time.Second       // longest pause after many failures
+	tickEvery  = 50 * time.Millisecond // interval between loop steps while the session is waiting for something
+	restEvery  = time.Second           // interval between loop steps while it is idle
+	allEvery   = 5 * time.Second       // interval between steps that visit every room, including settled ones
+	minBackoff = 50 * time.Millisecond // delay after the first failure, and the minimum before any retry
+	maxBackoff = 2 * time.Second       // maximum delay between retries
 )
 
-// backoff returns the pause after so many failures. It is partly random, so that the clients of a
-// server that has ended do not all return at the same time.
+// backoff returns the delay after the given number of failures. It adds jitter, so that the clients of a failed
+// server do not all reconnect at once.
 func backoff(failures int) time.Duration {
 	d := min(minBackoff<<min(failures, 10), maxBackoff)
 	return d/2 + rand.N(d/2+1)
 }
 
-// milliseconds returns the duration that a field of the protocol holds as milliseconds.
+// milliseconds converts a protocol field in milliseconds to a Duration.
 func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }

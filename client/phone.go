@@ -6,7 +6,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Phone returns where the user's phone hears of mentions, and of what is written to the user alone; zero: nowhere.
+// Phone returns the user's push notification target for mentions and direct messages, or the zero value if there is
+// none.
 func (s *Session) Phone(ctx context.Context) (comms.Phone, error) {
 	answer, err := s.listDevices(ctx, s.User())
 	if err != nil {
@@ -15,8 +16,8 @@ func (s *Session) Phone(ctx context.Context) (comms.Phone, error) {
 	return comms.ParsePhone(answer.Phone)
 }
 
-// SetPhone has the user's phone hear of mentions, and of what is written to the user alone, if no client of the user has
-// told since that somebody looks at it: see TellRead. The zero Phone ends that. The name must be the user's own.
+// SetPhone sets the user's push notification target; the zero Phone disables notifications. The user is notified of
+// mentions and direct messages, unless one of their clients has since called TellRead. It requires an account.
 func (s *Session) SetPhone(ctx context.Context, phone comms.Phone) error {
 	return s.ChangeName(ctx, comms.ChangeName{User: s.User(), Do: comms.SetPhone, Value: phone.String()})
 }

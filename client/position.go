@@ -9,14 +9,13 @@ import (
 )
 
 const (
-	minRefillPause = time.Second      // pause before the second join for the same missing record; the first is at once
-	maxRefillPause = 30 * time.Second // longest pause between joins for the same missing record; it doubles up to this
+	minRefillPause = time.Second      // delay before the second rejoin for the same gap; the first is immediate
+	maxRefillPause = 30 * time.Second // the delay doubles up to this maximum
 )
 
-// begin sets the position when the room is joined for the first time: to after, which
-// Session.Join was given, or else to the room's head. If after is the head without its epoch,
-// the head is taken. A position with an epoch is better: if the store loses that record, the
-// shard reports a cut, while it refuses a position without an epoch.
+// begin sets the position at the first join: to after, as passed to Session.Join, or to the room's head if after is
+// nil. If after is the head without an epoch, the head is used, because if storage loses that record, the shard
+// reports a cut for a position with an epoch but rejects one without.
 func (p *position) begin(after *comms.Position) {
 	p.last = p.head
 	if after != nil && *after != (comms.Position{Seq: p.head.Seq}) {
@@ -24,16 +23,16 @@ func (p *position) begin(after *comms.Position) {
 	}
 }
 
-// cut sets the position back to end: the store has lost the records after that sequence.
+// cut resets the position to sequence number end after a Cut.
 func (p *position) cut(end uint64) {
 	p.last = comms.Position{Seq: end}
 	if end == p.head.Seq {
-		p.last = p.head // else the epoch is not known until the next record
+		p.last = p.head // Otherwise the epoch is unknown until the next record.
 	}
 }
 
-// deliver passes a record that the shard has sent to the program, which gets each sequence once
-// and in order. If the record is one that this session posted, it is also the acknowledgement.
+// deliver passes a record from the shard to the application, ensuring that each sequence number is delivered once and
+// in order. A record posted by this session also serves as its acknowledgement.
 func (r *room) deliver(rec comms.Record) {
 	own := -1 // index in the outbox, if this session posted the record
 	switch {
@@ -47,10 +46,10 @@ func (r *room) deliver(rec comms.Record) {
 	case rec.Seq == next:
 		r.position.last = comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}
 		r.position.refills, r.position.aheadSince = 0, time.Time{}
-	case rec.Seq < next && own >= 0: // the answer to a repeat; the record was delivered before, as another session's
+	case rec.Seq < next && own >= 0: // Acknowledges a resend; the record was delivered earlier as another session's.
 	case rec.Seq < next:
-		return // delivered before
-	case own >= 0: // the answer to a repeat; the shard sends the record once more when its turn comes
+		return // Already delivered.
+	case own >= 0: // Acknowledges a resend early; the shard will send the record again in order.
 		if r.position.aheadSince.IsZero() {
 			r.position.aheadSince = time.Now()
 		}
@@ -70,8 +69,8 @@ func (r *room) deliver(rec comms.Record) {
 	}
 }
 
-// relay passes a record to the program, unless it is an answer to a repeat and not the room's next.
-// own is its index in the outbox, or below 0.
+// relay emits a record for a Relay, unless it is out of sequence and only acknowledges a resend. own is its index in
+// the outbox, or negative.
 func (r *room) relay(m Message, own int, next bool) {
 	result := outcome{}
 	if m.line = r.shard.line; next {
@@ -84,13 +83,12 @@ func (r *room) relay(m Message, own int, next bool) {
 	}
 }
 
-// refill asks for a missing record: it leaves the room and joins it again at the same shard,
-// which then sends all records after the last one delivered. If the record is still missing,
-// the next refill comes after a pause, longer each time. Other rooms on the connection are not
-// disturbed.
+// refill recovers from a gap in the sequence. It leaves the room and rejoins at the same shard, which then resends
+// everything after the last delivered record. Repeated attempts for the same gap back off exponentially. Other rooms
+// on the connection are unaffected.
 func (r *room) refill() {
 	if r.leave.begun {
-		return // the program has left the room, and misses nothing
+		return // The room is being left, so the gap does not matter.
 	}
 	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: true}, func(comms.Event) {})
 	r.connectionLost(fmt.Errorf("record %d of #%s is missing", r.position.last.Seq+1, r.name))

@@ -8,17 +8,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// PostRecord queues a record in a joined room and returns its client id at once. The session
-// sends it, and sends it again after moves and crashes, until Message{Mine} or SendFailed with
-// that id arrives. Close ends that too: a record that is not acknowledged by then may be stored
-// or not, and Unacknowledged lists it. Nothing bounds how much is queued, so a program that posts
-// a file waits for acknowledgements now and then.
+// PostRecord queues a record for a joined room and immediately returns its ID. The session sends it, and resends it
+// after moves and crashes, until it emits a Message with Mine set or a SendFailed with that ID. A record that is
+// unacknowledged at Close may or may not be stored; Unacknowledged lists such records. The queue is unbounded, so
+// bulk senders should periodically wait for acknowledgements.
 //
-// p.ID is empty for a new record. With the id that a record had in an earlier session of the same
-// user, p is a repeat: the record is stored once. p.Seen is then the newest sequence of the room
-// that its sender knew when it first posted the record, or a later one up to which the record is
-// known not to be there: the shard looks for it after that. If a record with that id is under way
-// in this session, PostRecord refuses with comms.CodePending.
+// Leave p.ID empty for a new record. To retry a record from an earlier session of the same user, set p.ID to its ID;
+// the record is then stored only once. The shard searches for a duplicate after p.Seen, which must be the newest
+// sequence number known when the record was first posted, or a later one up to which the record is known to be
+// absent. If the ID is already pending in this session, PostRecord fails with comms.CodePending.
 func (s *Session) PostRecord(p Pending) (id string, err error) {
 	o, err := s.enqueue(p, nil)
 	if err != nil {
@@ -27,35 +25,34 @@ func (s *Session) PostRecord(p Pending) (id string, err error) {
 	return o.ID, nil
 }
 
-// Post is PostRecord of a new message.
+// Post queues a new message for the named room and returns its ID. See [Session.PostRecord].
 func (s *Session) Post(name, content string) (id string, err error) {
 	return s.PostRecord(Pending{Room: name, Content: content})
 }
 
-// Answer is Post of a message that answers another one. Message.Answer tells answers from other
-// messages, and what they say.
+// Answer is like Post, but posts a reply to the given message. Recipients use Message.Answer to recognize a reply and
+// extract its text.
 func (s *Session) Answer(to Message, text string) (id string, err error) {
 	return s.PostRecord(Pending{Room: to.Room, Content: comms.Answer{User: to.User, Seq: to.Seq}.Content(text), Answers: to.Seq})
 }
 
-// PostTopic is PostRecord of a new description.
+// PostTopic queues a change of the named room's topic and returns its ID. See [Session.PostRecord].
 func (s *Session) PostTopic(name, topic string) (id string, err error) {
 	return s.PostRecord(Pending{Room: name, Content: topic, Kind: comms.KindTopic})
 }
 
-// Repost is PostRecord of a message that an earlier session of the same user posted
-// under an id.
+// Repost posts a message idempotently: it is stored only once, even if an earlier session of the same user posted it
+// with the same ID. See [Session.PostRecord] for the meaning of seen.
 func (s *Session) Repost(name, content, id string, seen uint64) error {
 	return s.repost(Pending{Room: name, Content: content, ID: id, Seen: seen})
 }
 
-// RepostTopic is PostRecord of a description that an earlier session of the same user posted
-// under an id.
+// RepostTopic is like Repost, for a topic change.
 func (s *Session) RepostTopic(name, topic, id string, seen uint64) error {
 	return s.repost(Pending{Room: name, Content: topic, ID: id, Seen: seen, Kind: comms.KindTopic})
 }
 
-// repost is PostRecord of a record that must have an id.
+// repost is like PostRecord, but requires an ID.
 func (s *Session) repost(p Pending) error {
 	if err := checked(comms.CheckID(p.ID)); err != nil {
 		return err
@@ -64,8 +61,7 @@ func (s *Session) repost(p Pending) error {
 	return err
 }
 
-// enqueue checks a record and puts it into its room's outbox. If caller is not nil, it gets the
-// outcome.
+// enqueue validates a record and adds it to its room's outbox. If caller is not nil, it receives the outcome.
 func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 	if p.Kind == "" {
 		p.Kind = comms.KindMessage
@@ -104,9 +100,9 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 	})
 }
 
-// Unacknowledged lists the records that were posted and whose Message or SendFailed is not yet in
-// Events, oldest first for each room. After Close, give them to PostRecord in another session:
-// some may be stored, and are not stored again.
+// Unacknowledged returns the posted records whose Message or SendFailed is not yet in the Events channel, oldest
+// first within each room. After Close, pass them to PostRecord in a new session; those already stored are not
+// duplicated.
 func (s *Session) Unacknowledged() (list []Pending) {
 	s.look(func() {
 		for _, e := range s.events.waiting {
@@ -118,7 +114,7 @@ func (s *Session) Unacknowledged() (list []Pending) {
 			for ; r != nil; r = r.leave.next {
 				for _, o := range r.outbox.records {
 					p := o.Pending
-					if !o.sentBefore { // so the room does not have it yet
+					if !o.sentBefore { // Never sent, so the room cannot have it yet.
 						p.Seen = r.position.last.Seq
 					}
 					list = append(list, p)
@@ -129,12 +125,12 @@ func (s *Session) Unacknowledged() (list []Pending) {
 	return list
 }
 
-// Send is Post that waits for the acknowledgement.
+// Send posts a message to the named room, waits until it is stored, and returns the stored message.
 //
-// If ctx ends before, a message that was not sent yet is not sent any more, and the returned one is
-// empty. Otherwise the returned one has an id: the message may be stored, and the session goes on
-// sending it, as after Post, until Events has its outcome. To try again in a later session, call
-// Repost and not Send. The same goes for ErrClosed.
+// If ctx ends before the message was sent, it is discarded and the returned Message is empty. If ctx ends later, the
+// returned Message has an ID: the message may be stored, and the session keeps retrying as for Post until Events
+// reports the outcome. To retry in a later session, call Repost with that ID, not Send. The same applies when Send
+// returns ErrClosed.
 func (s *Session) Send(ctx context.Context, name, content string) (Message, error) {
 	s.waitingCalls.Add(1)
 	defer s.waitingCalls.Add(-1)
@@ -154,11 +150,11 @@ func (s *Session) Send(ctx context.Context, name, content string) (Message, erro
 	return result.message, result.err
 }
 
-// stopWaiting returns what Send returns if it ends before the record's outcome is known. A record
-// that was not sent yet is taken out of the outbox, and the message is empty.
+// stopWaiting returns the result of a Send that is interrupted before its outcome is known. If the record was never
+// sent, it is removed from the outbox and the returned message is empty.
 func (s *Session) stopWaiting(o *outgoing, caller chan outcome, cause error) outcome {
 	result := outcome{message: Message{Room: o.Room, Record: comms.Record{Kind: o.Kind, ID: o.ID, Content: o.Content}}, err: cause}
-	s.call(context.Background(), func() error { //nolint:errcheck // then Unacknowledged has the record
+	s.call(context.Background(), func() error { //nolint:errcheck // if the session is closed, Unacknowledged lists the record
 		o.caller = nil
 		r := s.joinedRoom(o.Room)
 		if r == nil {
@@ -172,7 +168,7 @@ func (s *Session) stopWaiting(o *outgoing, caller chan outcome, cause error) out
 		return nil
 	})
 	select {
-	case result = <-caller: // it came just before
+	case result = <-caller: // The outcome arrived at the last moment.
 	default:
 	}
 	return result

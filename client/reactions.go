@@ -7,14 +7,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// React gives the message with that sequence an emoji, which each person can do once. The session need not have
-// joined the room. Its members get a Message that says so in words; Fact.Reaction of its Fields.Fact tells it to
-// programs. From then on, Fields.Reactions of the message itself has all that it was given.
+// React adds an emoji reaction to the message with sequence number seq. Each user can add a given emoji once. The
+// session need not have joined the room.
+//
+// Room members receive a Message that describes the reaction; call Reaction on its Fields.Fact for the details. When
+// the original message is read later, its Fields.Reactions includes all reactions.
 func (s *Session) React(ctx context.Context, room string, seq uint64, emoji string) error {
 	return s.react(ctx, room, comms.Reaction{Seq: seq, Emoji: emoji})
 }
 
-// TakeBack takes back an emoji that the user has given a message, which is told as for React.
+// TakeBack removes one of the user's reactions from a message. Room members are notified as for React.
 func (s *Session) TakeBack(ctx context.Context, room string, seq uint64, emoji string) error {
 	return s.react(ctx, room, comms.Reaction{Seq: seq, Emoji: emoji, Back: true})
 }
@@ -29,8 +31,8 @@ func (s *Session) react(ctx context.Context, room string, to comms.Reaction) err
 	return s.SetFact(ctx, room, to.Fact())
 }
 
-// unknownReaction gives the refusal of a reaction words that help, if the shard is of a version without them: it takes
-// the reaction for something that cannot be set.
+// explainUnsupportedReaction rewrites the message of err if an older shard rejected a valid reaction as an unknown
+// setting.
 func unknownReaction(err error, c comms.SetFact) {
 	fact := comms.Fact{Key: c.Key, Value: c.Value}
 	var refused *RefusedError

@@ -2,36 +2,35 @@ package client
 
 import "positivity-exchange/comms"
 
-// Pending is a record that is posted, and of which it is not known yet whether it is stored.
+// Pending is a record that is to be posted, or that was posted but is not yet acknowledged.
 type Pending struct {
 	Room, ID, Content string
-	Seen              uint64 // newest sequence of the room that was known when the record was first sent
-	Topic             bool   // the same as Kind == comms.KindTopic, for programs that do not use Kind
-	Kind              string // comms.KindMessage, also if it is empty; or comms.KindTopic, where Content is the room's new description
-	Answers           uint64 // sequence of the message that this one answers; 0: it answers none. Content is then made by comms.Answer.Content
+	Seen              uint64 // the room's newest known sequence number when the record was first sent
+	Topic             bool   // equivalent to Kind == comms.KindTopic
+	Kind              string // comms.KindMessage (the default), or comms.KindTopic to set the topic to Content
+	Answers           uint64 // sequence number of the message replied to, or 0; build a reply's Content with comms.Answer.Content
 }
 
-// outgoing is one record without an acknowledgement.
+// outgoing is an unacknowledged record.
 type outgoing struct {
 	Pending
-	sentBefore bool         // the record was sent at least once, perhaps by an earlier session: the next time it is marked as a repeat
-	caller     chan outcome // gets the outcome, for Session.Send; nil if no call waits for it
-	seat       *Seat        // of a Relay: seat of the record's author; nil in other sessions
-	passedOn   bool         // of a Relay: the record was sent, and only the client of its author may repeat it
+	sentBefore bool         // sent at least once, possibly by an earlier session; later sends are marked as retries
+	caller     chan outcome // receives the outcome for Session.Send; nil if no call is waiting
+	seat       *Seat        // Relay only: the author's seat
+	passedOn   bool         // Relay only: already sent, and only the author's client may retry it
 }
 
-// outcome is what became of a record.
+// outcome is the result of posting a record.
 type outcome struct {
-	message Message // the record as it is stored
-	err     error   // why the record is refused for good; nil: it is stored
-	retry   int64   // of a Relay: comms.Error.Retry of the refusal
+	message Message // the stored record
+	err     error   // the permanent rejection; nil if stored
+	retry   int64   // Relay only: comms.Error.Retry of the rejection
 }
 
-// A new kind of record needs a case in command, if programs can post it, and one in
-// recordOf, if it has an event of its own.
+// A new record kind needs a case in command if applications can post it, and in recordOf if it has its own event
+// type.
 
-// command returns what a shard is sent to store the record. It is nil if no record of this
-// kind can be posted.
+// command returns the command that stores the record, or nil if its kind cannot be posted.
 func (p Pending) command(repeat bool) comms.Command {
 	switch p.Kind {
 	case comms.KindMessage:
@@ -42,9 +41,8 @@ func (p Pending) command(repeat bool) comms.Command {
 	return nil
 }
 
-// recordOf returns the record that an event brings, and the record's room. It is not ok
-// if the event brings none. The record of an event of an unknown type has no Kind: its
-// sequence counts, and it shows nothing.
+// recordOf returns the room and record that an event carries, if any. An event of unknown type yields a record
+// without a Kind, which advances the sequence but is not shown.
 func recordOf(e comms.Event) (room string, rec comms.Record, ok bool) {
 	switch e := e.(type) {
 	case comms.UserMessage:

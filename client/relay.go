@@ -6,12 +6,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Relay is one session for many people: those that are in rooms through a router. It has one connection
-// to each shard, and reads each room once. The shards check the rights of each person, and store each
+// Relay is a session that a router shares among all the users it proxies. Applications do not need it. It has one
+// connection to each shard and subscribes to each room once. The shards check each user's permissions and store each
 // message under its author's name.
 //
-// Events brings what a Session's Events brings, but for SendFailed; instead, Said tells what became
-// of a message. Message comes once for each record of a room, however many have a seat there.
+// A Relay emits the same events as a Session, except that Said replaces SendFailed as the outcome of a post. Each
+// record is delivered once, regardless of the number of seats in its room.
 type Relay struct{ session *Session }
 
 // NewRelay starts a Relay.
@@ -22,14 +22,14 @@ func NewRelay(opts RelayOptions) *Relay {
 	return &Relay{s}
 }
 
-// Close ends the Relay as Session.Close does.
+// Close stops the Relay. See [Session.Close].
 func (r *Relay) Close() error { return r.session.Close() }
 
-// Events returns the channel with everything that happens, in order for each room. The program must
-// read it: while it is full, the Relay reads nothing from the shards.
+// Events returns the channel of the Relay's events, which are ordered within each room. The caller must read it:
+// while it is full, the Relay stops reading from the shards.
 func (r *Relay) Events() <-chan Event { return r.session.Events() }
 
-// Join asks the room's owner for a seat. Seated follows in Events, or Unseated with the reason.
+// Join requests a seat from the room's shard. The result is a Seated or Unseated event.
 func (r *Relay) Join(seat *Seat) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
@@ -50,8 +50,7 @@ func (r *Relay) Join(seat *Seat) error {
 	})
 }
 
-// Leave ends a seat; Unseated follows with ErrLeft. What the person has said and is not stored yet
-// may be lost.
+// Leave ends a seat, and emits Unseated with ErrLeft. The user's unacknowledged messages may be lost.
 func (r *Relay) Leave(seat *Seat) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
@@ -66,7 +65,7 @@ func (r *Relay) Leave(seat *Seat) error {
 			in.shard.leaveSeat(comms.LeaveRoom{Room: seat.Room, Back: seat.Back}, seat.number)
 		case in.state == stateUp:
 			in.leave.back = seat.Back
-			in.sendLeave() // which ends the seat, too
+			in.sendLeave() // This also ends the seat.
 		default:
 			in.forget(nil)
 		}
@@ -74,9 +73,8 @@ func (r *Relay) Leave(seat *Seat) error {
 	})
 }
 
-// Post has a record stored that a person posts. Said follows in Events. p.ID is empty for a person
-// without a Client. Otherwise it is the client's, and again tells whether the client has sent the
-// record before.
+// Post queues a record on behalf of a seat's user. The result is a Said event. If the seat has no Client, p.ID is
+// empty. Otherwise it is the client's ID for the record, and again reports whether the client has sent it before.
 func (r *Relay) Post(seat *Seat, p Pending, again bool) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
@@ -93,33 +91,33 @@ func (r *Relay) Post(seat *Seat, p Pending, again bool) error {
 	})
 }
 
-// History asks the owner of a room for one page of records, for a person or, with the zero value, for the router.
+// History returns one page of a room's records on behalf of a user, or of the router itself if who is zero.
 func (r *Relay) History(ctx context.Context, who comms.Person, q comms.History) (comms.HistoryPage, error) {
 	q.Tag = newTag()
 	return ask[comms.HistoryPage](ctx, r.session, &question{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
 }
 
-// Search asks the owner of a room for the newest records that have a text, for a person.
+// Search is like [Session.Search], on behalf of a user.
 func (r *Relay) Search(ctx context.Context, who comms.Person, q comms.SearchRoom) (comms.SearchPage, error) {
 	return r.session.search(ctx, q, who)
 }
 
-// SetFact changes a fact about a room for a person.
+// SetFact changes a room setting on behalf of a user.
 func (r *Relay) SetFact(ctx context.Context, who comms.Person, c comms.SetFact) (comms.Done, error) {
 	return r.session.setFact(ctx, c, who)
 }
 
-// Facts asks the owner of a room for all facts about it, for a person.
+// Facts returns all settings of a room on behalf of a user.
 func (r *Relay) Facts(ctx context.Context, who comms.Person, room string) (comms.RoomFacts, error) {
 	return r.session.facts(ctx, room, who)
 }
 
-// Create makes a room for a person.
+// Create creates a room on behalf of a user.
 func (r *Relay) Create(ctx context.Context, who comms.Person, c comms.CreateRoom) (comms.RoomCreated, error) {
 	return r.session.create(ctx, c, who)
 }
 
-// Where is Session.Where.
+// Where returns the shard that owns a room. See [Session.Where].
 func (r *Relay) Where(ctx context.Context, room string) (comms.Located, error) {
 	return r.session.Where(ctx, room)
 }

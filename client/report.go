@@ -11,11 +11,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxTold is how many people hear of a report.
+// maxReportRecipients is the maximum number of users who receive a report.
 const maxTold = 3
 
-// Report tells the owners of a room of a message there, each alone, or the cluster's operators if the room has no owner who
-// can log in. why may be "". It returns who was told. The session is in a conversation with them then, where they can answer.
+// Report reports a message for moderation. It sends a direct message to up to three of the room's owners, or to the
+// cluster's operators if the room has no other owner who can log in. The reason, why, may be empty. Report returns
+// the recipients. The session stays in the conversations with them, so that they can reply.
 func (s *Session) Report(ctx context.Context, room string, seq uint64, why string) (told []string, err error) {
 	facts, err := s.facts(ctx, room, comms.Person{})
 	if err != nil {
@@ -66,5 +67,5 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	return told, nil
 }
 
-// maxReported is how many bytes a report has without the reason.
+// maxReportBytes limits the length of a report, excluding the reason.
 const maxReported = 1000

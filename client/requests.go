@@ -2,23 +2,23 @@ package client
 
 import "positivity-exchange/comms"
 
-// request is a command that waits for its answer on one connection.
+// request is a command awaiting its response on one connection.
 type request struct {
-	command  comms.Command     // the command that the server has to answer
-	person   comms.Person      // for whom a Relay gives the command; zero: for itself, as all other sessions do
-	room     string            // room that the command is about; empty: it is about none
-	tag      string            // tag of the command, which the answer repeats; empty: it has none
-	addedTag string            // tag, if the command has no field for it: only a Relay needs one, since several of its people may ask the same at once
-	answer   comms.Event       // an event of the answer's type; a refusal may come instead
-	done     func(comms.Event) // called with the answer, or with nil if the connection ends first
+	command  comms.Command
+	person   comms.Person      // the user for whom a Relay sends the command; zero for the session itself
+	room     string            // room that the command refers to, if any
+	tag      string            // tag that the response echoes, if any
+	addedTag string            // tag for a command without a tag field; only a Relay needs it, as its users may send identical commands
+	answer   comms.Event       // a value of the expected response type
+	done     func(comms.Event) // called with the response or error, or with nil if the connection closes first
 }
 
-// mayBeAnsweredBy reports whether e, which is about a room and has a tag, may be the answer to the
-// request, or a refusal of it.
+// matches reports whether e, with the given room and tag, could be the response to the request, including an error or
+// redirect.
 func (r *request) mayBeAnsweredBy(e comms.Event, room, tag string) bool {
 	switch refused := e.(type) {
 	case comms.Error:
-		if refused.Code == comms.CodeUnknownType { // of an earlier version, which repeats neither room nor tag
+		if refused.Code == comms.CodeUnknownType { // Sent by an older server, without room or tag.
 			return !isOfFirstRelease(r.command)
 		}
 	case comms.Redirect:
@@ -33,7 +33,7 @@ func (r *request) mayBeAnsweredBy(e comms.Event, room, tag string) bool {
 	return room == r.room
 }
 
-// isOfFirstRelease reports whether all servers know a command.
+// isInFirstRelease reports whether every server version supports the command.
 func isOfFirstRelease(c comms.Command) bool {
 	switch c.(type) {
 	case comms.Locate, comms.ListRooms, comms.JoinRoom, comms.LeaveRoom, comms.History, comms.CreateRoom, comms.Status:
@@ -42,8 +42,7 @@ func isOfFirstRelease(c comms.Command) bool {
 	return false
 }
 
-// subject returns the room that an answer or a refusal is about, and the tag that it repeats. Either
-// may be empty.
+// roomAndTag returns the room and tag of a response or error. Either may be empty.
 func subject(e comms.Event) (room, tag string) {
 	switch e := e.(type) {
 	case comms.UserJoinedRoom:

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// step does what is due in the room at this time.
+// step advances the room's state machine.
 func (r *room) step(now time.Time) {
 	switch r.state {
 	case stateIdle:
@@ -32,8 +32,7 @@ func (r *room) step(now time.Time) {
 	}
 }
 
-// stepServed does what is due in a room that its shard serves: it sends records, and finds out
-// whether the shard still answers.
+// stepServed sends a joined room's records and checks that its shard still responds.
 func (r *room) stepServed(now time.Time) {
 	r.stepPeople(now)
 	r.sendRecords(now)
@@ -46,8 +45,8 @@ func (r *room) stepServed(now time.Time) {
 	}
 }
 
-// stepLeaving sends a refused leave again when it is time. If the program waits to join the
-// room again and the shard does not answer the leave, it ends the connection.
+// stepLeaving retries a rejected leave when it is due. If the leave is overdue and a new Join is waiting for it, the
+// connection is closed.
 func (r *room) stepLeaving(now time.Time) {
 	switch {
 	case !r.leave.repeatAt.IsZero():
@@ -59,21 +58,21 @@ func (r *room) stepLeaving(now time.Time) {
 	}
 }
 
-// shardIsSilent reports whether a record waits, and the shard has sent nothing at all for
-// longer than its log may take. The network may have lost the connection without a word,
-// while the shard is well and no router names another one.
+// shardIsSilent reports whether a record is waiting and the shard has sent nothing for longer than a storage write
+// may take. The connection may have been dropped silently while the shard is healthy, in which case no router reports
+// a move.
 func (r *room) shardIsSilent(now time.Time) bool {
 	return r.outbox.waited(now) > comms.FrameTimeout && now.Sub(r.shard.traffic.lastRead) > comms.FrameTimeout &&
 		now.Sub(r.session.events.lastFull) > comms.FrameTimeout
 }
 
-// rests reports whether the room waits for nothing: it is served, nothing is to be sent, and no record is missing.
+// settled reports whether the room has no pending work: it is joined, has nothing to send and has no gap.
 func (r *room) rests() bool {
 	return r.state == stateUp && !r.leave.begun && len(r.outbox.records) == 0 && r.position.aheadSince.IsZero() &&
 		r.watch.addr != "" && r.people.askAt.IsZero()
 }
 
-// pause returns how long the loop may wait before it must look at the room again.
+// nextDelay returns how long the loop may sleep before the room needs another step.
 func (r *room) pause(now time.Time) time.Duration {
 	switch {
 	case r.state == stateIdle && r.search.retryAt.After(now):

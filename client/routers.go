@@ -8,12 +8,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// nextRouterAfter is how long a router may take to accept the hello before the next one is
-// dialled as well.
+// nextRouterAfter is how long to wait for a router's handshake before also dialing the next router.
 const nextRouterAfter = 750 * time.Millisecond
 
-// pause returns how long the loop may wait before it must look at the connections to routers
-// again.
+// nextDelay returns how long the loop may sleep before it must check the router connections.
 func (r *routers) pause(now time.Time) time.Duration {
 	switch {
 	case r.current == nil && r.retryAt.After(now):
@@ -24,8 +22,8 @@ func (r *routers) pause(now time.Time) time.Duration {
 	return tickEvery
 }
 
-// stepRouters asks for a new ticket when it is time, ends connections to routers that do not
-// answer, and dials the next router if there is none.
+// stepRouters renews the ticket when it is due, drops unresponsive routers, and dials the next router if none is
+// connected.
 func (s *Session) stepRouters(now time.Time) {
 	if now.Sub(s.ticket.askedAt) > renewEvery {
 		s.renewTicket(now)
@@ -41,19 +39,18 @@ func (s *Session) stepRouters(now time.Time) {
 	}
 }
 
-// dropSilentRouter ends the connection to a router if an answer is overdue. The router may run on
-// the machine of a shard, and have stopped with it: then another one has to tell that the
-// shard is gone.
+// dropSilentRouter closes a router connection if a response is overdue. The router may have failed together with a
+// shard on the same machine, and then another router must report that failure.
 func (s *Session) dropSilentRouter(l *link, now time.Time) {
 	l.traffic.update(l.conn, now)
 	if since := l.traffic.unansweredSince; !since.IsZero() && l.overdue(since, now) {
 		s.routerLost(l, errSilentRouter)
-		s.routers.retryAt = time.Time{} // the session has waited for long enough
+		s.routers.retryAt = time.Time{} // Skip the backoff: the session has waited long enough.
 	}
 }
 
-// dialNextRouter dials one more router. Those that were dialled before may only be slow, so they
-// go on: the session uses the first one that accepts the hello.
+// dialNextRouter dials one more router. Earlier attempts continue, since they may just be slow; the session uses the
+// first router that accepts the hello.
 func (s *Session) dialNextRouter(now time.Time) {
 	for range s.opts.Routers {
 		addr := s.opts.Routers[s.routers.nextIndex%len(s.opts.Routers)]
@@ -65,7 +62,7 @@ func (s *Session) dialNextRouter(now time.Time) {
 	}
 }
 
-// dialRouter dials the router at addr and says hello.
+// dialRouter dials the router at addr and sends the hello.
 func (s *Session) dialRouter(addr string, now time.Time) {
 	s.login.noteDial(addr)
 	l := &link{session: s, addr: addr, traffic: traffic{unansweredSince: now}}
@@ -73,7 +70,7 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 	l.open(comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device}, func(e comms.Event) {
 		refused, ok := e.(comms.Error)
 		switch {
-		case ok && !l.welcomed && (refused.Code == comms.CodeTooMany || comms.Retryable(refused.Code)): // another router may let the user in, or this one later
+		case ok && !l.welcomed && (refused.Code == comms.CodeTooMany || comms.Retryable(refused.Code)): // Temporary: try another router, or this one later.
 			s.routerLost(l, errors.New(refused.Message))
 			return
 		case ok && !l.welcomed:
@@ -84,7 +81,7 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 	}, func(err error) { s.routerLost(l, err) })
 }
 
-// fromRouter does what follows from an event that a router has sent.
+// handleRouterEvent handles an event from a router.
 func (s *Session) fromRouter(l *link, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Welcome:
@@ -97,17 +94,16 @@ func (s *Session) fromRouter(l *link, e comms.Event) {
 				r.movedByRouter(l, e)
 			}
 		}
-	default: // the answer to a request, such as RoomList
+	default: // A response to a request, such as RoomList.
 		locate, _ := l.takeAnswer(e).(comms.Locate)
-		if r := s.room(locate.Room); r != nil { // a question of the program also changes what the router watches
+		if r := s.room(locate.Room); r != nil { // The application's own Locate queries also change which shard the router watches.
 			r.routerAnswered(locate.At, e)
 		}
 	}
 }
 
-// routerWelcomed follows a router's answer to the hello: the session uses this router from now
-// on. If the router belongs to another cluster than the first one did, the session does not use
-// it: an address may lead to another cluster after a while.
+// handleRouterWelcome makes the router that accepted the hello the current one. It rejects a router from a different
+// cluster than the first login's, because an address can be reassigned.
 func (s *Session) routerWelcomed(l *link, e comms.Welcome) {
 	s.routers.foreign = s.routers.loggedIn && e.Cluster != s.routers.cluster
 	if s.routers.foreign {
@@ -124,7 +120,7 @@ func (s *Session) routerWelcomed(l *link, e comms.Welcome) {
 	s.routers.cluster, s.routers.loggedIn, s.routers.failures = e.Cluster, true, 0
 	s.user, s.own, s.guest, s.names = e.User, e.Own, e.Guest, e.Names
 	if s.own {
-		s.opts.Code = "" // it was good once: should the key be refused later, that is what the user hears
+		s.opts.Code = "" // The code is single-use. If the key is rejected later, report that instead.
 	}
 	s.ticket.takeFromRouter(e.Ticket)
 	s.ticket.askedAt = time.Now()
@@ -134,34 +130,34 @@ func (s *Session) routerWelcomed(l *link, e comms.Welcome) {
 	for _, r := range s.rooms {
 		r.watch.addr, r.search.retryAt = "", time.Time{}
 		if r.state == stateLocating {
-			r.state = stateIdle // the question went to another router
+			r.state = stateIdle // The query went to a previous router.
 		}
 		r.reportShard()
 	}
 }
 
-// routerRefused follows the final refusal of the hello. Before the first login, Connect fails with
-// it. Later the session is shut out, unless another cluster refuses it, or a server that does not
-// say to which cluster it belongs, such as a shard that has got the address of a router.
+// handleLoginError handles a permanent rejection of the hello. Before the first login, it fails Connect. Afterwards
+// it revokes the session, unless it comes from another cluster or from a server that reports no cluster, such as a
+// shard that now has a router's address.
 func (s *Session) routerRefused(l *link, e comms.Error) {
 	refusal := loginRefusal(l.addr, e)
 	switch {
-	case !s.routers.loggedIn && e.Code == comms.CodeBadTicket: // its message names the address
+	case !s.routers.loggedIn && e.Code == comms.CodeBadTicket: // The message already includes the address.
 		s.routerLost(l, refusal)
 	case !s.routers.loggedIn:
 		s.routerLost(l, &LoginError{l.addr, e.Cluster, refusal})
 	case e.Cluster == s.routers.cluster:
 		s.shutOut(l.addr, refusal)
 	case e.Cluster == "":
-		s.routerLost(l, errors.New(refusal.Error())) // programs take a RefusedError for the end
+		s.routerLost(l, errors.New(refusal.Error())) // Applications would treat a RefusedError as final.
 	default:
 		s.routers.foreign = true
 		s.routerLost(l, ErrAnotherCluster)
 	}
 }
 
-// shutOut ends all that the session has at its cluster, since the router at addr lets the user in
-// no more. Only Close is left to the program.
+// loginRevoked closes all connections and drops all rooms after the router at addr has permanently rejected the user.
+// The application can then only call Close.
 func (s *Session) shutOut(addr string, why error) {
 	s.refused = why
 	s.events.add(RouterLink{Addr: addr, Err: why})
@@ -172,7 +168,7 @@ func (s *Session) shutOut(addr string, why error) {
 	for _, l := range s.shards.links {
 		s.closeShard(l)
 	}
-	for len(s.rooms) > 0 { // a room that is left may have a next one
+	for len(s.rooms) > 0 { // Dropping a room may install its leave.next.
 		for _, r := range s.rooms {
 			if r.leave.begun {
 				r.forget(nil)
@@ -183,11 +179,11 @@ func (s *Session) shutOut(addr string, why error) {
 	}
 }
 
-// routerLost forgets a connection to a router, which has ended or is to end with err. It tells
-// Connect until the first login, and later the program.
+// routerLost closes a router connection that failed with err. The failure is reported to Connect before the first
+// login, and as a RouterLink afterwards.
 func (s *Session) routerLost(l *link, err error) {
 	if l.closed {
-		return // it was forgotten before
+		return // Already handled.
 	}
 	l.close()
 	s.routers.links = slices.DeleteFunc(s.routers.links, func(other *link) bool { return other == l })

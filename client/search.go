@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// findShard starts the next try to join the room: at the shard that is hinted at, or at the one
-// that the router names. While there is no router, any known shard is asked.
+// findShard starts the next attempt to join the room: at the hinted shard, or at the one that the router names.
+// Without a router, a rejoin tries any known shard.
 func (r *room) findShard(now time.Time) {
 	router, shards := r.session.routers.current, r.session.shards.known
 	switch {
@@ -18,13 +18,13 @@ func (r *room) findShard(now time.Time) {
 	case router != nil:
 		r.state, r.search.askedAt = stateLocating, now
 		r.locate(router, "")
-	case r.join.caller == nil && len(shards) > 0: // each shard serves the room or redirects to another
+	case r.join.caller == nil && len(shards) > 0: // Any shard either serves the room or redirects.
 		r.joinAt(shards[r.search.failures%len(shards)], now)
 	}
 }
 
-// routerAnswered follows a router's answer to a locate command of the room. The session sends those
-// as questions where the room is, and as reports that it is at the shard with the address at.
+// handleLocateResponse handles a router's response to a Locate command. If at is empty, the command asked for the
+// room's shard. Otherwise it reported that the room is joined at that address.
 func (r *room) routerAnswered(at string, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Located:
@@ -34,7 +34,7 @@ func (r *room) routerAnswered(at string, e comms.Event) {
 			r.watch.disagrees = e.Addr != at
 		}
 	case comms.Error:
-		if at != "" { // the router may not watch the shard that was reported
+		if at != "" { // The router may not be watching the reported shard.
 			r.watch.addr, r.watch.reportAt = "", time.Now().Add(max(milliseconds(e.Retry), reportPause))
 		} else if r.state == stateLocating {
 			r.retryLater(refusedBy(e), milliseconds(e.Retry))
@@ -42,8 +42,7 @@ func (r *room) routerAnswered(at string, e comms.Event) {
 	}
 }
 
-// located follows the router's answer to the question where the room is: at the shard with this
-// address.
+// handleLocated handles the router's response that the shard at addr owns the room.
 func (r *room) located(addr string) {
 	r.watch.addr = addr
 	now := time.Now()
@@ -51,22 +50,21 @@ func (r *room) located(addr string) {
 	case r.state == stateLocating:
 		r.joinAt(addr, now)
 	case r.state == stateUp && r.shard.addr != addr && r.watch.locatedAt.Add(answerIn).After(now) && len(r.outbox.records) > 0:
-		// The present shard does not store the records, and the router names another one.
+		// The current shard is not storing records, and the router names a different one.
 		from := r.shard
 		r.moveTo(addr, time.Time{})
 		r.session.markSuspect(from, suspectJoinLimit)
 		return
 	}
-	r.reportShard() // the router now watches the shard that it has named, even if the room stays
+	r.reportShard() // The router now watches the shard it named, even if the room has not moved.
 }
 
-// movedByRouter joins the room at another shard: a router says that the one that it watched is
-// gone, and which one serves the room next.
+// handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) movedByRouter(router *link, e comms.RoomMoved) {
 	s, from, watched := r.session, r.shard, r.watch.addr
 	upToDate := !router.awaitsReport(r.name)
 	if upToDate {
-		r.watch.addr = e.Addr // the router watches that one from now on
+		r.watch.addr = e.Addr // The router now watches the new shard.
 	}
 	if from != nil && from.addr == e.Addr {
 		return
@@ -75,14 +73,14 @@ func (r *room) movedByRouter(router *link, e comms.RoomMoved) {
 	if e.Spread > 0 {
 		pause = rand.N(milliseconds(e.Spread))
 	}
-	delete(s.shards.suspects, e.Addr) // the router says that it is there
+	delete(s.shards.suspects, e.Addr) // The router reports it as alive.
 	r.moveTo(e.Addr, time.Now().Add(pause))
 	if from != nil && upToDate && from.addr == watched {
-		s.markSuspect(from, suspectJoinLimit) // it is gone, though the next shard may not know that yet
+		s.markSuspect(from, suspectJoinLimit) // It is gone, though the new shard may not know yet.
 	}
 }
 
-// awaitsReport reports whether the router has yet to answer a report at which shard the room is.
+// awaitsReport reports whether the router has yet to acknowledge a report of the room's shard.
 func (l *link) awaitsReport(room string) bool {
 	return slices.ContainsFunc(l.requests, func(r *request) bool {
 		locate, ok := r.command.(comms.Locate)

@@ -7,13 +7,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// emptyFor is how long the Relay stays in a room in which nobody has a seat. After a move, clients
-// need a moment to come back.
+// emptyRoomTimeout is how long a Relay stays in a room without seats. Clients need a moment to rejoin after a move.
 const emptyFor = 10 * time.Second
 
-// seatPeople follows the answer to the join of the Relay itself: it asks the room's owner for a seat
-// for each person. If a person's client repeats its messages by itself, the seat ends instead, and the
-// client has to join again first. In other sessions seatPeople does nothing.
+// renewSeats requests a seat for each user after the Relay itself has joined the room. A previously granted seat
+// whose client does its own retries is ended instead, and that client must rejoin. It does nothing in an ordinary
+// session.
 func (r *room) seatPeople() {
 	if r.session.relay == nil {
 		return
@@ -33,9 +32,9 @@ func (r *room) seatPeople() {
 	r.outbox.records, r.outbox.underWay, r.outbox.waitingSince = nil, 0, time.Time{}
 }
 
-// askSeat asks the room's owner for a seat.
+// requestSeat requests a seat from the room's shard.
 func (r *room) askSeat(seat *Seat) {
-	if seat.User == "" { // nobody: the Relay itself is in the room
+	if seat.User == "" { // Read-only: the Relay's own join is sufficient.
 		if !seat.told {
 			seat.told = true
 			r.session.events.add(Seated{Seat: seat})
@@ -47,7 +46,7 @@ func (r *room) askSeat(seat *Seat) {
 	join.done = func(e comms.Event) {
 		if seat.join == join && r.people.seats[seat] && r.shard == l && r.state == stateUp {
 			r.seatAnswered(seat, e)
-		} else if e, given := e.(comms.UserJoinedRoom); given { // the person has left, or the room has
+		} else if e, given := e.(comms.UserJoinedRoom); given { // The user has left, or the room has moved.
 			l.leaveSeat(comms.LeaveRoom{Room: r.name, Back: r.people.seats[seat]}, e.Seat)
 		}
 	}
@@ -55,7 +54,7 @@ func (r *room) askSeat(seat *Seat) {
 	l.ask(join)
 }
 
-// seatAnswered follows the present owner's answer to the newest join for a person.
+// handleSeatResponse handles the current shard's response to the latest seat request.
 func (r *room) seatAnswered(seat *Seat, answer comms.Event) {
 	seat.join = nil
 	switch e := answer.(type) {
@@ -79,15 +78,14 @@ func (r *room) seatAnswered(seat *Seat, answer comms.Event) {
 	}
 }
 
-// leaveSeat tells a shard that a person leaves a room, if the shard has given a seat.
+// leaveSeat releases a seat at a shard. It does nothing if l is nil or no seat was granted.
 func (l *link) leaveSeat(leave comms.LeaveRoom, number uint64) {
 	if l != nil && number != 0 {
 		l.ask(&request{command: leave, person: comms.Person{Seat: number}, room: leave.Room, answer: comms.RoomLeft{}, done: func(comms.Event) {}})
 	}
 }
 
-// stepPeople asks again for the seats that the owner has refused for now, when it is time. It leaves
-// a room that nobody has come back to.
+// stepSeats retries temporarily rejected seat requests when they are due, and leaves a room that has stayed empty.
 func (r *room) stepPeople(now time.Time) {
 	switch {
 	case r.session.relay == nil:
@@ -111,7 +109,7 @@ func (r *room) stepPeople(now time.Time) {
 	}
 }
 
-// removeSeat forgets a person. Messages without an answer fail with err.
+// removeSeat removes a seat and fails its unacknowledged records with err.
 func (r *room) removeSeat(seat *Seat, err error) {
 	delete(r.people.seats, seat)
 	for i := len(r.outbox.records) - 1; i >= 0; i-- {
@@ -122,8 +120,8 @@ func (r *room) removeSeat(seat *Seat, err error) {
 	r.dropWaiting(seat, err)
 }
 
-// seatReplaced follows the word of the room's owner that a seat has ended. The records without an answer
-// are not refused: some may be stored, and the client repeats them once it has joined again.
+// handleSeatEnded handles the shard's notice that a seat has ended. Its unacknowledged records are not reported as
+// rejected: some may be stored, and the client retries them after rejoining.
 func (r *room) seatReplaced(number uint64, why error) {
 	for seat := range r.people.seats {
 		if seat.number == number {

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxKnown is how many addresses of shards the session remembers.
+// maxKnownShards is how many shard addresses the session remembers.
 const maxKnown = 32
 
 // shardAt returns the connection to a shard, and opens it if there is none.
@@ -31,15 +31,15 @@ func (s *Session) shardAt(addr string) *link {
 	return l
 }
 
-// hello returns how the Relay introduces itself to a shard.
+// hello returns the hello with which a Relay authenticates to a shard.
 func (r *relaying) hello() comms.Hello {
 	return comms.Hello{Version: comms.Version, User: r.Name, Ticket: r.Ticket(), As: comms.AsRouter, Name: r.Name, Boot: r.Boot}
 }
 
-// fromShard does what follows from an event that a shard has sent.
+// handleShardEvent handles an event from a shard.
 func (s *Session) fromShard(l *link, e comms.Event) {
 	switch e.(type) {
-	case comms.Welcome, comms.Ticket, comms.PongEvent, comms.UnknownEvent: // a shard that is cut off from its log can send these
+	case comms.Welcome, comms.Ticket, comms.PongEvent, comms.UnknownEvent: // Even a shard that is cut off from storage can send these.
 	default:
 		delete(s.shards.suspects, l.addr)
 	}
@@ -52,7 +52,7 @@ func (s *Session) fromShard(l *link, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Welcome:
 		l.noteWelcome(e.Name)
-		s.agenda.lookAtAll() // some wait for this shard
+		s.agenda.lookAtAll() // Some rooms may be waiting for this shard.
 		s.ticket.takeFromShard(e.Ticket)
 	case comms.Ticket:
 		s.ticket.takeFromShard(e.Ticket)
@@ -92,13 +92,13 @@ func (s *Session) fromShard(l *link, e comms.Event) {
 		}
 	case comms.Error:
 		s.shardRefused(l, e)
-	default: // the answer to a request, such as HistoryPage
+	default: // A response to a request, such as HistoryPage.
 		l.takeAnswer(e)
 	}
 }
 
-// roomsMoving follows the announcement that a shard will hand over some rooms: it connects to
-// the next shard. The present one still serves them.
+// handleRoomsMoving handles a shard's announcement of a handover by connecting to the next shard in advance. The
+// current shard still serves the rooms.
 func (s *Session) roomsMoving(l *link, e comms.RoomMoving) {
 	s.shardAt(e.Addr)
 	for _, name := range e.Rooms {
@@ -108,12 +108,12 @@ func (s *Session) roomsMoving(l *link, e comms.RoomMoving) {
 	}
 }
 
-// roomsMoved joins the rooms that a shard has handed over at the next shard.
+// handleRoomsMoved rejoins handed-over rooms at their new shard.
 func (s *Session) roomsMoved(l *link, e comms.RoomMoved) {
 	if e.Ticket != "" {
 		s.ticket.takeFromShard(e.Ticket)
 	}
-	delete(s.shards.suspects, e.Addr) // it has taken the rooms, so it answers
+	delete(s.shards.suspects, e.Addr) // It has acquired the rooms, so it is alive.
 	for _, name := range e.Rooms {
 		if r := l.room(name); r != nil {
 			r.moveTo(e.Addr, time.Time{})
@@ -121,16 +121,16 @@ func (s *Session) roomsMoved(l *link, e comms.RoomMoved) {
 	}
 }
 
-// shardRefused finds out what an error of a shard is about: a record, or a request such as a join.
-// Two errors answer nothing: they say that the user is out of a room.
+// handleShardError routes a shard's error to the record or request that it refers to. CodeUnreadable and CodeReplaced
+// can also arrive unsolicited, and then mean that the user was removed from a room.
 func (s *Session) shardRefused(l *link, e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
 	case l.welcomed:
-	case e.Code == comms.CodeTooMany, comms.Retryable(e.Code): // the shard may take the connection later
+	case e.Code == comms.CodeTooMany, comms.Retryable(e.Code): // The shard may accept the connection later.
 		s.shardLost(l, refusal)
 		return
-	case e.Code == comms.CodeNameTaken, e.Code == comms.CodeNameBlocked: // the shard may not know yet what has changed: routers decide
+	case e.Code == comms.CodeNameTaken, e.Code == comms.CodeNameBlocked: // The shard's account data may be stale; routers decide.
 		s.shardLost(l, errors.New(e.Message))
 		return
 	}
@@ -144,19 +144,19 @@ func (s *Session) shardRefused(l *link, e comms.Error) {
 		s.ticketExpired(l, e)
 	case e.Tag != "" || e.ID == "" && !putOut:
 		l.takeAnswer(e)
-	case r == nil: // the room has left this shard meanwhile
+	case r == nil: // The room is no longer joined at this shard.
 	case e.ID != "":
 		r.recordRefused(e)
 	case e.Seat != 0:
 		r.seatReplaced(e.Seat, refusal)
-	case e.Code == comms.CodeUnreadable: // the shard cannot read the room's next records
+	case e.Code == comms.CodeUnreadable: // The shard cannot read the room's next records.
 		r.retryLater(refusal, milliseconds(e.Retry))
-	default: // a join that was given up has reached its shard late, over another connection
+	default: // An abandoned join reached the shard late, over another connection.
 		r.connectionLost(refusal)
 	}
 }
 
-// recordRefused follows the shard's refusal of a record: the record is sent again, or has failed.
+// handleRecordError handles a rejected record by scheduling a resend or failing it.
 func (r *room) recordRefused(e comms.Error) {
 	i := r.outbox.find(e.ID)
 	if e.Seat != 0 {
@@ -167,14 +167,14 @@ func (r *room) recordRefused(e comms.Error) {
 	}
 	refusal := refusedBy(e)
 	switch {
-	case e.Seat != 0 && r.outbox.records[i].seat.Client != "": // the client repeats it
+	case e.Seat != 0 && r.outbox.records[i].seat.Client != "": // The relayed client does its own retries.
 		r.finish(i, outcome{err: refusal, retry: e.Retry})
 	case e.Code == comms.CodeNotJoined && r.session.relay != nil:
-		r.refill() // other rooms and people use the connection
+		r.refill() // Keep the connection: other rooms and users share it.
 	case e.Code == comms.CodeNotJoined:
 		r.session.shardLost(r.shard, refusal)
 	case comms.Retryable(e.Code):
-		if e.Code != comms.CodeOutOfOrder { // that only follows from the refusal of an earlier record
+		if e.Code != comms.CodeOutOfOrder { // CodeOutOfOrder is only a consequence of an earlier rejection.
 			r.obstacle = refusal
 		}
 		r.outbox.resendAfter(milliseconds(e.Retry))
@@ -183,8 +183,7 @@ func (r *room) recordRefused(e comms.Error) {
 	}
 }
 
-// shardTooOld closes the connection to a shard that does not take routers. Joins that wait for that shard
-// are refused.
+// shardTooOld closes the connection to a shard that is too old to accept relays, and fails the joins waiting for it.
 func (s *Session) shardTooOld(l *link) {
 	why := &RefusedError{Code: comms.CodeVersion, Message: fmt.Sprintf("the shard at %s is older than this router and takes nobody from it: upgrade the shards first", l.addr)}
 	if now := time.Now(); now.Sub(s.relay.warnedAt) > time.Minute {

@@ -6,20 +6,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// renewEvery is how often the session asks for a new ticket.
+// renewInterval is how often the session renews its ticket.
 const renewEvery = 4 * time.Minute
 
-// takeFromRouter stores a ticket that a router has issued.
+// setFromRouter stores a ticket issued by a router.
 func (t *ticket) takeFromRouter(text string) { t.text, t.fromRouterAt = text, wallTime() }
 
-// takeFromShard stores a ticket that a shard has renewed.
+// setFromShard stores a ticket renewed by a shard.
 func (t *ticket) takeFromShard(text string) { t.text, t.fromRouterAt = text, time.Time{} }
 
-// wallTime returns the time by the clock on the wall. Tickets expire by that one, and it goes on
-// while the machine sleeps.
+// wallTime returns the current time without its monotonic reading. Tickets expire by wall-clock time, which keeps
+// running while the machine sleeps.
 func wallTime() time.Time { return time.Now().Round(0) }
 
-// renewTicket asks the router for a new ticket, or any shard while there is no router.
+// renewTicket requests a new ticket from the router, or from any shard if no router is connected.
 func (s *Session) renewTicket(now time.Time) {
 	issuer := s.routers.current
 	for _, l := range s.shards.links {
@@ -33,12 +33,11 @@ func (s *Session) renewTicket(now time.Time) {
 	}
 }
 
-// ticketExpired asks a router for another ticket, since a shard says that the one shown there has
-// expired. If a router has only just issued it, the clocks of the two servers differ, and
-// another ticket does not help: then the calls that wait for this shard fail.
+// ticketExpired requests a new ticket after a shard rejected the current one as expired. If a router issued it only
+// recently, the servers' clocks disagree and a new ticket would not help, so the calls waiting for this shard fail.
 func (s *Session) ticketExpired(l *link, e comms.Error) {
 	refusal := refusedBy(e)
-	if l.ticket != s.ticket.text { // there is another one already
+	if l.ticket != s.ticket.text { // The ticket has already been renewed.
 		s.shardLost(l, refusal)
 		return
 	}

@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	reportPause  = 250 * time.Millisecond  // shortest pause after a report that the router refused
-	stuckAfter   = 1500 * time.Millisecond // once a record has waited for so long, the router is asked whether the room has moved
-	locateRarely = time.Second             // longest pause between the questions whether a room has moved
+	reportPause  = 250 * time.Millisecond  // minimum delay before retrying a report that the router rejected
+	stuckAfter   = 1500 * time.Millisecond // how long a record waits before the router is asked whether the room moved
+	locateRarely = time.Second             // maximum interval between those queries
 )
 
-// reportShard tells the router at which shard the session has joined the room, or is joining
-// it, so that the router watches that shard. It does nothing if the router watches it already.
+// reportShard tells the router at which shard the room is joined or being joined, so that the router watches it for
+// failure. It does nothing if that shard is already watched.
 func (r *room) reportShard() {
 	router := r.session.routers.current
 	if router != nil && r.shard != nil && r.watch.addr != r.shard.addr {
@@ -22,15 +22,15 @@ func (r *room) reportShard() {
 	}
 }
 
-// locate asks the router where the room is, or reports that it is at the shard with the address at.
-// routerAnswered follows.
+// locate asks the router for the room's shard or, if at is not empty, reports it. handleLocateResponse handles the
+// response.
 func (r *room) locate(router *link, at string) {
 	locate := comms.Locate{Room: r.name, At: at}
 	router.ask(&request{command: locate, room: r.name, answer: comms.Located{}, done: func(comms.Event) {}})
 }
 
-// stepWatch repeats a report that the router refused, when it is time. If the shard stores
-// nothing, it asks the router whether the room has moved.
+// stepWatch retries a rejected report when it is due. If the shard is not storing records, it asks the router whether
+// the room has moved.
 func (r *room) stepWatch(now time.Time) {
 	if r.watch.addr == "" && !now.Before(r.watch.reportAt) {
 		r.reportShard()
@@ -41,9 +41,8 @@ func (r *room) stepWatch(now time.Time) {
 	}
 }
 
-// isStuck reports whether a record has waited for long, and the router is to be asked again
-// where the room is. The longer it waits, the rarer is the question. That the shard refuses the
-// record makes no difference: one that is cut off from its log does so for as long as it runs.
+// isStuck reports whether a record has waited long enough to locate the room again. The interval grows with the wait.
+// Rejections do not count as progress, because a shard that is cut off from storage rejects records indefinitely.
 func (r *room) isStuck(now time.Time) bool {
 	waited := r.outbox.waited(now)
 	return waited > stuckAfter && now.Sub(r.watch.locatedAt) > min(waited/6, locateRarely)

@@ -8,31 +8,31 @@ import (
 )
 
 const (
-	writeAhead   = 256 << 10 // while more bytes than this are unwritten, rooms send no records over the connection
-	maxUnwritten = 1 << 20   // if more bytes than this are unwritten, the connection is closed
-	writeBytes   = 64 << 10  // bytes written at once: a slow network needs to take so many within comms.WriteTimeout
+	writeAhead   = 256 << 10 // rooms stop sending records while more bytes than this are queued
+	maxUnwritten = 1 << 20   // the connection is closed if more bytes than this are queued
+	writeBytes   = 64 << 10  // maximum bytes per write; the network must accept them within comms.WriteTimeout
 )
 
-// writer writes the commands that the loop queues for one connection. The loop itself must not
-// wait for a connection: one shard that reads nothing would hold up the rooms at all others.
+// writer writes the commands that the loop queues for one connection. The loop must not block on a write, or one
+// stalled shard would delay the rooms on all others.
 type writer struct {
-	conn *comms.Conn // the connection that is written to
+	conn *comms.Conn
 
 	mu       sync.Mutex // guards the fields below
-	changed  sync.Cond  // signalled when run has something to do; it uses mu
-	queue    []byte     // encoded commands that run has not taken yet
-	finished bool       // no more commands are queued; run ends after those that are
+	changed  sync.Cond  // signaled when run has work; uses mu
+	queue    []byte     // encoded commands not yet taken by run
+	finished bool       // no more commands are accepted; run returns once the queue is empty
 }
 
-// newWriter returns a writer to conn. Its run has to be started.
+// newWriter returns a writer for conn. The caller must start its run method.
 func newWriter(conn *comms.Conn) *writer {
 	w := &writer{conn: conn}
 	w.changed.L = &w.mu
 	return w
 }
 
-// send queues a command; who and tag are as in comms.AppendCommandFor. If the server has taken nothing for so long that the queue is too
-// large, send closes the connection.
+// send queues a command; see comms.AppendCommandFor for who and tag. It closes the connection if the queue exceeds
+// maxUnwritten.
 func (w *writer) send(command comms.Command, who comms.Person, tag string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -46,14 +46,14 @@ func (w *writer) send(command comms.Command, who comms.Person, tag string) {
 	w.changed.Signal()
 }
 
-// full reports whether records are to wait, since much is unwritten.
+// full reports whether the queue is too long to send more records.
 func (w *writer) full() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.queue) > writeAhead
 }
 
-// finish makes run end once the queue is written.
+// finish makes run return once the queue is written.
 func (w *writer) finish() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -61,18 +61,18 @@ func (w *writer) finish() {
 	w.changed.Signal()
 }
 
-// abort closes the connection and drops the queue. The connection's reader notices the end. The
-// caller holds mu.
+// abort closes the connection and drops the queue. The connection's reader then reports the failure. The caller must
+// hold mu.
 func (w *writer) abort() {
 	w.queue, w.finished = nil, true
-	w.conn.Close() //nolint:errcheck // it is over either way
+	w.conn.Close() //nolint:errcheck // the connection is being abandoned
 }
 
-// run writes what is queued, until finish was called or the connection ends.
+// run writes queued commands until finish is called or a write fails.
 func (w *writer) run() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var piece []byte // what is being written, while more is queued
+	var piece []byte // copy of the bytes being written, so that the queue can grow meanwhile
 	for {
 		for len(w.queue) == 0 && !w.finished {
 			w.changed.Wait()
@@ -84,7 +84,7 @@ func (w *writer) run() {
 		piece = append(piece[:0], w.queue[:n]...)
 		w.queue = slices.Delete(w.queue, 0, n)
 		if len(w.queue) == 0 && cap(w.queue) > writeBytes {
-			w.queue = nil // a large buffer is not kept for small commands
+			w.queue = nil // Release a large buffer.
 		}
 		w.mu.Unlock()
 		err := w.conn.WriteLines(piece)
