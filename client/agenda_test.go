@@ -13,7 +13,7 @@ func served(rooms int) *Session {
 	s := newSession(Options{Routers: []string{"r"}}.withDefaults())
 	for i := range rooms {
 		name := fmt.Sprintf("r%d", i)
-		s.rooms[name] = &room{session: s, name: name, state: stateUp, watch: watch{addr: "shard"}}
+		s.rooms[name] = &room{session: s, name: name, state: stateUp, watch: failoverWatch{addr: "shard"}}
 	}
 	return s
 }
@@ -22,34 +22,34 @@ func served(rooms int) *Session {
 // for as long as it waits.
 func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 	s, now := served(1000), time.Now()
-	waits := &room{session: s, name: "waits", search: search{retryAt: now.Add(time.Hour)}}
+	waits := &room{session: s, name: "waits", locating: locating{retryAt: now.Add(time.Hour)}}
 	s.rooms["waits"] = waits
 	for i, step := range []struct {
-		about  string
-		change func()
-		listed int // rooms on the agenda before the step
-		pause  time.Duration
+		about     string
+		change    func()
+		listed    int // rooms on the agenda before the step
+		nextDelay time.Duration
 	}{
-		{"the first", func() { s.agenda.lookAtAll() }, 0, tickEvery},
-		{"nothing has happened", func() {}, 1, tickEvery},
-		{"a message in one room", func() { s.room("r7") }, 2, tickEvery},
-		{"the room is served", func() { waits.state, waits.watch.addr = stateUp, "shard" }, 1, restEvery},
-		{"all rest", func() {}, 0, restEvery},
-		{"one is left", func() { s.room("r8"); delete(s.rooms, "r8") }, 1, restEvery},
+		{"the first", func() { s.dirty.markAll() }, 0, busyInterval},
+		{"nothing has happened", func() {}, 1, busyInterval},
+		{"a message in one room", func() { s.room("r7") }, 2, busyInterval},
+		{"the room is served", func() { waits.state, waits.watch.addr = stateUp, "shard" }, 1, idleInterval},
+		{"all rest", func() {}, 0, idleInterval},
+		{"one is left", func() { s.room("r8"); delete(s.rooms, "r8") }, 1, idleInterval},
 		{"a room has lost its shard", func() { s.room("r9").moveTo("", now.Add(10*time.Millisecond)) }, 1, 10 * time.Millisecond},
 	} {
 		step.change()
-		if n := len(s.agenda.rooms); n != step.listed {
-			t.Errorf("step %d, %s: the agenda has %d rooms, want %d: %v", i+1, step.about, n, step.listed, slices.Collect(maps.Keys(s.agenda.rooms)))
+		if n := len(s.dirty.rooms); n != step.listed {
+			t.Errorf("step %d, %s: the agenda has %d rooms, want %d: %v", i+1, step.about, n, step.listed, slices.Collect(maps.Keys(s.dirty.rooms)))
 		}
-		s.agenda.step(s.rooms, now)
-		if pause := s.agenda.pause(s.rooms, now); pause != step.pause {
-			t.Errorf("step %d, %s: the next step after %s, want %s", i+1, step.about, pause, step.pause)
+		s.dirty.step(s.rooms, now)
+		if pause := s.dirty.nextDelay(s.rooms, now); pause != step.nextDelay {
+			t.Errorf("step %d, %s: the next step after %s, want %s", i+1, step.about, pause, step.nextDelay)
 		}
 	}
-	now = now.Add(allEvery)
+	now = now.Add(fullScanInterval)
 	s.rooms["r7"].watch.addr = "" // without a word to the agenda
-	if s.agenda.step(s.rooms, now); !s.agenda.rooms["r7"] {
+	if s.dirty.step(s.rooms, now); !s.dirty.rooms["r7"] {
 		t.Error("not all rooms were looked at in time")
 	}
 }
@@ -62,8 +62,8 @@ func BenchmarkEventBesideSilentRooms(b *testing.B) {
 			for b.Loop() {
 				now := time.Now()
 				s.room("r0")
-				s.agenda.step(s.rooms, now)
-				s.agenda.pause(s.rooms, now)
+				s.dirty.step(s.rooms, now)
+				s.dirty.nextDelay(s.rooms, now)
 			}
 		})
 	}

@@ -13,33 +13,33 @@ import (
 
 // query is a request made by an API call. It is retried, on other servers if necessary, until it gets a final
 // response.
-type question struct {
-	request         // template, copied for each connection
-	repeatLate bool // the command has side effects, so wait longer before resending on the same connection
+type query struct {
+	request       // template, copied for each connection
+	mutating bool // the command has side effects, so wait longer before resending on the same connection
 
 	// The loop changes the fields below while the caller is blocked in Session.call.
 
-	link      *link            // connection over which the command was last sent
-	sentAt    time.Time        // when the command was last sent
-	pending   *request         // the request queued on link; nil once it has a response
-	answers   chan comms.Event // receives the response to pending, or nil if the connection closes first
-	maybeDone bool             // a server may have executed the command, but its response was lost
-	refusal   error            // last retryable rejection, if any
+	link         *link            // connection over which the command was last sent
+	sentAt       time.Time        // when the command was last sent
+	pending      *request         // the request queued on link; nil once it has a response
+	responses    chan comms.Event // receives the response to pending, or nil if the connection closes first
+	maybeApplied bool             // a server may have executed the command, but its response was lost
+	refusal      error            // last retryable rejection, if any
 }
 
 // ask sends the query to the shard that owns its room, or to a router if it has no room, and returns the response.
-func ask[Answer comms.Event](ctx context.Context, s *Session, q *question) (answer Answer, err error) {
-	if err := checked(comms.CheckCommand(q.command)); err != nil {
+func ask[Answer comms.Event](ctx context.Context, s *Session, q *query) (answer Answer, err error) {
+	if err := asRefusal(comms.CheckCommand(q.command)); err != nil {
 		return answer, err
 	}
 	s.waitingCalls.Add(1)
 	defer s.waitingCalls.Add(-1)
-	q.answer = answer
-	e, err := s.answerTo(ctx, q)
+	q.response = answer
+	e, err := s.awaitResponse(ctx, q)
 	if err != nil && err == ctx.Err() {
 		err = s.call(context.Background(), func() error {
 			q.withdraw()
-			return s.lateError(err, q.refusal)
+			return s.timeoutError(err, q.refusal)
 		})
 		if q.room != "" {
 			err = fmt.Errorf("ask the owner of #%s: %w", q.room, err)
@@ -51,16 +51,16 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *question) (answ
 
 // awaitResponse retries the query until it gets a final response or ctx ends. It follows redirects, and asks a router
 // for the room's shard if that is unknown.
-func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error) {
-	locate := &question{request: request{command: comms.Locate{Room: q.room}, room: q.room, answer: comms.Located{}}}
+func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, error) {
+	locate := &query{request: request{command: comms.Locate{Room: q.room}, room: q.room, response: comms.Located{}}}
 	addr, redirects, began := s.servingAddr(q.room), 0, time.Now()
 	for {
 		asked := q
 		if q.room != "" && addr == "" {
 			asked = locate
 		}
-		e, err := s.askBriefly(ctx, asked, addr)
-		if err != nil && (addr == "" || !tlsconn.Trouble(err) || time.Since(began) > tlsWithin) {
+		e, err := s.tryQuery(ctx, asked, addr)
+		if err != nil && (addr == "" || !tlsconn.Trouble(err) || time.Since(began) > tlsMismatchTimeout) {
 			return nil, err
 		}
 		switch e := e.(type) {
@@ -71,7 +71,7 @@ func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error
 			if !comms.Retryable(e.Code) {
 				return nil, q.refusal
 			}
-			q.maybeDone = q.maybeDone || e.Code == comms.CodeUnknownFate
+			q.maybeApplied = q.maybeApplied || e.Code == comms.CodeUnknownFate
 			addr = s.servingAddr(q.room)
 		case comms.Redirect:
 			if redirects++; e.Addr != "" && redirects <= maxRedirects {
@@ -96,7 +96,7 @@ func (s *Session) answerTo(ctx context.Context, q *question) (comms.Event, error
 
 // servingAddr returns the address of the shard where the room is joined, or "" if it is not joined.
 func (s *Session) servingAddr(room string) (addr string) {
-	s.look(func() {
+	s.inspect(func() {
 		if r := s.rooms[room]; r != nil && r.state == stateUp {
 			addr = r.shard.addr
 		}
@@ -106,11 +106,11 @@ func (s *Session) servingAddr(room string) (addr string) {
 
 // tryQuery sends the query to the shard at addr, or to a router if addr is empty. It returns a nil event if no
 // response arrives within a few seconds.
-func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (comms.Event, error) {
-	patience := time.Duration(0)
+func (s *Session) tryQuery(ctx context.Context, q *query, addr string) (comms.Event, error) {
+	timeout := time.Duration(0)
 	if err := s.call(ctx, func() error {
-		if s.refused != nil {
-			return s.refused
+		if s.revoked != nil {
+			return s.revoked
 		}
 		l := s.routers.current
 		if addr != "" {
@@ -118,14 +118,14 @@ func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (com
 		}
 		if l != nil {
 			q.sendOver(l)
-			patience = answerIn
+			timeout = responseTimeout
 		}
 		return nil
 	}); err != nil {
 		return nil, err
 	}
 	select {
-	case e := <-q.answers:
+	case e := <-q.responses:
 		if e != nil {
 			q.pending = nil
 			return e, nil
@@ -138,7 +138,7 @@ func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (com
 			q.refusal = refused
 		}
 		return nil, nil
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		return nil, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -149,17 +149,17 @@ func (s *Session) askBriefly(ctx context.Context, q *question, addr string) (com
 
 // sendOver sends the command over l, unless it was already sent there and the response is not overdue. Only the loop
 // calls it.
-func (q *question) sendOver(l *link) {
+func (q *query) sendOver(l *link) {
 	now := time.Now()
 	if q.pending != nil && q.link == l {
 		since := q.sentAt
-		if q.repeatLate {
-			since = since.Add(answerIn)
+		if q.mutating {
+			since = since.Add(responseTimeout)
 		}
 		if l.welcomed && l.overdue(since, now) {
 			// The first response completes the caller's request, whichever copy of the command it belongs to. The
 			// second response is dropped.
-			q.sentAt, q.maybeDone = now, true
+			q.sentAt, q.maybeApplied = now, true
 			repeat := q.request
 			repeat.done = func(comms.Event) {}
 			l.ask(&repeat)
@@ -169,15 +169,15 @@ func (q *question) sendOver(l *link) {
 	q.withdraw()
 	pending, answers := q.request, make(chan comms.Event, 1)
 	pending.done = func(e comms.Event) { answers <- e }
-	q.link, q.sentAt, q.pending, q.answers = l, now, &pending, answers
+	q.link, q.sentAt, q.pending, q.responses = l, now, &pending, answers
 	l.ask(q.pending)
 }
 
 // withdraw abandons the latest attempt. A command that is still waiting for the handshake is never sent, so that the
 // server does not execute it after the caller has given up.
-func (q *question) withdraw() {
+func (q *query) withdraw() {
 	if q.pending != nil && q.link.welcomed {
-		q.maybeDone = true
+		q.maybeApplied = true
 	} else if q.pending != nil {
 		q.link.requests = slices.DeleteFunc(q.link.requests, func(r *request) bool { return r == q.pending })
 	}

@@ -20,7 +20,7 @@ func (s *Session) call(ctx context.Context, f func() error) error {
 
 // inspect runs f, which reads the session's state, on the event loop. After the loop has stopped, it calls f
 // directly.
-func (s *Session) look(f func()) {
+func (s *Session) inspect(f func()) {
 	if s.call(context.Background(), func() error { f(); return nil }) != nil {
 		s.wg.Wait()
 		f()
@@ -28,7 +28,7 @@ func (s *Session) look(f func()) {
 }
 
 // readsPaused reports whether the session must stop reading from its connections because too many events are unread.
-func (s *Session) readsNothing() bool { return s.events.full(s.waitingCalls.Load() > 0) }
+func (s *Session) readsPaused() bool { return s.events.full(s.waitingCalls.Load() > 0) }
 
 // fromNetwork runs f on the event loop for a connection's reader. It blocks while too many events are unread, which
 // applies backpressure to the connection.
@@ -41,15 +41,15 @@ func (s *Session) fromNetwork(f func()) {
 
 // timeoutError returns the error for a call whose context ended with err before a response arrived. It adds the
 // cause: ErrUnread, ErrAnotherCluster, or else lastErr, which may be nil. Only the loop calls it.
-func (s *Session) lateError(err, obstacle error) error {
+func (s *Session) timeoutError(err, lastErr error) error {
 	switch {
-	case s.readsNothing():
-		obstacle = ErrUnread
+	case s.readsPaused():
+		lastErr = ErrUnread
 	case s.routers.foreign:
-		obstacle = ErrAnotherCluster
+		lastErr = ErrAnotherCluster
 	}
-	if obstacle == nil {
+	if lastErr == nil {
 		return err
 	}
-	return fmt.Errorf("%w: %w", err, obstacle)
+	return fmt.Errorf("%w: %w", err, lastErr)
 }

@@ -15,7 +15,7 @@ import (
 // Room members receive a Message that describes the edit. Its Fields.Fact holds the new text, and Fact.Messages
 // returns the sequence number.
 func (s *Session) Edit(ctx context.Context, room string, seq uint64, text string) error {
-	if err := checked(comms.CheckContent(text)); err != nil { // Empty text would delete the message.
+	if err := asRefusal(comms.CheckContent(text)); err != nil { // Empty text would delete the message.
 		return err
 	}
 	return s.SetFact(ctx, room, comms.ChangeOf(seq, text))

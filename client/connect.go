@@ -9,7 +9,7 @@ import (
 )
 
 // quitTimeout is how long Close waits for shards to disconnect.
-const quitWithin = 200 * time.Millisecond
+const quitTimeout = 200 * time.Millisecond
 
 // Connect logs in at the first router that responds, and returns the session.
 //
@@ -33,7 +33,7 @@ func Connect(ctx context.Context, opts Options) (*Session, error) {
 		return nil, errors.Join(err, s.Close())
 	case <-ctx.Done():
 		var unreachable *UnreachableError
-		s.look(func() { unreachable = s.unreachable() })
+		s.inspect(func() { unreachable = s.unreachable() })
 		unreachable.Err = errors.Join(unreachable.Err, ctx.Err(), s.Close())
 		return nil, unreachable
 	}
@@ -52,7 +52,7 @@ func newSession(opts Options) *Session {
 		login:    newLogin(),
 		shards:   shards{links: map[string]*link{}, suspects: map[string]time.Duration{}},
 		rooms:    map[string]*room{},
-		agenda:   agenda{rooms: map[string]bool{}},
+		dirty:    dirtyRooms{rooms: map[string]bool{}},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
@@ -63,20 +63,20 @@ func newSession(opts Options) *Session {
 // It notifies the shards, so that other users see the departure immediately. It then keeps reading until they
 // disconnect, because a shard that cannot deliver its responses may drop the last messages posted.
 func (s *Session) Close() error {
-	limit := time.AfterFunc(quitWithin, s.cancel) // A connection may hang.
+	limit := time.AfterFunc(quitTimeout, s.cancel) // A connection may hang.
 	defer limit.Stop()
-	var told []*link
+	var notified []*link
 	s.call(s.ctx, func() error { //nolint:errcheck // fails only if the session is already closed
 		s.closing = true
 		for _, l := range s.shards.links {
 			if l.send(comms.Quit{}); l.writer != nil {
 				l.writer.finish()
-				told = append(told, l)
+				notified = append(notified, l)
 			}
 		}
 		return nil
 	})
-	for _, l := range told {
+	for _, l := range notified {
 		select {
 		case <-l.readerDone:
 		case <-s.ctx.Done():
@@ -90,27 +90,27 @@ func (s *Session) Close() error {
 // Events returns the channel of the session's events, which are ordered within each room. The application must read
 // it unless Options.EventBuffer is negative: while the channel is full and no call is waiting for a server, the
 // session stops reading from its servers. Every method is safe to call from the goroutine that reads events.
-func (s *Session) Events() <-chan Event { return s.events.program }
+func (s *Session) Events() <-chan Event { return s.events.out }
 
 // User returns the user name that the router assigned at login.
 func (s *Session) User() (user string) {
-	s.look(func() { user = s.user })
+	s.inspect(func() { user = s.user })
 	return user
 }
 
 // Own reports whether the session is authenticated to an account: it logged in with Options.Key, and the name cannot
 // be used without the account's keys.
 func (s *Session) Own() (own bool) {
-	s.look(func() { own = s.own })
+	s.inspect(func() { own = s.authenticated })
 	return own
 }
 
 // WhyGuest returns the reason why Options.Claim did not register the name. It returns nil if registration succeeded
 // or the router gave no reason.
 func (s *Session) WhyGuest() (why error) {
-	s.look(func() {
-		if s.guest != "" {
-			why = errors.New(s.guest)
+	s.inspect(func() {
+		if s.guestReason != "" {
+			why = errors.New(s.guestReason)
 		}
 	})
 	return why
@@ -119,13 +119,13 @@ func (s *Session) WhyGuest() (why error) {
 // HasNames reports whether the cluster supports accounts; see Options.Claim. In a cluster whose data is still in the
 // first release's format, all users are guests.
 func (s *Session) HasNames() (has bool) {
-	s.look(func() { has = s.names })
+	s.inspect(func() { has = s.hasAccounts })
 	return has
 }
 
 // Cluster returns the ID of the session's cluster (comms.Keys.Cluster), which never changes. It is empty if the
 // routers are too old to report it.
 func (s *Session) Cluster() (cluster string) {
-	s.look(func() { cluster = s.routers.cluster })
+	s.inspect(func() { cluster = s.routers.cluster })
 	return cluster
 }

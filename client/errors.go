@@ -97,7 +97,7 @@ func (e *LoginError) Unwrap() error { return e.Refused }
 
 // asRefusal converts a validation error from package comms to the RefusedError that a server would send. It returns
 // nil if err is nil.
-func checked(err error) error {
+func asRefusal(err error) error {
 	if err == nil {
 		return nil
 	}

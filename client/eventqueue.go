@@ -4,7 +4,7 @@ import "time"
 
 // eventQueue holds the events that the application has not read yet. Only the loop uses it.
 type eventQueue struct {
-	program  chan Event    // the channel returned by Session.Events
+	out      chan Event    // the channel returned by Session.Events
 	waiting  []queuedEvent // events that did not fit into out yet, oldest first
 	limit    int           // reads pause when more events than this are waiting (see full); negative: events are dropped
 	backlog  int           // number of waiting events that are history requested by Join
@@ -21,7 +21,7 @@ type queuedEvent struct {
 
 // newEventQueue returns an empty queue. limit is Options.EventBuffer.
 func newEventQueue(limit int) eventQueue {
-	return eventQueue{program: make(chan Event, max(limit, 0)), limit: limit}
+	return eventQueue{out: make(chan Event, max(limit, 0)), limit: limit}
 }
 
 // add queues an event for the application.
@@ -47,7 +47,7 @@ func (q *eventQueue) push(e queuedEvent) {
 func (q *eventQueue) full(callWaits bool) bool {
 	counted := len(q.waiting)
 	if callWaits {
-		if q.passed > uint64(len(q.program)) {
+		if q.passed > uint64(len(q.out)) {
 			return false // The application has read at least one event.
 		}
 		counted -= q.backlog
@@ -61,7 +61,7 @@ func (q *eventQueue) next() (chan<- Event, Event) {
 	if len(q.waiting) == 0 {
 		return nil, nil
 	}
-	return q.program, q.waiting[0].event
+	return q.out, q.waiting[0].event
 }
 
 // sent removes the event that next returned.
@@ -77,9 +77,9 @@ func (q *eventQueue) sent() {
 // close moves as many events as fit into the channel's buffer, where the application can still read them, and closes
 // the channel.
 func (q *eventQueue) close() {
-	for len(q.waiting) > 0 && len(q.program) < cap(q.program) {
-		q.program <- q.waiting[0].event // Cannot block: there is no other sender.
+	for len(q.waiting) > 0 && len(q.out) < cap(q.out) {
+		q.out <- q.waiting[0].event // Cannot block: there is no other sender.
 		q.sent()
 	}
-	close(q.program)
+	close(q.out)
 }

@@ -146,11 +146,11 @@ type Seat struct {
 
 	// Only the session's loop changes the fields below.
 
-	number  uint64      // assigned by the room's current shard; 0 until then
-	join    *request    // the latest join, while it awaits a response
-	told    bool        // Seated has been emitted
-	waiting []*outgoing // posted records not yet in the room's outbox; see postWaiting
-	posted  int         // number of this seat's records in the room's outbox
+	number    uint64      // assigned by the room's current shard; 0 until then
+	join      *request    // the latest join, while it awaits a response
+	announced bool        // Seated has been emitted
+	waiting   []*outgoing // posted records not yet in the room's outbox; see postWaiting
+	posted    int         // number of this seat's records in the room's outbox
 }
 
 // Seated reports that the room's shard has granted a seat. See [Relay.Join].

@@ -13,8 +13,8 @@ import (
 // not be modified.
 var FromStart = &comms.Position{}
 
-// fullShardPause is the delay before rejoining at a shard that reported that the session has too many rooms there.
-const fullShardPause = 5 * time.Second
+// fullShardDelay is the delay before rejoining at a shard that reported that the session has too many rooms there.
+const fullShardDelay = 5 * time.Second
 
 // Join joins a room and waits for the shard to confirm. The details follow in a Joined event. The session rejoins
 // automatically whenever necessary. If ctx ends first, the session leaves the room and any messages posted to it
@@ -24,7 +24,7 @@ const fullShardPause = 5 * time.Second
 // whole history, or a position for the records after it. If storage has lost the record at that position, a Cut event
 // follows, provided that the position includes an epoch.
 func (s *Session) Join(ctx context.Context, name string, after *comms.Position) error {
-	if err := checked(comms.CheckRoomName(name)); err != nil {
+	if err := asRefusal(comms.CheckRoomName(name)); err != nil {
 		return err
 	}
 	s.waitingCalls.Add(1)
@@ -37,8 +37,8 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 	if err := s.call(ctx, func() error {
 		r := &room{session: s, name: name, join: joining{after: after, caller: caller, began: time.Now()}}
 		switch {
-		case s.refused != nil:
-			return s.refused
+		case s.revoked != nil:
+			return s.revoked
 		case s.joinedRoom(name) != nil:
 			return &RefusedError{Code: comms.CodeJoined, Message: "you are in #" + name + " already"}
 		case s.rooms[name] != nil:
@@ -58,7 +58,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 	case <-ctx.Done():
 		if err := s.call(context.Background(), func() error {
 			if r := s.joinedRoom(name); r != nil && r.join.caller == caller {
-				r.forget(s.lateError(ctx.Err(), r.obstacle))
+				r.drop(s.timeoutError(ctx.Err(), r.lastErr))
 			}
 			return nil
 		}); err != nil {
@@ -71,9 +71,9 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 // joinAt joins the room at the shard at addr, dialing it if necessary.
 func (r *room) joinAt(addr string, now time.Time) {
 	r.shard = r.session.shardAt(addr)
-	r.state, r.search.hint, r.search.askedAt = stateJoining, "", now
+	r.state, r.locating.hint, r.locating.askedAt = stateJoining, "", now
 	r.position.aheadSince = time.Time{}
-	r.outbox.underWay, r.outbox.waitingSince = 0, time.Time{}
+	r.outbox.inFlight, r.outbox.waitingSince = 0, time.Time{}
 	if r.mayJoin() {
 		r.sendJoin(now) // Do not wait for the loop's next tick.
 	}
@@ -99,17 +99,17 @@ func (r *room) sendJoin(now time.Time) {
 	if r.join.caller == nil {
 		after = &r.position.last
 	}
-	r.search.askedAt = now
+	r.locating.askedAt = now
 	l.ask(&request{
-		command: comms.JoinRoom{Room: r.name, After: after}, room: r.name, answer: comms.UserJoinedRoom{},
-		done: func(e comms.Event) { r.joinAnswered(l, e) },
+		command: comms.JoinRoom{Room: r.name, After: after}, room: r.name, response: comms.UserJoinedRoom{},
+		done: func(e comms.Event) { r.handleJoinResponse(l, e) },
 	})
 }
 
 // handleJoinResponse handles the response to a join sent over l; nil means that the connection closed. If the join
 // was abandoned but succeeded anyway, the session leaves the room at that shard, and marks the leave as temporary if
 // it is about to rejoin.
-func (r *room) joinAnswered(l *link, answer comms.Event) {
+func (r *room) handleJoinResponse(l *link, answer comms.Event) {
 	if r.shard != l || r.state != stateJoining {
 		refused, _ := answer.(comms.Error)
 		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined { // joined by this attempt or an earlier one
@@ -119,16 +119,16 @@ func (r *room) joinAnswered(l *link, answer comms.Event) {
 	}
 	switch e := answer.(type) {
 	case comms.UserJoinedRoom:
-		r.joined(e)
+		r.handleJoined(e)
 	case comms.Redirect:
-		r.redirected(e)
+		r.handleRedirect(e)
 	case comms.Error:
-		r.joinRefused(e)
+		r.handleJoinError(e)
 	}
 }
 
 // handleJoinError handles a rejected join by retrying later or dropping the room.
-func (r *room) joinRefused(e comms.Error) {
+func (r *room) handleJoinError(e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
 	case e.Code == comms.CodeJoined:
@@ -136,9 +136,9 @@ func (r *room) joinRefused(e comms.Error) {
 	case comms.Retryable(e.Code):
 		r.retryLater(refusal, milliseconds(e.Retry))
 	case e.Code == comms.CodeTooMany && r.join.caller == nil:
-		r.retryLater(refusal, fullShardPause) // The room moved to a full shard; space may free up later.
+		r.retryLater(refusal, fullShardDelay) // The room moved to a full shard; space may free up later.
 	default:
-		r.forget(refusal)
+		r.drop(refusal)
 	}
 }
 
@@ -149,19 +149,19 @@ func (r *room) stepJoining(now time.Time) {
 	switch {
 	case r.mayJoin():
 		r.sendJoin(now)
-	case suspect && now.Sub(r.search.askedAt) > limit && now.Sub(s.events.lastFull) > limit:
+	case suspect && now.Sub(r.locating.askedAt) > limit && now.Sub(s.events.lastFull) > limit:
 		r.retryLater(errNoAnswer, 0)
 		s.markSuspect(l, 2*limit) // The shard may just be slow.
-	case l.overdue(r.search.askedAt, now):
+	case l.overdue(r.locating.askedAt, now):
 		s.shardLost(l, errNoAnswer)
 	}
 }
 
 // handleJoined handles a successful join: the shard now serves the room.
-func (r *room) joined(e comms.UserJoinedRoom) {
+func (r *room) handleJoined(e comms.UserJoinedRoom) {
 	s := r.session
-	r.state, r.epoch, r.obstacle, r.outage = stateUp, e.Epoch, nil, nil
-	r.search.failures, r.search.redirects, r.clients = 0, 0, 0
+	r.state, r.epoch, r.lastErr, r.outage = stateUp, e.Epoch, nil, nil
+	r.locating.failures, r.locating.redirects, r.clients = 0, 0, 0
 	r.position.head = comms.Position{Seq: e.Head, Epoch: e.HeadEpoch}
 	if r.join.caller != nil {
 		r.join.caller <- nil
@@ -176,5 +176,5 @@ func (r *room) joined(e comms.UserJoinedRoom) {
 	}
 	r.reportShard()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch})
-	r.seatPeople()
+	r.renewSeats()
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // maxPartial limits the incomplete messages that a Joiner keeps, because their remaining parts may never arrive.
-const maxBegun = 16
+const maxPartial = 16
 
 // Joiner reassembles long messages that were posted in several parts. The zero value is ready to
 // use:
@@ -22,11 +22,11 @@ const maxBegun = 16
 //		}
 //	}
 type Joiner struct {
-	begun []begun // oldest first
+	partial []partialMessage // oldest first
 }
 
 // partialMessage is a multipart message whose last part has not arrived.
-type begun struct {
+type partialMessage struct {
 	first Message // the first part received
 	of    string  // ID of the whole message; see comms.Part
 	texts []string
@@ -39,31 +39,33 @@ func (j *Joiner) Add(m Message) (whole Message, ok bool) {
 	if !isPart {
 		return m, true
 	}
-	at := slices.IndexFunc(j.begun, func(b begun) bool { return b.of == part.Of && b.first.User == m.User && b.first.Room == m.Room })
+	at := slices.IndexFunc(j.partial, func(b partialMessage) bool {
+		return b.of == part.Of && b.first.User == m.User && b.first.Room == m.Room
+	})
 	if at < 0 {
-		j.begun = append(j.begun[max(0, len(j.begun)-maxBegun+1):], begun{first: m, of: part.Of})
-		at = len(j.begun) - 1
+		j.partial = append(j.partial[max(0, len(j.partial)-maxPartial+1):], partialMessage{first: m, of: part.Of})
+		at = len(j.partial) - 1
 	}
-	b := &j.begun[at]
+	b := &j.partial[at]
 	b.add(m)
 	if part.Number < part.Count {
 		return Message{}, false
 	}
-	whole = b.whole()
-	j.begun = slices.Delete(j.begun, at, at+1)
+	whole = b.assemble()
+	j.partial = slices.Delete(j.partial, at, at+1)
 	return whole, true
 }
 
 // Unfinished returns the incomplete multipart messages, with the text received so far.
 func (j *Joiner) Unfinished() (messages []Message) {
-	for _, b := range j.begun {
-		messages = append(messages, b.whole())
+	for _, b := range j.partial {
+		messages = append(messages, b.assemble())
 	}
 	return messages
 }
 
 // add adds the next part.
-func (b *begun) add(part Message) {
+func (b *partialMessage) add(part Message) {
 	change := part.Fields.Change()
 	if change == comms.ChangeDeleted {
 		return
@@ -77,7 +79,7 @@ func (b *begun) add(part Message) {
 
 // assemble returns the message with the text of the parts received so far. If all of them are deleted, so is the
 // result.
-func (b *begun) whole() Message {
+func (b *partialMessage) assemble() Message {
 	whole := b.first
 	if len(b.texts) == 0 {
 		return whole

@@ -22,7 +22,7 @@ func (s *Session) Leave(_ context.Context, name string) error {
 		case r.state == stateUp:
 			r.sendLeave()
 		default:
-			r.forget(nil)
+			r.drop(nil)
 		}
 		return nil
 	})
@@ -30,31 +30,31 @@ func (s *Session) Leave(_ context.Context, name string) error {
 
 // sendLeave sends the leave command to the room's shard.
 func (r *room) sendLeave() {
-	r.leave.begun, r.leave.askedAt, r.leave.repeatAt = true, time.Now(), time.Time{}
-	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: r.leave.back}, r.leaveAnswered)
+	r.leave.begun, r.leave.askedAt, r.leave.retryAt = true, time.Now(), time.Time{}
+	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: r.leave.back}, r.handleLeaveResponse)
 }
 
 // leaveRoom sends a leave command. It calls done with the response, or with nil if the connection closes first.
 func (l *link) leaveRoom(leave comms.LeaveRoom, done func(comms.Event)) {
-	l.ask(&request{command: leave, room: leave.Room, answer: comms.RoomLeft{}, done: done})
+	l.ask(&request{command: leave, room: leave.Room, response: comms.RoomLeft{}, done: done})
 }
 
 // handleLeaveResponse handles the response to a leave; nil means that the connection closed. Anything but a retryable
 // error counts as success, including "not joined" and a redirect.
-func (r *room) leaveAnswered(answer comms.Event) {
+func (r *room) handleLeaveResponse(answer comms.Event) {
 	if answer == nil || r.shard == nil {
 		return // connectionLost will drop the room, or moveTo already has.
 	}
 	if refused, ok := answer.(comms.Error); ok && comms.Retryable(refused.Code) {
-		r.leave.repeatAt = time.Now().Add(max(milliseconds(refused.Retry), minBackoff))
+		r.leave.retryAt = time.Now().Add(max(milliseconds(refused.Retry), minBackoff))
 		return
 	}
-	r.forget(nil)
+	r.drop(nil)
 }
 
 // drop removes the room from the session, fails its unacknowledged records and notifies the application. err is nil
 // if the application left the room, and otherwise the permanent rejection.
-func (r *room) forget(err error) {
+func (r *room) drop(err error) {
 	s := r.session
 	r.state, r.shard = stateIdle, nil
 	switch current := s.rooms[r.name]; {
@@ -75,7 +75,7 @@ func (r *room) forget(err error) {
 		}
 		s.reportOutcome(o, outcome{err: refusal})
 	}
-	r.unseatPeople(err)
+	r.endAllSeats(err)
 	switch {
 	case r.join.caller == nil:
 		s.events.add(Left{r.name, err})
@@ -87,12 +87,12 @@ func (r *room) forget(err error) {
 }
 
 // endAllSeats ends every seat in a room that the Relay has left.
-func (r *room) unseatPeople(err error) {
-	for seat := range r.people.seats {
+func (r *room) endAllSeats(err error) {
+	for seat := range r.seating.seats {
 		r.dropWaiting(seat, cmp.Or(err, errSeatEnded))
 		r.session.events.add(Unseated{seat, err})
 	}
-	r.people = people{}
+	r.seating = seating{}
 }
 
 // dropWaiting fails a seat's waiting records with err.

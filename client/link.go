@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	silentFor    = 75 * time.Second // a connection that receives nothing for this long is closed; servers ping after comms.PingAfter
-	answerIn     = 3 * time.Second  // a response is overdue after this long if nothing else has arrived
-	slowAnswerIn = 30 * time.Second // a response is overdue after this long even if other data has arrived
+	idleTimeout         = 75 * time.Second // a connection that receives nothing for this long is closed; servers ping after comms.PingAfter
+	responseTimeout     = 3 * time.Second  // a response is overdue after this long if nothing else has arrived
+	slowResponseTimeout = 30 * time.Second // a response is overdue after this long even if other data has arrived
 )
 
 // update records whether anything was read from conn since the last update.
@@ -32,14 +32,14 @@ func (t *traffic) update(conn *comms.Conn, now time.Time) {
 // reads does not count.
 func (l *link) overdue(since, now time.Time) bool {
 	owed := now.Sub(since)
-	return owed > answerIn && now.Sub(l.session.events.lastFull) > answerIn && (now.Sub(l.traffic.lastRead) > answerIn || owed > slowAnswerIn)
+	return owed > responseTimeout && now.Sub(l.session.events.lastFull) > responseTimeout && (now.Sub(l.traffic.lastRead) > responseTimeout || owed > slowResponseTimeout)
 }
 
 // open starts a goroutine that dials the server, sends the hello and reads. The loop calls handle for each event, and
 // lost with the reason when the connection ends.
 func (l *link) open(hello comms.Hello, handle func(comms.Event), lost func(error)) {
 	ctx, end := context.WithCancel(l.session.ctx)
-	l.end, l.readerDone = end, make(chan struct{})
+	l.cancel, l.readerDone = end, make(chan struct{})
 	l.session.wg.Go(func() {
 		defer close(l.readerDone)
 		defer end()
@@ -57,11 +57,11 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 	}
 	conn := comms.NewClientConn(nc)
 	defer conn.Close() //nolint:errcheck // the returned error is more informative
-	conn.SetIdle(silentFor)
+	conn.SetIdle(idleTimeout)
 	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // interrupts blocked reads
 	switch {
 	case hello.Ticket == "" && hello.Client == "" && (s.opts.Key != nil || s.opts.Vouch != nil): // Only routers send a greeting to sign.
-		if hello, err = signed(conn, nc, hello, &s.opts); err != nil {
+		if hello, err = signHello(conn, nc, hello, &s.opts); err != nil {
 			return err
 		}
 	case s.opts.Vouch != nil:
@@ -107,7 +107,7 @@ const noBinding = "none"
 
 // signHello waits for the router's greeting and returns the hello, signed for this specific connection or vouched for
 // by a gateway.
-func signed(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) (comms.Hello, error) {
+func signHello(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) (comms.Hello, error) {
 	binding, err := tlsconn.Binding(nc)
 	if err != nil {
 		binding = []byte(noBinding)
@@ -130,7 +130,7 @@ func signed(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) (co
 }
 
 // handleWelcome records that the server accepted the hello, and sends the queued requests.
-func (l *link) noteWelcome(name string) {
+func (l *link) handleWelcome(name string) {
 	l.welcomed, l.name = true, name
 	for _, r := range l.requests {
 		l.sendFor(r.command, r.person, r.addedTag)
@@ -151,17 +151,17 @@ func (l *link) ask(r *request) {
 
 // dispatchResponse passes e to the matching request and returns that request's command. Servers respond in order, and
 // many errors do not identify their command, so the oldest match wins. If nothing matches, e is dropped.
-func (l *link) takeAnswer(e comms.Event) comms.Command {
-	room, tag := subject(e)
+func (l *link) dispatchResponse(e comms.Event) comms.Command {
+	room, tag := roomAndTag(e)
 	if l.line != "" {
 		tag = comms.TagOf(l.line)
 	}
-	i := slices.IndexFunc(l.requests, func(r *request) bool { return r.mayBeAnsweredBy(e, room, tag) })
+	i := slices.IndexFunc(l.requests, func(r *request) bool { return r.matches(e, room, tag) })
 	if i < 0 {
 		return nil
 	}
 	r := l.requests[i]
-	l.session.agenda.add(r.room) // The response may change the room's state.
+	l.session.dirty.add(r.room) // The response may change the room's state.
 	l.requests = slices.Delete(l.requests, i, i+1)
 	r.done(e)
 	return r.command
@@ -184,7 +184,7 @@ func (l *link) sendFor(command comms.Command, who comms.Person, tag string) {
 // close closes the connection and completes its pending requests with nil.
 func (l *link) close() {
 	l.closed = true
-	l.end()
+	l.cancel()
 	waiting := l.requests
 	l.requests = nil
 	for _, r := range waiting {

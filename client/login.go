@@ -18,7 +18,7 @@ func newLogin() login { return login{outcome: make(chan error, 1), tried: map[st
 
 // recordDial records that a router is being dialed. The error from an earlier attempt is kept until this one fails
 // too.
-func (l *login) noteDial(addr string) {
+func (l *login) recordDial(addr string) {
 	if _, tried := l.tried[addr]; !tried {
 		l.tried[addr] = nil
 	}

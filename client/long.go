@@ -22,7 +22,7 @@ func (p Pending) Parts() (records []Pending, err error) {
 	}
 	to, text, answers := message.Answer()
 	if err := parts.Check(text); err != nil {
-		return nil, checked(err)
+		return nil, asRefusal(err)
 	}
 	before := ""
 	if answers {
@@ -47,7 +47,7 @@ func (p Pending) Parts() (records []Pending, err error) {
 // its own ID and its own Message or SendFailed event. Use a [Joiner] to reassemble the parts.
 func (s *Session) PostLong(p Pending) (ids []string, err error) {
 	if p.ID == "" && len(p.Content) > comms.MaxContent {
-		s.look(func() {
+		s.inspect(func() {
 			p.ID = s.ids.Next()
 			if r := s.joinedRoom(p.Room); r != nil {
 				p.Seen = r.position.last.Seq
@@ -75,9 +75,9 @@ func (s *Session) Rewrite(ctx context.Context, room string, seq uint64, text str
 	if err != nil {
 		return err
 	}
-	changes, err := rewriting(records, text)
+	changes, err := rewriteFacts(records, text)
 	for _, change := range changes {
-		if err = errors.Join(err, s.setPatiently(ctx, room, change)); err != nil {
+		if err = errors.Join(err, s.setFactWithRetry(ctx, room, change)); err != nil {
 			return err
 		}
 	}
@@ -86,7 +86,7 @@ func (s *Session) Rewrite(ctx context.Context, room string, seq uint64, text str
 
 // setFactWithRetry is like SetFact, but waits and retries when rate limited. Giving up would leave a multipart
 // message half edited.
-func (s *Session) setPatiently(ctx context.Context, room string, fact comms.Fact) error {
+func (s *Session) setFactWithRetry(ctx context.Context, room string, fact comms.Fact) error {
 	for {
 		err := s.SetFact(ctx, room, fact)
 		var refused *RefusedError
@@ -102,7 +102,7 @@ func (s *Session) setPatiently(ctx context.Context, room string, fact comms.Fact
 }
 
 // rewriteFacts returns the facts that replace the text of the message stored in records. Empty text deletes it.
-func rewriting(records []comms.Record, text string) (changes []comms.Fact, err error) {
+func rewriteFacts(records []comms.Record, text string) (changes []comms.Fact, err error) {
 	if len(records) == 1 {
 		return []comms.Fact{comms.ChangeOf(records[0].Seq, text)}, nil
 	}
@@ -114,7 +114,7 @@ func rewriting(records []comms.Record, text string) (changes []comms.Fact, err e
 	}
 	texts, err := parts.Edit(former, text)
 	if err != nil {
-		return nil, checked(err)
+		return nil, asRefusal(err)
 	}
 	for i, rec := range records {
 		switch change := comms.ChangeOf(rec.Seq, texts[i]); {
@@ -122,7 +122,7 @@ func rewriting(records []comms.Record, text string) (changes []comms.Fact, err e
 			deleted = append(deleted, rec.Seq)
 		case texts[i] != former[i]:
 			if err := comms.CheckFact(change); err != nil {
-				return nil, checked(err)
+				return nil, asRefusal(err)
 			}
 			changes = append(changes, change)
 		}
@@ -134,7 +134,7 @@ func rewriting(records []comms.Record, text string) (changes []comms.Fact, err e
 }
 
 // partSearchRange is how many records before and after a part are searched for the other parts.
-const partsWithin = 1000
+const partSearchRange = 1000
 
 // PartsOf returns the undeleted records of the message that includes record seq: one record, or several for a
 // multipart message. It calls history to fetch pages of the room's history.
@@ -162,10 +162,10 @@ func PartsOf(room string, seq uint64, history func(comms.History) (comms.History
 		}
 		return len(page.Records) > 0
 	}
-	for from := seq + 1; from < seq+partsWithin && look(comms.History{Room: room, From: from, Limit: comms.MaxPage}, part.Count); {
+	for from := seq + 1; from < seq+partSearchRange && look(comms.History{Room: room, From: from, Limit: comms.MaxPage}, part.Count); {
 		from = page.Records[len(page.Records)-1].Seq + 1
 	}
-	for before := seq; before > 1 && before+partsWithin > seq && look(comms.History{Room: room, Before: before, Limit: comms.MaxPage}, 1); {
+	for before := seq; before > 1 && before+partSearchRange > seq && look(comms.History{Room: room, Before: before, Limit: comms.MaxPage}, 1); {
 		before = page.Records[0].Seq
 	}
 	for _, rec := range found {

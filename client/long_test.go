@@ -109,7 +109,7 @@ func TestRewritingTakesFewChanges(t *testing.T) {
 		strings.Repeat("x", 3*(16<<10)):    "the new text is too long for this message, which has room for 48 KiB: send the rest as another message",
 		strings.Repeat("\n", 20_000) + "x": "nothing of the new text can be seen: delete the message instead",
 	} {
-		changes, err := rewriting(records, text)
+		changes, err := rewriteFacts(records, text)
 		var keys []string
 		for _, change := range changes {
 			keys = append(keys, change.Key)

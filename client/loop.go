@@ -13,16 +13,16 @@ func (s *Session) loop() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		program, event := s.events.next()
+		out, event := s.events.next()
 		network := s.network
-		if s.readsNothing() && !s.closing {
+		if s.readsPaused() && !s.closing {
 			network = nil
 			s.events.lastFull = time.Now()
 		}
 		select {
 		case <-s.ctx.Done():
 			return
-		case program <- event:
+		case out <- event:
 			s.events.sent()
 			continue
 		case f := <-s.calls:
@@ -33,28 +33,28 @@ func (s *Session) loop() {
 		}
 		now := time.Now()
 		s.step(now)
-		timer.Reset(s.pause(now))
+		timer.Reset(s.nextDelay(now))
 	}
 }
 
 // step performs the work that is due for connections, routers and rooms.
 func (s *Session) step(now time.Time) {
-	if s.closing || s.refused != nil {
+	if s.closing || s.revoked != nil {
 		return
 	}
 	for _, l := range s.shards.links {
 		l.traffic.update(l.conn, now)
 	}
 	s.stepRouters(now)
-	s.agenda.step(s.rooms, now)
+	s.dirty.step(s.rooms, now)
 }
 
 // step performs the work that is due in the dirty rooms, or periodically in all rooms, and removes settled rooms from
 // the set.
-func (a *agenda) step(rooms map[string]*room, now time.Time) {
+func (a *dirtyRooms) step(rooms map[string]*room, now time.Time) {
 	due := maps.Keys(a.rooms)
-	if !now.Before(a.allAt) {
-		a.allAt = now.Add(allEvery)
+	if !now.Before(a.nextFullScan) {
+		a.nextFullScan = now.Add(fullScanInterval)
 		a.rooms = map[string]bool{} // A map that was once large stays slow to iterate.
 		due = maps.Keys(rooms)
 	}
@@ -62,7 +62,7 @@ func (a *agenda) step(rooms map[string]*room, now time.Time) {
 		if r := rooms[name]; r != nil {
 			r.step(now)
 		}
-		if r := rooms[name]; r != nil && !r.rests() { // The step may have dropped or replaced the room.
+		if r := rooms[name]; r != nil && !r.settled() { // The step may have dropped or replaced the room.
 			a.add(name)
 		} else {
 			delete(a.rooms, name)
@@ -72,23 +72,23 @@ func (a *agenda) step(rooms map[string]*room, now time.Time) {
 
 // nextDelay returns how long the loop may sleep before its next step. Idle sessions wake rarely, because one process
 // may have many of them.
-func (s *Session) pause(now time.Time) time.Duration {
-	if s.refused != nil || s.closing {
-		return restEvery
+func (s *Session) nextDelay(now time.Time) time.Duration {
+	if s.revoked != nil || s.closing {
+		return idleInterval
 	}
-	pause := s.routers.pause(now)
-	if s.readsNothing() {
-		pause = min(pause, tickEvery)
+	pause := s.routers.nextDelay(now)
+	if s.readsPaused() {
+		pause = min(pause, busyInterval)
 	}
-	return min(pause, s.agenda.pause(s.rooms, now))
+	return min(pause, s.dirty.nextDelay(s.rooms, now))
 }
 
 // nextDelay returns how long the loop may sleep before a room needs attention.
-func (a *agenda) pause(rooms map[string]*room, now time.Time) time.Duration {
-	pause := min(restEvery, a.allAt.Sub(now))
+func (a *dirtyRooms) nextDelay(rooms map[string]*room, now time.Time) time.Duration {
+	pause := min(idleInterval, a.nextFullScan.Sub(now))
 	for name := range a.rooms {
 		if r := rooms[name]; r != nil {
-			pause = min(pause, r.pause(now))
+			pause = min(pause, r.nextDelay(now))
 		}
 	}
 	return pause

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	maxRedirects     = 2                      // consecutive redirects to follow before asking a router
-	suspectJoinLimit = 500 * time.Millisecond // timeout for the first join at a suspect shard
+	maxRedirects       = 2                      // consecutive redirects to follow before asking a router
+	suspectJoinTimeout = 500 * time.Millisecond // timeout for the first join at a suspect shard
 )
 
 // moveTo detaches the room from its current shard and schedules a join at addr, no earlier than notBefore. If addr is
@@ -18,14 +18,14 @@ const (
 // the user in it.
 func (r *room) moveTo(addr string, notBefore time.Time) {
 	if r.leave.begun {
-		r.forget(nil)
+		r.drop(nil)
 		return
 	}
-	r.state, r.shard, r.search.hint, r.search.retryAt = stateIdle, nil, addr, notBefore
+	r.state, r.shard, r.locating.hint, r.locating.retryAt = stateIdle, nil, addr, notBefore
 }
 
 // handleRedirect handles a shard's response that another shard owns the room.
-func (r *room) redirected(e comms.Redirect) {
+func (r *room) handleRedirect(e comms.Redirect) {
 	if e.Epoch != 0 && e.Epoch < r.epoch {
 		e.Addr = "" // The redirect is stale.
 	}
@@ -33,9 +33,9 @@ func (r *room) redirected(e comms.Redirect) {
 		delete(r.session.shards.suspects, e.Addr) // That shard has since acquired the room, so it is alive.
 	}
 	pause := milliseconds(e.Retry)
-	r.search.redirects++
-	if e.Addr == "" || r.search.redirects > maxRedirects {
-		r.search.redirects = 0
+	r.locating.redirects++
+	if e.Addr == "" || r.locating.redirects > maxRedirects {
+		r.locating.redirects = 0
 		r.retryLater(errors.New("the room is moving"), pause)
 		return
 	}
@@ -45,9 +45,9 @@ func (r *room) redirected(e comms.Redirect) {
 // retryLater ends an attempt that failed with err, and schedules the next one with exponential backoff, after at
 // least minPause.
 func (r *room) retryLater(err error, minPause time.Duration) {
-	r.moveTo("", time.Now().Add(max(minPause, backoff(r.search.failures))))
-	r.search.failures++
-	r.obstacle = err
+	r.moveTo("", time.Now().Add(max(minPause, backoff(r.locating.failures))))
+	r.locating.failures++
+	r.lastErr = err
 	if !r.leave.begun {
 		r.reportOutage(err)
 	}
@@ -73,14 +73,14 @@ func (r *room) connectionLost(err error) {
 	served, addr := r.state == stateUp, r.shard.addr
 	r.retryLater(err, 0)
 	if served {
-		r.search.hint, r.search.retryAt = addr, time.Time{}
+		r.locating.hint, r.locating.retryAt = addr, time.Time{}
 	}
 }
 
 // tlsMismatchTimeout is how long calls keep retrying when a room's shard does not match the client's TLS settings.
 // Such a shard cannot serve rooms in a cluster that is configured differently, but routers may briefly direct clients
 // to it.
-const tlsWithin = 4 * time.Second
+const tlsMismatchTimeout = 4 * time.Second
 
 // shardLost closes a shard connection that failed with err. Its rooms start locating their shard again.
 func (s *Session) shardLost(l *link, err error) {
@@ -92,12 +92,12 @@ func (s *Session) shardLost(l *link, err error) {
 	if s.closing {
 		return // The shard disconnected in response to Quit.
 	}
-	s.agenda.lookAtAll()
+	s.dirty.markAll()
 	for _, r := range s.rooms {
 		switch {
 		case r.shard != l:
-		case tlsconn.Trouble(err) && r.join.caller != nil && time.Since(r.join.began) > tlsWithin: // Join is waiting: return the TLS error to it.
-			r.forget(err)
+		case tlsconn.Trouble(err) && r.join.caller != nil && time.Since(r.join.began) > tlsMismatchTimeout: // Join is waiting: return the TLS error to it.
+			r.drop(err)
 		default:
 			r.connectionLost(err)
 		}

@@ -20,7 +20,7 @@ func (s *Session) SetFactBecause(ctx context.Context, name string, fact comms.Fa
 // Any user may use comms.Invite, and request deletion of their account with comms.LeaveName.
 func (s *Session) ChangeName(ctx context.Context, change comms.ChangeName) error {
 	change.Tag = newTag()
-	_, err := ask[comms.Done](ctx, s, &question{request: request{command: change, tag: change.Tag}, repeatLate: true})
+	_, err := ask[comms.Done](ctx, s, &query{request: request{command: change, tag: change.Tag}, mutating: true})
 	return err
 }
 
@@ -35,6 +35,6 @@ func (s *Session) NewInvitation(ctx context.Context, places int) (code string, e
 // before is 0, it reads from the end of the log. Only operators may call it.
 func (s *Session) Acts(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	command := comms.ListActs{Before: before, Limit: limit, Tag: newTag()}
-	answer, err := ask[comms.ActList](ctx, s, &question{request: request{command: command, tag: command.Tag}})
+	answer, err := ask[comms.ActList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
 	return answer.Acts, err
 }

@@ -64,7 +64,7 @@ func (o *Options) check() error {
 	if o.User == "" {
 		return nil
 	}
-	return checked(comms.CheckUserName(o.User))
+	return asRefusal(comms.CheckUserName(o.User))
 }
 
 // withDefaults returns the options with the defaults in place of zero values.

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	window    = 32          // maximum unacknowledged records in flight, per room and user
-	windowAll = 32 * window // maximum in flight per room for all users of a Relay
-	heldAfter = time.Second // how long a shard may reject records before Held is emitted
+	window      = 32          // maximum unacknowledged records in flight, per room and user
+	relayWindow = 32 * window // maximum in flight per room for all users of a Relay
+	heldAfter   = time.Second // how long a shard may reject records before Held is emitted
 )
 
 // find returns the index of the record with the given ID, or -1.
@@ -20,13 +20,13 @@ func (b *outbox) find(id string) int {
 
 // findByUser returns the index of the record that a relayed user posted with the given ID, or -1. The outbox may be
 // long, so only records that may have been sent are searched.
-func (b *outbox) findBy(user, id string) int {
-	sent := b.records[:min(b.underWay+window, len(b.records))]
+func (b *outbox) findByUser(user, id string) int {
+	sent := b.records[:min(b.inFlight+window, len(b.records))]
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
 }
 
 // findBySeat returns the index of the record with the given seat number and ID, or -1.
-func (b *outbox) findOf(seat uint64, id string) int {
+func (b *outbox) findBySeat(seat uint64, id string) int {
 	return slices.IndexFunc(b.records, func(o *outgoing) bool { return o.ID == id && o.seat.number == seat })
 }
 
@@ -37,8 +37,8 @@ func (b *outbox) take(i int) *outgoing {
 	copy(b.records[1:i+1], b.records[:i])
 	b.records[0] = nil
 	b.records = b.records[1:]
-	if i < b.underWay {
-		b.underWay--
+	if i < b.inFlight {
+		b.inFlight--
 	}
 	if len(b.records) == 0 {
 		b.waitingSince = time.Time{}
@@ -59,7 +59,7 @@ func (b *outbox) waited(now time.Time) time.Duration {
 // resendAfter schedules all records to be resent after a pause. When a shard temporarily rejects one record, it also
 // rejects all later ones. It deduplicates any that it has already stored.
 func (b *outbox) resendAfter(pause time.Duration) {
-	b.underWay = 0
+	b.inFlight = 0
 	if now := time.Now(); !b.pausedUntil.After(now) {
 		b.pausedUntil = now.Add(max(pause, minBackoff))
 	}
@@ -92,18 +92,18 @@ func (r *room) sendRecords(now time.Time) {
 	}
 	limit := window
 	if r.session.relay != nil {
-		limit = windowAll
+		limit = relayWindow
 	}
-	for b.underWay < min(len(b.records), limit) && !now.Before(b.pausedUntil) && !r.shard.writer.full() {
-		o := b.records[b.underWay]
-		b.underWay++
-		if o.passedOn { // A resend could overtake an earlier record that the client already knows was rejected.
+	for b.inFlight < min(len(b.records), limit) && !now.Before(b.pausedUntil) && !r.shard.writer.full() {
+		o := b.records[b.inFlight]
+		b.inFlight++
+		if o.forwarded { // A resend could overtake an earlier record that the client already knows was rejected.
 			continue
 		}
 		var who comms.Person
 		if o.seat != nil {
 			who.Seat = o.seat.number
-			o.passedOn = o.seat.Client != ""
+			o.forwarded = o.seat.Client != ""
 		}
 		r.shard.sendFor(o.command(o.sentBefore), who, "")
 		if !o.sentBefore {
@@ -114,9 +114,9 @@ func (r *room) sendRecords(now time.Time) {
 
 // reportHeld emits Held, once, if the shard has been rejecting records for longer than heldAfter.
 func (r *room) reportHeld(now time.Time) {
-	if r.obstacle != nil && !r.outbox.heldTold && r.outbox.waited(now) > heldAfter {
-		r.outbox.heldTold = true
-		r.session.events.add(Held{r.name, r.obstacle})
+	if r.lastErr != nil && !r.outbox.heldReported && r.outbox.waited(now) > heldAfter {
+		r.outbox.heldReported = true
+		r.session.events.add(Held{r.name, r.lastErr})
 	}
 }
 
@@ -129,9 +129,9 @@ func (r *room) finish(i int, result outcome) {
 		o.seat.posted--
 		r.postWaiting(o.seat)
 	}
-	r.obstacle = nil
-	if r.outbox.heldTold {
-		r.outbox.heldTold = false
+	r.lastErr = nil
+	if r.outbox.heldReported {
+		r.outbox.heldReported = false
 		r.session.events.add(Held{Room: r.name})
 	}
 }

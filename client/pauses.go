@@ -6,11 +6,11 @@ import (
 )
 
 const (
-	tickEvery  = 50 * time.Millisecond // interval between loop steps while the session is waiting for something
-	restEvery  = time.Second           // interval between loop steps while it is idle
-	allEvery   = 5 * time.Second       // interval between steps that visit every room, including settled ones
-	minBackoff = 50 * time.Millisecond // delay after the first failure, and the minimum before any retry
-	maxBackoff = 2 * time.Second       // maximum delay between retries
+	busyInterval     = 50 * time.Millisecond // interval between loop steps while the session is waiting for something
+	idleInterval     = time.Second           // interval between loop steps while it is idle
+	fullScanInterval = 5 * time.Second       // interval between steps that visit every room, including settled ones
+	minBackoff       = 50 * time.Millisecond // delay after the first failure, and the minimum before any retry
+	maxBackoff       = 2 * time.Second       // maximum delay between retries
 )
 
 // backoff returns the delay after the given number of failures. It adds jitter, so that the clients of a failed

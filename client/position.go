@@ -37,7 +37,7 @@ func (r *room) deliver(rec comms.Record) {
 	own := -1 // index in the outbox, if this session posted the record
 	switch {
 	case r.session.relay != nil:
-		own = r.outbox.findBy(rec.User, rec.ID)
+		own = r.outbox.findByUser(rec.User, rec.ID)
 	case rec.User == r.session.user:
 		own = r.outbox.find(rec.ID)
 	}
@@ -94,7 +94,7 @@ func (r *room) refill() {
 	r.connectionLost(fmt.Errorf("record %d of #%s is missing", r.position.last.Seq+1, r.name))
 	if r.position.refills > 0 {
 		pause := min(minRefillPause<<min(r.position.refills-1, 10), maxRefillPause)
-		r.search.retryAt = time.Now().Add(min(pause+rand.N(pause/4), maxRefillPause))
+		r.locating.retryAt = time.Now().Add(min(pause+rand.N(pause/4), maxRefillPause))
 	}
 	r.position.refills++
 }

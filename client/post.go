@@ -54,7 +54,7 @@ func (s *Session) RepostTopic(name, topic, id string, seen uint64) error {
 
 // repost is like PostRecord, but requires an ID.
 func (s *Session) repost(p Pending) error {
-	if err := checked(comms.CheckID(p.ID)); err != nil {
+	if err := asRefusal(comms.CheckID(p.ID)); err != nil {
 		return err
 	}
 	_, err := s.PostRecord(p)
@@ -81,7 +81,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 	case comms.CheckRoomName(p.Room) != nil:
 		return nil, ErrNotJoined
 	}
-	if err := checked(comms.CheckCommand(command)); err != nil {
+	if err := asRefusal(comms.CheckCommand(command)); err != nil {
 		return nil, err
 	}
 	o := &outgoing{Pending: p, sentBefore: repeat, caller: caller}
@@ -104,7 +104,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 // first within each room. After Close, pass them to PostRecord in a new session; those already stored are not
 // duplicated.
 func (s *Session) Unacknowledged() (list []Pending) {
-	s.look(func() {
+	s.inspect(func() {
 		for _, e := range s.events.waiting {
 			if e.outcomeOf != nil && e.outcomeOf.caller == nil {
 				list = append(list, e.outcomeOf.Pending)
@@ -160,7 +160,7 @@ func (s *Session) stopWaiting(o *outgoing, caller chan outcome, cause error) out
 		if r == nil {
 			return nil
 		}
-		result.err = s.lateError(cause, r.obstacle)
+		result.err = s.timeoutError(cause, r.lastErr)
 		if i := slices.Index(r.outbox.records, o); i >= 0 && !o.sentBefore {
 			r.outbox.take(i)
 			result.message = Message{}

@@ -16,7 +16,7 @@ import (
 // read earlier and does not reflect it. That event's sequence number is then greater than the page's Head.
 func (s *Session) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 	q.Tag = newTag()
-	return ask[comms.HistoryPage](ctx, s, &question{request: request{command: q, room: q.Room, tag: q.Tag}})
+	return ask[comms.HistoryPage](ctx, s, &query{request: request{command: q, room: q.Room, tag: q.Tag}})
 }
 
 // Search returns the newest records of a room that contain a text; see comms.SearchRoom. Each call
@@ -39,7 +39,7 @@ func (s *Session) Search(ctx context.Context, q comms.SearchRoom) (comms.SearchP
 // search implements Search, optionally on behalf of a relayed user.
 func (s *Session) search(ctx context.Context, q comms.SearchRoom, who comms.Person) (comms.SearchPage, error) {
 	q.Tag = newTag()
-	page, err := ask[comms.SearchPage](ctx, s, &question{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
+	page, err := ask[comms.SearchPage](ctx, s, &query{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
 	var refused *RefusedError
 	if errors.As(err, &refused) && refused.Code == comms.CodeUnknownType {
 		refused.Message = "the shard that serves #" + q.Room + " runs a version of px that cannot search"
@@ -49,7 +49,7 @@ func (s *Session) search(ctx context.Context, q comms.SearchRoom, who comms.Pers
 
 // Where returns the shard that owns a room and its epoch, as reported by that shard.
 func (s *Session) Where(ctx context.Context, name string) (comms.Located, error) {
-	return ask[comms.Located](ctx, s, &question{request: request{command: comms.Locate{Room: name}, room: name}})
+	return ask[comms.Located](ctx, s, &query{request: request{command: comms.Locate{Room: name}, room: name}})
 }
 
 // Create creates a room with the given topic. If the response is lost, Create retries, and then treats an existing
@@ -61,10 +61,10 @@ func (s *Session) Create(ctx context.Context, name, description string) error {
 
 // create implements Create, optionally on behalf of a relayed user.
 func (s *Session) create(ctx context.Context, c comms.CreateRoom, who comms.Person) (comms.RoomCreated, error) {
-	q := &question{request: request{command: c, person: who, room: c.Room}, repeatLate: true}
+	q := &query{request: request{command: c, person: who, room: c.Room}, mutating: true}
 	created, err := ask[comms.RoomCreated](ctx, s, q)
 	var refused *RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeRoomExists && q.maybeDone {
+	if errors.As(err, &refused) && refused.Code == comms.CodeRoomExists && q.maybeApplied {
 		return comms.RoomCreated{Room: c.Room, Description: c.Description}, nil
 	}
 	return created, err
@@ -88,7 +88,7 @@ func (s *Session) TellRead(ctx context.Context, marks comms.Marks) error {
 	room := comms.PersonalRoom(s.User())
 	for _, fact := range marks.Facts() {
 		told := comms.SetFact{Room: room, Key: comms.FactRead, Value: fact.Value, Live: true}
-		if s.toldAlone(told) {
+		if s.echoIfAlone(told) {
 			continue
 		}
 		if _, err := s.setFact(ctx, told, comms.Person{}); err != nil {
@@ -100,8 +100,8 @@ func (s *Session) TellRead(ctx context.Context, marks comms.Marks) error {
 
 // echoIfAlone emits a transient fact locally if this session is the only client in the room, and reports whether it
 // did. Otherwise, every message in a busy room would cost one command per reader.
-func (s *Session) toldAlone(told comms.SetFact) (alone bool) {
-	s.look(func() {
+func (s *Session) echoIfAlone(told comms.SetFact) (alone bool) {
+	s.inspect(func() {
 		r := s.rooms[told.Room]
 		if alone = r != nil && r.state == stateUp && r.clients == 1; alone {
 			s.events.add(FactTold{Room: told.Room, Fact: comms.Fact{Key: told.Key, Value: told.Value}})
@@ -113,8 +113,8 @@ func (s *Session) toldAlone(told comms.SetFact) (alone bool) {
 // setFact implements SetFact, optionally on behalf of a relayed user.
 func (s *Session) setFact(ctx context.Context, c comms.SetFact, who comms.Person) (comms.Done, error) {
 	c.Tag = newTag()
-	done, err := ask[comms.Done](ctx, s, &question{request: request{command: c, person: who, room: c.Room, tag: c.Tag}, repeatLate: true})
-	unknownReaction(err, c)
+	done, err := ask[comms.Done](ctx, s, &query{request: request{command: c, person: who, room: c.Room, tag: c.Tag}, mutating: true})
+	explainUnsupportedReaction(err, c)
 	return done, err
 }
 
@@ -155,24 +155,24 @@ func (s *Session) Facts(ctx context.Context, name string) ([]comms.Fact, error) 
 // facts implements Facts, optionally on behalf of a relayed user.
 func (s *Session) facts(ctx context.Context, name string, who comms.Person) (comms.RoomFacts, error) {
 	command := comms.ListFacts{Room: name, Tag: newTag()}
-	return ask[comms.RoomFacts](ctx, s, &question{request: request{command: command, person: who, room: name, tag: command.Tag}})
+	return ask[comms.RoomFacts](ctx, s, &query{request: request{command: command, person: who, room: name, tag: command.Tag}})
 }
 
 // Rooms returns one page of the room list.
 func (s *Session) Rooms(ctx context.Context, q comms.ListRooms) (comms.RoomList, error) {
 	q.Tag = newTag()
-	return ask[comms.RoomList](ctx, s, &question{request: request{command: q, tag: q.Tag}})
+	return ask[comms.RoomList](ctx, s, &query{request: request{command: q, tag: q.Tag}})
 }
 
 // Status returns a router's report on the state of the cluster.
 func (s *Session) Status(ctx context.Context) (comms.StatusReport, error) {
-	return ask[comms.StatusReport](ctx, s, &question{request: request{command: comms.Status{}}})
+	return ask[comms.StatusReport](ctx, s, &query{request: request{command: comms.Status{}}})
 }
 
 // Activity is like Status, but includes the cluster's live activity. Only operators may call it. Older routers leave
 // the report's Activity empty.
 func (s *Session) Activity(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
-	return ask[comms.StatusReport](ctx, s, &question{request: request{command: comms.Status{Focus: &focus}}})
+	return ask[comms.StatusReport](ctx, s, &query{request: request{command: comms.Status{Focus: &focus}}})
 }
 
 // NewDeviceCode returns a code for logging in to the user's account on another device; see Options.Code. The code can
@@ -181,7 +181,7 @@ func (s *Session) NewDeviceCode(ctx context.Context) (code string, err error) {
 	user := s.User()
 	code = comms.NewDeviceCode()
 	command := comms.ChangeName{User: user, Do: comms.AddCode, Code: comms.HashDeviceCode(user, code), Tag: newTag()}
-	_, err = ask[comms.Done](ctx, s, &question{request: request{command: command, tag: command.Tag}, repeatLate: true})
+	_, err = ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})
 	return code, err
 }
 
@@ -199,7 +199,7 @@ func (s *Session) DevicesOf(ctx context.Context, name string) ([]comms.Device, e
 // listDevices fetches an account's devices, webhooks and push target from a router.
 func (s *Session) listDevices(ctx context.Context, name string) (comms.DeviceList, error) {
 	command := comms.ListDevices{User: name, Tag: newTag()}
-	return ask[comms.DeviceList](ctx, s, &question{request: request{command: command, tag: command.Tag}})
+	return ask[comms.DeviceList](ctx, s, &query{request: request{command: command, tag: command.Tag}})
 }
 
 // RemoveDevice revokes a device or webhook of the user's account, by its name in Devices. Within seconds its sessions
@@ -213,7 +213,7 @@ func (s *Session) RemoveDevice(ctx context.Context, name string) error {
 		return fmt.Errorf("%s has no device %s", s.User(), name) // The server would treat it as already removed.
 	}
 	command := comms.ChangeName{User: s.User(), Do: comms.RemoveKey, Device: name, Tag: newTag()}
-	_, err = ask[comms.Done](ctx, s, &question{request: request{command: command, tag: command.Tag}, repeatLate: true})
+	_, err = ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})
 	return err
 }
 
@@ -221,7 +221,7 @@ func (s *Session) RemoveDevice(ctx context.Context, name string) error {
 // registration, and only if nothing has been stored by or about the user. Afterwards, log in under another name.
 func (s *Session) Unclaim(ctx context.Context) error {
 	command := comms.ChangeName{User: s.User(), Do: comms.UnclaimName, Tag: newTag()}
-	_, err := ask[comms.Done](ctx, s, &question{request: request{command: command, tag: command.Tag}, repeatLate: true})
+	_, err := ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})
 	return err
 }
 
@@ -241,5 +241,5 @@ func newTag() string { return comms.NewSessionID() }
 //	}
 func (s *Session) Said(ctx context.Context, from comms.Place) (comms.SaidPage, error) {
 	command := comms.ListSaid{User: s.User(), From: from, Tag: newTag()}
-	return ask[comms.SaidPage](ctx, s, &question{request: request{command: command, tag: command.Tag}})
+	return ask[comms.SaidPage](ctx, s, &query{request: request{command: command, tag: command.Tag}})
 }

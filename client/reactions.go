@@ -25,7 +25,7 @@ func (s *Session) react(ctx context.Context, room string, to comms.Reaction) err
 	if emoji, ok := comms.ParseEmoji(to.Emoji); ok {
 		to.Emoji = emoji
 	}
-	if err := checked(comms.CheckFact(to.Fact())); err != nil {
+	if err := asRefusal(comms.CheckFact(to.Fact())); err != nil {
 		return err
 	}
 	return s.SetFact(ctx, room, to.Fact())
@@ -33,7 +33,7 @@ func (s *Session) react(ctx context.Context, room string, to comms.Reaction) err
 
 // explainUnsupportedReaction rewrites the message of err if an older shard rejected a valid reaction as an unknown
 // setting.
-func unknownReaction(err error, c comms.SetFact) {
+func explainUnsupportedReaction(err error, c comms.SetFact) {
 	fact := comms.Fact{Key: c.Key, Value: c.Value}
 	var refused *RefusedError
 	if _, reacts := fact.Reaction(); reacts && errors.As(err, &refused) && refused.Code == comms.CodeBadField && comms.CheckFact(fact) == nil {

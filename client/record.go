@@ -17,7 +17,7 @@ type outgoing struct {
 	sentBefore bool         // sent at least once, possibly by an earlier session; later sends are marked as retries
 	caller     chan outcome // receives the outcome for Session.Send; nil if no call is waiting
 	seat       *Seat        // Relay only: the author's seat
-	passedOn   bool         // Relay only: already sent, and only the author's client may retry it
+	forwarded  bool         // Relay only: already sent, and only the author's client may retry it
 }
 
 // outcome is the result of posting a record.

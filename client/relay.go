@@ -17,7 +17,7 @@ type Relay struct{ session *Session }
 // NewRelay starts a Relay.
 func NewRelay(opts RelayOptions) *Relay {
 	s := newSession(Options{Routers: []string{opts.Router}, Dial: opts.Dial, Logger: opts.Logger}.withDefaults())
-	s.relay = &relaying{RelayOptions: opts}
+	s.relay = &relayState{RelayOptions: opts}
 	s.wg.Go(s.loop)
 	return &Relay{s}
 }
@@ -35,16 +35,16 @@ func (r *Relay) Join(seat *Seat) error {
 	return s.call(s.ctx, func() error {
 		in := s.joinedRoom(seat.Room)
 		if in == nil {
-			in = &room{session: s, name: seat.Room, join: joining{caller: make(chan error, 1)}, people: people{seats: map[*Seat]bool{}}}
+			in = &room{session: s, name: seat.Room, join: joining{caller: make(chan error, 1)}, seating: seating{seats: map[*Seat]bool{}}}
 			if leaving := s.rooms[seat.Room]; leaving != nil {
 				leaving.leave.next = in
 			} else {
 				s.rooms[seat.Room] = in
 			}
 		}
-		in.people.seats[seat] = true
+		in.seating.seats[seat] = true
 		if in.state == stateUp {
-			in.askSeat(seat)
+			in.requestSeat(seat)
 		}
 		return nil
 	})
@@ -55,19 +55,19 @@ func (r *Relay) Leave(seat *Seat) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
 		in := s.joinedRoom(seat.Room)
-		if in == nil || !in.people.seats[seat] {
+		if in == nil || !in.seating.seats[seat] {
 			return ErrNotJoined
 		}
 		in.removeSeat(seat, ErrLeft)
 		s.events.add(Unseated{seat, ErrLeft})
 		switch {
-		case len(in.people.seats) > 0:
+		case len(in.seating.seats) > 0:
 			in.shard.leaveSeat(comms.LeaveRoom{Room: seat.Room, Back: seat.Back}, seat.number)
 		case in.state == stateUp:
 			in.leave.back = seat.Back
 			in.sendLeave() // This also ends the seat.
 		default:
-			in.forget(nil)
+			in.drop(nil)
 		}
 		return nil
 	})
@@ -79,7 +79,7 @@ func (r *Relay) Post(seat *Seat, p Pending, again bool) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
 		in := s.joinedRoom(seat.Room)
-		if in == nil || !in.people.seats[seat] {
+		if in == nil || !in.seating.seats[seat] {
 			return ErrNotJoined
 		}
 		if p.ID == "" {
@@ -94,7 +94,7 @@ func (r *Relay) Post(seat *Seat, p Pending, again bool) error {
 // History returns one page of a room's records on behalf of a user, or of the router itself if who is zero.
 func (r *Relay) History(ctx context.Context, who comms.Person, q comms.History) (comms.HistoryPage, error) {
 	q.Tag = newTag()
-	return ask[comms.HistoryPage](ctx, r.session, &question{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
+	return ask[comms.HistoryPage](ctx, r.session, &query{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
 }
 
 // Search is like [Session.Search], on behalf of a user.

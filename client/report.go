@@ -12,7 +12,7 @@ import (
 )
 
 // maxReportRecipients is the maximum number of users who receive a report.
-const maxTold = 3
+const maxReportRecipients = 3
 
 // Report reports a message for moderation. It sends a direct message to up to three of the room's owners, or to the
 // cluster's operators if the room has no other owner who can log in. The reason, why, may be empty. Report returns
@@ -44,13 +44,13 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	}
 	said := page.Records[0]
 	text := fmt.Sprintf("report: #%s %d, %s: %s", comms.RoomTitle(room, s.User()), seq, said.User, said.Content)
-	if len(text) > maxReported {
-		text = strings.ToValidUTF8(text[:maxReported], "") + " …"
+	if len(text) > maxReportBytes {
+		text = strings.ToValidUTF8(text[:maxReportBytes], "") + " …"
 	}
 	if why != "" {
 		text += "\n" + why
 	}
-	told = told[:min(len(told), maxTold)]
+	told = told[:min(len(told), maxReportRecipients)]
 	for _, user := range told {
 		alone := comms.Conversation(s.User(), user)
 		var refused *RefusedError
@@ -68,4 +68,4 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 }
 
 // maxReportBytes limits the length of a report, excluding the reason.
-const maxReported = 1000
+const maxReportBytes = 1000

@@ -9,21 +9,21 @@ type request struct {
 	room     string            // room that the command refers to, if any
 	tag      string            // tag that the response echoes, if any
 	addedTag string            // tag for a command without a tag field; only a Relay needs it, as its users may send identical commands
-	answer   comms.Event       // a value of the expected response type
+	response comms.Event       // a value of the expected response type
 	done     func(comms.Event) // called with the response or error, or with nil if the connection closes first
 }
 
 // matches reports whether e, with the given room and tag, could be the response to the request, including an error or
 // redirect.
-func (r *request) mayBeAnsweredBy(e comms.Event, room, tag string) bool {
+func (r *request) matches(e comms.Event, room, tag string) bool {
 	switch refused := e.(type) {
 	case comms.Error:
 		if refused.Code == comms.CodeUnknownType { // Sent by an older server, without room or tag.
-			return !isOfFirstRelease(r.command)
+			return !isInFirstRelease(r.command)
 		}
 	case comms.Redirect:
 	default:
-		if e.EventType() != r.answer.EventType() {
+		if e.EventType() != r.response.EventType() {
 			return false
 		}
 	}
@@ -34,7 +34,7 @@ func (r *request) mayBeAnsweredBy(e comms.Event, room, tag string) bool {
 }
 
 // isInFirstRelease reports whether every server version supports the command.
-func isOfFirstRelease(c comms.Command) bool {
+func isInFirstRelease(c comms.Command) bool {
 	switch c.(type) {
 	case comms.Locate, comms.ListRooms, comms.JoinRoom, comms.LeaveRoom, comms.History, comms.CreateRoom, comms.Status:
 		return true
@@ -43,7 +43,7 @@ func isOfFirstRelease(c comms.Command) bool {
 }
 
 // roomAndTag returns the room and tag of a response or error. Either may be empty.
-func subject(e comms.Event) (room, tag string) {
+func roomAndTag(e comms.Event) (room, tag string) {
 	switch e := e.(type) {
 	case comms.UserJoinedRoom:
 		return e.Room, ""

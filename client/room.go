@@ -11,11 +11,11 @@ import (
 func (r *room) step(now time.Time) {
 	switch r.state {
 	case stateIdle:
-		if !now.Before(r.search.retryAt) {
+		if !now.Before(r.locating.retryAt) {
 			r.findShard(now)
 		}
 	case stateLocating:
-		if router := r.session.routers.current; router == nil || router.overdue(r.search.askedAt, now) {
+		if router := r.session.routers.current; router == nil || router.overdue(r.locating.askedAt, now) {
 			r.retryLater(errors.New("no router answers"), 0)
 		}
 	case stateJoining:
@@ -34,7 +34,7 @@ func (r *room) step(now time.Time) {
 
 // stepServed sends a joined room's records and checks that its shard still responds.
 func (r *room) stepServed(now time.Time) {
-	r.stepPeople(now)
+	r.stepSeats(now)
 	r.sendRecords(now)
 	r.reportHeld(now)
 	switch {
@@ -49,8 +49,8 @@ func (r *room) stepServed(now time.Time) {
 // connection is closed.
 func (r *room) stepLeaving(now time.Time) {
 	switch {
-	case !r.leave.repeatAt.IsZero():
-		if !now.Before(r.leave.repeatAt) {
+	case !r.leave.retryAt.IsZero():
+		if !now.Before(r.leave.retryAt) {
 			r.sendLeave()
 		}
 	case r.leave.next != nil && r.shard.overdue(r.leave.askedAt, now):
@@ -67,18 +67,18 @@ func (r *room) shardIsSilent(now time.Time) bool {
 }
 
 // settled reports whether the room has no pending work: it is joined, has nothing to send and has no gap.
-func (r *room) rests() bool {
+func (r *room) settled() bool {
 	return r.state == stateUp && !r.leave.begun && len(r.outbox.records) == 0 && r.position.aheadSince.IsZero() &&
-		r.watch.addr != "" && r.people.askAt.IsZero()
+		r.watch.addr != "" && r.seating.retryAt.IsZero()
 }
 
 // nextDelay returns how long the loop may sleep before the room needs another step.
-func (r *room) pause(now time.Time) time.Duration {
+func (r *room) nextDelay(now time.Time) time.Duration {
 	switch {
-	case r.state == stateIdle && r.search.retryAt.After(now):
-		return min(r.search.retryAt.Sub(now), tickEvery)
-	case r.rests():
-		return restEvery
+	case r.state == stateIdle && r.locating.retryAt.After(now):
+		return min(r.locating.retryAt.Sub(now), busyInterval)
+	case r.settled():
+		return idleInterval
 	}
-	return tickEvery
+	return busyInterval
 }

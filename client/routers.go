@@ -12,20 +12,20 @@ import (
 const nextRouterAfter = 750 * time.Millisecond
 
 // nextDelay returns how long the loop may sleep before it must check the router connections.
-func (r *routers) pause(now time.Time) time.Duration {
+func (r *routers) nextDelay(now time.Time) time.Duration {
 	switch {
 	case r.current == nil && r.retryAt.After(now):
-		return min(r.retryAt.Sub(now), tickEvery)
+		return min(r.retryAt.Sub(now), busyInterval)
 	case r.current != nil && r.current.traffic.unansweredSince.IsZero():
-		return restEvery
+		return idleInterval
 	}
-	return tickEvery
+	return busyInterval
 }
 
 // stepRouters renews the ticket when it is due, drops unresponsive routers, and dials the next router if none is
 // connected.
 func (s *Session) stepRouters(now time.Time) {
-	if now.Sub(s.ticket.askedAt) > renewEvery {
+	if now.Sub(s.ticket.askedAt) > renewInterval {
 		s.renewTicket(now)
 	}
 	for _, l := range slices.Clone(s.routers.links) {
@@ -64,7 +64,7 @@ func (s *Session) dialNextRouter(now time.Time) {
 
 // dialRouter dials the router at addr and sends the hello.
 func (s *Session) dialRouter(addr string, now time.Time) {
-	s.login.noteDial(addr)
+	s.login.recordDial(addr)
 	l := &link{session: s, addr: addr, traffic: traffic{unansweredSince: now}}
 	s.routers.links, s.routers.retryAt = append(s.routers.links, l), now.Add(nextRouterAfter)
 	l.open(comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device}, func(e comms.Event) {
@@ -74,43 +74,43 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 			s.routerLost(l, errors.New(refused.Message))
 			return
 		case ok && !l.welcomed:
-			s.routerRefused(l, refused)
+			s.handleLoginError(l, refused)
 			return
 		}
-		s.fromRouter(l, e)
+		s.handleRouterEvent(l, e)
 	}, func(err error) { s.routerLost(l, err) })
 }
 
 // handleRouterEvent handles an event from a router.
-func (s *Session) fromRouter(l *link, e comms.Event) {
+func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Welcome:
-		s.routerWelcomed(l, e)
+		s.handleRouterWelcome(l, e)
 	case comms.Ticket:
-		s.ticket.takeFromRouter(e.Ticket)
+		s.ticket.setFromRouter(e.Ticket)
 	case comms.RoomMoved:
 		for _, name := range e.Rooms {
 			if r := s.room(name); r != nil {
-				r.movedByRouter(l, e)
+				r.handleFailover(l, e)
 			}
 		}
 	default: // A response to a request, such as RoomList.
-		locate, _ := l.takeAnswer(e).(comms.Locate)
+		locate, _ := l.dispatchResponse(e).(comms.Locate)
 		if r := s.room(locate.Room); r != nil { // The application's own Locate queries also change which shard the router watches.
-			r.routerAnswered(locate.At, e)
+			r.handleLocateResponse(locate.At, e)
 		}
 	}
 }
 
 // handleRouterWelcome makes the router that accepted the hello the current one. It rejects a router from a different
 // cluster than the first login's, because an address can be reassigned.
-func (s *Session) routerWelcomed(l *link, e comms.Welcome) {
+func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	s.routers.foreign = s.routers.loggedIn && e.Cluster != s.routers.cluster
 	if s.routers.foreign {
 		s.routerLost(l, ErrAnotherCluster)
 		return
 	}
-	l.noteWelcome(e.Name)
+	l.handleWelcome(e.Name)
 	for _, other := range s.routers.links {
 		if other != l {
 			other.close()
@@ -118,17 +118,17 @@ func (s *Session) routerWelcomed(l *link, e comms.Welcome) {
 	}
 	s.routers.current, s.routers.links = l, []*link{l}
 	s.routers.cluster, s.routers.loggedIn, s.routers.failures = e.Cluster, true, 0
-	s.user, s.own, s.guest, s.names = e.User, e.Own, e.Guest, e.Names
-	if s.own {
+	s.user, s.authenticated, s.guestReason, s.hasAccounts = e.User, e.Own, e.Guest, e.Names
+	if s.authenticated {
 		s.opts.Code = "" // The code is single-use. If the key is rejected later, report that instead.
 	}
-	s.ticket.takeFromRouter(e.Ticket)
+	s.ticket.setFromRouter(e.Ticket)
 	s.ticket.askedAt = time.Now()
 	s.events.add(RouterLink{Up: true, Addr: l.addr})
 	s.login.end(nil)
-	s.agenda.lookAtAll()
+	s.dirty.markAll()
 	for _, r := range s.rooms {
-		r.watch.addr, r.search.retryAt = "", time.Time{}
+		r.watch.addr, r.locating.retryAt = "", time.Time{}
 		if r.state == stateLocating {
 			r.state = stateIdle // The query went to a previous router.
 		}
@@ -139,7 +139,7 @@ func (s *Session) routerWelcomed(l *link, e comms.Welcome) {
 // handleLoginError handles a permanent rejection of the hello. Before the first login, it fails Connect. Afterwards
 // it revokes the session, unless it comes from another cluster or from a server that reports no cluster, such as a
 // shard that now has a router's address.
-func (s *Session) routerRefused(l *link, e comms.Error) {
+func (s *Session) handleLoginError(l *link, e comms.Error) {
 	refusal := loginRefusal(l.addr, e)
 	switch {
 	case !s.routers.loggedIn && e.Code == comms.CodeBadTicket: // The message already includes the address.
@@ -147,7 +147,7 @@ func (s *Session) routerRefused(l *link, e comms.Error) {
 	case !s.routers.loggedIn:
 		s.routerLost(l, &LoginError{l.addr, e.Cluster, refusal})
 	case e.Cluster == s.routers.cluster:
-		s.shutOut(l.addr, refusal)
+		s.loginRevoked(l.addr, refusal)
 	case e.Cluster == "":
 		s.routerLost(l, errors.New(refusal.Error())) // Applications would treat a RefusedError as final.
 	default:
@@ -158,8 +158,8 @@ func (s *Session) routerRefused(l *link, e comms.Error) {
 
 // loginRevoked closes all connections and drops all rooms after the router at addr has permanently rejected the user.
 // The application can then only call Close.
-func (s *Session) shutOut(addr string, why error) {
-	s.refused = why
+func (s *Session) loginRevoked(addr string, why error) {
+	s.revoked = why
 	s.events.add(RouterLink{Addr: addr, Err: why})
 	for _, l := range s.routers.links {
 		l.close()
@@ -171,9 +171,9 @@ func (s *Session) shutOut(addr string, why error) {
 	for len(s.rooms) > 0 { // Dropping a room may install its leave.next.
 		for _, r := range s.rooms {
 			if r.leave.begun {
-				r.forget(nil)
+				r.drop(nil)
 			} else {
-				r.forget(why)
+				r.drop(why)
 			}
 		}
 	}

@@ -13,23 +13,23 @@ import (
 func (r *room) findShard(now time.Time) {
 	router, shards := r.session.routers.current, r.session.shards.known
 	switch {
-	case r.search.hint != "":
-		r.joinAt(r.search.hint, now)
+	case r.locating.hint != "":
+		r.joinAt(r.locating.hint, now)
 	case router != nil:
-		r.state, r.search.askedAt = stateLocating, now
+		r.state, r.locating.askedAt = stateLocating, now
 		r.locate(router, "")
 	case r.join.caller == nil && len(shards) > 0: // Any shard either serves the room or redirects.
-		r.joinAt(shards[r.search.failures%len(shards)], now)
+		r.joinAt(shards[r.locating.failures%len(shards)], now)
 	}
 }
 
 // handleLocateResponse handles a router's response to a Locate command. If at is empty, the command asked for the
 // room's shard. Otherwise it reported that the room is joined at that address.
-func (r *room) routerAnswered(at string, e comms.Event) {
+func (r *room) handleLocateResponse(at string, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Located:
 		if at == "" {
-			r.located(e.Addr)
+			r.handleLocated(e.Addr)
 		} else if r.state == stateJoining && r.watch.addr == at {
 			r.watch.disagrees = e.Addr != at
 		}
@@ -43,24 +43,24 @@ func (r *room) routerAnswered(at string, e comms.Event) {
 }
 
 // handleLocated handles the router's response that the shard at addr owns the room.
-func (r *room) located(addr string) {
+func (r *room) handleLocated(addr string) {
 	r.watch.addr = addr
 	now := time.Now()
 	switch {
 	case r.state == stateLocating:
 		r.joinAt(addr, now)
-	case r.state == stateUp && r.shard.addr != addr && r.watch.locatedAt.Add(answerIn).After(now) && len(r.outbox.records) > 0:
+	case r.state == stateUp && r.shard.addr != addr && r.watch.locatedAt.Add(responseTimeout).After(now) && len(r.outbox.records) > 0:
 		// The current shard is not storing records, and the router names a different one.
 		from := r.shard
 		r.moveTo(addr, time.Time{})
-		r.session.markSuspect(from, suspectJoinLimit)
+		r.session.markSuspect(from, suspectJoinTimeout)
 		return
 	}
 	r.reportShard() // The router now watches the shard it named, even if the room has not moved.
 }
 
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
-func (r *room) movedByRouter(router *link, e comms.RoomMoved) {
+func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from, watched := r.session, r.shard, r.watch.addr
 	upToDate := !router.awaitsReport(r.name)
 	if upToDate {
@@ -76,7 +76,7 @@ func (r *room) movedByRouter(router *link, e comms.RoomMoved) {
 	delete(s.shards.suspects, e.Addr) // The router reports it as alive.
 	r.moveTo(e.Addr, time.Now().Add(pause))
 	if from != nil && upToDate && from.addr == watched {
-		s.markSuspect(from, suspectJoinLimit) // It is gone, though the new shard may not know yet.
+		s.markSuspect(from, suspectJoinTimeout) // It is gone, though the new shard may not know yet.
 	}
 }
 

@@ -8,46 +8,46 @@ import (
 )
 
 // emptyRoomTimeout is how long a Relay stays in a room without seats. Clients need a moment to rejoin after a move.
-const emptyFor = 10 * time.Second
+const emptyRoomTimeout = 10 * time.Second
 
 // renewSeats requests a seat for each user after the Relay itself has joined the room. A previously granted seat
 // whose client does its own retries is ended instead, and that client must rejoin. It does nothing in an ordinary
 // session.
-func (r *room) seatPeople() {
+func (r *room) renewSeats() {
 	if r.session.relay == nil {
 		return
 	}
-	for seat := range r.people.seats {
+	for seat := range r.seating.seats {
 		if seat.number != 0 && seat.Client != "" {
 			r.removeSeat(seat, errSeatEnded)
 			r.session.events.add(Unseated{Seat: seat})
 			continue
 		}
 		seat.number, seat.posted = 0, 0
-		r.askSeat(seat)
+		r.requestSeat(seat)
 	}
 	for _, o := range slices.Backward(r.outbox.records) {
 		o.seat.waiting = slices.Insert(o.seat.waiting, 0, o)
 	}
-	r.outbox.records, r.outbox.underWay, r.outbox.waitingSince = nil, 0, time.Time{}
+	r.outbox.records, r.outbox.inFlight, r.outbox.waitingSince = nil, 0, time.Time{}
 }
 
 // requestSeat requests a seat from the room's shard.
-func (r *room) askSeat(seat *Seat) {
+func (r *room) requestSeat(seat *Seat) {
 	if seat.User == "" { // Read-only: the Relay's own join is sufficient.
-		if !seat.told {
-			seat.told = true
+		if !seat.announced {
+			seat.announced = true
 			r.session.events.add(Seated{Seat: seat})
 		}
 		return
 	}
 	l := r.shard
-	join := &request{command: comms.JoinRoom{Room: r.name, After: seat.After}, person: comms.Person{User: seat.User, Key: seat.Key, Client: seat.Client}, room: r.name, answer: comms.UserJoinedRoom{}}
+	join := &request{command: comms.JoinRoom{Room: r.name, After: seat.After}, person: comms.Person{User: seat.User, Key: seat.Key, Client: seat.Client}, room: r.name, response: comms.UserJoinedRoom{}}
 	join.done = func(e comms.Event) {
-		if seat.join == join && r.people.seats[seat] && r.shard == l && r.state == stateUp {
-			r.seatAnswered(seat, e)
+		if seat.join == join && r.seating.seats[seat] && r.shard == l && r.state == stateUp {
+			r.handleSeatResponse(seat, e)
 		} else if e, given := e.(comms.UserJoinedRoom); given { // The user has left, or the room has moved.
-			l.leaveSeat(comms.LeaveRoom{Room: r.name, Back: r.people.seats[seat]}, e.Seat)
+			l.leaveSeat(comms.LeaveRoom{Room: r.name, Back: r.seating.seats[seat]}, e.Seat)
 		}
 	}
 	seat.join = join
@@ -55,21 +55,21 @@ func (r *room) askSeat(seat *Seat) {
 }
 
 // handleSeatResponse handles the current shard's response to the latest seat request.
-func (r *room) seatAnswered(seat *Seat, answer comms.Event) {
+func (r *room) handleSeatResponse(seat *Seat, answer comms.Event) {
 	seat.join = nil
 	switch e := answer.(type) {
 	case comms.UserJoinedRoom:
 		seat.number = e.Seat
 		r.postWaiting(seat)
-		if !seat.told {
-			seat.told = true
+		if !seat.announced {
+			seat.announced = true
 			r.session.events.add(Seated{seat, e})
 		}
 	case comms.Redirect:
-		r.redirected(e)
+		r.handleRedirect(e)
 	case comms.Error:
 		if comms.Retryable(e.Code) {
-			r.people.askAt = time.Now().Add(max(milliseconds(e.Retry), minBackoff))
+			r.seating.retryAt = time.Now().Add(max(milliseconds(e.Retry), minBackoff))
 			return
 		}
 		refusal := refusedBy(e)
@@ -81,37 +81,37 @@ func (r *room) seatAnswered(seat *Seat, answer comms.Event) {
 // leaveSeat releases a seat at a shard. It does nothing if l is nil or no seat was granted.
 func (l *link) leaveSeat(leave comms.LeaveRoom, number uint64) {
 	if l != nil && number != 0 {
-		l.ask(&request{command: leave, person: comms.Person{Seat: number}, room: leave.Room, answer: comms.RoomLeft{}, done: func(comms.Event) {}})
+		l.ask(&request{command: leave, person: comms.Person{Seat: number}, room: leave.Room, response: comms.RoomLeft{}, done: func(comms.Event) {}})
 	}
 }
 
 // stepSeats retries temporarily rejected seat requests when they are due, and leaves a room that has stayed empty.
-func (r *room) stepPeople(now time.Time) {
+func (r *room) stepSeats(now time.Time) {
 	switch {
 	case r.session.relay == nil:
 		return
-	case len(r.people.seats) > 0:
-		r.people.empty = time.Time{}
-	case r.people.empty.IsZero():
-		r.people.empty = now
-	case now.Sub(r.people.empty) > emptyFor:
+	case len(r.seating.seats) > 0:
+		r.seating.emptySince = time.Time{}
+	case r.seating.emptySince.IsZero():
+		r.seating.emptySince = now
+	case now.Sub(r.seating.emptySince) > emptyRoomTimeout:
 		r.sendLeave()
 		return
 	}
-	if r.people.askAt.IsZero() || now.Before(r.people.askAt) {
+	if r.seating.retryAt.IsZero() || now.Before(r.seating.retryAt) {
 		return
 	}
-	r.people.askAt = time.Time{}
-	for seat := range r.people.seats {
+	r.seating.retryAt = time.Time{}
+	for seat := range r.seating.seats {
 		if seat.number == 0 && seat.join == nil {
-			r.askSeat(seat)
+			r.requestSeat(seat)
 		}
 	}
 }
 
 // removeSeat removes a seat and fails its unacknowledged records with err.
 func (r *room) removeSeat(seat *Seat, err error) {
-	delete(r.people.seats, seat)
+	delete(r.seating.seats, seat)
 	for i := len(r.outbox.records) - 1; i >= 0; i-- {
 		if r.outbox.records[i].seat == seat {
 			r.session.reportOutcome(r.outbox.take(i), outcome{err: err})
@@ -122,8 +122,8 @@ func (r *room) removeSeat(seat *Seat, err error) {
 
 // handleSeatEnded handles the shard's notice that a seat has ended. Its unacknowledged records are not reported as
 // rejected: some may be stored, and the client retries them after rejoining.
-func (r *room) seatReplaced(number uint64, why error) {
-	for seat := range r.people.seats {
+func (r *room) handleSeatEnded(number uint64, why error) {
+	for seat := range r.seating.seats {
 		if seat.number == number {
 			r.removeSeat(seat, errSeatEnded)
 			r.session.events.add(Unseated{seat, why})

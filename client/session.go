@@ -20,41 +20,41 @@ type Session struct {
 	calls   chan func() // functions to run on the loop, from API calls
 	network chan func() // functions to run on the loop, from connection readers
 
-	relay *relaying // nil unless the session belongs to a Relay
+	relay *relayState // nil unless the session belongs to a Relay
 
 	waitingCalls atomic.Int64 // number of API calls waiting for a server
 
 	// Only the loop changes the fields below.
 
-	user     string           // the requested user name, then the one assigned by the router
-	names    bool             // the cluster supports accounts
-	own      bool             // the last login authenticated with Options.Key
-	guest    string           // why Options.Claim failed; empty if it succeeded or no reason was given
-	clientID string           // identifies all of this session's connections to shards
-	ids      *comms.IDSource  // generates record IDs
-	events   eventQueue       // events that the application has not read yet
-	ticket   ticket           // credential for connecting to shards
-	login    login            // state of the first login
-	routers  routers          // connections to routers
-	shards   shards           // connections to shards
-	rooms    map[string]*room // rooms that are joined, being joined or being left, by name
-	agenda   agenda           // rooms that the next step visits
-	refused  error            // the *RefusedError that revoked the login, or nil; see loginRevoked
-	closing  bool             // Close has begun and is waiting for the shards to disconnect
+	user          string           // the requested user name, then the one assigned by the router
+	hasAccounts   bool             // the cluster supports accounts
+	authenticated bool             // the last login authenticated with Options.Key
+	guestReason   string           // why Options.Claim failed; empty if it succeeded or no reason was given
+	clientID      string           // identifies all of this session's connections to shards
+	ids           *comms.IDSource  // generates record IDs
+	events        eventQueue       // events that the application has not read yet
+	ticket        ticket           // credential for connecting to shards
+	login         login            // state of the first login
+	routers       routers          // connections to routers
+	shards        shards           // connections to shards
+	rooms         map[string]*room // rooms that are joined, being joined or being left, by name
+	dirty         dirtyRooms       // rooms that the next step visits
+	revoked       error            // the *RefusedError that revoked the login, or nil; see loginRevoked
+	closing       bool             // Close has begun and is waiting for the shards to disconnect
 }
 
 // dirtyRooms is the set of rooms that may have pending work. A router's session has a room for every idle user, so an
 // event in one room must not trigger a scan of all of them.
-type agenda struct {
-	rooms map[string]bool // room names; all values are true
-	allAt time.Time       // when all rooms are next visited
+type dirtyRooms struct {
+	rooms        map[string]bool // room names; all values are true
+	nextFullScan time.Time       // when all rooms are next visited
 }
 
 // add schedules the named room, if it exists, for the next step.
-func (a *agenda) add(name string) { a.rooms[name] = true }
+func (a *dirtyRooms) add(name string) { a.rooms[name] = true }
 
 // markAll schedules every room for the next step.
-func (a *agenda) lookAtAll() { a.allAt = time.Time{} }
+func (a *dirtyRooms) markAll() { a.nextFullScan = time.Time{} }
 
 // login is the state of the session's first login, which Connect waits for.
 type login struct {
@@ -103,7 +103,7 @@ type link struct {
 	ticket     string        // ticket presented to the shard on this connection
 	conn       *comms.Conn   // nil until the dial completes
 	writer     *writer       // writes commands to conn; nil until the dial completes
-	end        func()        // cancels the dial or closes the connection
+	cancel     func()        // cancels the dial or closes the connection
 	readerDone chan struct{} // closed when the reader has stopped
 	welcomed   bool          // the server has accepted the hello
 	closed     bool          // closed by the session; further events are dropped
@@ -121,7 +121,7 @@ type traffic struct {
 }
 
 // relayState is the additional state of a Relay's session.
-type relaying struct {
+type relayState struct {
 	RelayOptions
 	warnedAt time.Time // when an outdated shard was last logged
 }
@@ -138,26 +138,26 @@ const (
 
 // room is a room that the application has joined or is joining. Only the loop uses it.
 type room struct {
-	session  *Session
-	name     string
-	state    roomState
-	shard    *link  // connection to the room's shard; nil in stateIdle and stateLocating
-	epoch    uint64 // highest ownership epoch seen
-	obstacle error  // why the join or the outbox is stalled; nil if unknown
-	outage   error  // reason last reported in a RoomLink for the current outage; nil if none
+	session *Session
+	name    string
+	state   roomState
+	shard   *link  // connection to the room's shard; nil in stateIdle and stateLocating
+	epoch   uint64 // highest ownership epoch seen
+	lastErr error  // why the join or the outbox is stalled; nil if unknown
+	outage  error  // reason last reported in a RoomLink for the current outage; nil if none
 
-	search   search
+	locating locating
 	join     joining
-	watch    watch
+	watch    failoverWatch
 	position position
 	outbox   outbox
 	leave    leaving
-	people   people // Relay only
-	clients  int    // comms.PersonalRoom only: number of the user's clients present; 0 if unknown
+	seating  seating // Relay only
+	clients  int     // comms.PersonalRoom only: number of the user's clients present; 0 if unknown
 }
 
 // locating is the state of the search for a room's shard.
-type search struct {
+type locating struct {
 	hint      string    // shard address to try before asking a router, if any
 	retryAt   time.Time // earliest start of the next attempt
 	failures  int       // failed attempts since the room was last joined; determines the backoff
@@ -174,7 +174,7 @@ type joining struct {
 
 // failoverWatch tracks the router's watch for a room. The router watches one shard per room and notifies the session
 // when that shard is gone.
-type watch struct {
+type failoverWatch struct {
 	addr      string    // address of the watched shard; empty if none
 	disagrees bool      // the router responded to the report of addr with a different address
 	reportAt  time.Time // earliest time to retry a rejected report
@@ -192,31 +192,31 @@ type position struct {
 // outbox holds a room's posted but unacknowledged records.
 type outbox struct {
 	records      []*outgoing // oldest first, which is the sending order
-	underWay     int         // number of leading records sent to the current shard and not rejected
+	inFlight     int         // number of leading records sent to the current shard and not rejected
 	waitingSince time.Time   // when the oldest record began waiting for the current shard; zero if empty
 	pausedUntil  time.Time   // sending is paused until then after a temporary rejection
-	heldTold     bool        // a Held event with an error has been emitted
+	heldReported bool        // a Held event with an error has been emitted
 }
 
 // leaving is the state of a room from Session.Leave until the shard confirms.
 type leaving struct {
-	begun    bool      // the application has left the room
-	back     bool      // Relay only: see comms.LeaveRoom.Back
-	askedAt  time.Time // when the leave was last sent
-	repeatAt time.Time // when to retry a temporarily rejected leave; zero while awaiting the response
-	next     *room     // a new Join of the same room, which starts when this leave completes
+	begun   bool      // the application has left the room
+	back    bool      // Relay only: see comms.LeaveRoom.Back
+	askedAt time.Time // when the leave was last sent
+	retryAt time.Time // when to retry a temporarily rejected leave; zero while awaiting the response
+	next    *room     // a new Join of the same room, which starts when this leave completes
 }
 
 // seating holds a Relay's granted and requested seats in a room.
-type people struct {
-	seats map[*Seat]bool // all values are true
-	askAt time.Time      // when to retry temporarily rejected seats; zero if there are none
-	empty time.Time      // when the room became empty; zero while it has seats
+type seating struct {
+	seats      map[*Seat]bool // all values are true
+	retryAt    time.Time      // when to retry temporarily rejected seats; zero if there are none
+	emptySince time.Time      // when the room became empty; zero while it has seats
 }
 
 // room returns the named room, or nil. It marks the room dirty, because the caller may change it.
 func (s *Session) room(name string) *room {
-	s.agenda.add(name)
+	s.dirty.add(name)
 	return s.rooms[name]
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // maxKnownShards is how many shard addresses the session remembers.
-const maxKnown = 32
+const maxKnownShards = 32
 
 // shardAt returns the connection to a shard, and opens it if there is none.
 func (s *Session) shardAt(addr string) *link {
@@ -22,22 +22,22 @@ func (s *Session) shardAt(addr string) *link {
 	s.shards.links[addr] = l
 	known := slices.DeleteFunc(s.shards.known, func(a string) bool { return a == addr })
 	known = slices.Insert(known, 0, addr)
-	s.shards.known = known[:min(len(known), maxKnown)]
+	s.shards.known = known[:min(len(known), maxKnownShards)]
 	hello := comms.Hello{Version: comms.Version, User: s.user, Ticket: l.ticket, Client: s.clientID}
 	if s.relay != nil {
 		hello = s.relay.hello()
 	}
-	l.open(hello, func(e comms.Event) { s.fromShard(l, e) }, func(err error) { s.shardLost(l, err) })
+	l.open(hello, func(e comms.Event) { s.handleShardEvent(l, e) }, func(err error) { s.shardLost(l, err) })
 	return l
 }
 
 // hello returns the hello with which a Relay authenticates to a shard.
-func (r *relaying) hello() comms.Hello {
+func (r *relayState) hello() comms.Hello {
 	return comms.Hello{Version: comms.Version, User: r.Name, Ticket: r.Ticket(), As: comms.AsRouter, Name: r.Name, Boot: r.Boot}
 }
 
 // handleShardEvent handles an event from a shard.
-func (s *Session) fromShard(l *link, e comms.Event) {
+func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	switch e.(type) {
 	case comms.Welcome, comms.Ticket, comms.PongEvent, comms.UnknownEvent: // Even a shard that is cut off from storage can send these.
 	default:
@@ -51,11 +51,11 @@ func (s *Session) fromShard(l *link, e comms.Event) {
 	}
 	switch e := e.(type) {
 	case comms.Welcome:
-		l.noteWelcome(e.Name)
-		s.agenda.lookAtAll() // Some rooms may be waiting for this shard.
-		s.ticket.takeFromShard(e.Ticket)
+		l.handleWelcome(e.Name)
+		s.dirty.markAll() // Some rooms may be waiting for this shard.
+		s.ticket.setFromShard(e.Ticket)
 	case comms.Ticket:
-		s.ticket.takeFromShard(e.Ticket)
+		s.ticket.setFromShard(e.Ticket)
 	case comms.HistoryCut:
 		if r := l.room(e.Room); r != nil {
 			removed := e.At >= r.position.last.Seq
@@ -81,25 +81,25 @@ func (s *Session) fromShard(l *link, e comms.Event) {
 			s.events.add(People{Room: e.Room, Users: e.Users, Count: e.Count, Own: e.Own})
 		}
 	case comms.RoomMoving:
-		s.roomsMoving(l, e)
+		s.handleRoomsMoving(l, e)
 	case comms.RoomMoved:
-		s.roomsMoved(l, e)
+		s.handleRoomsMoved(l, e)
 	case comms.Redirect:
 		if e.ID == "" {
-			l.takeAnswer(e)
+			l.dispatchResponse(e)
 		} else if r := l.room(e.Room); r != nil {
-			r.redirected(e)
+			r.handleRedirect(e)
 		}
 	case comms.Error:
-		s.shardRefused(l, e)
+		s.handleShardError(l, e)
 	default: // A response to a request, such as HistoryPage.
-		l.takeAnswer(e)
+		l.dispatchResponse(e)
 	}
 }
 
 // handleRoomsMoving handles a shard's announcement of a handover by connecting to the next shard in advance. The
 // current shard still serves the rooms.
-func (s *Session) roomsMoving(l *link, e comms.RoomMoving) {
+func (s *Session) handleRoomsMoving(l *link, e comms.RoomMoving) {
 	s.shardAt(e.Addr)
 	for _, name := range e.Rooms {
 		if r := l.room(name); r != nil {
@@ -109,9 +109,9 @@ func (s *Session) roomsMoving(l *link, e comms.RoomMoving) {
 }
 
 // handleRoomsMoved rejoins handed-over rooms at their new shard.
-func (s *Session) roomsMoved(l *link, e comms.RoomMoved) {
+func (s *Session) handleRoomsMoved(l *link, e comms.RoomMoved) {
 	if e.Ticket != "" {
-		s.ticket.takeFromShard(e.Ticket)
+		s.ticket.setFromShard(e.Ticket)
 	}
 	delete(s.shards.suspects, e.Addr) // It has acquired the rooms, so it is alive.
 	for _, name := range e.Rooms {
@@ -123,7 +123,7 @@ func (s *Session) roomsMoved(l *link, e comms.RoomMoved) {
 
 // handleShardError routes a shard's error to the record or request that it refers to. CodeUnreadable and CodeReplaced
 // can also arrive unsolicited, and then mean that the user was removed from a room.
-func (s *Session) shardRefused(l *link, e comms.Error) {
+func (s *Session) handleShardError(l *link, e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
 	case l.welcomed:
@@ -138,17 +138,17 @@ func (s *Session) shardRefused(l *link, e comms.Error) {
 		s.shardTooOld(l)
 		return
 	}
-	putOut := e.Code == comms.CodeUnreadable || e.Code == comms.CodeReplaced
+	evicted := e.Code == comms.CodeUnreadable || e.Code == comms.CodeReplaced
 	switch r := l.room(e.Room); {
 	case e.Code == comms.CodeExpired:
 		s.ticketExpired(l, e)
-	case e.Tag != "" || e.ID == "" && !putOut:
-		l.takeAnswer(e)
+	case e.Tag != "" || e.ID == "" && !evicted:
+		l.dispatchResponse(e)
 	case r == nil: // The room is no longer joined at this shard.
 	case e.ID != "":
-		r.recordRefused(e)
+		r.handleRecordError(e)
 	case e.Seat != 0:
-		r.seatReplaced(e.Seat, refusal)
+		r.handleSeatEnded(e.Seat, refusal)
 	case e.Code == comms.CodeUnreadable: // The shard cannot read the room's next records.
 		r.retryLater(refusal, milliseconds(e.Retry))
 	default: // An abandoned join reached the shard late, over another connection.
@@ -157,10 +157,10 @@ func (s *Session) shardRefused(l *link, e comms.Error) {
 }
 
 // handleRecordError handles a rejected record by scheduling a resend or failing it.
-func (r *room) recordRefused(e comms.Error) {
+func (r *room) handleRecordError(e comms.Error) {
 	i := r.outbox.find(e.ID)
 	if e.Seat != 0 {
-		i = r.outbox.findOf(e.Seat, e.ID)
+		i = r.outbox.findBySeat(e.Seat, e.ID)
 	}
 	if i < 0 {
 		return
@@ -175,7 +175,7 @@ func (r *room) recordRefused(e comms.Error) {
 		r.session.shardLost(r.shard, refusal)
 	case comms.Retryable(e.Code):
 		if e.Code != comms.CodeOutOfOrder { // CodeOutOfOrder is only a consequence of an earlier rejection.
-			r.obstacle = refusal
+			r.lastErr = refusal
 		}
 		r.outbox.resendAfter(milliseconds(e.Retry))
 	default:
@@ -192,7 +192,7 @@ func (s *Session) shardTooOld(l *link) {
 	}
 	for _, r := range s.rooms {
 		if r.shard == l && r.join.caller != nil {
-			r.forget(why)
+			r.drop(why)
 		}
 	}
 	s.shardLost(l, why)

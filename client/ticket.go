@@ -7,13 +7,13 @@ import (
 )
 
 // renewInterval is how often the session renews its ticket.
-const renewEvery = 4 * time.Minute
+const renewInterval = 4 * time.Minute
 
 // setFromRouter stores a ticket issued by a router.
-func (t *ticket) takeFromRouter(text string) { t.text, t.fromRouterAt = text, wallTime() }
+func (t *ticket) setFromRouter(text string) { t.text, t.fromRouterAt = text, wallTime() }
 
 // setFromShard stores a ticket renewed by a shard.
-func (t *ticket) takeFromShard(text string) { t.text, t.fromRouterAt = text, time.Time{} }
+func (t *ticket) setFromShard(text string) { t.text, t.fromRouterAt = text, time.Time{} }
 
 // wallTime returns the current time without its monotonic reading. Tickets expire by wall-clock time, which keeps
 // running while the machine sleeps.
@@ -49,7 +49,7 @@ func (s *Session) ticketExpired(l *link, e comms.Error) {
 	}
 	for _, r := range s.rooms {
 		if r.shard == l && r.join.caller != nil {
-			r.forget(refusal)
+			r.drop(refusal)
 		}
 	}
 	s.shardLost(l, refusal)

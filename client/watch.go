@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	reportPause  = 250 * time.Millisecond  // minimum delay before retrying a report that the router rejected
-	stuckAfter   = 1500 * time.Millisecond // how long a record waits before the router is asked whether the room moved
-	locateRarely = time.Second             // maximum interval between those queries
+	reportPause       = 250 * time.Millisecond  // minimum delay before retrying a report that the router rejected
+	stuckAfter        = 1500 * time.Millisecond // how long a record waits before the router is asked whether the room moved
+	maxLocateInterval = time.Second             // maximum interval between those queries
 )
 
 // reportShard tells the router at which shard the room is joined or being joined, so that the router watches it for
@@ -26,7 +26,7 @@ func (r *room) reportShard() {
 // response.
 func (r *room) locate(router *link, at string) {
 	locate := comms.Locate{Room: r.name, At: at}
-	router.ask(&request{command: locate, room: r.name, answer: comms.Located{}, done: func(comms.Event) {}})
+	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})
 }
 
 // stepWatch retries a rejected report when it is due. If the shard is not storing records, it asks the router whether
@@ -45,5 +45,5 @@ func (r *room) stepWatch(now time.Time) {
 // Rejections do not count as progress, because a shard that is cut off from storage rejects records indefinitely.
 func (r *room) isStuck(now time.Time) bool {
 	waited := r.outbox.waited(now)
-	return waited > stuckAfter && now.Sub(r.watch.locatedAt) > min(waited/6, locateRarely)
+	return waited > stuckAfter && now.Sub(r.watch.locatedAt) > min(waited/6, maxLocateInterval)
 }
