@@ -130,29 +130,6 @@ type RouterLink struct {
 	Err  error  // why the connection closed, such as ErrAnotherCluster; a *RefusedError means that the login is permanently revoked
 }
 
-// Seat represents one user's presence in one room of a Relay.
-type Seat struct {
-	Room string // name of the room
-	User string // user name; empty for an invisible, read-only subscription
-	Key  string // see comms.Person.Key
-	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The seat then
-	// ends when the room moves to another shard, and the client must rejoin before retrying, or a copy sent through
-	// the old seat could be stored as well. If Client is empty, the Relay keeps the user's messages until they are
-	// stored, and renews the seat at the new shard.
-	Client string
-	After  *comms.Position // see comms.JoinRoom.After; fetch older records with History
-	Back   bool            // see comms.LeaveRoom.Back; used by Leave
-	Data   any             // arbitrary caller data, for use when handling events
-
-	// Only the session's loop changes the fields below.
-
-	number    uint64      // assigned by the room's current shard; 0 until then
-	join      *request    // the latest join, while it awaits a response
-	announced bool        // Seated has been emitted
-	waiting   []*outgoing // posted records not yet in the room's outbox; see postWaiting
-	posted    int         // number of this seat's records in the room's outbox
-}
-
 // Seated reports that the room's shard has granted a seat. See [Relay.Join].
 type Seated struct {
 	Seat   *Seat

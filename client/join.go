@@ -9,6 +9,13 @@ import (
 	"positivity-exchange/comms"
 )
 
+// joining is the state of a room's first join. Later rejoins, after moves and lost connections, are automatic.
+type joining struct {
+	after  *comms.Position // position passed to Session.Join
+	caller chan error      // delivers the result to Session.Join; nil once the first join has succeeded
+	began  time.Time       // when Join was called
+}
+
 // FromStart is the position to pass to Join to receive a room's whole history. It is shared by all sessions and must
 // not be modified.
 var FromStart = &comms.Position{}

@@ -8,6 +8,15 @@ import (
 	"positivity-exchange/comms"
 )
 
+// leaving is the state of a room from Session.Leave until the shard confirms.
+type leaving struct {
+	begun   bool      // the application has left the room
+	back    bool      // Relay only: see comms.LeaveRoom.Back
+	askedAt time.Time // when the leave was last sent
+	retryAt time.Time // when to retry a temporarily rejected leave; zero while awaiting the response
+	next    *room     // a new Join of the same room, which starts when this leave completes
+}
+
 // Leave leaves a room without waiting for the shard. A Left event follows when the shard confirms or the connection
 // closes. Messages still unacknowledged at that point fail, with comms.CodeUnknownFate if they had been sent.
 //

@@ -11,6 +11,31 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
+// link is one connection, to a router or a shard. Only the loop uses it.
+type link struct {
+	session    *Session
+	addr       string        // address that was dialled
+	name       string        // server name; empty until the hello is accepted
+	ticket     string        // ticket presented to the shard on this connection
+	conn       *comms.Conn   // nil until the dial completes
+	writer     *writer       // writes commands to conn; nil until the dial completes
+	cancel     func()        // cancels the dial or closes the connection
+	readerDone chan struct{} // closed when the reader has stopped
+	welcomed   bool          // the server has accepted the hello
+	closed     bool          // closed by the session; further events are dropped
+	err        error         // why a shard connection was lost; set before its requests are completed
+	requests   []*request    // commands awaiting responses, oldest first
+	traffic    traffic       // detects an unresponsive server
+	line       string        // Relay only: the raw line of the event being handled
+}
+
+// traffic tracks activity on a connection, to distinguish a slow server from an unresponsive one.
+type traffic struct {
+	reads           uint64    // number of reads from the connection at the last update
+	lastRead        time.Time // time of the last update that saw new data, even a partial event
+	unansweredSince time.Time // when the first command since the server's last event was sent; zero if none
+}
+
 const (
 	idleTimeout         = 75 * time.Second // a connection that receives nothing for this long is closed; servers ping after comms.PingAfter
 	responseTimeout     = 3 * time.Second  // a response is overdue after this long if nothing else has arrived
@@ -190,4 +215,13 @@ func (l *link) close() {
 	for _, r := range waiting {
 		r.done(nil)
 	}
+}
+
+// room returns the named room if it is joined over this connection. Otherwise it returns nil, and the shard's events
+// for that room are dropped, except responses to requests.
+func (l *link) room(name string) *room {
+	if r := l.session.room(name); r != nil && r.shard == l && r.state == stateUp {
+		return r
+	}
+	return nil
 }

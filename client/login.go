@@ -9,6 +9,15 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
+// login is the state of the session's first login, which Connect waits for.
+type login struct {
+	outcome   chan error       // delivers the result to Connect
+	tried     map[string]error // last error for each dialed router address; nil if it has not failed yet
+	lastError error            // most recent error from any router
+	began     time.Time        // when the first router was dialled
+	logAt     time.Time        // when to next log that Connect is waiting
+}
+
 const (
 	firstWaitLog = time.Second     // delay before Connect first logs that it is waiting
 	nextWaitLog  = 5 * time.Second // interval between further log entries

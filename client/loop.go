@@ -93,3 +93,16 @@ func (a *dirtyRooms) nextDelay(rooms map[string]*room, now time.Time) time.Durat
 	}
 	return pause
 }
+
+// dirtyRooms is the set of rooms that may have pending work. A router's session has a room for every idle user, so an
+// event in one room must not trigger a scan of all of them.
+type dirtyRooms struct {
+	rooms        map[string]bool // room names; all values are true
+	nextFullScan time.Time       // when all rooms are next visited
+}
+
+// add schedules the named room, if it exists, for the next step.
+func (a *dirtyRooms) add(name string) { a.rooms[name] = true }
+
+// markAll schedules every room for the next step.
+func (a *dirtyRooms) markAll() { a.nextFullScan = time.Time{} }

@@ -7,6 +7,15 @@ import (
 	"positivity-exchange/comms"
 )
 
+// outbox holds a room's posted but unacknowledged records.
+type outbox struct {
+	records      []*outgoing // oldest first, which is the sending order
+	inFlight     int         // number of leading records sent to the current shard and not rejected
+	waitingSince time.Time   // when the oldest record began waiting for the current shard; zero if empty
+	pausedUntil  time.Time   // sending is paused until then after a temporary rejection
+	heldReported bool        // a Held event with an error has been emitted
+}
+
 const (
 	window      = 32          // maximum unacknowledged records in flight, per room and user
 	relayWindow = 32 * window // maximum in flight per room for all users of a Relay

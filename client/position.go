@@ -8,6 +8,14 @@ import (
 	"positivity-exchange/comms"
 )
 
+// position tracks how far a room's records have been delivered to the application.
+type position struct {
+	last       comms.Position // newest record delivered
+	head       comms.Position // the room's newest record at the last join
+	refills    int            // number of rejoins caused by the current gap
+	aheadSince time.Time      // when an own record was acknowledged ahead of missing ones, which should follow soon; zero if none
+}
+
 const (
 	minRefillPause = time.Second      // delay before the second rejoin for the same gap; the first is immediate
 	maxRefillPause = 30 * time.Second // the delay doubles up to this maximum

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -120,4 +121,15 @@ func (r *Relay) Create(ctx context.Context, who comms.Person, c comms.CreateRoom
 // Where returns the shard that owns a room. See [Session.Where].
 func (r *Relay) Where(ctx context.Context, room string) (comms.Located, error) {
 	return r.session.Where(ctx, room)
+}
+
+// relayState is the additional state of a Relay's session.
+type relayState struct {
+	RelayOptions
+	warnedAt time.Time // when an outdated shard was last logged
+}
+
+// hello returns the hello with which a Relay authenticates to a shard.
+func (r *relayState) hello() comms.Hello {
+	return comms.Hello{Version: comms.Version, User: r.Name, Ticket: r.Ticket(), As: comms.AsRouter, Name: r.Name, Boot: r.Boot}
 }

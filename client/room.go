@@ -7,6 +7,36 @@ import (
 	"positivity-exchange/comms"
 )
 
+// roomState is a state in the process of joining a room.
+type roomState int
+
+const (
+	stateIdle     roomState = iota // waiting until locating.retryAt to look for the room's shard
+	stateLocating                  // waiting for the router to name the shard
+	stateJoining                   // waiting for the shard to respond to the join
+	stateUp                        // joined
+)
+
+// room is a room that the application has joined or is joining. Only the loop uses it.
+type room struct {
+	session *Session
+	name    string
+	state   roomState
+	shard   *link  // connection to the room's shard; nil in stateIdle and stateLocating
+	epoch   uint64 // highest ownership epoch seen
+	lastErr error  // why the join or the outbox is stalled; nil if unknown
+	outage  error  // reason last reported in a RoomLink for the current outage; nil if none
+
+	locating locating
+	join     joining
+	watch    failoverWatch
+	position position
+	outbox   outbox
+	leave    leaving
+	seating  seating // Relay only
+	clients  int     // comms.PersonalRoom only: number of the user's clients present; 0 if unknown
+}
+
 // step advances the room's state machine.
 func (r *room) step(now time.Time) {
 	switch r.state {

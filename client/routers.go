@@ -8,6 +8,18 @@ import (
 	"positivity-exchange/comms"
 )
 
+// routers holds the session's router connections. Only one is in use at a time.
+type routers struct {
+	current   *link     // the connection in use, or nil
+	links     []*link   // just current if it is set; otherwise the connections still in their handshake
+	nextIndex int       // index of the next router to dial, modulo len(Options.Routers)
+	failures  int       // connections lost since the last login
+	retryAt   time.Time // when to dial the next router, while current is nil
+	loggedIn  bool      // a router has accepted the hello at least once
+	cluster   string    // cluster ID from the first login; the session never switches clusters
+	foreign   bool      // the last router to respond belongs to a different cluster
+}
+
 // nextRouterAfter is how long to wait for a router's handshake before also dialing the next router.
 const nextRouterAfter = 750 * time.Millisecond
 

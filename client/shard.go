@@ -10,6 +10,16 @@ import (
 	"positivity-exchange/comms"
 )
 
+// shards holds the session's shard connections and what it knows about shards. The maps are keyed by address.
+type shards struct {
+	links map[string]*link // open connections
+	known []string         // dialed addresses, newest first; used to locate rooms when no router is available
+	// suspects maps each unresponsive shard to a shortened join timeout. A shard is suspect from when a room abandons
+	// it until it responds again. Other shards may redirect the session back to it, as they cannot know whether
+	// clients can reach it.
+	suspects map[string]time.Duration
+}
+
 // maxKnownShards is how many shard addresses the session remembers.
 const maxKnownShards = 32
 
@@ -29,11 +39,6 @@ func (s *Session) shardAt(addr string) *link {
 	}
 	l.open(hello, func(e comms.Event) { s.handleShardEvent(l, e) }, func(err error) { s.shardLost(l, err) })
 	return l
-}
-
-// hello returns the hello with which a Relay authenticates to a shard.
-func (r *relayState) hello() comms.Hello {
-	return comms.Hello{Version: comms.Version, User: r.Name, Ticket: r.Ticket(), As: comms.AsRouter, Name: r.Name, Boot: r.Boot}
 }
 
 // handleShardEvent handles an event from a shard.

@@ -6,6 +6,14 @@ import (
 	"positivity-exchange/comms"
 )
 
+// ticket is the signed, expiring credential that shards require in the hello. Routers issue it, and shards can renew
+// it.
+type ticket struct {
+	text         string    // opaque to the client
+	fromRouterAt time.Time // wall-clock time when a router issued it; zero if a shard has renewed it since
+	askedAt      time.Time // when renewal was last requested
+}
+
 // renewInterval is how often the session renews its ticket.
 const renewInterval = 4 * time.Minute
 

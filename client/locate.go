@@ -8,6 +8,15 @@ import (
 	"positivity-exchange/comms"
 )
 
+// locating is the state of the search for a room's shard.
+type locating struct {
+	hint      string    // shard address to try before asking a router, if any
+	retryAt   time.Time // earliest start of the next attempt
+	failures  int       // failed attempts since the room was last joined; determines the backoff
+	redirects int       // redirects since a router was last asked
+	askedAt   time.Time // when the current locate or join was sent
+}
+
 // findShard starts the next attempt to join the room: at the hinted shard, or at the one that the router names.
 // Without a router, a rejoin tries any known shard.
 func (r *room) findShard(now time.Time) {

@@ -6,6 +6,15 @@ import (
 	"positivity-exchange/comms"
 )
 
+// failoverWatch tracks the router's watch for a room. The router watches one shard per room and notifies the session
+// when that shard is gone.
+type failoverWatch struct {
+	addr      string    // address of the watched shard; empty if none
+	disagrees bool      // the router responded to the report of addr with a different address
+	reportAt  time.Time // earliest time to retry a rejected report
+	locatedAt time.Time // when the room was last located because a record was stuck
+}
+
 const (
 	reportPause       = 250 * time.Millisecond  // minimum delay before retrying a report that the router rejected
 	stuckAfter        = 1500 * time.Millisecond // how long a record waits before the router is asked whether the room moved
