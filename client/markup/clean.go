@@ -5,15 +5,14 @@ import (
 	"unicode"
 )
 
-// maxMarks is how many combining marks a character keeps: more would cover the rows above.
+// maxMarks limits the combining marks per character, because more would overlap the rows above.
 const maxMarks = 4
 
-// tabWidth is how many blanks a tab becomes.
+// tabWidth is the number of spaces that replace a tab.
 const tabWidth = 4
 
-// Clean makes a text from the network safe for a screen. It removes control characters
-// except newlines, characters that are invisible or turn the direction of the text, and
-// marks beyond maxMarks.
+// Clean sanitizes untrusted text for display. It expands tabs, and removes control characters other than newlines,
+// invisible and bidirectional formatting characters, and excess combining marks.
 func Clean(s string) string {
 	if !strings.ContainsFunc(s, suspect) {
 		return s
@@ -39,11 +38,11 @@ func Clean(s string) string {
 	return b.String()
 }
 
-// suspect reports whether Clean has to look at a character.
+// needsCheck reports whether Clean has to examine r.
 func suspect(r rune) bool { return r < 0x20 && r != '\n' || r >= 0x7f }
 
-// Hidden reports whether a character could control the terminal, or hide or turn text. U+FFFD is none: it
-// shows that something was there, such as an ü that was no UTF-8.
+// Hidden reports whether r could control the terminal, hide text or change its direction. U+FFFD is allowed, because
+// it shows that the input had invalid UTF-8.
 func Hidden(r rune) bool {
 	switch {
 	case r < 0x20, r >= 0x7f && r < 0xa0, // C0, DEL, C1
@@ -55,8 +54,8 @@ func Hidden(r rune) bool {
 	return false
 }
 
-// isMark reports whether a character is a combining mark. Variation selectors and joiners
-// are not counted: emoji are made with many of them.
+// isMark reports whether r is a combining mark. Variation selectors and joiners do not count, because emoji use many
+// of them.
 func isMark(r rune) bool {
 	return r != 0xfe0f && r != 0xfe0e && r != 0x200d && (unicode.Is(unicode.Mn, r) || unicode.Is(unicode.Me, r))
 }

@@ -1,5 +1,6 @@
-// Package markup knows what the marks in a text mean: *bold*, `code`, fenced blocks of code, and web addresses. The
-// terminal client and the pages of routers show them, each in its way.
+// Package markup parses the formatting in messages: *bold*, `code`, fenced code blocks and URLs. It also sanitizes
+// untrusted text. It does not render anything; the terminal client and the router's web pages do. Start with Parse in
+// markup.go.
 package markup
 
 import (
@@ -7,29 +8,29 @@ import (
 	"strings"
 )
 
-// Look is how a part of a text looks.
+// Look is a text style.
 type Look byte
 
-// All looks.
+// Text styles.
 const (
 	Plain Look = iota
 	Bold
 	Code
-	Link // a web address
+	Link // a URL
 )
 
-// String returns the look in a word.
+// String returns the style's name.
 func (l Look) String() string { return [...]string{"plain", "bold", "code", "link"}[l] }
 
-// Text tells how a text looks, byte by byte. Each slice has one more at its end.
+// Text describes the formatting of a text. Looks, Drop and Block have one element per byte, plus one at the end.
 type Text struct {
 	Looks []Look
-	Drop  []bool  // marks, which are not shown
-	Block []bool  // in a fenced block of code
-	Links [][]int // where web addresses begin and end
+	Drop  []bool  // markup characters, which are not displayed
+	Block []bool  // the byte is in a fenced code block
+	Links [][]int // start and end offsets of URLs
 }
 
-// Parse finds the marks in a text.
+// Parse finds the formatting in text.
 func Parse(text string) Text {
 	t := Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
 	t.Block = blocks(text, t.Drop)
@@ -51,14 +52,14 @@ func Parse(text string) Text {
 	return t
 }
 
-// Span is a part of a text that looks the same throughout.
+// Span is a run of text with a single style.
 type Span struct {
 	Text  string
 	Look  Look
-	Block bool // it is in a fenced block of code
+	Block bool // the span is in a fenced code block
 }
 
-// Spans cuts a text where its look changes, and leaves the marks out.
+// Spans splits text into runs of one style, omitting the markup characters.
 func Spans(text string) (all []Span) {
 	t := Parse(text)
 	for at := 0; at < len(text); {
@@ -74,7 +75,7 @@ func Spans(text string) (all []Span) {
 	return all
 }
 
-// address matches a web address, without a sign at its end that belongs to the sentence.
+// urlPattern matches a URL, excluding trailing punctuation.
 var address = regexp.MustCompile(`https?://[^\s<>"]+[^\s<>".,;:!?')\]}]`)
 
 // inline matches *bold* and `code` within a line.
@@ -82,7 +83,7 @@ var inline = regexp.MustCompile("(^|[\\s(])(\\*[^\\s*](?:[^*\\n]*[^\\s*])?\\*|`[
 
 // parseLine finds *bold* and `code` in one line.
 func parseLine(line string, looks []Look, drop []bool) {
-	if !strings.ContainsAny(line, "*`") { // as in most lines: the expression is slow
+	if !strings.ContainsAny(line, "*`") { // Skip the slow regexp for most lines.
 		return
 	}
 	for from := 0; from < len(line); {
@@ -101,19 +102,18 @@ func parseLine(line string, looks []Look, drop []bool) {
 	}
 }
 
-// paint gives one look to all bytes of a text.
+// paint sets every element of looks to the same style.
 func paint(looks []Look, with Look) {
 	for i := range looks {
 		looks[i] = with
 	}
 }
 
-// blocks returns which bytes of a text are in fenced blocks, with the fences, and notes those
-// of the fences in drop. A block without an end reaches to the end of the text. If there is
-// nothing in the blocks and around them, the fences are all that is said, and stay.
+// blocks returns which bytes of text are in fenced code blocks, including the fences, and marks the fences in drop.
+// An unclosed block extends to the end of the text. If the text has nothing but fences, they are displayed literally.
 func blocks(text string, drop []bool) (code []bool) {
 	code = make([]bool, len(text)+1)
-	inside, at, kept := false, 0, false // where the line begins; whether any line stays
+	inside, at, kept := false, 0, false // at is the line's offset; kept is whether any line has visible content
 	for line := range strings.Lines(text) {
 		begin, end := at, at+len(line)
 		at = end
@@ -125,7 +125,7 @@ func blocks(text string, drop []bool) (code []bool) {
 				mark(code[begin:end])
 				continue
 			}
-			mark(drop[begin : begin+3]) // the code begins in this line
+			mark(drop[begin : begin+3]) // The code starts on the fence's line.
 			begin, content = begin+3, rest
 		}
 		if !inside {
@@ -151,28 +151,28 @@ func blocks(text string, drop []bool) (code []bool) {
 	for drop[last] {
 		last--
 	}
-	if text[last] == '\n' && last < len(text)-1 { // a fence below the last line takes the end of that line along
+	if text[last] == '\n' && last < len(text)-1 { // Drop the newline before a final closing fence.
 		drop[last] = true
 	}
 	return code
 }
 
-// language matches what may follow an opening fence: the name of a language, or nothing.
+// language matches what may follow an opening fence: a language name or nothing.
 var language = regexp.MustCompile(`^ *[\w+#.-]*$`)
 
-// mark sets all of some flags.
+// mark sets all flags to true.
 func mark(flags []bool) {
 	for i := range flags {
 		flags[i] = true
 	}
 }
 
-// links returns where web addresses begin and end in a text. A closing bracket at the end
-// belongs to the address if the address has the opening one.
+// links returns the start and end offsets of the URLs in text. A trailing closing bracket is part of a URL that
+// contains the matching opening bracket.
 func links(text string) [][]int {
 	found := address.FindAllStringIndex(text, -1)
 	for _, m := range found {
-		open := map[byte]int{} // brackets that are not closed yet, by the closing one
+		open := map[byte]int{} // number of unclosed brackets, by closing character
 		for i, closing := range []byte(")]}") {
 			url := text[m[0]:m[1]]
 			open[closing] = strings.Count(url, "([{"[i:i+1]) - strings.Count(url, string(closing))

@@ -5,22 +5,22 @@ import (
 	"strings"
 )
 
-// fence begins and ends a fenced block of code. The client's screen has the same rules for these.
+// fence opens and closes a code block. Package markup applies the same rules.
 const fence = "```"
 
-// language matches what may follow an opening fence: the name of a language, or nothing.
+// language matches what may follow an opening fence: a language name or nothing.
 var language = regexp.MustCompile(`^ *[\w+#.-]{0,32}$`)
 
-// blocks follows the fenced blocks of a text that comes piece by piece.
+// fenceTracker tracks the fenced code blocks of a text that is supplied in pieces.
 type blocks struct {
-	block string // line that has opened the block in which the last line begins; "" outside of blocks
-	line  string // the last line, if its end has not come
+	block string // opening line of the block in which the last line starts; "" outside a block
+	line  string // the last line, if it is incomplete
 }
 
 // add adds the next piece of the text.
 func (b *blocks) add(piece string) {
 	piece, b.line = b.line+piece, ""
-	if !strings.Contains(piece, fence) { // as in most texts
+	if !strings.Contains(piece, fence) { // Fast path for most texts.
 		b.line = piece[strings.LastIndexByte(piece, '\n')+1:]
 		return
 	}
@@ -33,11 +33,10 @@ func (b *blocks) add(piece string) {
 	}
 }
 
-// opening returns the line that opens the block in which the text ends so far, "" if it ends outside.
+// opening returns the opening line of the block that is still open at the end of the text, or "".
 func (b *blocks) opening() string { return blockAfter(b.block, b.line) }
 
-// blockAfter returns the line that has opened the block in which a line ends, given that in which it
-// begins.
+// blockAfter returns the opening line of the block that is open after line, given the one that is open before it.
 func blockAfter(block, line string) string {
 	content := strings.TrimRight(line, " \n")
 	if block == "" {
@@ -48,7 +47,7 @@ func blockAfter(block, line string) string {
 		case language.MatchString(rest):
 			return content + "\n"
 		}
-		block, content = fence+"\n", rest // the code begins in this line
+		block, content = fence+"\n", rest // The code starts on the fence's line.
 	}
 	if strings.HasSuffix(content, fence) {
 		return ""

@@ -9,19 +9,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A text is cut at the ends of lines, which the parts leave out. Two additions let a part read well by
-// itself, and join takes them out again:
+// continuation ends a part that was split in the middle of a line.
 //
-//   - A part that ends within a line has goesOn at its end.
-//   - A part that begins within a fenced block begins with the line that has opened the block.
+// Text is normally split at newlines, which the parts omit. A part that starts inside a code block also repeats the
+// block's opening line. Both additions make a part readable by itself, and join removes them.
 
 const goesOn = "…"
 
-// Cut returns the parts of a text: the text itself if it fits into one message.
+// Cut splits text into parts. It returns just the text if that fits into one message.
 func Cut(text string) []string { return CutAfter("", text) }
 
-// CutAfter is Cut for a text with something before it that is no part of the text, such as the author and
-// the number of the message that it answers.
+// CutAfter is like Cut, but prepends before to the first part. The prefix is not part of the text; an example is the
+// reference at the start of a reply.
 func CutAfter(before, text string) []string {
 	texts := []string{text}
 	if len(before)+len(text) > comms.MaxContent {
@@ -31,13 +30,13 @@ func CutAfter(before, text string) []string {
 	return texts
 }
 
-// Join returns the text of which Cut has made the parts.
+// Join reassembles the text from the parts returned by Cut.
 func Join(texts []string) string {
 	text, _ := join(texts)
 	return text
 }
 
-// cuts returns where the parts of a text end, of which each has up to limit bytes.
+// splitPoints returns the end offsets of parts of at most limit bytes.
 func cuts(text string, limit int) (ends []int) {
 	at := 0
 	for len(text)-at > limit {
@@ -51,13 +50,13 @@ func cuts(text string, limit int) (ends []int) {
 	return append(ends, len(text))
 }
 
-// Within returns where to cut a longer text so that the first part has at most limit bytes: after a
-// blank, or else between two characters as people see them.
+// Within returns the offset at which to split a text longer than limit, so that the first part has at most limit
+// bytes. It splits after whitespace if possible, and otherwise between grapheme clusters.
 func Within(text string, limit int) int {
 	if i := strings.LastIndexAny(text[:limit], " \t"); i >= limit/2 {
 		return i + 1
 	}
-	start := limit - 256 // a character is hardly ever longer
+	start := limit - 256 // A grapheme cluster is rarely longer.
 	for !utf8.RuneStart(text[start]) {
 		start++
 	}
@@ -70,7 +69,7 @@ func Within(text string, limit int) int {
 		}
 		at += len(character)
 	}
-	if at == start { // it is longer: cut within it
+	if at == start { // The cluster is longer: split it between runes.
 		for at = limit; !utf8.RuneStart(text[at]); {
 			at--
 		}
@@ -78,7 +77,7 @@ func Within(text string, limit int) int {
 	return at
 }
 
-// write returns the parts of a text that end at these bytes of it.
+// split returns the parts of text that end at the given offsets.
 func write(text string, ends []int) (texts []string) {
 	code, from := blocks{}, 0
 	for i, to := range ends {
@@ -97,7 +96,7 @@ func write(text string, ends []int) (texts []string) {
 	return texts
 }
 
-// join returns the text that parts make, and where each of them ends there.
+// join returns the reassembled text and the end offset of each part in it.
 func join(texts []string) (text string, ends []int) {
 	var joined strings.Builder
 	var code blocks

@@ -6,17 +6,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Edit returns the texts that the parts of a message get when people give the message another text. As
-// many as possible stay as they are, since each change is stored by itself. One that is "" is to be
-// deleted. There is no place for further parts among the room's messages, so the text may be too
-// long: then Edit returns a *comms.Error.
+// Edit distributes a message's new text over its existing parts and returns their texts. It changes as few parts as
+// possible, because each change is stored separately. An empty result means that the part must be deleted. Parts
+// cannot be added, so Edit returns a *comms.Error if the text does not fit.
 func Edit(former []string, text string) (texts []string, err error) {
 	before, ends := join(former)
-	starts := append([]int{0}, ends...) // of the parts, and the end of the last
+	starts := append([]int{0}, ends...) // start of each part, and the end of the last
 	same := commonStart(before, text)
 	sameEnd := commonEnd(before[same:], text[same:])
 	grown := len(text) - len(before)
-	first, last := 0, len(former) // the parts that change
+	first, last := 0, len(former) // range of parts that change
 	for first < last && starts[first+1] <= same {
 		first++
 	}
@@ -25,7 +24,7 @@ func Edit(former []string, text string) (texts []string, err error) {
 	}
 	for {
 		from, to := starts[first], starts[last]+grown
-		var between []int // where the parts end that change
+		var between []int // end offsets of the changed parts
 		if from < to {
 			for _, end := range cuts(text[from:to], maxPart) {
 				between = append(between, from+end)
@@ -51,7 +50,7 @@ func Edit(former []string, text string) (texts []string, err error) {
 	}
 }
 
-// commonStart returns how many bytes two texts have in common at their start.
+// commonPrefixLen returns the length in bytes of the common prefix of a and b.
 func commonStart(a, b string) (n int) {
 	for n < len(a) && n < len(b) && a[n] == b[n] {
 		n++
@@ -59,7 +58,7 @@ func commonStart(a, b string) (n int) {
 	return n
 }
 
-// commonEnd returns how many bytes two texts have in common at their end.
+// commonSuffixLen returns the length in bytes of the common suffix of a and b.
 func commonEnd(a, b string) (n int) {
 	for n < len(a) && n < len(b) && a[len(a)-1-n] == b[len(b)-1-n] {
 		n++

@@ -1,10 +1,9 @@
-// Package parts makes one message out of several. A message that a room stores has up to
-// comms.MaxContent bytes. A longer text, such as a log, is cut into parts, which are messages of
-// their own to servers and to programs that know nothing of this package.
+// Package parts splits long messages into parts and reassembles them. A stored message has at most comms.MaxContent
+// bytes, so a longer text, such as a pasted log, is sent as several. Servers, and clients that do not use this
+// package, treat the parts as ordinary messages. The package only handles text and does no I/O; read cut.go first.
 //
-// The ids of the parts say that they belong together: see comms.Part. So nothing else travels and is
-// stored than for other messages. Others may speak between two parts, a shard may die there, and the
-// rest follows later: the parts are found all the same. Their texts alone say how they are joined.
+// The parts' IDs show that they belong together (see comms.Part), so nothing extra is sent or stored. They can be
+// matched even if other messages or a failover come between them. Their texts alone determine how they are joined.
 package parts
 
 import (
@@ -14,21 +13,21 @@ import (
 )
 
 const (
-	// MaxText is how many bytes a message in parts has at most.
+	// MaxText is the maximum size of a multipart message, in bytes.
 	MaxText = 256 << 10
-	// maxPart is how many bytes of the text a part can have. The rest of comms.MaxContent is for what
-	// write adds, and for the author and number of the message that the first part answers.
+	// maxPart is the maximum number of text bytes in one part. The rest of comms.MaxContent is reserved for what
+	// split adds and for the prefix of a reply.
 	maxPart = comms.MaxContent - 128
-	// partSize is how many bytes of the text a new part has at most, so that an edit can add some.
+	// partSize is the maximum number of text bytes in a new part. It leaves room for edits.
 	partSize = 15 << 10
 )
 
-// TooLong returns the error about a text of so many bytes, which are more than MaxText.
+// TooLong returns the error for a text of the given size, which exceeds MaxText.
 func TooLong(bytes int) *comms.Error {
 	return &comms.Error{Code: comms.CodeTooLong, Message: fmt.Sprintf("the message has %d KiB, and %d are allowed: send it in pieces, or a link to it", (bytes+1023)>>10, MaxText>>10)}
 }
 
-// Check returns nil, or a *comms.Error if the text cannot be sent, in parts or as a whole.
+// Check returns a *comms.Error if text cannot be sent, either whole or in parts.
 func Check(text string) error {
 	if len(text) > MaxText {
 		return TooLong(len(text))

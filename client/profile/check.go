@@ -15,16 +15,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// anyName stands for every name in a table of the sample.
+// anyName is a wildcard key in the sample's tables.
 const anyName = "*"
 
-// checkTypes refuses a setting with a value of the wrong type, and says what it takes. The
-// library would name the types of Go, or ignore the value. The sample shows the type of
-// each setting.
+// checkTypes rejects a setting whose value has a different type than in the sample, and explains what is expected.
+// The TOML library would report Go type names, or ignore the value.
 func (f configFile) checkTypes() error {
 	var file, sample map[string]any
 	if _, err := toml.Decode(f.text, &file); err != nil {
-		return nil // LoadConfig meets the same error, and says more
+		return nil // parseConfig reports the same error in more detail.
 	}
 	if _, err := toml.Decode(withLater(Sample), &sample); err != nil {
 		return fmt.Errorf("the built-in configuration: %w", err)
@@ -34,8 +33,7 @@ func (f configFile) checkTypes() error {
 	return f.checkType(file, sample)
 }
 
-// checkType compares the value of a setting, and of all in it if it is a table, with what
-// the sample has.
+// checkType compares the type of a value with the sample's, recursing into tables.
 func (f configFile) checkType(value, sample any, setting ...string) error {
 	ok, takes := true, ""
 	switch sample := sample.(type) {
@@ -69,7 +67,7 @@ func (f configFile) checkType(value, sample any, setting ...string) error {
 	return nil
 }
 
-// checkValues refuses values that mean nothing, and reads the quiet hours.
+// checkValues rejects invalid values, normalizes room names and parses the quiet hours.
 func (c *Config) checkValues() error {
 	c.Room = state.RoomName(c.Room)
 	for name, p := range c.Profiles {
@@ -105,7 +103,7 @@ func (c *Config) checkValues() error {
 	return nil
 }
 
-// checkProfiled checks the names and addresses in a table; no table is the top of the file.
+// checkProfiled validates the user, router and room in a table, or at the top level if table is empty.
 func (c *Config) checkProfiled(p Profiled, table ...string) error {
 	if err := comms.CheckUserName(p.User); err != nil && p.User != "" {
 		return fmt.Errorf("%s: %w", c.Where(append(table, "user")...), err)
@@ -119,7 +117,7 @@ func (c *Config) checkProfiled(p Profiled, table ...string) error {
 	return nil
 }
 
-// checkOneOf checks a setting that has a few values.
+// checkOneOf validates a setting that has a fixed set of values.
 func (c *Config) checkOneOf(name, value string, allowed ...string) error {
 	if slices.Contains(allowed, value) {
 		return nil

@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Device returns how this computer is called among the devices of its user, "" if it has no name: see
-// client.Options.
+// Device returns this machine's name for client.Options.Device, or "" if it has no host name.
 func Device() string {
 	host, err := os.Hostname()
 	if err != nil {
@@ -19,8 +18,8 @@ func Device() string {
 	return comms.DeviceName(host)
 }
 
-// Claim makes the name in opts the user's own, keeps its key on this computer, and returns a session
-// under that name. Session.Own tells whether it has worked: a cluster may give no names.
+// Claim registers opts.User as an account, stores its key on this device, and returns a session for it. Check
+// Session.Own for success, because a cluster may not allow registration.
 func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	if opts.Code != "" {
 		if s, err := tryKey(ctx, opts); s != nil || err != nil {
@@ -31,7 +30,7 @@ func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The key is kept before it is needed: without it the name would be lost.
+	// Store the key before registering; the account would be lost without it.
 	if opts.Key, err = MakeKey(opts.User, opts.Routers); err != nil {
 		return nil, err
 	}
@@ -41,18 +40,18 @@ func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	switch {
 	case before == nil && (errors.As(err, &refused) || err == nil && !s.HasNames() && !s.Own()):
 		forgetKey(opts.User, opts.Routers, opts.Key)
-	case err == nil: // so that KnownKey finds the key
-		SetPlace(Place(opts.User, opts.Routers, s.Cluster()), opts.Routers, s.Cluster()) //nolint:errcheck // the name is the user's all the same, and the client tells what is wrong
+	case err == nil: // Record the place, so that KnownKey finds the key.
+		SetPlace(Place(opts.User, opts.Routers, s.Cluster()), opts.Routers, s.Cluster()) //nolint:errcheck // registration has succeeded anyway, and the client reports the problem later
 	}
 	return s, err
 }
 
-// Unclaim gives the name of a session back: see client.Session.Unclaim. This computer forgets that it was the user's.
+// Unclaim unregisters the session's account (see client.Session.Unclaim) and removes its key from this device.
 func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	if err := s.Unclaim(ctx); err != nil {
 		return err
 	}
-	if key, _ := Key(s.User(), routers); key != nil { //nolint:errcheck // what cannot be read is worth nothing
+	if key, _ := Key(s.User(), routers); key != nil { //nolint:errcheck // an unreadable key is useless anyway
 		forgetKey(s.User(), routers, key)
 	}
 	if LastUser() == s.User() {
@@ -61,9 +60,9 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	return nil
 }
 
-// tryKey logs in with the key that this computer has for the name in opts, without the code. The
-// session is nil if that does not make the name the user's own. If the name refuses the key, it was
-// taken off the name, since somebody else may have it: tryKey forgets it, and a code adds a new one.
+// tryKey logs in with this device's existing key for opts.User, without the device code. It returns a nil session if
+// that does not authenticate. A rejected key has been revoked and may be compromised, so tryKey deletes it, and the
+// code then adds a new one.
 func tryKey(ctx context.Context, opts client.Options) (*client.Session, error) {
 	key, err := Key(opts.User, opts.Routers)
 	if key == nil || err != nil {

@@ -16,52 +16,51 @@ import (
 	"github.com/BurntSushi/toml"
 )
 
-// Config is what the configuration file says.
+// Config is the content of the configuration file.
 type Config struct {
 	Profiled
-	Theme   string `toml:"theme"`   // auto, dark, light or mono; rich, of earlier versions, is auto
-	Mouse   bool   `toml:"mouse"`   // px gets clicks and the wheel, not the terminal
-	Order   string `toml:"order"`   // of the room list: own, or new for those with something new first
+	Theme   string `toml:"theme"`   // auto, dark, light or mono; the obsolete rich means auto
+	Mouse   bool   `toml:"mouse"`   // px handles clicks and the wheel instead of the terminal
+	Order   string `toml:"order"`   // room list order: own (manual) or new (unread first)
 	Clock   string `toml:"clock"`   // 24h or 12h
-	Bell    bool   `toml:"bell"`    // rings at a mention
+	Bell    bool   `toml:"bell"`    // ring the bell on a mention
 	Desktop string `toml:"desktop"` // notifications: none, osc9, osc99 or osc777
 	Quiet   string `toml:"quiet"`   // hours without bell and notifications, as 22:00-07:00
-	Log     string `toml:"log"`     // file; empty: none
+	Log     string `toml:"log"`     // log file; empty disables logging
 
 	Highlight []string            `toml:"highlight"` // words that count as a mention
-	Keys      map[string]string   `toml:"keys"`      // by key, the name of an action, or "none"
+	Keys      map[string]string   `toml:"keys"`      // action name or "none", by key
 	Profiles  map[string]Profiled `toml:"profiles"`  // by name
 
-	quiet [2]int     // the hours of Quiet, in minutes of the day
-	file  configFile // that the settings were read from
+	quiet [2]int     // start and end of Quiet, in minutes since midnight
+	file  configFile // source of the settings
 }
 
-// Profiled is a table [profiles.NAME]. Where --profile names it, its settings replace those
-// at the top of the file.
+// Profiled holds the settings of a [profiles.NAME] table. When selected with --profile, they override the top-level
+// settings.
 type Profiled struct {
-	User   string `toml:"user"`   // name; empty: the last one
-	Router string `toml:"router"` // addresses, with commas between
-	Room   string `toml:"room"`   // of the first start
+	User   string `toml:"user"`   // user name; empty means the last one used
+	Router string `toml:"router"` // comma-separated addresses
+	Room   string `toml:"room"`   // room to open at the first start
 }
 
-// Sample is the commented configuration, with the defaults.
+// Sample is a commented configuration file with the default values.
 //
 //go:embed sample.toml
 var Sample string
 
-// ConfigPath returns where the configuration is looked for.
+// ConfigPath returns the default path of the configuration file.
 func ConfigPath() string { return filepath.Join(Home("XDG_CONFIG_HOME", ".config"), "client.toml") }
 
-// LoadConfig reads a configuration file; what it does not set has its default. With path ""
-// it reads ConfigPath, which need not be there. With an error, which names the file and the
-// line, it returns the defaults.
+// LoadConfig reads a configuration file and applies defaults for missing settings. If path is empty, it reads
+// ConfigPath, which need not exist. On failure it returns the defaults and an error that names the file and line.
 func LoadConfig(path string) (Config, error) {
 	optional := path == ""
 	if optional {
 		path = ConfigPath()
 	}
 	b, err := textfile.Read(path)
-	if optional && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)) { // services may have /dev/null as their home
+	if optional && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)) { // A service's home may be /dev/null.
 		return Defaults(), nil
 	}
 	if err != nil {
@@ -70,23 +69,23 @@ func LoadConfig(path string) (Config, error) {
 	return parseConfig(path, string(b))
 }
 
-// Defaults returns the configuration of who has no file.
+// Defaults returns the default configuration.
 func Defaults() Config {
-	c, _ := parseConfig("", "") //nolint:errcheck // a test reads the sample
+	c, _ := parseConfig("", "") //nolint:errcheck // a test checks that the sample parses
 	return c
 }
 
-// ParseConfig reads the text of a configuration that is in no file. With an error it returns the defaults.
+// ParseConfig parses a configuration that does not come from a file. On failure it returns the defaults.
 func ParseConfig(text string) (Config, error) {
 	c, err := parseConfig("your settings", text)
-	c.file.path, c.file.text = "your settings", text // else SetHere would drop what it cannot read
+	c.file.path, c.file.text = "your settings", text // Keep invalid text too, or SetHere would discard it.
 	return c, err
 }
 
-// Text returns the configuration as its file has it.
+// Text returns the configuration's source text.
 func (c Config) Text() string { return c.file.text }
 
-// parseConfig reads the text of a configuration file. With an error it returns the defaults.
+// parseConfig parses the text of a configuration file. On failure it returns the defaults.
 func parseConfig(path, text string) (Config, error) {
 	var defaults Config
 	if _, err := toml.Decode(withLater(Sample), &defaults); err != nil {
@@ -114,7 +113,7 @@ func parseConfig(path, text string) (Config, error) {
 	return c, nil
 }
 
-// With returns the configuration with the settings of a table [profiles.NAME]; "" is none.
+// With returns the configuration overridden by the table [profiles.NAME]. An empty name changes nothing.
 func (c Config) With(name string) (Config, error) {
 	if name == "" {
 		return c, nil
@@ -127,7 +126,7 @@ func (c Config) With(name string) (Config, error) {
 	return c, nil
 }
 
-// IsQuiet reports whether a time lies in the quiet hours.
+// IsQuiet reports whether at is within the quiet hours.
 func (c Config) IsQuiet(at time.Time) bool {
 	if c.Quiet == "" {
 		return false
@@ -136,22 +135,22 @@ func (c Config) IsQuiet(at time.Time) bool {
 	if from <= to {
 		return minute >= from && minute < to
 	}
-	return minute >= from || minute < to // over midnight
+	return minute >= from || minute < to // The range spans midnight.
 }
 
-// Where names the file and the line of a setting, given as the names of its tables and its
-// own.
+// Where returns the file and line of a setting, for error messages. The arguments are its table names followed by its
+// key.
 func (c Config) Where(setting ...string) string { return c.file.where(setting...) }
 
 // configFile is the file that a configuration was read from.
 type configFile struct{ path, text string }
 
-// where names the file and the line of a setting: see Config.Where.
+// where implements Config.Where.
 func (f configFile) where(setting ...string) string {
 	if len(setting) == 0 {
 		return f.path
 	}
-	want, table := strings.Join(setting[:len(setting)-1], "."), "" // the setting's table; that of the line
+	want, table := strings.Join(setting[:len(setting)-1], "."), "" // the setting's table, and the current line's table
 	for i, line := range strings.Split(f.text, "\n") {
 		line = strings.TrimSpace(line)
 		if strings.HasPrefix(line, "[") {

@@ -1,19 +1,19 @@
-// Package profile keeps on disk what a person's client remembers: the configuration, a
-// commented TOML file; drafts, messages without an acknowledgement and how far rooms were
-// read; and the newest records of rooms, to be shown before a server answers. It follows
-// the XDG base directories. A file that cannot be read is named in the error and never
-// written over.
+// Package profile stores the client's data on disk, in the XDG base directories:
+// the configuration (a commented TOML file), account keys, drafts, unacknowledged
+// messages, read positions, and a cache of each room's newest records to display
+// before a server responds. A file that cannot be read is named in the error and
+// never overwritten. Read profile.go first.
 //
-// A user has one profile per cluster, named "user@place". The place is the address under
-// which the cluster was reached first; servers.json has the place of each router and each
-// cluster that was met.
+// A user has one profile per cluster, named "user@place". The place is the
+// address at which the cluster was first reached. The file servers.json maps
+// every known router and cluster to its place.
 //
-// A start walked through. client/tui asks LastPlace where its routers have led to before,
-// opens the profile of that place and shows what Load returns. When a router has answered,
-// Place says which profile belongs to the router's cluster. Most often it is the one that
-// is open; if another cluster answers at the old address, it is another one. SetPlace notes
-// the answer for the next start. From then on Save and SaveRoom are called every few
-// seconds, and Close at the end.
+// At startup, client/tui calls LastPlace to find where its routers led before,
+// opens that profile and displays what Load returns. Once a router responds, Place
+// returns the place of that router's cluster. This is usually the open profile,
+// but differs if another cluster now runs at the address. SetPlace records the
+// result for the next start. After that, the client calls Save and SaveRoom every
+// few seconds, and Close on exit.
 //
-// The package starts no goroutine, and its caller decides when to save.
+// The package starts no goroutines, and the caller decides when to save.
 package profile

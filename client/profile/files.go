@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 )
 
-// version is that of all JSON files. A file of a higher one is not read, nor written over.
+// version is the format version of all JSON files. Files with a higher version are neither read nor overwritten.
 const version = 1
 
-// Home returns this program's folder in a base directory of the XDG specification: the
-// value of a variable, or fallback in the user's home. Without a home the path is no whole
-// one: below the current directory, earlier versions may have left files.
+// Home returns px's directory in an XDG base directory, which is the value of the environment variable, or else
+// fallback within the user's home. Without a home directory the path is relative, because earlier versions may have
+// left files under the current directory.
 func Home(variable, fallback string) string {
 	if dir := os.Getenv(variable); filepath.IsAbs(dir) {
 		return filepath.Join(dir, "positivity-exchange")
@@ -27,13 +27,14 @@ func Home(variable, fallback string) string {
 	return filepath.Join(home, fallback, "positivity-exchange")
 }
 
-// stateHome is the folder for what is saved and is no cache.
+// stateHome returns the directory for persistent data, as opposed to caches.
 func stateHome() string { return Home("XDG_STATE_HOME", ".local/state") }
 
-// errNoHome is why nothing can be kept: below the current directory, px would not find it from another one.
+// errNoHome prevents saving under the current directory, where px would not find the data when run from elsewhere.
 var errNoHome = errors.New("there is no home directory to keep it in: set HOME, or XDG_STATE_HOME to a directory of your own")
 
-// makeFolder makes a folder of the profile. Without a home, it does so only where an earlier version has begun.
+// makeDir creates a profile directory. Without a home directory, it does so only if an earlier version has already
+// stored data under the current directory.
 func makeFolder(path string) error {
 	if _, err := os.Stat(stateHome()); err != nil && !filepath.IsAbs(path) {
 		return errNoHome
@@ -41,8 +42,8 @@ func makeFolder(path string) error {
 	return os.MkdirAll(path, 0o700)
 }
 
-// readJSON reads a file into v. If there is none, v stays as it is. An error names the file
-// and the line. versionOf returns the version that v has then.
+// readJSON decodes a file into v, which is left unchanged if the file does not exist. Errors name the file and line.
+// versionOf must return v's version after decoding.
 func readJSON(path string, v any, versionOf func() int) error {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -52,7 +53,7 @@ func readJSON(path string, v any, versionOf func() int) error {
 		return err
 	}
 	if len(bytes.Trim(b, "\x00")) == 0 {
-		return nil // after a power cut a file may have its name and nothing in it
+		return nil // A power failure can leave a file empty or zero-filled.
 	}
 	if err := json.Unmarshal(b, v); err != nil {
 		return fmt.Errorf("%s, line %d: %w", path, errorLine(b, err), err)
@@ -63,8 +64,7 @@ func readJSON(path string, v any, versionOf func() int) error {
 	return nil
 }
 
-// errorLine returns the line of a JSON text that an error is about, its last if the error
-// does not tell.
+// errorLine returns the line number of a JSON error, or the last line if the error has no offset.
 func errorLine(b []byte, err error) int {
 	var syntax *json.SyntaxError
 	var wrongType *json.UnmarshalTypeError
@@ -78,7 +78,7 @@ func errorLine(b []byte, err error) int {
 	return bytes.Count(b[:min(at, int64(len(b)))], []byte("\n")) + 1
 }
 
-// writeJSON replaces a file in one step, so that a crash leaves the old one or the new one.
+// writeJSON replaces a file atomically.
 func writeJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", " ")
 	if err != nil {

@@ -12,19 +12,17 @@ import (
 	"syscall"
 )
 
-// A key is kept for a user and the address at which a router was dialled, in a file of that name,
-// and is used at that address alone. The cluster's name does not choose it: without TLS any server
-// can give itself that name, and log in at the real cluster with the signature that it gets. So at
-// an address that is new to this computer a person first has to say which cluster it leads to:
-// KnownKey finds the key, and KeepKey keeps it for that address, too.
+// Keys are stored per user and router address, and are only used at that address. They are not selected by cluster
+// ID: without TLS any server could claim that ID, and use the resulting signature to log in to the real cluster. At a
+// new address the user must therefore confirm which cluster it leads to. KnownKey then finds the key, and KeepKey
+// stores it for the new address too.
 
-// keyPath is where the key of a user is for the router at an address.
+// keyPath returns the path of a user's key for a router address.
 func keyPath(user, router string) string {
 	return filepath.Join(stateHome(), "keys", folderName(user+"@"+spelled(router)))
 }
 
-// Key returns the key that shows to some routers that a name is the user's own, nil if this
-// computer has none.
+// Key returns the user's account key for any of the routers, or nil if this device has none.
 func Key(user string, routers []string) (ed25519.PrivateKey, error) {
 	if user == "" {
 		return nil, nil
@@ -34,7 +32,7 @@ func Key(user string, routers []string) (ed25519.PrivateKey, error) {
 		switch {
 		case err == nil:
 			return key, nil
-		case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR): // where nothing can be kept, there is no key either
+		case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR): // ENOTDIR: nothing can be stored, so there is no key.
 			return nil, err
 		}
 	}
@@ -54,7 +52,7 @@ func ReadKey(path string) (ed25519.PrivateKey, error) {
 	return ed25519.NewKeyFromSeed(seed), nil
 }
 
-// MakeKey is Key, and makes a key if there is none.
+// MakeKey is like Key, but generates and stores a key if there is none.
 func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
 	key, err := Key(user, routers)
 	if key != nil || err != nil {
@@ -66,21 +64,21 @@ func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
 	if err := KeepKey(user, routers, key); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	return Key(user, routers) // another process may have made one at the same time
+	return Key(user, routers) // Another process may have created one concurrently.
 }
 
-// KeepKey keeps a key for some routers. If there is another one for an address, that one stays, and
-// the error says so. Only the user can read the files.
+// KeepKey stores a key for each of the routers, in files that only the user can read. If an address already has a
+// different key, that key is kept and an error is returned.
 func KeepKey(user string, routers []string, key ed25519.PrivateKey) error {
 	dir := filepath.Dir(keyPath(user, ""))
 	if err := makeFolder(dir); err != nil {
 		return fmt.Errorf("key: %w", err)
 	}
-	tmp, err := os.CreateTemp(dir, "new-*") // mode 0600. A file is whole when it gets its name
+	tmp, err := os.CreateTemp(dir, "new-*") // Mode 0600. The file is complete before it is linked into place.
 	if err != nil {
 		return fmt.Errorf("key: %w", err)
 	}
-	defer os.Remove(tmp.Name()) //nolint:errcheck // what the links made stays
+	defer os.Remove(tmp.Name()) //nolint:errcheck // the hard links remain
 	text := base64.RawURLEncoding.EncodeToString(key.Seed()) + "\n"
 	_, err = tmp.WriteString(text)
 	if err := errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
@@ -99,9 +97,9 @@ func KeepKey(user string, routers []string, key ed25519.PrivateKey) error {
 			return fmt.Errorf("key: %w", err)
 		}
 	}
-	if d, err := os.Open(dir); err == nil { // a power cut must not take the files' names either: the cluster keeps the key
-		d.Sync()  //nolint:errcheck // some file systems cannot do that
-		d.Close() //nolint:errcheck // it was only read
+	if d, err := os.Open(dir); err == nil { // Sync the directory too: the cluster will require this key after a power failure.
+		d.Sync()  //nolint:errcheck // not supported by all file systems
+		d.Close() //nolint:errcheck // opened read-only
 	}
 	return nil
 }
@@ -109,8 +107,8 @@ func KeepKey(user string, routers []string, key ed25519.PrivateKey) error {
 // link is os.Link. Tests replace it.
 var link = os.Link
 
-// writeNew writes a file that must not exist yet. Some file systems have no hard links, such as those on
-// memory cards, and some systems deny them. A crash can then leave half a file.
+// writeNew creates a file that must not exist yet. It is the fallback where hard links are unsupported (as on memory
+// cards) or forbidden. A crash can leave the file incomplete.
 func writeNew(path, text string) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -118,25 +116,25 @@ func writeNew(path, text string) error {
 	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		os.Remove(path) //nolint:errcheck // the first error counts
+		os.Remove(path) //nolint:errcheck // report the first error
 	}
 	return err
 }
 
-// forgetKey removes a key that is worth nothing. Another one stays: a client that was started at the same
-// moment may have made it, and got the name.
+// removeKey deletes a useless key. A different key is left in place, because a client that started concurrently may
+// have registered the name with it.
 func forgetKey(user string, routers []string, key ed25519.PrivateKey) {
 	for _, r := range routers {
 		if there, _ := ReadKey(keyPath(user, r)); there.Equal(key) {
-			os.Remove(keyPath(user, r)) //nolint:errcheck // it only is in the way of another one
+			os.Remove(keyPath(user, r)) //nolint:errcheck // a leftover key only blocks a new one
 		}
 	}
 }
 
-// KnownKey returns the key that a user has for a cluster, and an address at which this computer
-// has met that cluster. Without one the key is nil.
+// KnownKey returns the user's key for a cluster, and an address at which this device has reached that cluster. The
+// key is nil if there is none.
 func KnownKey(user, cluster string) (key ed25519.PrivateKey, router string) {
-	s, _ := readServers() // without the file no cluster is known
+	s, _ := readServers() // Without the file, no cluster is known.
 	place, met := s.Places[clusterKey+cluster]
 	if !met || user == "" {
 		return nil, ""
@@ -151,7 +149,7 @@ func KnownKey(user, cluster string) (key ed25519.PrivateKey, router string) {
 	return nil, ""
 }
 
-// Visited reports whether a user was in rooms of a cluster before, from this computer.
+// Visited reports whether the user has previously opened rooms of the cluster from this device.
 func Visited(user string, routers []string, cluster string) bool {
 	_, visited := glanceAt(user, Place(user, routers, cluster))
 	return visited

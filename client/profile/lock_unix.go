@@ -12,9 +12,9 @@ import (
 // flock is the system call. Tests replace it.
 var flock = unix.Flock
 
-// lockFile locks a file that it makes if need be. The lock ends with the process, however
-// that ends. Some file systems have no locks, such as some of those over a network. There two
-// clients with one profile are not noticed, since a single client must be able to save.
+// lockFile locks a file, creating it if necessary. The lock is released when the process exits. On file systems
+// without locks, such as some network file systems, it succeeds anyway so that a single client can save; two clients
+// sharing a profile are then not detected.
 func lockFile(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {

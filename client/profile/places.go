@@ -9,33 +9,32 @@ import (
 	"strings"
 )
 
-// unnamedCluster stands for a cluster whose routers are of an early version and give it no
-// name. Two of them may be different clusters.
+// unnamedCluster is the ID used for clusters whose routers are too old to report one. It may stand for several
+// different clusters.
 const unnamedCluster = "unnamed"
 
-// clusterKey begins the key of a cluster in serversFile.Places. No address begins with it.
+// clusterKey is the prefix of cluster keys in serversFile.Places. No address starts with it.
 const clusterKey = "cluster "
 
-// serversFile is servers.json: the places of all routers and clusters that were met.
+// serversFile is the content of servers.json, which maps known routers and clusters to places.
 type serversFile struct {
 	Version int               `json:"version"`
-	Places  map[string]string `json:"places"` // by router address, or by clusterKey and the cluster's name
+	Places  map[string]string `json:"places"` // keyed by router address, or by clusterKey plus the cluster ID
 }
 
-// serversPath is where servers.json is.
 func serversPath() string { return filepath.Join(stateHome(), "servers.json") }
 
-// readServers reads servers.json. Without the file, no place is known.
+// readServers reads servers.json. A missing file yields no places.
 func readServers() (serversFile, error) {
 	var s serversFile
 	err := readJSON(serversPath(), &s, func() int { return s.Version })
 	return s, err
 }
 
-// clusterOf returns the cluster that a place belongs to, "" if that is not known.
+// clusterOf returns the ID of the cluster that a place belongs to, or "" if unknown.
 func (s serversFile) clusterOf(place string) string {
 	if _, cluster, ok := strings.Cut(place, " "); ok {
-		return cluster // Place has made the name of both, and no address has a blank
+		return cluster // Place built this name from an address, which has no spaces, and a cluster ID.
 	}
 	for key, p := range s.Places {
 		if cluster, ok := strings.CutPrefix(key, clusterKey); ok && p == place {
@@ -45,10 +44,9 @@ func (s serversFile) clusterOf(place string) string {
 	return ""
 }
 
-// LastPlace returns the place where some routers have led to before. Its profile is shown
-// until one of them has answered.
+// LastPlace returns the place that the routers led to last time. Its profile is displayed until a router responds.
 func LastPlace(routers []string) string {
-	s, _ := readServers() // without the file no place is known
+	s, _ := readServers() // Without the file, no place is known.
 	for _, r := range routers {
 		if place, ok := s.Places[spelled(r)]; ok {
 			return place
@@ -57,15 +55,15 @@ func LastPlace(routers []string) string {
 	return newPlace(routers)
 }
 
-// Place returns the place of a user's profile at a cluster, which is named as the router
-// that has answered names it. All routers of a cluster have one place, so that a draft
-// written over one of them is there over another. Two clusters never share a place, even
-// if one has taken the addresses of the other: a message written for one must not be sent
-// to the other. A place that belongs to no cluster yet, as in files of early versions, is
-// taken by the first cluster that answers there.
+// Place returns the place of a user's profile, given the cluster ID that a router reported.
+//
+// All routers of a cluster share one place, so that drafts are available through any of them. Two clusters never
+// share a place, even if one has taken over the other's addresses, because a message written for one must not be sent
+// to the other. A place without a cluster, as in files from early versions, goes to the first cluster that responds
+// there.
 func Place(user string, routers []string, cluster string) string {
 	s, _ := readServers()
-	free := func(place string) bool { // for this cluster
+	free := func(place string) bool { // whether this cluster may use the place
 		owner, _ := glanceAt(user, place)
 		owner = cmp.Or(owner, s.clusterOf(place))
 		return owner == "" || owner == cmp.Or(cluster, unnamedCluster)
@@ -86,8 +84,8 @@ func Place(user string, routers []string, cluster string) string {
 	return place + " " + cmp.Or(cluster, unnamedCluster)
 }
 
-// SetPlace notes the place of some routers and of the cluster that has answered there. A
-// place that belongs to another cluster is left alone.
+// SetPlace records the place of the routers and their cluster. It does nothing if the place belongs to another
+// cluster.
 func SetPlace(place string, routers []string, cluster string) error {
 	s, err := readServers()
 	if err != nil {
@@ -118,19 +116,18 @@ func SetPlace(place string, routers []string, cluster string) error {
 	return writeJSON(serversPath(), s)
 }
 
-// lastRoutersPath is where the last routers are.
 func lastRoutersPath() string { return filepath.Join(stateHome(), "routers") }
 
-// LastRouters returns the addresses of the routers that KeepRouters has kept on this machine, with commas
-// between, and what their certificates are checked against; both are "" if there are none.
+// LastRouters returns the comma-separated router addresses and the trust setting saved by KeepRouters. Both are empty
+// if nothing was saved.
 func LastRouters() (routers, trust string) {
-	b, _ := os.ReadFile(lastRoutersPath()) //nolint:errcheck // without the file there are none
+	b, _ := os.ReadFile(lastRoutersPath()) //nolint:errcheck // a missing file means no routers
 	routers, trust, _ = strings.Cut(string(b), "\n")
 	return strings.TrimSpace(routers), strings.TrimSpace(trust)
 }
 
-// KeepRouters keeps the routers that have let a user in, for the next start. trust is a file with CA
-// certificates or TrustSystem, "" without TLS.
+// KeepRouters saves the routers of a successful login for the next start. trust is the path of a CA certificate file,
+// TrustSystem, or "" for no TLS.
 func KeepRouters(routers []string, trust string) error {
 	if err := makeFolder(stateHome()); err != nil {
 		return err
@@ -138,24 +135,24 @@ func KeepRouters(routers []string, trust string) error {
 	return os.WriteFile(lastRoutersPath(), []byte(strings.Join(routers, ",")+"\n"+trust+"\n"), 0o600)
 }
 
-// TrustSystem stands for the CA certificates of this system: see KeepRouters.
+// TrustSystem selects the system's CA certificates; see KeepRouters.
 const TrustSystem = "system"
 
-// newPlace is the place of routers that have led nowhere yet.
+// newPlace returns the place for routers that have not been seen before.
 func newPlace(routers []string) string { return spelled(strings.Join(routers, ",")) }
 
-// spelled spells an address, or several, in one way: px up calls this machine 127.0.0.1.
+// normalizeAddr normalizes an address or a list of them. It replaces localhost with 127.0.0.1, which px up uses.
 func spelled(router string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(router, " ", ""), "localhost", "127.0.0.1")
 }
 
-// glanceAt tells of the profile that a user has at a place, without opening it, which
-// cluster it belongs to, "" if that is not known, and whether a visit has left rooms in it.
+// peekProfile reads a user's profile at a place without locking it. It returns the profile's cluster ID ("" if
+// unknown), and whether a room has ever been opened.
 func glanceAt(user, place string) (cluster string, visited bool) {
 	var f stateFile
 	dir := filepath.Join(stateHome(), folderName(user+"@"+place))
 	if readJSON(filepath.Join(dir, "client.json"), &f, func() int { return f.Version }) != nil {
-		return "", true // so that it is opened, and Load tells what is wrong
+		return "", true // Make the caller open it, so that Load reports the error.
 	}
 	return f.Cluster, f.Active != ""
 }

@@ -13,26 +13,25 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ErrInUse means that another client has the profile open. This one can read it, and
-// saves nothing.
+// ErrInUse means that another client has the profile open. The profile can be read, but nothing is saved.
 var ErrInUse = errors.New("another client is already open under this name; this one will not save drafts or unsent messages")
 
-// Profile is what one user's client remembers of one cluster. Not safe for concurrent use.
+// Profile is the saved client state of one user in one cluster. It is not safe for concurrent use.
 type Profile struct {
 	dir      string          // directory with client.json and the lock
-	cache    string          // directory of the rooms
-	cluster  string          // that the profile belongs to, as its routers name it; empty: not known yet
-	lock     *os.File        // keeps other clients out while it is open
+	cache    string          // directory of cached room records
+	cluster  string          // ID of the profile's cluster; empty if not known yet
+	lock     *os.File        // excludes other clients while open
 	readOnly bool            // nothing is saved
-	broken   map[string]bool // rooms whose file cannot be read, and is not written over
+	broken   map[string]bool // rooms whose cache file is unreadable and must not be overwritten
 }
 
-// Open opens the profile with a name (1 to 64 of letters, digits, '-', '_', '.'; others
-// become '_'). With ErrInUse and other errors it returns a profile that can be read.
+// Open opens the named profile. The name has 1 to 64 characters; all but letters, digits, '-', '_' and '.' are
+// replaced by '_'. On any error, including ErrInUse, Open still returns a read-only profile.
 func Open(name string) (*Profile, error) {
 	folder := folderName(name)
 	p := &Profile{dir: filepath.Join(stateHome(), folder), cache: filepath.Join(Home("XDG_CACHE_HOME", ".cache"), folder)}
-	makeFolder(p.cache) //nolint:errcheck // SaveRoom tells; drafts are saved without a cache too
+	makeFolder(p.cache) //nolint:errcheck // SaveRoom reports the error; drafts do not need the cache
 	err := makeFolder(p.dir)
 	if err == nil {
 		p.lock, err = lockFile(filepath.Join(p.dir, "lock"))
@@ -43,7 +42,7 @@ func Open(name string) (*Profile, error) {
 	return p, err
 }
 
-// folderName is what the directories of a profile are called.
+// fileName converts a profile or key name to a safe file name.
 func folderName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
@@ -53,7 +52,7 @@ func folderName(name string) string {
 	}, name)
 }
 
-// Close lets another client open the profile.
+// Close releases the profile's lock.
 func (p *Profile) Close() error {
 	if p.lock == nil {
 		return nil
@@ -61,17 +60,16 @@ func (p *Profile) Close() error {
 	return p.lock.Close()
 }
 
-// stateFile is client.json: all of a profile but the rooms' records.
+// stateFile is the content of client.json, which has everything except the cached records.
 type stateFile struct {
 	Version int    `json:"version"`
-	Cluster string `json:"cluster,omitempty"` // as in Profile; files of early versions do not have it
+	Cluster string `json:"cluster,omitempty"` // see Profile.cluster; missing in files from early versions
 	state.Saved
 }
 
-// statePath is where client.json is.
 func (p *Profile) statePath() string { return filepath.Join(p.dir, "client.json") }
 
-// Load returns what was saved. After an error nothing is saved over the file.
+// Load returns the saved state. After an error the profile becomes read-only, so the file is not overwritten.
 func (p *Profile) Load() (state.Saved, error) {
 	var f stateFile
 	if err := readJSON(p.statePath(), &f, func() int { return f.Version }); err != nil {
@@ -82,7 +80,7 @@ func (p *Profile) Load() (state.Saved, error) {
 	return f.Saved, nil
 }
 
-// Save replaces what was saved, whole or not at all.
+// Save atomically replaces the saved state.
 func (p *Profile) Save(s state.Saved) error {
 	if p.readOnly {
 		return nil
@@ -90,8 +88,8 @@ func (p *Profile) Save(s state.Saved) error {
 	return writeJSON(p.statePath(), stateFile{version, p.cluster, s})
 }
 
-// Belong notes which cluster the profile belongs to, by the name that its routers give,
-// unless that is known. The next Save writes it down. Belong reports whether it was news.
+// Belong assigns the profile to the cluster with the given ID, unless it already has one, and reports whether it did.
+// The next Save persists the assignment.
 func (p *Profile) Belong(cluster string) bool {
 	if p.cluster != "" {
 		return false
@@ -103,20 +101,19 @@ func (p *Profile) Belong(cluster string) bool {
 // BelongsTo reports whether the profile is known to belong to a cluster.
 func (p *Profile) BelongsTo(cluster string) bool { return cluster != "" && p.cluster == cluster }
 
-// roomFile is the file of one room in the cache.
+// roomFile is the content of one room's cache file.
 type roomFile struct {
 	Version int            `json:"version"`
-	Cluster string         `json:"cluster,omitempty"` // as in stateFile
-	Head    uint64         `json:"head"`              // the room's newest sequence
-	Records []comms.Record `json:"records"`           // the newest ones, oldest first
+	Cluster string         `json:"cluster,omitempty"` // see stateFile.Cluster
+	Head    uint64         `json:"head"`              // the room's newest sequence number
+	Records []comms.Record `json:"records"`           // the newest records, oldest first
 }
 
-// roomPath is where the records of a room are.
 func (p *Profile) roomPath(name string) string { return filepath.Join(p.cache, name+".json") }
 
-// Rooms lists the rooms whose records are saved.
+// Rooms lists the rooms that have cached records.
 func (p *Profile) Rooms() (names []string) {
-	files, _ := os.ReadDir(p.cache) //nolint:errcheck // without a cache there are none
+	files, _ := os.ReadDir(p.cache) //nolint:errcheck // a missing cache means no rooms
 	for _, file := range files {
 		if name, is := strings.CutSuffix(file.Name(), ".json"); is && comms.CheckRoomName(name) == nil {
 			names = append(names, name)
@@ -125,9 +122,8 @@ func (p *Profile) Rooms() (names []string) {
 	return names
 }
 
-// LoadRoom returns the newest records of a room as they were saved. After an error nothing
-// is saved over the file. A file of another cluster counts as none: somebody who deletes a
-// profile to start anew may leave the cache there.
+// LoadRoom returns a room's cached records. After an error the file is not overwritten. A file from another cluster
+// is ignored, because a user who deletes a profile may leave its cache behind.
 func (p *Profile) LoadRoom(name string) (records []comms.Record, head uint64, err error) {
 	if comms.CheckRoomName(name) != nil {
 		return nil, 0, nil
@@ -146,7 +142,7 @@ func (p *Profile) LoadRoom(name string) (records []comms.Record, head uint64, er
 	return f.Records, f.Head, nil
 }
 
-// SaveRoom replaces the saved records of a room.
+// SaveRoom replaces a room's cached records.
 func (p *Profile) SaveRoom(name string, records []comms.Record, head uint64) error {
 	if p.readOnly || p.broken[name] || comms.CheckRoomName(name) != nil {
 		return nil
@@ -154,7 +150,7 @@ func (p *Profile) SaveRoom(name string, records []comms.Record, head uint64) err
 	return writeJSON(p.roomPath(name), roomFile{version, p.cluster, head, records})
 }
 
-// ForgetRoom removes the saved records of a room.
+// ForgetRoom removes a room's cached records.
 func (p *Profile) ForgetRoom(name string) error {
 	if p.readOnly || comms.CheckRoomName(name) != nil {
 		return nil
@@ -165,10 +161,9 @@ func (p *Profile) ForgetRoom(name string) error {
 	return nil
 }
 
-// lastUserPath is where the name of the last user is.
 func lastUserPath() string { return filepath.Join(stateHome(), "user") }
 
-// LastUser returns the name that KeepUser has kept on this machine, "" if there is none.
+// LastUser returns the user name saved by KeepUser, or "" if there is none.
 func LastUser() string {
 	b, err := os.ReadFile(lastUserPath())
 	name := strings.TrimSpace(string(b))
@@ -178,8 +173,8 @@ func LastUser() string {
 	return name
 }
 
-// KeepUser keeps a name for the next start. A name that was given by a flag or by the
-// configuration does not replace a kept one: a second person may use the machine.
+// KeepUser saves a user name for the next start. If given is true, the name came from a flag or the configuration and
+// does not replace a saved one, because a second person may be using the machine.
 func KeepUser(name string, given bool) error {
 	if given && LastUser() != "" {
 		return nil

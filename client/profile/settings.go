@@ -17,37 +17,37 @@ import (
 	"github.com/BurntSushi/toml"
 )
 
-// Setting is one line at the top of the configuration that a person can change while the client runs.
+// Setting is a top-level setting that can be changed while the client is running.
 type Setting struct {
 	Name  string
-	Value string // as the file has it
-	About string // which values there are
+	Value string // in TOML syntax
+	About string // description of the allowed values
 }
 
-// startOnly are the settings that count at the start alone.
+// startOnly lists the settings that only take effect at startup.
 var startOnly = []string{"user", "router", "room", "log"}
 
-// laterSettings are those that earlier versions do not know. They would refuse the whole file, so such a setting stands
-// behind laterMark, which makes its line a comment for them.
+// newerSettings lists the settings that older versions do not know, and for which they would reject the whole file.
+// These are written after newerPrefix, which older versions treat as a comment.
 var laterSettings = []string{"order", "clock"}
 
 const laterMark = "#px "
 
-// laterLine matches the start of a line with such a setting.
+// newerLine matches the start of a line with one of newerSettings.
 var laterLine = regexp.MustCompile(`(?m)^` + laterMark + `(\w+\s*=)`)
 
-// withLater returns the text of a configuration file as this version reads it: without the laterMarks.
+// uncommentNewer removes newerPrefix from the settings in a configuration text.
 func withLater(text string) string { return laterLine.ReplaceAllString(text, "$1") }
 
-// sampleLine matches a setting in the sample, with what it says about it.
+// sampleLine matches a setting in the sample and its trailing comment.
 var sampleLine = regexp.MustCompile(`(?m)^(\w+) = .*?# (.*)$`)
 
 // Settings returns the settings that Set can change, in the order of the sample.
 func (c Config) Settings() (all []Setting) {
 	top, _, _ := strings.Cut(withLater(Sample), "\n[")
 	values := map[string]any{}
-	toml.Decode(top, &values)         //nolint:errcheck // the sample is right
-	toml.Decode(c.file.text, &values) //nolint:errcheck // LoadConfig has read it
+	toml.Decode(top, &values)         //nolint:errcheck // the sample is valid
+	toml.Decode(c.file.text, &values) //nolint:errcheck // already validated by LoadConfig
 	for _, line := range sampleLine.FindAllStringSubmatch(top, -1) {
 		if !slices.Contains(startOnly, line[1]) {
 			all = append(all, Setting{Name: line[1], Value: valueText(values[line[1]]), About: line[2]})
@@ -56,7 +56,7 @@ func (c Config) Settings() (all []Setting) {
 	return all
 }
 
-// valueText writes a value as a configuration file has it.
+// valueText formats a value in TOML syntax.
 func valueText(value any) string {
 	list, isList := value.([]any)
 	if !isList {
@@ -72,9 +72,9 @@ func valueText(value any) string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
-// Set changes a setting in the configuration file, and returns the configuration as it is then. typed is the value
-// without quotes or brackets; the words of a list have blanks between them. All else in the file stays as it is. A
-// value that is wrong changes nothing.
+// Set changes a setting in the configuration file and returns the new configuration. typed is the value without
+// quotes or brackets, with list items separated by spaces. The rest of the file is preserved. An invalid value
+// changes nothing.
 func (c Config) Set(name, typed string) (Config, error) {
 	path := cmp.Or(c.file.path, ConfigPath())
 	if real, err := filepath.EvalSymlinks(path); err == nil {
@@ -92,7 +92,7 @@ func (c Config) Set(name, typed string) (Config, error) {
 		return c, err
 	}
 	tmp := path + ".new"
-	defer os.Remove(tmp) //nolint:errcheck // it has become the file, or is not wanted
+	defer os.Remove(tmp) //nolint:errcheck // already renamed, or no longer needed
 	if err = os.WriteFile(tmp, []byte(changed), 0o600); err == nil {
 		err = os.Rename(tmp, path)
 	}
@@ -102,13 +102,13 @@ func (c Config) Set(name, typed string) (Config, error) {
 	return next, nil
 }
 
-// SetHere is Set without a file: the setting counts in the configuration that it returns.
+// SetHere is like Set, but only changes the returned configuration and writes no file.
 func (c Config) SetHere(name, typed string) (Config, error) {
 	next, _, err := c.change(c.file.path, c.file.text, name, typed)
 	return next, err
 }
 
-// change changes a setting in the text of a configuration file, and returns what that says then.
+// change changes a setting in a configuration text, and returns the new configuration and text.
 func (c Config) change(path, text, name, typed string) (next Config, changed string, err error) {
 	settings := c.Settings()
 	i := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == name })
@@ -132,18 +132,18 @@ func (c Config) change(path, text, name, typed string) (next Config, changed str
 	}
 	changed = withSetting(text, name, valueText(value))
 	if next, err = parseConfig(path, changed); err != nil {
-		at := configFile{path, withLater(changed)}.where(name) // the file has no such line
+		at := configFile{path, withLater(changed)}.where(name) // Strip the location: that line is not in the file.
 		return c, "", errors.New(strings.TrimPrefix(err.Error(), at+": "))
 	}
-	next.Profiled = c.Profiled // flags may have set those
+	next.Profiled = c.Profiled // Flags may have overridden these.
 	return next, changed, nil
 }
 
-// withSetting returns the text of a configuration file with another value for a setting, which stands above all tables.
+// withSetting returns the configuration text with a top-level setting replaced or added.
 func withSetting(text, name, value string) string {
 	lines := strings.SplitAfter(text, "\n")
 	set := regexp.MustCompile(`^((?:` + laterMark + `)?\s*` + name + `\s*=\s*)("[^"]*"|'[^']*'|\[[^\]]*\]|\w+)`)
-	at := 0 // after the last setting above the tables
+	at := 0 // insertion point, after the last top-level setting
 	for i, line := range lines {
 		if strings.HasPrefix(strings.TrimSpace(line), "[") {
 			break

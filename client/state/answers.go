@@ -8,19 +8,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// An answer is shown below the beginning of the message that it answers, as that is at present.
+// A reply is displayed below a quote of the current text of the original message.
 
-// maxAnswered is how many messages Conversation.Answered has.
+// maxAnswered limits the length of Conversation.Answered.
 const maxAnswered = 500
 
-// Text returns what a message says, without what it answers.
+// Text returns the message's text without the reply prefix.
 func (l Line) Text() string {
 	_, text, _ := l.Answer()
 	return text
 }
 
-// AnsweredBy returns the message that a line answers. Not loaded: only its author and its sequence
-// are known. It is not ok if the line answers none.
+// AnsweredBy returns the message that l replies to; ok is false if l is not a reply. If loaded is false, only the
+// original's author and sequence number are set.
 func (c *Conversation) AnsweredBy(l Line) (original Line, loaded, ok bool) {
 	to, _, ok := l.Answer()
 	if !ok {
@@ -36,23 +36,23 @@ func (c *Conversation) AnsweredBy(l Line) (original Line, loaded, ok bool) {
 	return original, false, true
 }
 
-// fetched returns the index in Answered of the message with a sequence, -1 if it was not asked for.
+// fetchedIndex returns the index of a message in Answered, or -1 if it has not been requested.
 func (c *Conversation) fetched(seq uint64) int {
 	return slices.IndexFunc(c.Answered, func(l Line) bool { return l.Seq == seq })
 }
 
-// LacksAnswered reports whether the message that a line answers is not loaded, and was not asked for.
+// LacksAnswered reports whether the message that l replies to is neither loaded nor requested.
 func (c *Conversation) LacksAnswered(l Line) (seq uint64, lacks bool) {
 	original, loaded, ok := c.AnsweredBy(l)
 	return original.Seq, ok && !loaded && c.fetched(original.Seq) < 0
 }
 
-// WithAnswered adds a message that another one answers. Before it has come, it has a sequence alone.
+// WithAnswered adds a message that another one replies to. While it is being fetched, rec has only a sequence number.
 func (s State) WithAnswered(room string, rec comms.Record) State {
 	return s.Update(room, func(r *Room) {
 		r.Answered = slices.Clone(r.Answered)
 		if i := r.fetched(rec.Seq); i >= 0 {
-			if asked := r.Answered[i]; asked.Fields.Change() != "" { // while it was on its way
+			if asked := r.Answered[i]; asked.Fields.Change() != "" { // It was edited or deleted during the fetch.
 				rec.Content, rec.Fields = asked.Content, asked.Fields
 			}
 			r.Answered[i].Record = rec
@@ -63,8 +63,7 @@ func (s State) WithAnswered(room string, rec comms.Record) State {
 	})
 }
 
-// runAnswer carries out /answer: it answers the message that is named, else the newest one that was
-// said to the user.
+// runAnswer implements /answer. It replies to the given message, or else to the newest one addressed to the user.
 func runAnswer(p Program, line Parsed) bool {
 	seq, text := cutNumber(line.Args)
 	original, refused := p.State().toAnswer(seq)
@@ -80,8 +79,8 @@ func runAnswer(p Program, line Parsed) bool {
 	return p.Post(answer)
 }
 
-// toAnswer returns the message that /answer means by a number, or without one by 0. Else refused says
-// why it cannot be told.
+// replyTarget returns the message that /answer refers to; seq is 0 if no number was given. On failure, refused is the
+// explanation for the user.
 func (s State) toAnswer(seq uint64) (original Line, refused string) {
 	r := s.Current()
 	if i := r.index(seq); seq > 0 && i >= 0 {
@@ -101,8 +100,8 @@ func (s State) toAnswer(seq uint64) (original Line, refused string) {
 	return original, refused
 }
 
-// lastToUser returns the newest message of the open room that mentions the user, or in a
-// conversation the other one's newest. It is empty if none is loaded.
+// lastToUser returns the active room's newest message that mentions the user or, in a direct conversation, is from
+// the other user. It returns the zero Line if none is loaded.
 func (s State) lastToUser() Line {
 	for _, l := range slices.Backward(s.Current().Lines) {
 		if !l.Mine && l.IsSaid() && !s.Personal.Ignores(l.User) && (IsConversation(s.Active) || s.Mentioned(l.Content)) {
@@ -112,7 +111,7 @@ func (s State) lastToUser() Line {
 	return Line{}
 }
 
-// pendingFields returns the fields that an own record will have once it is stored.
+// pendingFields returns the fields that a pending record will have once it is stored.
 func pendingFields(p client.Pending) comms.Fields {
 	if p.Answers == 0 {
 		return ""

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Apply takes one event of the session into the picture.
+// Apply returns the state updated with one session event.
 func (s State) Apply(e client.Event) State {
 	switch e := e.(type) {
 	case client.Joined:
@@ -50,14 +50,14 @@ func (s State) Apply(e client.Event) State {
 		})
 	case client.RoomLink:
 		return s.Update(e.Room, func(r *Room) {
-			// LinkSince stays while nobody serves the room, however many tries are reported.
+			// Repeated reconnection attempts do not reset LinkSince.
 			if e.State != client.LinkReconnecting || r.Link.State != e.State {
 				r.LinkSince = s.Now
 			}
 			r.Link = e
 		})
 	case client.RouterLink:
-		if e.Up != s.Router.Up || s.RouterAt.IsZero() { // it stays while no router answers, however many are tried
+		if e.Up != s.Router.Up || s.RouterAt.IsZero() { // Repeated failures do not reset RouterAt.
 			s.RouterAt = s.Now
 		}
 		s.Router = e
@@ -71,20 +71,20 @@ func (s State) Apply(e client.Event) State {
 	return s
 }
 
-// joined starts or renews the user's stay in a room, and counts what was missed.
+// applyJoined marks a room as joined and counts the missed messages as unread.
 func (s State) joined(e client.Joined) State {
 	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).Update(e.Room, func(r *Room) {
 		if e.Head.Seq < r.Last {
-			r.dropLost(e.Head.Seq, s.Now) // the cache has records that the store has lost
+			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
 		}
-		r.endAt(e.Head.Seq) // another client may have read what the store has lost
+		r.endAt(e.Head.Seq) // Another client may have read records that storage has lost.
 		if !r.Visited && r.Read == 0 {
-			r.beginAt(e.Head.Seq) // at a first visit all that was said before counts as read
+			r.beginAt(e.Head.Seq) // On the first visit, earlier messages count as read.
 		}
 		r.Membership = Membership{Joined: true, Visited: true}
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
-		if r.missesMuch(e.Head.Seq) { // which may have changed these
+		if r.missesMuch(e.Head.Seq) { // The missed records may have edited or deleted the loaded ones.
 			r.Lines, r.Answered, r.ForYou = nil, nil, nil
 			r.ToEnd()
 		}
@@ -97,10 +97,10 @@ func (s State) joined(e client.Joined) State {
 	})
 }
 
-// left ends the user's stay in a room. What no session has taken fails, or the next
-// login would join the room again to send it.
+// applyLeft marks a room as left. Messages not yet passed to a session fail, or the next login would rejoin the room
+// to send them.
 func (s State) left(e client.Left) State {
-	if r := s.Room(e.Room); r != nil && r.Joining { // the user has joined it again since; that join follows
+	if r := s.Room(e.Room); r != nil && r.Joining { // The user is already rejoining; a Joined event will follow.
 		return s.Update(e.Room, (*Room).Out)
 	}
 	why := "the room was left before it was sent"
@@ -110,13 +110,13 @@ func (s State) left(e client.Left) State {
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
 		r.Out()
 		r.Parted, r.Place = e.Err == nil, 0
-		r.beginAt(r.Read)                             // after another join, what is unread is counted anew
-		r.Lines, r.Answered, r.ForYou = nil, nil, nil // nothing tells this client what is deleted here from now on
+		r.beginAt(r.Read)                             // A later join counts unread messages again.
+		r.Lines, r.Answered, r.ForYou = nil, nil, nil // This client will not see further deletions.
 		r.ToEnd()
 	})
 }
 
-// record adds a record to its room. An own one does not wait any more.
+// applyMessage adds a record to its room, and removes it from Waiting if this session posted it.
 func (s State) record(e client.Message) State {
 	if e.User == s.User {
 		s = s.noteSent(e.Room, e.Record)
@@ -125,11 +125,11 @@ func (s State) record(e client.Message) State {
 		if e.Mine {
 			r.dropWaiting(e.ID)
 		}
-		if e.Kind == comms.KindTopic && e.Seq > r.Described { // an older one answers a repeat
+		if e.Kind == comms.KindTopic && e.Seq > r.Described { // An older one only acknowledges a resend.
 			r.Topic = Topic{e.Content, e.Seq}
 		}
 		if r.Has(e.Seq) {
-			return // a page of history was faster
+			return // Already loaded from a history page.
 		}
 		keep := maxOther
 		if r.Name == s.Active && !s.Shares {
@@ -152,7 +152,7 @@ func (s State) record(e client.Message) State {
 	})
 }
 
-// setOf is the set of some names.
+// setOf converts names to a set.
 func setOf(names []string) map[string]bool {
 	set := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -161,7 +161,7 @@ func setOf(names []string) map[string]bool {
 	return set
 }
 
-// count writes a number of things: "1 message", "2 messages".
+// plural formats a count with its noun: "1 message", "2 messages".
 func count(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// noteOwners notes the names that belong to somebody, as some records show.
+// recordAccounts records the authors that the records show to be registered.
 func (s State) noteOwners(records ...comms.Record) State {
 	for _, rec := range records {
 		if (rec.Own || rec.Taken) && !s.Owned[rec.User] {
@@ -17,7 +17,7 @@ func (s State) noteOwners(records ...comms.Record) State {
 	return s
 }
 
-// WithOwner notes that names are registered.
+// WithOwner records that the names are registered accounts.
 func (s State) WithOwner(names ...string) State {
 	if slices.ContainsFunc(names, func(name string) bool { return !s.Owned[name] }) {
 		owned := setOf(names)
@@ -32,12 +32,12 @@ func (s State) IsGuestIn(room, user string) bool {
 	return s.HasNames && !s.Owned[user] && !comms.IsPrivate(room)
 }
 
-// proven reports whether the author of a line has shown that the name is the author's own. For a
-// line that is not stored yet, that is the user.
+// authenticated reports whether the line's author was logged in to an account. For a line that is not stored yet, it
+// reports whether the user has an account.
 func (s State) proven(l Line) bool { return l.Own || l.Seq == 0 && s.Owned[l.User] }
 
-// Author is the name that a line is shown with. What a guest has said under somebody's name has a
-// question mark: ada?
+// Author returns the display name of a line's author. A guest who used a name that is now registered gets a question
+// mark: "ada?".
 func (s State) Author(l Line) string {
 	if s.Owned[l.User] && !s.proven(l) {
 		return l.User + "?"
@@ -45,6 +45,5 @@ func (s State) Author(l Line) string {
 	return l.User
 }
 
-// Guest reports whether a guest has written a line. Where names cannot belong to anybody, all are
-// guests, and nobody is shown as one.
+// Guest reports whether a line should be shown as a guest's. It is always false in a cluster without accounts.
 func (s State) Guest(l Line) bool { return s.HasNames && !s.proven(l) }

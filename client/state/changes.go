@@ -8,18 +8,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// An edit or a deletion is a record of its own, which says in words what was done. The message
-// that it is about changes where it stands.
+// An edit or deletion is a separate record that describes the change. The original message is updated in place.
 
-// IsSaid reports whether the line is a message of a person that is there, or the first part of one, and was
-// not deleted.
+// IsSaid reports whether the line is an undeleted chat message, or the first part of one.
 func (l Line) IsSaid() bool {
 	_, sets := l.Fields.Fact()
 	return l.Kind == comms.KindMessage && !sets && !l.isDeleted() && !goesOn(l.ID)
 }
 
-// Shown returns the i-th line as the screen has it. It is not ok if the screen leaves the line out: edits, deletions and
-// reactions are seen at the message itself.
+// Shown returns line i as it should be displayed; ok is false if it is hidden. Edits, deletions and reactions are
+// hidden, because they appear on the original message.
 func (c *Conversation) Shown(i int) (l Line, ok bool) {
 	switch l = c.Lines[i]; {
 	case l.Fields.ChangesMessages():
@@ -30,7 +28,7 @@ func (c *Conversation) Shown(i int) (l Line, ok bool) {
 	return l, true
 }
 
-// noteChange gives messages the text that a record says they have now.
+// applyEdit applies rec to the affected messages if it is an edit or deletion.
 func (r *Room) noteChange(rec comms.Record) {
 	fact, _ := rec.Fields.Fact()
 	seqs, _ := fact.Messages()
@@ -42,8 +40,8 @@ func (r *Room) noteChange(rec comms.Record) {
 	}
 }
 
-// withText returns a message with the text that somebody has given it. A deleted one stays deleted: a page
-// may have told that before an earlier edit comes.
+// withText returns the message with new text. A deleted message stays deleted, because a history page can report a
+// deletion before an earlier edit arrives.
 func withText(message comms.Record, text string) comms.Record {
 	if message.Fields.Change() == comms.ChangeDeleted {
 		return message
@@ -51,14 +49,12 @@ func withText(message comms.Record, text string) comms.Record {
 	return message.WithText(text)
 }
 
-// replace gives a message, if it is loaded, the text and the fields of rec. That may have been read earlier than the
-// message, and have fewer reactions.
+// replace updates a loaded message with the text and fields of rec. It keeps the loaded reactions if they are newer.
 func (r *Room) replace(rec comms.Record) {
 	r.change(rec.Seq, func(old comms.Record) comms.Record { return rec.WithReactionsOf(old) })
 }
 
-// change gives the message with a sequence, if it is loaded, the text and the fields that changed
-// returns for it.
+// updateMessage replaces the text and fields of a message, if it is loaded, with those returned by changed.
 func (r *Room) change(seq uint64, changed func(comms.Record) comms.Record) {
 	for _, lines := range []*[]Line{&r.Lines, &r.ForYou, &r.Answered} {
 		i := slices.IndexFunc(*lines, func(l Line) bool { return l.Seq == seq })
@@ -82,8 +78,7 @@ func (r *Room) change(seq uint64, changed func(comms.Record) comms.Record) {
 	}
 }
 
-// ChosenMessage returns the message of the open room that is chosen. It is not ok if there is none,
-// or it was deleted.
+// ChosenMessage returns the selected message of the active room; ok is false if there is none or it was deleted.
 func (s State) ChosenMessage() (l Line, ok bool) {
 	r := s.Current()
 	if i := r.index(s.Chosen); s.Chosen > 0 && i >= 0 {
@@ -93,12 +88,11 @@ func (s State) ChosenMessage() (l Line, ok bool) {
 	return l, false
 }
 
-// CanChange reports whether the line is a message that the user can edit and delete. What a guest
-// has said stays.
+// CanChange reports whether the user can edit and delete the line. Messages sent as a guest cannot be changed.
 func (l Line) CanChange() bool { return l.Mine && l.Own && l.IsSaid() }
 
-// cutNumber takes the number of a message, as in "#1234 text", off the arguments of a command. It
-// is 0 if there is none.
+// cutNumber splits a leading message number, as in "#1234 text", from a command's arguments. seq is 0 if there is
+// none.
 func cutNumber(args string) (seq uint64, text string) {
 	first, text, _ := strings.Cut(args, " ")
 	number, _ := strings.CutPrefix(first, "#")
@@ -108,8 +102,7 @@ func cutNumber(args string) (seq uint64, text string) {
 	return 0, args
 }
 
-// MissesAfter reports whether records after a sequence are still to be loaded: the newest message of
-// somebody may be among them.
+// MissesAfter reports whether any records after seq are not loaded yet.
 func (c *Conversation) MissesAfter(seq uint64) bool {
 	_, to, hole := c.Hole()
 	return hole && to > seq

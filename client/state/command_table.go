@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Purposes are what people want to do. The help has the keys and the commands for each of them together, in this
-// order.
+// Purposes are the headings under which the help groups keys and commands, in this order.
 const (
 	ForTalk    = "Say something"
 	ForPeople  = "Talk to some alone"
@@ -21,18 +20,18 @@ const (
 	ForYou     = "You and this program"
 )
 
-// CommandGroup has the commands for one purpose.
+// CommandGroup holds the commands for one purpose.
 type CommandGroup struct {
 	Purpose  string
 	Commands []Command
 }
 
-// CommandGroups has all slash commands, in the order of the help. Both clients, the help, the completion and the palette
-// know a command from here alone.
+// CommandGroups returns all slash commands in help order. It is the only definition of the commands for both front
+// ends, the help, completion and the palette.
 func CommandGroups() []CommandGroup {
 	return []CommandGroup{
 		{ForTalk, []Command{
-			{Name: "me", Args: "TEXT", Does: "say what you are doing"}, // no run: the line is a message, which clients draw in this form
+			{Name: "me", Args: "TEXT", Does: "say what you are doing"}, // No run: /me is sent as a message, which clients format specially.
 			{Name: "answer", Also: []string{"reply", "r"}, Args: "[#NUMBER] TEXT", Does: "answer who wrote to you", run: runAnswer},
 			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "change your last message", Needs: NeedsRoom, complete: ownText, run: runEdit},
 			{Name: "delete", Args: "[#NUMBER]", Does: "delete your last message", Needs: NeedsRoom, run: runEdit},
@@ -126,7 +125,7 @@ func CommandGroups() []CommandGroup {
 	}
 }
 
-// Commands are all slash commands, in the order of the help.
+// Commands returns all slash commands in help order.
 func Commands() (all []Command) {
 	for _, group := range CommandGroups() {
 		all = append(all, group.Commands...)
@@ -134,7 +133,7 @@ func Commands() (all []Command) {
 	return all
 }
 
-// always is the run of a command that cannot fail.
+// always adapts a command that cannot fail to Command.run.
 func always(run func(p Program, line Parsed)) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		run(p, line)
@@ -142,12 +141,12 @@ func always(run func(p Program, line Parsed)) func(Program, Parsed) bool {
 	}
 }
 
-// onScreen is the run of a command that NeedsScreen.
+// onScreen adapts a NeedsScreen command to Command.run.
 func onScreen(run func(s Screen, args string) bool) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool { return run(p.(Screen), line.Args) }
 }
 
-// runTopic carries out /topic: it sets the description, or shows it if there is no text.
+// runTopic implements /topic. It sets the topic, or shows it if no text is given.
 func runTopic(p Program, line Parsed) bool {
 	r := p.State().Current()
 	switch {
@@ -161,8 +160,7 @@ func runTopic(p Program, line Parsed) bool {
 	return true
 }
 
-// runNames carries out /names: it tells who is in a room. That is not known of a room that
-// the user is not in.
+// runNames implements /names, which lists the participants of a joined room.
 func runNames(p Program, line Parsed) bool {
 	open := p.State().Active
 	room := cmp.Or(line.Room, open)
@@ -186,7 +184,7 @@ func runNames(p Program, line Parsed) bool {
 	return true
 }
 
-// notBetweenTwo is the run of a command about the rights in a room: a conversation of two has none.
+// notInDirect wraps a moderation command to reject it in a direct conversation, which has no roles.
 func notBetweenTwo(run func(Program, Parsed) bool) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		if s := p.State(); IsConversation(s.Active) {
@@ -197,8 +195,7 @@ func notBetweenTwo(run func(Program, Parsed) bool) func(Program, Parsed) bool {
 	}
 }
 
-// runEdit carries out /edit and, without a text, /delete: it changes a message of the active room,
-// the user's newest if none is named.
+// runEdit implements /edit and /delete. They change the given message of the active room, or else the user's newest.
 func runEdit(p Program, line Parsed) bool {
 	seq, text := cutNumber(line.Args)
 	r := p.State().Current()
@@ -225,7 +222,7 @@ func runEdit(p Program, line Parsed) bool {
 	}
 	change := comms.ChangeOf(seq, newMessage("", text).Content)
 	err := comms.CheckFact(change)
-	if len(change.Value) > comms.MaxContent { // the message may have parts
+	if len(change.Value) > comms.MaxContent { // It may be a multipart message.
 		err = parts.Check(change.Value)
 	}
 	if err != nil {
@@ -236,10 +233,10 @@ func runEdit(p Program, line Parsed) bool {
 	return true
 }
 
-// NotIn refuses a command about a room that the user is not in.
+// NotIn returns the error text for a command about a room that the user has not joined.
 func (s State) NotIn(room string) string { return "you are not in " + s.Label(room) }
 
-// runClaim carries out /claim. The name is the one that the user has now.
+// runClaim implements /claim, which registers the user's current name.
 func runClaim(s Screen, name string) bool {
 	if name != "" && personNamed(name) != s.State().User {
 		s.Say("/claim makes the name yours that you have here, %s; /connect logs you in as %s", s.State().User, personNamed(name))
@@ -249,7 +246,7 @@ func runClaim(s Screen, name string) bool {
 	return true
 }
 
-// runNotify carries out /notify: it sets the level of the active room's notifications.
+// runNotify implements /notify, which sets the active room's notification level.
 func runNotify(s Screen, level string) bool {
 	switch level {
 	case NotifyAll, NotifyMentions, NotifyNone:
@@ -263,7 +260,7 @@ func runNotify(s Screen, level string) bool {
 	return true
 }
 
-// runHelp carries out /help. The name of a command means that one alone: not /unban for ban.
+// runHelp implements /help. A command name matches only that command, so "ban" does not find /unban.
 func runHelp(p Program, line Parsed) {
 	about := line.Args
 	if _, is := commandNamed(strings.TrimPrefix(about, "/")); is {
@@ -272,7 +269,7 @@ func runHelp(p Program, line Parsed) {
 	p.Help(about)
 }
 
-// runDiscard carries out /discard: it removes the failed records of the active room.
+// runDiscard implements /discard, which removes the active room's failed messages.
 func runDiscard(s Screen, _ string) bool {
 	var failed []Line
 	s.Change(func(st State) State {
@@ -285,13 +282,13 @@ func runDiscard(s Screen, _ string) bool {
 	return true
 }
 
-// runBare carries out /bare.
+// runBare implements /bare, which shows only the messages, for selecting text.
 func runBare(s Screen, _ string) bool {
 	s.Change(func(st State) State { st.Overlay = OverlayBare; return st })
 	return true
 }
 
-// runWhoAmI carries out /whoami.
+// runWhoAmI implements /whoami.
 func runWhoAmI(p Program, _ Parsed) {
 	s := p.State()
 	if !s.LoggedIn {

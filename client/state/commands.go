@@ -12,93 +12,93 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Command is a slash command. Commands has them all.
+// Command is a slash command. CommandGroups defines them all.
 type Command struct {
-	Name  string   // as it is typed, without the slash
-	Also  []string // other names
-	Args  string   // as the help shows them
-	Does  string   // as the help says it
-	Needs Need     // without it the command is refused
+	Name  string   // without the slash
+	Also  []string // aliases
+	Args  string   // argument synopsis for the help
+	Does  string   // description for the help
+	Needs Need     // precondition for running the command
 
-	// split takes the arguments apart; nil if none of them is a room.
+	// split separates the room argument from the text. It is nil if the command takes no room.
 	split func(args string) (room, text string)
-	// complete returns what the first argument may become, of which a word is typed; nil if
-	// it is completed as in a message.
+	// complete returns the completions of word as the first argument. If it is nil, the argument is completed like
+	// message text.
 	complete func(s State, word string) []string
-	// run carries the command out and reports whether that is done. If it is not, it has
-	// said why, and the line is kept to be changed.
+	// run executes the command and reports whether it succeeded. On failure it has shown the reason, and the input
+	// line is kept for correction.
 	run func(p Program, line Parsed) bool
 }
 
-// Need is what a command cannot do without.
+// Need is a precondition of a command.
 type Need int
 
-// Needs of a command.
+// Preconditions of commands.
 const (
 	NeedsNothing Need = iota
-	NeedsScreen       // a Program that is a Screen
-	NeedsSession      // a login; its connections may be broken for now
-	NeedsRouter       // a router that answers
-	NeedsRoom         // somebody who answers for the room: its shard or a router
+	NeedsScreen       // the Program must be a Screen
+	NeedsSession      // logged in, though possibly disconnected
+	NeedsRouter       // connected to a router
+	NeedsRoom         // connected to the room's shard or to a router
 )
 
-// Program is what a command is typed into: the screen, or the client of lines alone.
-// A method that returns a bool reports whether it is done, and has said why if not.
+// Program is the front end that runs commands: the full-screen client or the line-mode client. A method that returns
+// a bool reports success, and has shown the reason for a failure.
 type Program interface {
-	// State is the picture. Its Active room is the one that is spoken in.
+	// State returns the current state. Messages go to its Active room.
 	State() State
-	Has(need Need, room string) bool // now, for a command about a room
-	Say(format string, args ...any)  // a notice: what was done, or why not
-	Tell(text string)                // the answer to a question
+	Has(need Need, room string) bool // reports whether need is currently met for the room
+	Say(format string, args ...any)  // shows a brief confirmation or error
+	Tell(text string)                // shows a command's output
 	Post(record client.Pending) bool
-	Open(room string) bool            // joins it if need be
-	Write(record client.Pending) bool // opens a conversation of two, and posts the record there
-	Invite(user, room string)         // to a private room
+	Open(room string) bool            // joins the room if necessary
+	Write(record client.Pending) bool // opens a direct conversation and posts the record there
+	Invite(user, room string)         // invites the user to a private room
 	Leave(room string)
-	Create(room, description string) bool // and opens it
+	Create(room, description string) bool // creates and opens a room
 	List(prefix string)                   // shows the rooms whose names begin with prefix
-	// SetFact changes a fact about a room; with only, if the fact has that value now. What was
-	// done becomes a record of the room. Then it changes others.
+	// SetFact changes a room setting, and then the settings in then. If only is not empty, the change applies only if
+	// the user concerned currently has that sanction. Each change becomes a record of the room.
 	SetFact(room string, fact comms.Fact, only string, then ...comms.Fact)
-	Report(room string, seq uint64, why string)    // tells the owners of a message, alone
-	Clean(room, user string, lately time.Duration) // deletes what somebody has said lately
-	Where(room string)                             // tells which shard serves the room
-	GoTo(place string) bool                        // shows a message, by number, or the first of a day
-	// Search finds a text in the active room, or in all that the user is in; "" searches on for the one before.
+	Report(room string, seq uint64, why string)    // reports a message to the room's owners
+	Clean(room, user string, lately time.Duration) // deletes a user's recent messages
+	Where(room string)                             // shows which shard serves the room
+	GoTo(place string) bool                        // jumps to a message number or a date
+	// Search searches the active room, or all joined rooms. Empty text continues the previous search.
 	Search(text string, all bool) bool
-	Mentions()            // shows what mentions the user, in all rooms
-	Help(about string)    // tells of the keys and commands that are about something; "" is all
+	Mentions()            // shows the user's mentions in all rooms
+	Help(about string)    // shows the keys and commands for a topic; "" shows all
 	Set(args string) bool // changes a setting, or lists them
 	Quit()
 }
 
-// Screen is a Program that draws the picture.
+// Screen is the full-screen front end.
 type Screen interface {
 	Program
 	Change(func(State) State)
-	Copy(count string) bool     // copies so many messages, as typed; "" is one
-	Connect(server string) bool // asks for a name, and for a server or whether it is this one
-	Claim()                     // makes the user's name the user's own
-	Newcomer(args string) bool  // shows a code with which new people come in
-	Unclaim()                   // gives the user's name back
-	ForgetMe(args string) bool  // asks the operators to delete the user, or takes that back with "no"
-	Device(args string) bool    // shows a code with which another computer logs in under the name, lists the user's devices or removes one
-	Hook(room string) bool      // shows an address at which a tool posts into a room, under the user's name
-	Phone(args string) bool     // has the user's phone hear of mentions, or tells whether it does
-	Retry() bool                // posts what has failed in the active room
-	LeaveUnread(comms.Marks)    // marks rooms as read no further than that, with all clients of the user
+	Copy(count string) bool     // copies the last count messages; "" means one
+	Connect(server string) bool // prompts for a user name and server
+	Claim()                     // registers the user's name
+	Newcomer(args string) bool  // creates, lists or revokes invitation codes
+	Unclaim()                   // unregisters the user's name
+	ForgetMe(args string) bool  // requests deletion of the account; "no" withdraws the request
+	Device(args string) bool    // adds, lists or removes the account's devices
+	Hook(room string) bool      // creates a webhook that posts to the room as the user
+	Phone(args string) bool     // configures or shows push notifications
+	Retry() bool                // resends the active room's failed messages
+	LeaveUnread(comms.Marks)    // marks rooms as unread after the marks, on all the user's clients
 }
 
-// Parsed is what a line of input means: either text to send, or a command.
+// Parsed is a parsed input line: either text to send or a command.
 type Parsed struct {
-	Command string // the command's Name; empty: Text is to be sent
-	Args    string // all that follows the command
-	Room    string // the room, or the start of one's name, in the arguments; empty: none
-	Text    string // what follows the room, or the line's text
+	Command string // the command's Name; empty if Text is a message to send
+	Args    string // everything after the command
+	Room    string // room name or prefix in the arguments, if any
+	Text    string // the text after the room, or the message text
 }
 
-// Run carries out a line that was typed, and reports whether that is done. If it is
-// not, the program has said why, and the line may be kept to be changed.
+// Run executes an input line and reports whether it succeeded. On failure the reason has been shown, and the caller
+// may keep the line for correction.
 func Run(p Program, typed string) bool {
 	line, err := Parse(typed)
 	if err != nil {
@@ -110,7 +110,7 @@ func Run(p Program, typed string) bool {
 		return p.Post(newMessage(open, line.Text))
 	}
 	command, _ := commandNamed(line.Command)
-	if command.complete != nil { // it takes a room that there is
+	if command.complete != nil { // The command takes an existing room, so resolve short titles.
 		line.Room = p.State().roomTitled(line.Room)
 	}
 	if !p.Has(command.Needs, cmp.Or(line.Room, open)) {
@@ -124,8 +124,8 @@ func Run(p Program, typed string) bool {
 	return command.run(p, line)
 }
 
-// newMessage is a message to be posted, in which :names: become emoji. Several lines, tabs and long texts are
-// pasted more often than typed: they stay as they are.
+// newMessage returns a message to post, with :name: codes replaced by emoji. Text that is long or has newlines or
+// tabs was probably pasted, and is left unchanged.
 func newMessage(room, text string) client.Pending {
 	if !strings.ContainsAny(text, "\n\t") && len(text) <= comms.MaxContent {
 		text = Emoji(text)
@@ -185,7 +185,7 @@ func EscapePaste(text string) string {
 	return "/" + text
 }
 
-// commandNamed finds a command by any of its names.
+// commandNamed finds a command by name or alias.
 func commandNamed(word string) (command Command, ok bool) {
 	for _, c := range Commands() {
 		if c.Name == word || slices.Contains(c.Also, word) {
@@ -195,7 +195,7 @@ func commandNamed(word string) (command Command, ok bool) {
 	return Command{}, false
 }
 
-// insteadOf says what does here what a command of IRC clients does there, "" if the word is none.
+// ircHint explains the px equivalent of an IRC command. It returns "" for other words.
 func insteadOf(word string) string {
 	switch word {
 	case "nick":
@@ -222,22 +222,20 @@ func insteadOf(word string) string {
 	return ""
 }
 
-// RoomName is a room as people name it: with or without the '#' that it is shown with.
+// RoomName strips the optional '#' from a typed room name.
 func RoomName(typed string) string { return strings.TrimPrefix(typed, "#") }
 
-// roomOnly splits the arguments of a command that takes a room and nothing else. All rooms have
-// small letters.
+// roomOnly is the Command.split for a command that takes only a room. Room names are lowercase.
 func roomOnly(args string) (room, text string) { return RoomName(strings.ToLower(args)), "" }
 
-// roomAndText splits the arguments of a command that takes a room, then a text.
+// roomAndText is the Command.split for a command that takes a room and then text.
 func roomAndText(args string) (room, text string) {
 	room, text, _ = strings.Cut(args, " ")
 	return RoomName(room), strings.TrimSpace(text)
 }
 
-// markedRoomAndText is roomAndText for a room that must have its '#': without, the
-// first word may be a person, to whom other programs would write in private. Blanks
-// before the text may belong to it.
+// hashRoomAndText is like roomAndText, but requires the '#', because otherwise the first word is a user name. It
+// preserves leading spaces in the text.
 func markedRoomAndText(args string) (room, text string) {
 	if room, text, _ = strings.Cut(args, " "); strings.HasPrefix(room, "#") {
 		return RoomName(strings.ToLower(room)), text

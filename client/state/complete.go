@@ -11,20 +11,19 @@ import (
 	"github.com/kyokomi/emoji/v2"
 )
 
-// recentLines is how many lines back a speaker counts as recent for the completion.
+// recentLines is how many lines are searched for recent authors when completing a name.
 const recentLines = 200
 
-// completion is a word being completed. Each further Tab takes another candidate.
+// completion is the state of a tab completion. Each further Tab selects the next candidate.
 type completion struct {
-	from       int      // byte of the text where the word begins
-	candidates []string // what the word may become, the best first
-	chosen     int      // index of the candidate that is in the text
+	from       int      // byte offset of the word
+	candidates []string // best first
+	chosen     int      // index of the candidate currently in the text
 }
 
-// Complete completes the word before the cursor: a command after '/', a room after '#', an
-// emoji after ':', else the name of a participant. Called again, it takes the next
-// candidate, or with by -1 the one before. The first call takes the first, or with by -1
-// the last.
+// Complete completes the word before the cursor: a command after '/', a room after '#', an emoji after ':', and
+// otherwise a user name. Repeated calls cycle through the candidates, forward if by is 1 and backward from the last
+// if it is -1.
 func (s State) Complete(in Input, by int) Input {
 	if len(in.completion.candidates) > 0 {
 		return in.writeCandidate(in.completion, by)
@@ -39,7 +38,7 @@ func (s State) Complete(in Input, by int) Input {
 	return in.writeCandidate(c, min(by, 0))
 }
 
-// wordStart returns where the last word of a text begins: after a blank, or what may open a word.
+// wordStart returns the offset of the last word in text, which follows whitespace or opening punctuation.
 func wordStart(text string) int {
 	word := text[strings.LastIndexAny(text, " \n")+1:]
 	if i := strings.LastIndexFunc(word, func(r rune) bool { return strings.ContainsRune("([{<\"“„«,;=|*", r) }); i >= 0 {
@@ -49,8 +48,7 @@ func wordStart(text string) int {
 	return len(text) - len(strings.TrimLeft(word, "'‘`_~"))
 }
 
-// writeCandidate completes the word with the candidate that stands by places after the
-// chosen one.
+// writeCandidate moves the selection by the given offset and inserts that candidate.
 func (in Input) writeCandidate(c completion, by int) Input {
 	n := len(c.candidates)
 	c.chosen = ((c.chosen+by)%n + n) % n
@@ -60,11 +58,10 @@ func (in Input) writeCandidate(c completion, by int) Input {
 	return out
 }
 
-// candidates returns what a word may become that stands after the text before. The word
-// is in small letters, as all names are.
+// candidates returns the completions of word, given the text before it. word must be lowercase, as all names are.
 func (s State) candidates(word, before string) []string {
 	if slash, ok := strings.CutPrefix(strings.TrimSpace(before), "/"); ok {
-		if command, ok := commandNamed(slash); ok && command.complete != nil { // the word is its first argument
+		if command, ok := commandNamed(slash); ok && command.complete != nil { // word is the command's first argument.
 			return command.complete(s, word)
 		}
 	}
@@ -83,7 +80,7 @@ func (s State) candidates(word, before string) []string {
 	}
 }
 
-// commandsNamed returns the commands that begin with a word, which has its slash.
+// completeCommand returns the commands that start with word, which includes the slash.
 func commandsNamed(word string) (list []string) {
 	for _, c := range Commands() {
 		if strings.HasPrefix("/"+c.Name, word) {
@@ -93,9 +90,8 @@ func commandsNamed(word string) (list []string) {
 	return list
 }
 
-// roomsNamed returns the rooms that begin with a word, with a '#' if the word has one, and
-// with end after each. They are named as people see them, but a conversation of two has its whole name,
-// which never follows a '#'.
+// completeRoom returns the titles of the rooms that start with word, each followed by end. They have a '#' if word
+// does. A direct conversation is returned under its full name and never has a '#'.
 func (s State) roomsNamed(rooms []*Room, word, end string) (list []string) {
 	sign := word[:len(word)-len(RoomName(word))]
 	for _, r := range rooms {
@@ -110,25 +106,25 @@ func (s State) roomsNamed(rooms []*Room, word, end string) (list []string) {
 	return list
 }
 
-// anyRoom completes the argument of a command that takes any room.
+// completeAnyRoom completes the name of any known room.
 func anyRoom(s State, word string) []string { return s.roomsNamed(s.Rooms, word, "") }
 
-// joinedRoom completes the argument of a command that takes a room of the user's.
+// completeJoinedRoom completes the name of one of the user's rooms.
 func joinedRoom(s State, word string) []string { return s.roomsNamed(s.taken(), word, "") }
 
-// markedRoom is joinedRoom for a command that takes the room with its '#', and then a text.
+// completeHashRoom is like completeJoinedRoom, but adds a leading '#' and a trailing space.
 func markedRoom(s State, word string) []string {
 	return s.roomsNamed(s.taken(), "#"+RoomName(word), " ")
 }
 
-// notifyLevel completes the argument of /notify.
+// completeNotifyLevel completes the argument of /notify.
 func notifyLevel(_ State, word string) []string {
 	levels := []string{NotifyAll, NotifyMentions, NotifyNone}
 	return slices.DeleteFunc(levels, func(level string) bool { return !strings.HasPrefix(level, word) })
 }
 
-// presentTopic completes the argument of /topic: with the present description, to be changed,
-// if nothing is typed yet, else as in a message.
+// completeTopic completes an empty argument of /topic to the current topic, for editing. Other words are completed
+// like message text.
 func presentTopic(s State, word string) []string {
 	if about := s.Current().Description; word == "" && about != "" {
 		return []string{about}
@@ -139,9 +135,8 @@ func presentTopic(s State, word string) []string {
 	return s.candidates(word, " ")
 }
 
-// ownText completes the argument of /edit: with the text of the user's last message, to be
-// changed, if nothing is typed yet, else as in a message. The number goes with the text, since another
-// client may send a newer message before this line is sent.
+// completeEdit completes an empty argument of /edit to the user's last message, for editing. It includes the message
+// number, because another client may send a newer message meanwhile. Other words are completed like message text.
 func ownText(s State, word string) []string {
 	if own, ok := s.Current().ownMessage(); word == "" && ok {
 		return []string{fmt.Sprintf("#%d %s", own.Seq, s.Current().Whole(own).Text())}
@@ -152,8 +147,7 @@ func ownText(s State, word string) []string {
 	return s.candidates(word, " ")
 }
 
-// emojiNamed returns the emoji whose :names: begin with a word, those with the shortest names
-// first, and each once.
+// completeEmoji returns the distinct emoji whose :name: starts with word, shortest name first.
 func emojiNamed(word string) (list []string) {
 	codes := emoji.CodeMap()
 	var names []string
@@ -171,9 +165,9 @@ func emojiNamed(word string) (list []string) {
 	return list
 }
 
-// peopleNamed returns the people of the active room whose names begin with a word: recent
-// speakers first, the last one at the top, also who has left, then the others by name. As the first
-// word of a message a name gets a colon.
+// completeUser returns the active room's users whose names start with word. Recent authors come first, newest at the
+// top and including those who have left, followed by the other participants in alphabetical order. A name at the
+// start of a message gets a colon.
 func (s State) peopleNamed(word string, first bool) (list []string) {
 	r := s.Current()
 	name, mention := strings.CutPrefix(word, "@")
@@ -202,18 +196,18 @@ func (s State) peopleNamed(word string, first bool) (list []string) {
 	return list
 }
 
-// emojiName matches what may be the name of an emoji.
+// emojiName matches a possible :name: code.
 var emojiName = regexp.MustCompile(`:[^:\s("']+:`)
 
-// Emoji replaces :names: by their symbols where they stand as words and outside of code:
-// a[1:x:2] and 12:30:45 stay as they are.
+// Emoji replaces :name: codes with emoji where they are separate words outside code. Text such as a[1:x:2] and
+// 12:30:45 is unchanged.
 func Emoji(text string) string {
 	if strings.Contains(text, "```") {
 		return text
 	}
 	codes := emoji.CodeMap()
 	var b strings.Builder
-	done := 0 // where the last replaced name ended; another may follow at once
+	done := 0 // end of the last replaced code; another may follow directly
 	for _, m := range emojiName.FindAllStringIndex(text, -1) {
 		from, to := m[0], m[1]
 		symbol, ok := codes[text[from:to]]

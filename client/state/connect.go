@@ -7,40 +7,39 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Fields of the connect page, as Connect.Field has them.
+// Values of Connect.Field.
 const (
 	FieldName = iota
 	FieldServer
 )
 
-// Connect is the connect page.
+// Connect is the state of the login form.
 type Connect struct {
-	Name   Input // field for the user's name, and for a device code after it or in its place: see Who
-	Router Input // field for the addresses of routers, which the page calls servers
+	Name   Input // user name, device code, or both; see Who
+	Router Input // router addresses, which the form calls servers
 
-	Field int    // the one being edited
-	Error string // why the last login failed; empty: it did not
-	Taken string // the last name that was refused since it belongs to somebody; empty: none was
-	Known string // address of the cluster that the present one says to be, and where the name is the user's own. The page asks whether it is; empty: it does not ask
-	Busy  bool   // a login is under way
+	Field int    // the focused field
+	Error string // why the last login failed, if it did
+	Taken string // the last name rejected as already registered, if any
+	Known string // known address of the cluster that this server claims to be, where the user has an account; if set, the form asks for confirmation
+	Busy  bool   // a login is in progress
 }
 
-// Input returns the field that is being edited.
+// Input returns the focused field.
 func (c *Connect) Input() *Input { return [...]*Input{&c.Name, &c.Router}[c.Field] }
 
-// GoTo puts the cursor into a field. What it has was there before, or was refused: the user may type
-// another text at once.
+// GoTo focuses a field and selects its text, so that typing replaces the previous or rejected value.
 func (c *Connect) GoTo(field int) {
 	*c.Input() = c.Input().End()
 	c.Field = field
 	*c.Input() = c.Input().Mark()
 }
 
-// Who returns the name that the user has typed, "" for a guest, and the device code if there is one: in
-// "ada k7m2-9qxe-hz3t", or alone once ada was refused. A code that became a name could be read by
-// everybody, so Who takes none for a name.
+// Who parses the name field into a user name ("" for a guest) and an optional device code. It accepts "ada
+// k7m2-9qxe-hz3t", or the code alone after "ada" was rejected. A code is never accepted as a name, because names are
+// public.
 func (c *Connect) Who() (name, code string, err error) {
-	text := strings.ToLower(strings.TrimSpace(c.Name.String())) // names have small letters
+	text := strings.ToLower(strings.TrimSpace(c.Name.String())) // Names are lowercase.
 	if after := readCode(strings.TrimPrefix(text, c.Taken)); c.Taken != "" && after != "" {
 		return c.Taken, after, nil
 	}
@@ -59,8 +58,8 @@ func (c *Connect) Who() (name, code string, err error) {
 	return name, code, nil
 }
 
-// readCode returns the device code that a text is, with hyphens or blanks between its groups; "" if it is none.
-// Without them it may be a name.
+// parseDeviceCode returns text as a device code, or "" if it is not one. The groups must be separated by hyphens or
+// spaces, because the text could otherwise be a name.
 func readCode(text string) string {
 	if code := strings.Join(strings.Fields(text), "-"); comms.IsDeviceCode(code) {
 		return code

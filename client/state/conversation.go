@@ -8,52 +8,50 @@ import (
 	"positivity-exchange/comms"
 )
 
-// The active room keeps maxLines lines while its end is shown, another room maxOther.
-// Older ones are loaded again when they are needed. A room that is scrolled up keeps
-// scrolledFactor times as many, so that what is being read stays.
+// The active room keeps maxLines lines in memory, and other rooms keep maxOther. Older lines are reloaded on demand.
+// A room that is scrolled up keeps scrolledFactor times as many, so that the lines being read are not dropped.
 const (
 	maxLines       = 5000
 	maxOther       = 500
 	scrolledFactor = 10
 )
 
-// LargeHole is from how many missing records on a hole is not loaded as a whole: the
-// user has jumped far back. It is loaded where it is on the screen.
+// LargeHole is the size from which a gap in the loaded records is not filled completely, as after a jump far back.
+// Only its visible part is loaded.
 const LargeHole = 1000
 
-// missesMuch reports whether a room has got so many records, up to a sequence, that they are not loaded as a
-// whole.
+// isFarBehind reports whether catching up to head would leave a gap of LargeHole or more.
 func (c *Conversation) missesMuch(head uint64) bool { return c.Last+LargeHole <= head }
 
-// Conversation is what this client has of a room's records, with its own lines between.
+// Conversation holds a room's loaded records, interleaved with local lines.
 type Conversation struct {
-	Lines []Line     // in the order of compareLines
-	First uint64     // sequence of the oldest record that the room still has; 0: none was removed
-	Last  uint64     // newest sequence known to exist
-	Own   uint64     // sequence of the user's newest message, as far as it was loaded
-	hole  comms.Span // the newest range of records that is missing: see Hole; zero: there is none
+	Lines []Line     // sorted by compareLines
+	First uint64     // sequence number of the room's oldest remaining record; 0 if none has expired
+	Last  uint64     // newest sequence number known to exist
+	Own   uint64     // sequence number of the user's newest loaded message
+	hole  comms.Span // cached result of Hole; zero if there is no gap
 
-	Answered []Line // messages not in Lines that were asked for, since others answer them. One without an ID has not come
+	Answered []Line // messages outside Lines, fetched because replies quote them; the ID is empty until one arrives
 
-	Loading      bool      // a page is being loaded that the user has scrolled to
+	Loading      bool      // a page is being loaded because the user scrolled to it
 	LoadingSince time.Time // when that load began
-	LoadFailed   bool      // the last such page did not come
+	LoadFailed   bool      // the last such load failed
 }
 
-// noteOwn notes a line if it is the user's newest message.
+// trackOwn updates Own if l is the user's newest message.
 func (c *Conversation) noteOwn(l Line) {
 	if l.Mine && l.IsSaid() {
 		c.Own = max(c.Own, l.Seq)
 	}
 }
 
-// find returns the index of the first line at or after a sequence.
+// find returns the index of the first line at or after seq.
 func (c *Conversation) find(seq uint64) int {
 	i, _ := slices.BinarySearchFunc(c.Lines, seq, func(l Line, seq uint64) int { return cmp.Compare(l.Position(), seq) })
 	return i
 }
 
-// index returns the index of the record with a sequence, -1 if it is not loaded.
+// index returns the index of record seq, or -1 if it is not loaded.
 func (c *Conversation) index(seq uint64) int {
 	if i := c.find(seq); i < len(c.Lines) && c.Lines[i].Seq == seq {
 		return i
@@ -61,10 +59,10 @@ func (c *Conversation) index(seq uint64) int {
 	return -1
 }
 
-// Has reports whether the record with a sequence is loaded.
+// Has reports whether record seq is loaded.
 func (c *Conversation) Has(seq uint64) bool { return c.index(seq) >= 0 }
 
-// Oldest returns the lowest sequence that is loaded, 0 if there is none.
+// Oldest returns the lowest loaded sequence number, or 0 if there is none.
 func (c *Conversation) Oldest() uint64 {
 	for _, l := range c.Lines {
 		if l.Seq != 0 {
@@ -74,21 +72,20 @@ func (c *Conversation) Oldest() uint64 {
 	return 0
 }
 
-// HasOldest reports whether the oldest record of the room is loaded, or none at all.
+// HasOldest reports whether the room's oldest record is loaded, or no record is.
 func (c *Conversation) HasOldest() bool { return c.Oldest() <= max(c.First, 1) }
 
-// Hole returns the newest range of records that is missing between loaded ones, or
-// between them and Last.
+// Hole returns the newest gap between loaded records, or between them and Last.
 func (c *Conversation) Hole() (from, to uint64, ok bool) {
 	return c.hole[0], c.hole[1], c.hole != comms.Span{}
 }
 
-// updateHole updates what Hole returns after a change. Each drawing asks for it several times, and there
-// may be thousands of lines: they are looked through only if more has changed than that the next record
-// was added. before is the conversation before the change.
+// updateHole recomputes the cached result of Hole, given the conversation before a change. Every redraw calls Hole
+// several times and there may be thousands of lines, so the scan is skipped if nothing changed or only the next
+// record was appended.
 func (c *Conversation) updateHole(before *Conversation) {
 	n := len(before.Lines)
-	if n > 0 && len(c.Lines) >= n && &c.Lines[0] == &before.Lines[0] { // whatever replaces a line copies all of them
+	if n > 0 && len(c.Lines) >= n && &c.Lines[0] == &before.Lines[0] { // Replacing any line copies the slice.
 		isSame := len(c.Lines) == n && c.Last == before.Last
 		hasNext := len(c.Lines) == n+1 && c.Last == before.Last+1 && c.Lines[n].Seq == c.Last
 		if isSame || hasNext {
@@ -98,7 +95,7 @@ func (c *Conversation) updateHole(before *Conversation) {
 	c.hole = c.findHole()
 }
 
-// findHole looks through the lines for what Hole returns.
+// findHole scans the lines for the newest gap.
 func (c *Conversation) findHole() comms.Span {
 	above := c.Last + 1
 	for i := len(c.Lines) - 1; i >= 0; i-- {
@@ -114,8 +111,8 @@ func (c *Conversation) findHole() comms.Span {
 	return comms.Span{}
 }
 
-// Gap returns the range of records that is missing between the i-th line and the one
-// before it. Records before the first line are no gap.
+// Gap returns the range of records missing between lines i-1 and i. Records before the first line do not count as a
+// gap.
 func (c *Conversation) Gap(i int) (from, to uint64, ok bool) {
 	if i < 1 || i >= len(c.Lines) || c.Lines[i-1].Position() == 0 {
 		return 0, 0, false
@@ -127,8 +124,7 @@ func (c *Conversation) Gap(i int) (from, to uint64, ok bool) {
 	return from, to, from <= to
 }
 
-// Stretch returns the first and the last of the lines around the i-th between which
-// there is no gap.
+// Stretch returns the first and last index of the gapless run of lines around line i.
 func (c *Conversation) Stretch(i int) (first, last int) {
 	gap := func(i int) bool { _, _, gap := c.Gap(i); return gap }
 	for first = max(i, 0); first > 0 && !gap(first); first-- {
@@ -138,8 +134,7 @@ func (c *Conversation) Stretch(i int) (first, last int) {
 	return first, last
 }
 
-// Records returns the newest loaded records, at most n, up to the first hole. The cache
-// keeps them.
+// Records returns up to n of the newest loaded records, back to the newest gap, for the cache.
 func (c *Conversation) Records(n int) []comms.Record {
 	var records []comms.Record
 	_, hole, _ := c.Hole()
@@ -152,8 +147,8 @@ func (c *Conversation) Records(n int) []comms.Record {
 	return records
 }
 
-// add inserts a line and drops the oldest ones if there are more than keep. The line is
-// the newest, unless a server sends out of order.
+// add inserts a line, and drops the oldest lines once there are well over keep. The line is the newest unless a
+// server sends out of order.
 func (r *Room) add(l Line, keep int) {
 	at := len(r.Lines)
 	for at > 0 && compareLines(r.Lines[at-1], l) > 0 {
@@ -166,26 +161,24 @@ func (r *Room) add(l Line, keep int) {
 	}
 	r.Last = max(r.Last, l.Seq)
 	if !r.AtEnd() {
-		r.Scroll = min(r.Scroll+1, len(r.Lines)-1) // the lines on the screen stay there
+		r.Scroll = min(r.Scroll+1, len(r.Lines)-1) // Keep the visible lines in place.
 		keep *= scrolledFactor
 	}
 	if most := keep + keep/10; len(r.Lines) > most {
-		kept := make([]Line, 0, most+1) // new memory, so that the old is freed; there is room for all lines up to the next time
+		kept := make([]Line, 0, most+1) // Copy to free the old array, with enough capacity to last until the next trim.
 		r.Lines = append(kept, r.Lines[len(r.Lines)-keep:]...)
 		r.Scroll = min(r.Scroll, keep-1)
 	}
 }
 
-// ScrollTo shows the line of a sequence, or the next one, with below lines under it, or
-// as many as there are before a gap.
+// ScrollTo scrolls to record seq, or the next one, with up to below lines under it. It does not scroll past a gap.
 func (r *Room) ScrollTo(seq uint64, below int) {
 	i := min(r.find(seq), len(r.Lines)-1)
 	_, last := r.Stretch(i)
 	r.Scroll, r.Under = len(r.Lines)-1-min(i+below, last), 0
 }
 
-// Below counts the messages below the screen, loaded or not, but for those that the user does not get to
-// see.
+// Below counts the messages below the screen, loaded or not, excluding hidden ones.
 func (r *Room) Below(p Personal) int {
 	if r.AtEnd() || len(r.Lines) == 0 {
 		return 0
@@ -199,7 +192,7 @@ func (r *Room) Below(p Personal) int {
 		}
 	}
 	if r.Under > 0 && r.Scroll > 0 {
-		n++ // the lowest message shown, of which a part is hidden
+		n++ // The lowest visible message is partly hidden.
 	}
 	return n
 }

@@ -1,11 +1,12 @@
 package state
 
-// manyRooms is how many rooms the user can be in before a new conversation takes the place of an old one. A
-// session can be in 1,000.
+// softRoomLimit is the number of joined rooms from which a new direct conversation replaces an old one. A session's
+// hard limit is 1,000.
 const manyRooms = 950
 
-// MakesSpace returns the conversation that the user leaves for a new one, "" if there is space for both: the one
-// in which nothing was said for longest, and nothing is unread or waits. It comes back with the next message.
+// MakesSpace returns the direct conversation to leave before joining a new one, or "" if there is no need or no
+// candidate. It picks the least recently active one with no unread, unsent or draft messages. That conversation
+// reopens with its next message.
 func (s State) MakesSpace() (room string) {
 	rooms, since := 0, int64(0)
 	for _, r := range s.Rooms {

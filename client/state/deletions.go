@@ -6,18 +6,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Deleted messages in a row are one notice, which says who has deleted them: there may be hundreds.
+// Consecutive deleted messages, of which there may be hundreds, are collapsed into one notice that names who deleted
+// them.
 
-// isDeleted reports whether the line is a message that was deleted.
 func (l Line) isDeleted() bool { return l.Fields.Change() == comms.ChangeDeleted }
 
-// saysNothing reports whether the i-th line is a deleted message, or one of the records that are not shown.
+// isBlank reports whether line i is a deleted message, an edit, a deletion or a reaction.
 func (c *Conversation) saysNothing(i int) bool {
 	return c.Lines[i].Fields.ChangesMessages() || c.Lines[i].isDeleted()
 }
 
-// deletedFrom returns the notice for all deleted messages in a row, of which the i-th line is one. It is not ok
-// if that is not the first of them. A message that its author has deleted stays a line of the author if it is alone.
+// deletionNotice returns the notice for the run of deleted messages that starts at line i; ok is false if i is not
+// the first of its run. A single message that its own author deleted remains that author's line.
 func (c *Conversation) deletedFrom(i int) (l Line, ok bool) {
 	l = c.Lines[i]
 	for above := i - 1; above >= 0 && c.saysNothing(above); above-- {
@@ -56,7 +56,7 @@ func (c *Conversation) deletedFrom(i int) (l Line, ok bool) {
 	return l, true
 }
 
-// noteDeletions notes who has deleted messages, as some lines tell.
+// applyDeletedBy sets Line.DeletedBy from the deletion records among lines.
 func (r *Room) noteDeletions(lines []Line) {
 	copied := false
 	for _, l := range lines {

@@ -1,19 +1,20 @@
-// Package state is the terminal client's whole picture: rooms, lines, drafts, what is
-// unread, what waits to be sent. It is changed by pure functions, which take the
-// picture and return a changed copy. The package draws nothing, dials nothing, touches
-// no disk and has no clock: client/tui does all that, and sets State.Now.
+// Package state is the terminal client's model: rooms, messages, drafts, unread
+// counts and unsent messages. It also has the slash commands and the line editor.
+// Its functions are pure: they take a State and return a modified copy. The
+// package does no drawing, networking or file access, and has no clock;
+// client/tui does all that, and sets State.Now. Read state.go first, then apply.go.
 //
-// A message walked through. The user types "hello" and presses Enter. client/tui calls
-// Run with the line; it is no command, so Run calls the program's Post. The program
-// gives the message to its session and calls State.Posted, which adds a Line with the
-// mark Queued to the room's Waiting. Later the session brings the event client.Message
-// with the same id. State.Apply takes the line out of Waiting and adds the record, now
-// Stored, to the room's Lines. If the program ends before, State.Save has the message in
-// Saved.Outbox, and State.Restore puts it back at the next start.
+// When the user types "hello" and presses Enter, client/tui calls Run with the
+// line. It is not a command, so Run calls Program.Post. The front end passes the
+// message to its session and calls State.Posted, which adds a Line marked Queued
+// to Room.Waiting. Later the session emits a client.Message with the same ID, and
+// State.Apply moves the line to the room's Lines, marked Stored. If the client
+// exits before that, State.Save puts the message into Saved.Outbox, and
+// State.Restore brings it back at the next start.
 //
-// The package starts no goroutine. A State is a value and may be read anywhere, but only
-// one goroutine may change it: see State.
+// The package starts no goroutines. A State is a value that may be read anywhere,
+// but only one goroutine may derive new states from it; see State.
 //
-// To add a command, add an entry to Commands. To add a kind of record, say in CheckText what
-// its text may be, and in Line.Words how it reads.
+// To add a command, add an entry to CommandGroups. To add a record kind, validate
+// its text in CheckText and format it in Line.Words.
 package state

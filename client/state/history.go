@@ -8,19 +8,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// WithHistory merges a page of records into a room, wherever they belong.
+// WithHistory merges a page of records into a room, at any position.
 func (s State) WithHistory(room string, page comms.HistoryPage) State {
 	return s.noteOwners(page.Records...).forgetInputs(room, page.Records...).Update(room, func(r *Room) {
 		r.beginWith(page.First)
 		r.dropDiverged(page, s)
 		var added []Line
-		below := 0 // how many of the added lines stand below the screen
+		below := 0 // number of added lines below the screen
 		bottom := uint64(1 << 63)
 		if !r.AtEnd() && r.Scroll < len(r.Lines) {
 			bottom = r.Lines[len(r.Lines)-1-r.Scroll].Position()
 		}
 		for _, rec := range page.Records {
-			for seq := rec.Seq - rec.Skipped; seq < rec.Seq; seq++ { // reactions
+			for seq := rec.Seq - rec.Skipped; seq < rec.Seq; seq++ { // Skipped records are reactions.
 				r.isNoNews(seq)
 			}
 			if r.Has(rec.Seq) {
@@ -31,9 +31,9 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				below++
 			}
 			if r.Joined && rec.Seq > r.Last {
-				r.countNew(rec, s) // now: its event, which is still to come, finds the record here
+				r.countNew(rec, s) // Count it now: its event will find the record already loaded.
 			}
-			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // an old message shows its mark at once
+			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate it, so that its mark is shown immediately.
 			r.discount(l, s.Personal)
 			r.noteOwn(l)
 			added = append(added, l)
@@ -49,7 +49,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.noteChange(l.Record)
 			}
 		}
-		later := r.Lines[r.find(page.Head+1):] // the page may have been read before these changes, and come after them
+		later := r.Lines[r.find(page.Head+1):] // These changes are newer than the page, so apply them again.
 		for _, l := range later {
 			r.noteChange(l.Record)
 		}
@@ -66,8 +66,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 	})
 }
 
-// UpToDate returns records of a room with their present texts. asked is the state in which they were asked
-// for: messages may have changed after the records were read, and before they have come.
+// UpToDate applies to records the edits and deletions that arrived while they were being fetched. asked is the state
+// at the time of the request.
 func (s State) UpToDate(asked State, room string, records []comms.Record) []comms.Record {
 	before, r := asked.Room(room), s.Room(room)
 	if before == nil || r == nil {
@@ -86,17 +86,17 @@ func (s State) UpToDate(asked State, room string, records []comms.Record) []comm
 	return records
 }
 
-// compareLines puts a line that is no record after the record that it follows.
+// compareLines orders lines by sequence number, with each local line after the record that it follows.
 func compareLines(a, b Line) int {
 	return cmp.Or(cmp.Compare(a.Position(), b.Position()), cmp.Compare(a.After, b.After))
 }
 
-// lostAfter is a line that says how many messages the store has lost after a sequence.
+// lostLine returns a local line reporting how many messages storage has lost after seq.
 func lostAfter(seq uint64, messages int, now time.Time) Line {
 	return clientLine(LineCut, count(messages, "message")+" missing: lost by the store", seq, now)
 }
 
-// dropLost removes the lines after a sequence, which the store has lost, and says so there.
+// dropLost removes the lines after sequence number at, which storage has lost, and adds a line reporting that.
 func (r *Room) dropLost(at uint64, now time.Time) {
 	kept := slices.DeleteFunc(slices.Clone(r.Lines), func(l Line) bool { return l.Position() > at })
 	r.Lines = append(kept, lostAfter(at, int(r.Last-min(at, r.Last)), now))
@@ -110,8 +110,8 @@ func (r *Room) dropLost(at uint64, now time.Time) {
 	r.ToEnd()
 }
 
-// beginWith notes the oldest record that the room still has. What was before that is no news any more, and leaves
-// this client, too.
+// expireBefore records the room's oldest remaining record. Earlier messages are removed from memory and from the
+// unread counts.
 func (r *Room) beginWith(first uint64) {
 	if first <= r.First {
 		return
@@ -124,17 +124,17 @@ func (r *Room) beginWith(first uint64) {
 	r.seen(1, first-1)
 }
 
-// lowerSeen corrects own records that wait, after the store has lost what followed a
-// sequence: it gives those numbers out again, perhaps to one of these records.
+// lowerSeen caps Seen for the unacknowledged records after storage has lost everything after at. Those sequence
+// numbers are reused, possibly for one of these records.
 func (r *Room) lowerSeen(at uint64) {
 	r.updateWaiting(func(l *Line) { l.Seen = min(l.Seen, at) })
 }
 
-// dropDiverged compares a page with the loaded records. If some have the same sequences
-// and are others, they came from the cache, and the store has since lost its end and
-// gone on from there: those lines are removed, and a line says so.
+// dropDiverged removes loaded records that differ from the page's records with the same sequence numbers, and adds a
+// line reporting the loss. Such records came from the cache, and storage has since lost them and reused their
+// numbers.
 func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
-	first, gone := uint64(0), 0 // first sequence that differs; how many do
+	first, gone := uint64(0), 0 // first differing sequence number, and how many differ
 	for _, rec := range page.Records {
 		if i := r.index(rec.Seq); i >= 0 && (r.Lines[i].ID != rec.ID || r.Lines[i].User != rec.User) {
 			if first == 0 {
@@ -148,7 +148,7 @@ func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
 	}
 	from, lost := first, lostAfter(first-1, gone, s.Now)
 	if first == page.Records[0].Seq && first > 1 {
-		// The lost end may have begun before this page: all older lines are loaded again.
+		// The loss may start before this page, so reload all older lines.
 		from, lost.Content = 0, "messages missing: lost by the store"
 	}
 	inPage := map[uint64]bool{}
@@ -161,7 +161,7 @@ func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
 	r.Lines = slices.Insert(r.Lines, r.find(first), lost)
 	r.lowerSeen(from - min(from, 1))
 	r.ToEnd()
-	if r.New > 0 && r.Marker >= first { // the user has read what is gone, not what has its numbers now
+	if r.New > 0 && r.Marker >= first { // The user read the lost records, not the ones that now have their numbers.
 		r.Marker, r.New = first-1, int(max(r.Last, page.Head)-first+1)
 	}
 }

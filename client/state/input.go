@@ -9,34 +9,34 @@ import (
 )
 
 const (
-	maxUndo      = 100     // how many changes of an input can be undone
-	maxUndoBytes = 4 << 20 // the same if the texts before them are long
+	maxUndo      = 100     // maximum number of undo steps
+	maxUndoBytes = 4 << 20 // approximate memory limit for the undo steps of a long text
 )
 
-// Input is a line being written: its text and a cursor, which moves by grapheme clusters.
-// It is a value: each method returns the changed one.
+// Input is a line editor: a text and a cursor that moves by grapheme clusters. It is a value, and its methods return
+// modified copies.
 type Input struct {
-	text   string // what is written, with newlines
-	cursor int    // byte of the text
-	killed string // what was cut last, for Yank
-	aside  string // the text that a command has taken the place of: see Command
+	text   string // may contain newlines
+	cursor int    // byte offset in text
+	killed string // most recently cut text, for Yank
+	aside  string // text temporarily replaced by a command; see Command
 
-	undo []edit // older texts, the last one at the end
+	undo []edit // earlier states, newest last
 
-	recalled int    // which line of the history is shown, counted from its end; 0: none
-	draft    string // the own text, while a line of the history is shown
+	recalled int    // history entry being shown, counted from the newest; 0 if none
+	draft    string // the user's own text while a history entry is shown
 
-	completion completion // of the word before the cursor; it ends with the next change or move
+	completion completion // completion in progress; reset by the next change or move
 
-	wordEnd int  // where the last typed character ended: one typed there belongs to the same undo step
-	cutting bool // the last change was a cut: the next cut adds to killed
-	marked  bool // what is typed next replaces the text: see Mark
+	wordEnd int  // offset after the last typed character; typing there extends the same undo step
+	cutting bool // the last change was a cut, so the next cut extends killed
+	marked  bool // the whole text is selected; see Mark
 }
 
-// edit is a text that Undo goes back to.
+// undoStep is a state that Undo restores.
 type edit struct {
-	text   string // as it was
-	cursor int    // where the cursor was, as a byte of text
+	text   string
+	cursor int // byte offset in text
 }
 
 // NewInput returns an input that holds text, with the cursor at its end.
@@ -45,8 +45,7 @@ func NewInput(text string) Input { return Input{text: text, cursor: len(text)} }
 // String returns the text.
 func (in Input) String() string { return in.text }
 
-// Own returns the text that the user has written, also while a line of the history is
-// shown in its place.
+// Own returns the user's own text, even while a history entry is shown instead.
 func (in Input) Own() string {
 	if in.Recalling() {
 		return in.draft
@@ -60,19 +59,17 @@ func (in Input) Before() string { return in.text[:in.cursor] }
 // Empty reports whether there is no text.
 func (in Input) Empty() bool { return in.text == "" }
 
-// Mark returns the input with its whole text marked: what is typed next replaces it. To move the cursor
-// ends that.
+// Mark selects the whole text, so that typing replaces it. Moving the cursor clears the selection.
 func (in Input) Mark() Input {
 	in = in.End()
 	in.marked = in.text != ""
 	return in
 }
 
-// Marked reports whether the text is marked.
+// Marked reports whether the text is selected.
 func (in Input) Marked() bool { return in.marked }
 
-// change sets the text and keeps the old one for Undo. An empty text ends a command that
-// took the place of another text: that one comes back.
+// change sets the text and saves the old one for Undo. Setting an empty text restores any text that Command replaced.
 func (in Input) change(text string, cursor int) Input {
 	if text == "" {
 		text, cursor, in.aside = in.aside, len(in.aside), ""
@@ -85,22 +82,21 @@ func (in Input) change(text string, cursor int) Input {
 	return in.moveTo(cursor)
 }
 
-// keepForUndo adds the text to what Undo goes back to, after at most limit older ones. The
-// old slice stays as it is, since older copies of the input share it.
+// pushUndo saves the current text for Undo, keeping at most limit older steps. It does not modify the old slice,
+// which earlier copies of the Input share.
 func (in Input) keepForUndo(limit int) Input {
 	from, to := max(0, len(in.undo)-min(limit, maxUndoBytes/(len(in.text)+1))), len(in.undo)
 	in.undo = append(in.undo[from:to:to], edit{in.text, in.cursor})
 	return in
 }
 
-// moveTo sets the cursor. What went on with the last change ends: the completion, the
-// typing of a word, the cutting, the marking.
+// moveTo sets the cursor, and ends any completion, undo group, run of cuts or selection.
 func (in Input) moveTo(at int) Input {
 	in.cursor, in.completion, in.wordEnd, in.cutting, in.marked = at, completion{}, 0, false, false
 	return in
 }
 
-// Undo takes the last change back.
+// Undo reverts the last change.
 func (in Input) Undo() Input {
 	if n := len(in.undo); n > 0 {
 		in.text, in.cursor = in.undo[n-1].text, in.undo[n-1].cursor
@@ -112,7 +108,7 @@ func (in Input) Undo() Input {
 	return in.moveTo(in.cursor)
 }
 
-// Insert writes s at the cursor. The characters of a word are one undo step.
+// Insert inserts s at the cursor. The characters of a word form one undo step.
 func (in Input) Insert(s string) Input {
 	if in.marked {
 		in = in.change("", 0)
@@ -130,8 +126,8 @@ func (in Input) Insert(s string) Input {
 // Set replaces the text.
 func (in Input) Set(s string) Input { return in.change(s, len(s)) }
 
-// Command puts the start of a command in the place of the text. The text stands aside, and
-// comes back once the command is sent or erased.
+// Command temporarily replaces the text with the start of a command. The text is restored once the command is sent or
+// erased.
 func (in Input) Command(s string) Input {
 	if in.aside == "" && in.text != s {
 		in.aside = in.text
@@ -139,10 +135,10 @@ func (in Input) Command(s string) Input {
 	return in.change(s, len(s))
 }
 
-// Aside returns the text that a command has taken the place of, "" if there is none.
+// Aside returns the text that Command replaced, or "" if there is none.
 func (in Input) Aside() string { return in.aside }
 
-// step returns where the cursor is after so many clusters, or at the end of the text.
+// step returns the cursor's offset after moving by the given number of grapheme clusters, limited to the text.
 func (in Input) step(by int) int {
 	at := in.cursor
 	for ; by > 0 && at < len(in.text); by-- {
@@ -150,8 +146,8 @@ func (in Input) step(by int) int {
 		at += len(cluster)
 	}
 	for ; by < 0 && at > 0; by++ {
-		// Clusters can only be found forwards. No cluster goes over a line's end, so it
-		// is enough to begin at the start of the line.
+		// Clusters can only be found by scanning forward. None spans a newline, so start at the beginning of the
+		// line.
 		from := strings.LastIndexByte(in.text[:at-1], '\n') + 1
 		last := from
 		for g := uniseg.NewGraphemes(in.text[from:at]); g.Next(); {
@@ -163,7 +159,7 @@ func (in Input) step(by int) int {
 	return at
 }
 
-// Move moves the cursor by clusters.
+// Move moves the cursor by the given number of grapheme clusters.
 func (in Input) Move(by int) Input { return in.moveTo(in.step(by)) }
 
 // Home moves to the start of the line.
@@ -203,16 +199,16 @@ func (in Input) wordRight() int {
 	return len(in.text) - len(rest)
 }
 
-// isWord reports whether a character belongs to a word, as readline has it.
+// isWord reports whether r is a word character, as in readline.
 func isWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) }
 
-// wordCanFollow reports whether a word can begin right after a text.
+// wordCanFollow reports whether a word can start directly after text.
 func wordCanFollow(text string) bool {
 	r, n := utf8.DecodeLastRuneInString(text)
 	return n == 0 || unicode.IsSpace(r) || strings.ContainsRune("(\"'", r)
 }
 
-// Delete removes clusters after the cursor, or with a negative number before it.
+// Delete removes grapheme clusters after the cursor, or before it if by is negative.
 func (in Input) Delete(by int) Input {
 	if in.marked {
 		return in.change("", 0)
@@ -222,8 +218,7 @@ func (in Input) Delete(by int) Input {
 	return in.change(in.text[:low]+in.text[high:], low)
 }
 
-// cut removes the text between two places and keeps it for Yank. Cuts in a row are kept
-// as one text.
+// cut removes the text between two offsets and saves it for Yank. Consecutive cuts are concatenated.
 func (in Input) cut(from, to int) Input {
 	if from == to {
 		return in
@@ -239,7 +234,7 @@ func (in Input) cut(from, to int) Input {
 	return in
 }
 
-// KillWord cuts back to the blank before the cursor.
+// KillWord cuts back to the previous whitespace.
 func (in Input) KillWord() Input {
 	before := strings.TrimRight(in.Before(), " \n")
 	return in.cut(strings.LastIndexAny(before, " \n")+1, in.cursor)
@@ -257,10 +252,10 @@ func (in Input) KillLeft() Input { return in.cut(in.lineStart(), in.cursor) }
 // KillRight cuts to the end of the line.
 func (in Input) KillRight() Input { return in.cut(in.cursor, in.lineEnd()) }
 
-// Yank writes what was cut last.
+// Yank inserts the most recently cut text.
 func (in Input) Yank() Input { return in.Insert(in.killed) }
 
-// Swap exchanges the clusters before and after the cursor.
+// Swap transposes the grapheme clusters before and after the cursor.
 func (in Input) Swap() Input {
 	at := in
 	if at.cursor == len(at.text) {
@@ -274,12 +269,12 @@ func (in Input) Swap() Input {
 	return in.change(text, right)
 }
 
-// Vertical moves the cursor one line down, or with by -1 up, in its column. It reports
-// whether there is such a line.
+// Vertical moves the cursor one line down, or up if by is -1, keeping its column. It reports whether that line
+// exists.
 func (in Input) Vertical(by int) (Input, bool) {
 	start := in.lineStart()
 	column := uniseg.GraphemeClusterCount(in.text[start:in.cursor])
-	to := start - 1 // the end of the line before
+	to := start - 1 // end of the previous line
 	if by > 0 {
 		to = in.lineEnd() + 1
 	}

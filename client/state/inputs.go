@@ -8,30 +8,30 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxInputs is how many sent lines are kept to be recalled.
+// maxInputs is the maximum length of the input history.
 const maxInputs = 500
 
-// Typed is what was typed and can be had again.
+// Typed holds the input history and the kill buffer.
 type Typed struct {
 	Sent   []SentLine // oldest first
-	Killed string     // the text that was cut last, in any room
+	Killed string     // most recently cut text, shared by all rooms
 }
 
-// SentLine is a line that the user has sent.
+// SentLine is an entry in the input history.
 type SentLine struct {
-	Text    string // as it was typed
-	Room    string // it was typed in; "" if that is not known
+	Text    string // as typed
+	Room    string // room in which it was typed; "" if unknown
 	Message SentMessage
 }
 
-// SentMessage is the message that a sent line has become, or has changed; zero if it is none, or is not stored
-// yet.
+// SentMessage identifies the message that a history entry created or edited. It is zero if there is none, or it is
+// not stored yet.
 type SentMessage struct {
 	Room string `json:"room,omitempty"`
 	Seq  uint64 `json:"seq,omitempty"`
 }
 
-// Inputs returns the lines that were sent, oldest first.
+// Inputs returns the input history, oldest first.
 func (t Typed) Inputs() (lines []string) {
 	for _, line := range t.Sent {
 		lines = append(lines, line.Text)
@@ -39,8 +39,7 @@ func (t Typed) Inputs() (lines []string) {
 	return lines
 }
 
-// InputsIn returns the lines that were sent in a room, oldest first, with those of which the
-// room is not known.
+// InputsIn returns a room's input history, oldest first, including entries whose room is unknown.
 func (t Typed) InputsIn(room string) (lines []string) {
 	for _, line := range t.Sent {
 		if line.Room == room || line.Room == "" {
@@ -50,8 +49,8 @@ func (t Typed) InputsIn(room string) (lines []string) {
 	return lines
 }
 
-// Remember keeps a line that was sent in the open room, to be recalled, unless the one before
-// is the same, or it is long: hundreds of logs would take much memory.
+// Remember adds a line sent in the active room to the input history. It skips a repeat of the previous entry, and
+// long texts, which would use too much memory.
 func (s State) Remember(text string) State {
 	if n := len(s.Sent); text == "" || len(text) > comms.MaxContent || n > 0 && s.Sent[n-1].Text == text && s.Sent[n-1].Room == s.Active {
 		return s
@@ -60,7 +59,7 @@ func (s State) Remember(text string) State {
 	return s
 }
 
-// SentTo returns the sequences of the messages in a room that sent lines have become, or have changed.
+// SentTo returns the sequence numbers of the messages in a room that history entries created or edited.
 func (t Typed) SentTo(room string) (seqs []uint64) {
 	for _, line := range t.Sent {
 		if line.Message.Room == room {
@@ -71,19 +70,20 @@ func (t Typed) SentTo(room string) (seqs []uint64) {
 	return slices.Compact(seqs)
 }
 
-// SentBefore takes over what has become of messages that the user has sent, as a room has them now.
+// SentBefore removes history entries whose messages have since been edited or deleted, given those messages' current
+// versions.
 func (s State) SentBefore(room string, messages []comms.Record) State {
 	return s.forgetInputs(room, messages...)
 }
 
-// keepInputs forgets the lines that were sent, but for those that keep accepts.
+// filterInputs removes the history entries for which keep returns false.
 func (s State) keepInputs(keep func(SentLine) bool) State {
 	s.Sent = slices.DeleteFunc(slices.Clone(s.Sent), func(line SentLine) bool { return !keep(line) })
 	return s
 }
 
-// keepInputsElsewhere forgets the lines that were typed in a room, or sent there: nothing tells this client
-// what of them is deleted.
+// forgetRoomInputs removes the history entries typed in or sent to a room. It is used when this client will no longer
+// see that room's deletions.
 func (s State) keepInputsElsewhere(room string) State {
 	return s.keepInputs(func(line SentLine) bool { return line.Room != room && line.Message.Room != room })
 }
@@ -96,8 +96,8 @@ func (s State) forgetExpiredInputs(room string, first uint64) State {
 	return s.keepInputs(func(line SentLine) bool { return line.Message.Room != room || line.Message.Seq >= first })
 }
 
-// noteSent notes which message the newest line with the text of an own record has become. The message
-// itself is not loaded any more when others have said much since.
+// linkInput links one of the user's records to the newest history entry with the same text. The link is needed later,
+// when the message itself may no longer be loaded.
 func (s State) noteSent(room string, rec comms.Record) State {
 	seqs, text := changedBy(rec)
 	if len(seqs) == 0 {
@@ -113,8 +113,8 @@ func (s State) noteSent(room string, rec comms.Record) State {
 	return s
 }
 
-// changedBy returns the messages that a record changes, and the text that they have now. The record may be a
-// changed message itself, as a page has it.
+// changedBy returns the messages that rec edits or deletes, and their new text. rec may also be the changed message
+// itself, as returned in a history page.
 func changedBy(rec comms.Record) (seqs []uint64, text string) {
 	if rec.Fields.Change() != "" {
 		return []uint64{rec.Seq}, Line{Record: rec}.Text()
@@ -124,8 +124,8 @@ func changedBy(rec comms.Record) (seqs []uint64, text string) {
 	return seqs, fact.Value
 }
 
-// forgetInputs forgets the lines that the user has typed for messages which records of a room
-// change: a password would stay among what can be recalled, and on the disk.
+// forgetInputs removes the history entries for messages that the records edit or delete. Otherwise a password sent by
+// mistake would stay in the history and on disk.
 func (s State) forgetInputs(room string, records ...comms.Record) State {
 	r := s.Room(room)
 	if r == nil {
@@ -162,14 +162,14 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 	return s.keepInputs(func(line SentLine) bool { return !isFormer(line.Text) })
 }
 
-// typedText returns what a line of input says, or gives an older message to say.
+// typedText returns the message text that an input line posts, or sets by editing.
 func typedText(typed string) string {
 	line, err := Parse(typed)
 	if err != nil {
 		return ""
 	}
 	_, text := cutNumber(line.Args)
-	if line.Command == "msg" && line.Room == "" { // to a person
+	if line.Command == "msg" && line.Room == "" { // A direct message: skip the recipient.
 		_, text, _ = strings.Cut(line.Args, " ")
 	}
 	return newMessage("", cmp.Or(line.Text, text)).Content

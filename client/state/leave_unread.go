@@ -7,15 +7,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file marks what was read as unread again. That holds until the room is opened the next time: the messages are
-// on the screen, after all.
+// This file marks messages as unread again. They stay unread until the room is next opened, even though they are
+// still on the screen.
 
-// mark returns what was read of the room.
+// mark returns the room's read position.
 func (r *Reading) mark() comms.Mark {
 	return comms.Mark{Read: r.Read, Unseen: r.Unseen.Remove(r.Read+1, comms.MaxSeq)}
 }
 
-// News returns the marks of the rooms in which something is new, by room.
+// News returns the read positions of the rooms that have unseen messages.
 func (s State) News() comms.Marks {
 	news := comms.Marks{}
 	for _, r := range s.Rooms {
@@ -26,15 +26,15 @@ func (s State) News() comms.Marks {
 	return news
 }
 
-// UnreadFrom returns the mark of the active room that leaves it unread from a message on. It is not ok if nobody
-// else has said anything since.
+// UnreadFrom returns the read position that makes the active room unread from message seq on; ok is false if no other
+// user has posted since.
 func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	r := s.Current()
 	mark = comms.Mark{Read: seq - min(seq, 1), Unseen: r.Unseen.Remove(seq, comms.MaxSeq)}
 	return mark, s.LeaveUnread(s.Active, mark).Current().Unread() > 0
 }
 
-// LeaveUnread marks a room as read no further than mark says.
+// LeaveUnread moves a room's read position back to mark.
 func (s State) LeaveUnread(room string, mark comms.Mark) State {
 	if r := s.Room(room); r == nil || r.Place == 0 {
 		return s
@@ -52,7 +52,7 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 	})
 }
 
-// lastOfOthers returns the sequence of the newest message of the room that somebody else has said, 0 if none is loaded.
+// lastOfOthers returns the sequence number of the newest loaded message by another user, or 0.
 func (s State) lastOfOthers(r *Room) uint64 {
 	for _, l := range slices.Backward(r.Lines) {
 		if !l.Mine && l.IsSaid() && !s.Personal.Hides(l) {
@@ -62,8 +62,8 @@ func (s State) lastOfOthers(r *Room) uint64 {
 	return 0
 }
 
-// runUnread carries out /unread: it leaves the active room unread from a message on, the chosen one or the newest if none
-// is named.
+// runUnread implements /unread. It marks the active room as unread from the given message, or else the selected or
+// newest one.
 func runUnread(p Screen, args string) bool {
 	s := p.State()
 	seq, rest := cutNumber(args)

@@ -2,8 +2,7 @@ package state
 
 import "positivity-exchange/comms"
 
-// Marks say what the user has read with this client, in the rooms that the user takes part in. Where
-// that is nothing, they do not have the room.
+// Marks returns this client's read positions in the user's rooms. Rooms in which nothing has been read are omitted.
 func (s State) Marks() comms.Marks {
 	marks := comms.Marks{}
 	for _, r := range s.Rooms {
@@ -19,8 +18,8 @@ func (s State) Marks() comms.Marks {
 	return marks
 }
 
-// ReadBefore is ReadElsewhere for what other clients had stored before this one logged in. A room may
-// have come into sight meanwhile: then what stands below its line "new" is no news up to there.
+// ReadBefore is like ReadElsewhere, for positions that other clients stored before this one logged in. If a room has
+// been displayed meanwhile, it also advances the "new" divider.
 func (s State) ReadBefore(marks comms.Marks) State {
 	for name, mark := range marks {
 		r := s.Room(name)
@@ -35,15 +34,15 @@ func (s State) ReadBefore(marks comms.Marks) State {
 	return s.ReadElsewhere(marks)
 }
 
-// ReadElsewhere takes into account what the user has read with other clients. What they have passed over
-// was seen by nobody: a mention there stays one. Of a room that they have marked as unread it says nothing.
+// ReadElsewhere merges the read positions of the user's other clients. Messages that they skipped stay unseen,
+// including mentions. Rooms marked as unread are not changed.
 func (s State) ReadElsewhere(marks comms.Marks) State {
 	for name, mark := range marks {
 		if s.Room(name) == nil || s.Personal.LeavesUnread(name) {
 			continue
 		}
 		s = s.Update(name, func(r *Room) {
-			if r.Place == 0 { // as at a first visit, what was said before counts as read
+			if r.Place == 0 { // As on a first visit, earlier messages count as read.
 				r.beginAt(max(r.Read, mark.Read))
 				return
 			}

@@ -6,13 +6,11 @@ import (
 	"strconv"
 )
 
-// This file has the order of the room list as the user wants it.
-
-// Empty returns a list without rooms, in the same order.
+// Empty returns an empty list with the same sort order.
 func (l RoomList) Empty() RoomList { return RoomList{NewFirst: l.NewFirst} }
 
-// newFirst returns rooms of the room list with those first that have something for the user, then those with other
-// news. The open one stays where it was opened, while its line "new" is shown.
+// newFirst sorts rooms with mentions or direct messages first, then those with other unread messages. The active room
+// counts as unread while its "new" divider is shown.
 func newFirst(rooms []*Room, open string) []*Room {
 	rank := func(r *Room) int {
 		switch {
@@ -29,8 +27,8 @@ func newFirst(rooms []*Room, open string) []*Room {
 	return rooms
 }
 
-// Move puts the open room at a place of the room list, from 1. Conversations of two stay behind the rooms. It does
-// nothing if the user takes no part in the room.
+// Move moves the active room to a 1-based position in the room list. Direct conversations stay after the other rooms.
+// It does nothing if the room is not one of the user's.
 func (s State) Move(to int) State {
 	list, open := s.taken(), s.Current()
 	at := slices.Index(list, open)
@@ -53,7 +51,7 @@ func (s State) Move(to int) State {
 	return s
 }
 
-// runMove carries out /move. While rooms with news come first, a place says little.
+// runMove implements /move. It warns if unread rooms are sorted first, because positions then have little effect.
 func runMove(s Screen, place string) bool {
 	to, err := strconv.Atoi(place)
 	switch {
@@ -67,5 +65,5 @@ func runMove(s Screen, place string) bool {
 	return true
 }
 
-// PlaceOfOpen returns the place of the open room, as Move takes it.
+// PlaceOfOpen returns the active room's position, as passed to Move.
 func (l RoomList) PlaceOfOpen() int { return slices.Index(l.mine(), l.Current()) + 1 }

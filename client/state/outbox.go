@@ -7,15 +7,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file follows an own record from the line it was typed in to its acknowledgement:
+// This file tracks an outgoing record from input to acknowledgement:
 //
-//	Queue      it waits in Room.Waiting, and no session has it
-//	Submitted  a session has it (Posted is Queue and Submitted in one)
-//	Apply      the event Message has stored it, or the event SendFailed marks it Failed
-//	Discard    a failed one is removed: forgotten, or posted anew
-//	Requeue    a failed one that may be stored waits again under its old id
+//	Queue      adds it to Room.Waiting, before any session has it
+//	Submitted  records that a session has it (Posted combines both steps)
+//	Apply      marks it Stored on a Message event, or Failed on SendFailed
+//	Discard    removes failed records, to forget or repost them
+//	Requeue    queues a failed record again under its old ID
 
-// Queue adds an own record that no session has yet.
+// Queue adds an outgoing record that has not been passed to a session yet.
 func (s State) Queue(p client.Pending) State {
 	return s.Update(p.Room, func(r *Room) {
 		p.Seen = r.Last
@@ -23,14 +23,14 @@ func (s State) Queue(p client.Pending) State {
 	})
 }
 
-// Posted adds an own record that a session has.
+// Posted adds an outgoing record that has been passed to a session.
 func (s State) Posted(p client.Pending) State {
 	s = s.Queue(p)
 	return s.Submitted(p.Room, p.ID, s.Room(p.Room).Last)
 }
 
-// Submitted notes that a session has a record that was queued. Seen is the room's newest
-// sequence at that time.
+// Submitted records that a queued record has been passed to a session. seen is the room's newest sequence number at
+// that time.
 func (s State) Submitted(room, id string, seen uint64) State {
 	return s.updateWaiting(room, func(l *Line) {
 		if l.ID == id {
@@ -39,7 +39,7 @@ func (s State) Submitted(room, id string, seen uint64) State {
 	})
 }
 
-// FailUnposted marks what no session has as failed: no session would take it.
+// FailUnposted marks a room's records that were never passed to a session as failed.
 func (s State) FailUnposted(room, reason string) State {
 	return s.updateWaiting(room, func(l *Line) {
 		if l.unposted() {
@@ -48,8 +48,8 @@ func (s State) FailUnposted(room, reason string) State {
 	})
 }
 
-// FailTaken marks what Saved.Inherit takes to another name as failed, or it would be sent under both.
-// It may be stored already.
+// FailTaken marks the records that Saved.Inherit copies to another user name as failed, so that they are not sent
+// under both names. They may already be stored.
 func (s State) FailTaken(reason string) State {
 	for _, r := range s.Rooms {
 		if comms.IsPrivate(r.Name) {
@@ -64,7 +64,7 @@ func (s State) FailTaken(reason string) State {
 	return s
 }
 
-// Requeue adds a failed record that may be stored. Under its old id it is not stored twice.
+// Requeue queues a failed record again. It keeps its ID, so it cannot be stored twice.
 func (s State) Requeue(room string, l Line) State {
 	l.Mark, l.Since, l.Posted, l.Reason = Queued, s.Now, false, ""
 	return s.Update(room, func(r *Room) { r.Waiting = append(slices.Clone(r.Waiting), l) })
@@ -86,7 +86,7 @@ func (s State) Discard(room string) (State, []Line) {
 	return s, failed
 }
 
-// LoggedOut ends the session in the picture. What it has not stored waits for the next one.
+// LoggedOut clears the session's state. Unacknowledged records stay queued for the next session.
 func (s State) LoggedOut() State {
 	s.Login, s.Personal = Login{Since: s.Now}, Personal{}
 	for _, r := range s.Rooms {
@@ -99,14 +99,14 @@ func (s State) LoggedOut() State {
 	return s
 }
 
-// Waits reports whether an own record of any room may still be acknowledged.
+// Waits reports whether any room has a record that is awaiting acknowledgement.
 func (s State) Waits() bool {
 	return slices.ContainsFunc(s.Rooms, func(r *Room) bool {
 		return slices.ContainsFunc(r.Waiting, func(l Line) bool { return l.Mark != Failed })
 	})
 }
 
-// Unposted returns the own records that no session has, oldest first.
+// Unposted returns the queued records not yet passed to a session, oldest first.
 func (r *Room) Unposted() (lines []Line) {
 	for _, l := range r.Waiting {
 		if l.unposted() {
@@ -116,15 +116,15 @@ func (r *Room) Unposted() (lines []Line) {
 	return lines
 }
 
-// unposted reports whether an own record still has to be given to a session.
+// unposted reports whether the record still has to be passed to a session.
 func (d Delivery) unposted() bool { return d.Mark == Queued && !d.Posted }
 
-// updateWaiting changes own records of a room that have no acknowledgement.
+// updateWaiting calls change for each of a room's unacknowledged records.
 func (s State) updateWaiting(room string, change func(*Line)) State {
 	return s.Update(room, func(r *Room) { r.updateWaiting(change) })
 }
 
-// updateWaiting is State.updateWaiting for one room.
+// updateWaiting calls change for each line in a new copy of Waiting.
 func (r *Room) updateWaiting(change func(*Line)) {
 	r.Waiting = slices.Clone(r.Waiting)
 	for i := range r.Waiting {
@@ -132,7 +132,7 @@ func (r *Room) updateWaiting(change func(*Line)) {
 	}
 }
 
-// dropWaiting removes an own record that is stored now.
+// dropWaiting removes an acknowledged record from Waiting.
 func (r *Room) dropWaiting(id string) {
 	r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l Line) bool { return l.ID == id })
 }

@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// roleWords are the words with which OwnerFacts gives somebody a role, or takes it away.
+// roleWords maps the actions of OwnerFacts to the role values that they set.
 var roleWords = map[string]string{
 	"owner": comms.RoleOwner, "member": comms.RoleMember, "none": "",
 	"mute": comms.RoleMuted, "unmute": comms.LiftMute, "ban": comms.RoleBanned, "unban": comms.LiftBan,
 }
 
-// OwnerFacts returns the facts that an owner asks for with a word, such as ban or speak, and what stands after it. They are
-// to be set one after another. Errors name the word as the owner has typed it.
+// OwnerFacts translates a moderation action, such as ban or speak, and its arguments into room settings, which must
+// be set in order. typed is the action as the user typed it, for error messages.
 func OwnerFacts(typed, do string, args []string) (facts []comms.Fact, err error) {
 	role, isRole := roleWords[do]
 	switch {
@@ -47,7 +47,7 @@ func OwnerFacts(typed, do string, args []string) (facts []comms.Fact, err error)
 	return facts, err
 }
 
-// roleFacts returns the facts that give somebody a role, perhaps for a time.
+// roleFacts returns the settings that give a user a role, optionally for a limited time.
 func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	if len(args) == 0 || len(args) > 2 {
 		return nil, errors.New(typed + " takes somebody's name")
@@ -64,7 +64,7 @@ func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	return append(facts, comms.Fact{Key: comms.FactUntil + user, Value: "+" + strconv.FormatInt(lasts.Milliseconds(), 10)}), nil
 }
 
-// speakFacts returns the fact that says who may speak in a room.
+// speakFacts returns the setting for who may post in a room.
 func speakFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{
 		"everybody": comms.SpeakAll, "yes": comms.SpeakAll, "names": comms.SpeakNames, "no": comms.SpeakNames, "known": comms.SpeakKnown, "members": comms.SpeakMembers,
@@ -83,7 +83,7 @@ func speakFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{fact}, nil
 }
 
-// slowFacts returns the fact that says how long people wait between two messages.
+// slowFacts returns the setting for slow mode, the minimum interval between a user's messages.
 func slowFacts(typed string, args []string) ([]comms.Fact, error) {
 	value := strings.Join(args, " ")
 	pause, ok := comms.ParseTime(value)
@@ -96,17 +96,17 @@ func slowFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{{Key: comms.FactSlow, Value: value}}, nil
 }
 
-// historyFacts returns the fact that says for how long a room keeps what is said.
+// retentionFacts returns the setting for a room's retention period.
 func historyFacts(typed string, args []string) ([]comms.Fact, error) {
 	value := strings.Join(args, " ")
 	keeps, ok := comms.ParseTime(value)
 	if value != "off" && value != "no" && (!ok || keeps < time.Hour) {
 		return nil, errors.New(typed + " takes a time from one hour on, such as 12h or 30d, after which messages are removed, or off")
 	}
-	return []comms.Fact{{Key: comms.FactKeeps, Value: strconv.FormatInt(keeps.Milliseconds(), 10)}}, nil // off: 0, whatever other rooms do
+	return []comms.Fact{{Key: comms.FactKeeps, Value: strconv.FormatInt(keeps.Milliseconds(), 10)}}, nil // "off" sets 0, which overrides the cluster's default.
 }
 
-// Removes returns what is to be asked before a fact is set that removes messages; "": it removes none.
+// Removes returns the warning to confirm before applying a setting that deletes messages, or "" if it deletes none.
 func Removes(fact comms.Fact) string {
 	if fact.Key != comms.FactKeeps || comms.Keeps(fact.Value) == 0 {
 		return ""
@@ -114,7 +114,7 @@ func Removes(fact comms.Fact) string {
 	return "all that is older than " + comms.InWords(comms.Keeps(fact.Value)) + " is removed for ever, now and from now on"
 }
 
-// runHistory carries out /history. What it removes does not come back, so it takes a second word.
+// runHistory implements /history, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
 func runHistory(p Program, line Parsed) bool {
 	args, confirmed := strings.CutSuffix(line.Args, " yes")
 	facts, err := OwnerFacts("/history", "history", strings.Fields(args))
@@ -129,7 +129,7 @@ func runHistory(p Program, line Parsed) bool {
 	return true
 }
 
-// describeFacts returns the fact that says who may change a room's description.
+// topicFacts returns the setting for who may change a room's topic.
 func describeFacts(typed string, args []string) ([]comms.Fact, error) {
 	switch strings.Join(args, " ") {
 	case "owners":
@@ -140,7 +140,7 @@ func describeFacts(typed string, args []string) ([]comms.Fact, error) {
 	return nil, errors.New(typed + " takes owners or everybody")
 }
 
-// pageFacts returns the fact that says whether the web has a room.
+// pageFacts returns the setting for whether a room is published on the web.
 func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "no": comms.PageNone}
 	value, known := values[strings.Join(args, " ")]
@@ -150,7 +150,8 @@ func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }
 
-// runOwner carries out a command for owners of the active room. With only, the user must have that sanction.
+// runModeration returns the implementation of a moderation command for the active room. If only is set, the target
+// user must have that sanction.
 func runOwner(do, only string) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		facts, err := OwnerFacts("/"+line.Command, do, strings.Fields(line.Args))
@@ -163,7 +164,7 @@ func runOwner(do, only string) func(Program, Parsed) bool {
 	}
 }
 
-// runMember carries out /member: it makes somebody a member of the active room. Those of a private one are invited.
+// runMember implements /member, which gives a user the member role. In a private room it invites them.
 func runMember(p Program, line Parsed) bool {
 	if comms.IsPrivate(p.State().Active) {
 		return runInvite(p, line)
@@ -171,7 +172,8 @@ func runMember(p Program, line Parsed) bool {
 	return runOwner("member", "")(p, line)
 }
 
-// runMute carries out /mute. In a private room only members read: there it would put somebody out.
+// runMute implements /mute. It is rejected in private rooms, where only members can read and muting would remove the
+// user.
 func runMute(p Program, line Parsed) bool {
 	if comms.IsPrivate(p.State().Active) {
 		p.Say("in a private room nobody can only read; /ban NAME puts somebody out")
@@ -180,7 +182,7 @@ func runMute(p Program, line Parsed) bool {
 	return runOwner("mute", "")(p, line)
 }
 
-// runClean carries out /clean: it deletes what somebody has said in the active room.
+// runClean implements /clean, which deletes a user's recent messages in the active room.
 func runClean(p Program, line Parsed) bool {
 	user, typed, _ := strings.Cut(line.Args, " ")
 	lately, ok := comms.ParseTime(cmp.Or(strings.TrimSpace(typed), "1h"))

@@ -8,17 +8,16 @@ import (
 	"github.com/sahilm/fuzzy"
 )
 
-// Palette finds rooms, people and commands by a few letters.
+// Palette is the state of the fuzzy finder for rooms, users and commands.
 type Palette struct {
-	Query  Input  // what is typed to find something
-	Chosen Choice // the marked one of State.Choices, wherever it moves as more is known; empty: there was none
-	// News has the rooms that had a badge when the palette was opened. Without a query
-	// they stand first. It is not updated while the palette is open, since the choices
-	// would move under the user's finger.
+	Query  Input
+	Chosen Choice // the selected choice, tracked by value because the list can change; zero if none
+	// News holds the rooms that had a badge when the palette was opened, which are listed first for an empty query.
+	// It is not updated while the palette is open, so that the choices do not move.
 	News map[string]bool
 }
 
-// OpenPalette shows the palette, without a query.
+// OpenPalette shows the palette with an empty query.
 func (s State) OpenPalette() State {
 	s.Overlay, s.Palette = OverlayPalette, Palette{News: map[string]bool{}}
 	for _, r := range s.Rooms {
@@ -29,16 +28,15 @@ func (s State) OpenPalette() State {
 
 // Choice is one line of the palette.
 type Choice struct {
-	Name  string // of a room, as State.Label has it, of a command, with its "/", or of a person
-	Room  string // of a room: its whole name
-	About string // what is said beside the name
+	Name  string // a room's title, a command with its "/", or a user name
+	Room  string // full room name, if the choice is a room
+	About string // description shown next to the name
 	Badge string // as in the room list
-	Marks []int  // bytes of Name that match the query
+	Marks []int  // byte offsets in Name that match the query
 }
 
-// Choices returns what fits the palette's query, the best first. Without a query these
-// are the rooms, those with news first. "#" alone asks for the rooms in the order of the
-// room list, "/" alone for the commands in the order of the help.
+// Choices returns the matches for the palette's query, best first. An empty query lists the rooms, unread ones first.
+// "#" lists the rooms in list order, and "/" the commands in help order.
 func (s State) Choices() []Choice {
 	switch query := strings.TrimSpace(s.Palette.Query.String()); {
 	case query == "":
@@ -57,12 +55,11 @@ func (s State) Choices() []Choice {
 	}
 }
 
-// matchingChoices returns the choices whose names fit a query, the best first. The signs at a
-// name's start are no part of it.
+// matchingChoices returns the choices that match query, best first. Leading characters in signs are ignored in names.
 func matchingChoices(query string, all []Choice, signs string) (found []Choice) {
 	names := make([]string, len(all))
 	for i, c := range all {
-		names[i] = strings.TrimLeft(strings.Replace(c.Name, "[", "#", 1), signs) // [board] is typed as #board
+		names[i] = strings.TrimLeft(strings.Replace(c.Name, "[", "#", 1), signs) // The private room [board] is typed as #board.
 	}
 	for _, m := range fuzzy.Find(query, names) {
 		c := all[m.Index]
@@ -74,7 +71,7 @@ func matchingChoices(query string, all []Choice, signs string) (found []Choice) 
 	return found
 }
 
-// roomChoices has all rooms in the order of the room list.
+// roomChoices returns all rooms in list order.
 func (s State) roomChoices() (all []Choice) {
 	for _, r := range s.Rooms {
 		all = append(all, Choice{Name: s.Sign(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()})
@@ -82,7 +79,7 @@ func (s State) roomChoices() (all []Choice) {
 	return all
 }
 
-// newsFirst has all rooms, those with news before the others.
+// unreadFirstChoices returns all rooms, those in Palette.News first.
 func (s State) newsFirst() (all []Choice) {
 	var others []Choice
 	for _, c := range s.roomChoices() {
@@ -95,7 +92,7 @@ func (s State) newsFirst() (all []Choice) {
 	return append(all, others...)
 }
 
-// commandChoices has all commands in the order of the help.
+// commandChoices returns all commands in help order.
 func commandChoices() (all []Choice) {
 	for _, c := range Commands() {
 		all = append(all, Choice{Name: "/" + c.Name, About: c.Does})
@@ -103,7 +100,7 @@ func commandChoices() (all []Choice) {
 	return all
 }
 
-// personChoices has everybody who is in a room with the user, and where.
+// userChoices returns everyone who shares a room with the user, with the shared rooms.
 func (s State) personChoices() (all []Choice) {
 	rooms := map[string][]string{}
 	var names []string
@@ -121,20 +118,20 @@ func (s State) personChoices() (all []Choice) {
 	return all
 }
 
-// IndexOfChosen returns where the chosen one of some choices stands. If it is gone, that is the first.
+// IndexOfChosen returns the index of the selected choice, or 0 if it is no longer listed.
 func (p Palette) IndexOfChosen(choices []Choice) int {
 	return max(0, slices.IndexFunc(choices, func(c Choice) bool {
 		return c.Room == p.Chosen.Room && (c.Room != "" || c.Name == p.Chosen.Name)
 	}))
 }
 
-// Choose moves the choice by lines, from the last to the first and back.
+// Choose moves the palette's selection by the given number of lines, wrapping around.
 func (s State) Choose(by int) State {
 	s.Palette = s.Palette.Choose(s.Choices(), by)
 	return s
 }
 
-// Choose is State.Choose for the present choices.
+// Choose moves the selection within choices, wrapping around.
 func (p Palette) Choose(choices []Choice, by int) Palette {
 	n, at := len(choices), p.IndexOfChosen(choices)+by
 	if p.Chosen = (Choice{}); n > 0 {
@@ -143,8 +140,8 @@ func (p Palette) Choose(choices []Choice, by int) Palette {
 	return p
 }
 
-// Badge stands beside a room's name: the number of mentions with an @, or of unread
-// messages; a dot if the room is muted and has some; an arrow if some were passed over.
+// Badge returns the indicator next to a room's name: "@" and the number of mentions, the number of unread messages, a
+// dot for unread messages in a muted room, or an arrow for skipped messages.
 func (r *Room) Badge() string {
 	unread, mentions := r.Unread(), r.Mentions()
 	switch {
@@ -160,7 +157,7 @@ func (r *Room) Badge() string {
 	return ""
 }
 
-// shortCount writes a number in at most four characters.
+// shortCount formats n in at most four characters.
 func shortCount(n int) string {
 	if n > 999 {
 		return "999+"

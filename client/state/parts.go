@@ -9,26 +9,25 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A long message is stored in parts, of which each is a record with a line of its own: see package parts.
-// To people they are one message. It stands where its first part does, also if others have spoken before
-// the last one came, and counts once.
+// A long message is stored as several records, each with its own Line; see package parts. It is displayed and counted
+// as one message, at the position of its first part, even if other messages came between the parts.
 
-// partsWithin is how many lines before and after a part the others are looked for.
+// partSearchRange is how many lines before and after a part are searched for the other parts.
 const partsWithin = 500
 
-// goesOn reports whether an id is that of a later part of a long message.
+// isLaterPart reports whether id belongs to a part other than the first.
 func goesOn(id string) bool {
 	part, ok := comms.FindPart(id)
 	return ok && part.Number > 1
 }
 
-// IsPart reports whether a line is a part of a message that was sent in several.
+// IsPart reports whether the line is part of a multipart message.
 func (l Line) IsPart() bool {
 	_, ok := comms.FindPart(l.ID)
 	return ok
 }
 
-// MayHaveParts reports whether a fact edits or deletes a message that has other parts, or one that is not
+// MayHaveParts reports whether fact edits or deletes a single message that is multipart, or may be because it is not
 // loaded.
 func (s State) MayHaveParts(room string, fact comms.Fact) bool {
 	seqs, _ := fact.Messages()
@@ -43,15 +42,14 @@ func (s State) MayHaveParts(room string, fact comms.Fact) bool {
 	return i < 0 || r.Lines[i].IsPart() || len(fact.Value) > comms.MaxContent
 }
 
-// sameMessage reports whether two ids of one person are those of parts of one message.
+// sameMessage reports whether two IDs from the same user are parts of the same message.
 func sameMessage(id, other string) bool {
 	part, ok := comms.FindPart(id)
 	otherPart, otherOK := comms.FindPart(other)
 	return ok && otherOK && part.Of == otherPart.Of
 }
 
-// partsOf returns the loaded parts of the message that a line belongs to, in their order; nil if the
-// message was not sent in parts.
+// partsOf returns the loaded parts of l's message in order, or nil if it is not multipart.
 func (r *Room) partsOf(l Line) (all []*Line) {
 	part, ok := comms.FindPart(l.ID)
 	if !ok {
@@ -81,31 +79,29 @@ func (r *Room) partsOf(l Line) (all []*Line) {
 		second, _ := comms.FindPart(b.ID)
 		return cmp.Compare(first.Number, second.Number)
 	})
-	return slices.CompactFunc(all, func(a, b *Line) bool { return a.ID == b.ID }) // a page may be faster than the acknowledgement
+	return slices.CompactFunc(all, func(a, b *Line) bool { return a.ID == b.ID }) // A history page may arrive before the acknowledgement.
 }
 
-// Begins reports whether a message begins with a line: no earlier part of it is loaded.
+// Begins reports whether l starts a message, meaning that no earlier part is loaded.
 func (r *Room) Begins(l Line) bool {
 	if !goesOn(l.ID) {
 		return true
 	}
-	if i := r.index(l.Seq); i > 0 && r.Lines[i-1].User == l.User && sameMessage(r.Lines[i-1].ID, l.ID) { // as mostly
+	if i := r.index(l.Seq); i > 0 && r.Lines[i-1].User == l.User && sameMessage(r.Lines[i-1].ID, l.ID) { // Fast path for adjacent parts.
 		return false
 	}
 	return r.partsOf(l)[0].ID == l.ID
 }
 
-// Parts returns the parts of the message that begins with a line, without those that were deleted; nil
-// for nearly all messages, which have none.
+// Parts returns the undeleted parts of the message that starts with l, or nil if it is not multipart.
 func (r *Room) Parts(l Line) []*Line {
 	return slices.DeleteFunc(r.partsOf(l), func(part *Line) bool { return part.isDeleted() })
 }
 
-// Beginning returns the message that begins with a line, with the text of its first part alone.
+// Beginning returns the message that starts with l, with only the text of its first part.
 func (r *Room) Beginning(l Line) Line { return beginning(l, r.Parts(l)) }
 
-// Whole returns the message that begins with a line, with the text of all parts. A deleted part says
-// nothing.
+// Whole returns the message that starts with l, with the text of all undeleted parts.
 func (r *Room) Whole(l Line) Line {
 	said := r.Parts(l)
 	if len(said) == 0 {
@@ -124,8 +120,8 @@ func (r *Room) Whole(l Line) Line {
 	return l
 }
 
-// beginning returns the line that a message begins with, with the text of the first of its parts. The
-// message is edited if one part is, and on its way, or has failed, if one is or has.
+// beginning returns l with the text of its first part. The result is marked as edited, queued or failed if any part
+// is.
 func beginning(l Line, said []*Line) Line {
 	if len(said) == 0 {
 		return l
@@ -142,8 +138,8 @@ func beginning(l Line, said []*Line) Line {
 	return l
 }
 
-// firstPart returns the sequence of the first loaded part of the message that a record belongs to: people
-// are mentioned there, once.
+// firstPart returns the sequence number of the first loaded part of rec's message. Mentions are counted once, at that
+// part.
 func (r *Room) firstPart(rec comms.Record) uint64 {
 	if goesOn(rec.ID) {
 		for _, part := range r.partsOf(Line{Record: rec}) {
@@ -153,27 +149,26 @@ func (r *Room) firstPart(rec comms.Record) uint64 {
 	return rec.Seq
 }
 
-// MessageOf returns the line that a message begins with, given the sequence of any of its parts. It is not
-// ok if that is not loaded.
+// MessageOf returns the first line of the message that includes record seq; ok is false if that record is not loaded.
 func (r *Room) MessageOf(seq uint64) (l Line, ok bool) {
 	i := r.index(seq)
 	if i < 0 {
 		return l, false
 	}
-	if first := r.index(r.firstPart(r.Lines[i].Record)); first >= 0 { // else it still waits
+	if first := r.index(r.firstPart(r.Lines[i].Record)); first >= 0 { // Otherwise the first part is still unacknowledged.
 		i = first
 	}
 	return r.Lines[i], true
 }
 
-// ToldBefore reports whether a record is a later part of a message, and the user need not hear of it: the
-// first part has told of the message, and if this one mentions the user, an earlier one did, too.
+// ToldBefore reports whether rec is a later part that needs no notification: the first part already announced the
+// message, and an earlier part already had any mention.
 func (r *Room) ToldBefore(rec comms.Record, mentions bool) bool {
 	first := r.firstPart(rec)
 	return first != rec.Seq && (!mentions || slices.ContainsFunc(r.ForYou, func(l Line) bool { return l.Seq == first }))
 }
 
-// LacksRest reports whether the last part of a message has not come. Its author may have gone meanwhile.
+// LacksRest reports whether the last part of l's message is missing. Its author may have disconnected.
 func (r *Room) LacksRest(l Line) bool {
 	all := r.partsOf(l)
 	if len(all) == 0 {
@@ -183,13 +178,13 @@ func (r *Room) LacksRest(l Line) bool {
 	return last.Number < last.Count
 }
 
-// BeginsWithin reports whether the loaded records begin within a message.
+// BeginsWithin reports whether the oldest loaded record is a later part of a message.
 func (r *Room) BeginsWithin() bool {
 	i := r.index(r.Oldest())
 	return i >= 0 && goesOn(r.Lines[i].ID)
 }
 
-// countMessages counts the messages in some lines, of which the parts stand in a row.
+// countMessages counts the messages in lines, treating adjacent parts as one.
 func countMessages(lines []Line) (n int) {
 	for i, l := range lines {
 		if i == 0 || !sameMessage(lines[i-1].ID, l.ID) {

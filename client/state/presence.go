@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/client"
 )
 
-// presence takes joins and leaves into a room.
+// applyPresence applies joins and leaves to a room.
 func (s State) presence(e client.Presence) State {
 	return s.Update(e.Room, func(r *Room) {
 		users := maps.Clone(r.Users)
@@ -33,7 +33,7 @@ func (s State) presence(e client.Presence) State {
 		r.Users, r.Count = users, e.Count
 		r.notePresence(joined, left, s.Now)
 		if s.Watches(r) {
-			r.readEnd() // a presence line that was removed may have been all that was below
+			r.readEnd() // A removed presence line may have been the only line below the screen.
 		}
 	})
 }
@@ -57,8 +57,8 @@ func (r *Room) replaceParticipants(users []string, count int, now time.Time) {
 	r.notePresence(back, gone, now)
 }
 
-// notePresence adds a line about joins and leaves. If the last line is such a one, it
-// becomes one with it, without those who came and went in between.
+// addPresenceLine adds a line for joins and leaves. If the last line is a presence line too, the two are merged, and
+// users who both joined and left are omitted.
 func (r *Room) notePresence(joined, left []string, now time.Time) {
 	if len(joined)+len(left) == 0 {
 		return
@@ -78,7 +78,7 @@ func (r *Room) notePresence(joined, left []string, now time.Time) {
 		return
 	}
 	r.Lines = r.Lines[:n-1]
-	if r.Scroll--; r.Scroll < 0 { // the line was on the screen
+	if r.Scroll--; r.Scroll < 0 { // The removed line was on the screen.
 		r.ToEnd()
 	}
 }
@@ -101,7 +101,7 @@ func foldPresence(joined, left, joinedLater, leftLater []string) (in, out []stri
 	return in, out
 }
 
-// PresenceText says who has joined and left: up to three names, else their number.
+// PresenceText describes joins and leaves, with up to three names each, and otherwise a count.
 func PresenceText(joined, left []string) string {
 	var parts []string
 	add := func(names []string, what string) {

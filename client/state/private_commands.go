@@ -6,10 +6,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file has the commands about private rooms.
-
-// runMsg carries out /msg: it opens the conversation with somebody and writes there. With a #ROOM it
-// posts the message in that room.
+// runMsg implements /msg. It opens a direct conversation and sends the text there, or posts it to a #ROOM.
 func runMsg(p Program, line Parsed) bool {
 	if line.Room != "" || strings.HasPrefix(line.Args, "#") {
 		return runMsgRoom(p, line)
@@ -26,7 +23,7 @@ func runMsg(p Program, line Parsed) bool {
 	return p.Write(newMessage(room, text))
 }
 
-// runMsgRoom posts a message in a room that need not be the active one.
+// runMsgRoom posts a message to a room that need not be the active one.
 func runMsgRoom(p Program, line Parsed) bool {
 	if line.Room == "" || line.Text == "" {
 		p.Say("/msg #ROOM takes a text, too")
@@ -43,8 +40,7 @@ func runMsgRoom(p Program, line Parsed) bool {
 	return p.Post(newMessage(line.Room, line.Text))
 }
 
-// personNamed returns the name of a person, which people write with or without an '@', and with
-// capitals. What is no name stays as it is.
+// normalizeUser strips a leading '@' from a typed user name, and lowercases it if the result is a valid name.
 func personNamed(typed string) string {
 	typed = strings.TrimPrefix(strings.TrimSpace(typed), "@")
 	if name := strings.ToLower(typed); comms.CheckUserName(name) == nil {
@@ -53,12 +49,12 @@ func personNamed(typed string) string {
 	return typed
 }
 
-// runPrivate carries out /private: it makes a private room and opens it.
+// runPrivate implements /private, which creates and opens a private room.
 func runPrivate(p Program, line Parsed) bool {
 	return p.Create(comms.NewPrivateRoom(line.Room), line.Text)
 }
 
-// runInvite carries out /invite: it lets people into the active room, which is private.
+// runInvite implements /invite, which invites users to the active private room.
 func runInvite(p Program, line Parsed) bool {
 	s, names := p.State(), strings.FieldsFunc(line.Args, func(r rune) bool { return r == ' ' || r == ',' })
 	for i, name := range names {
@@ -87,7 +83,7 @@ func runInvite(p Program, line Parsed) bool {
 	return false
 }
 
-// runIgnore carries out /ignore and /unignore. Without a name it lists the ignored people.
+// runIgnore returns the implementation of /ignore or /unignore. Without a name, it shows the ignore list.
 func runIgnore(value string) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		s, user := p.State(), personNamed(line.Args)
@@ -109,7 +105,7 @@ func runIgnore(value string) func(Program, Parsed) bool {
 	}
 }
 
-// correspondent completes the first argument of /msg: first people in the user's rooms, then rooms.
+// completeRecipient completes the first argument of /msg: users who share a room, then rooms.
 func correspondent(s State, word string) (list []string) {
 	if !strings.HasPrefix(word, "#") {
 		for _, c := range s.personChoices() {

@@ -7,14 +7,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Query is what a user searches for.
+// Query is a search query.
 type Query struct {
-	Author  string // name of the only person whose messages are wanted; empty: all are
-	Text    string // what they have
-	ForUser bool   // only messages that mention the user are wanted; Text may be empty
+	Author  string // if set, match only this user's messages
+	Text    string // text that matches must contain
+	ForUser bool   // match only mentions of the user; Text may then be empty
 }
 
-// ParseQuery reads what is typed to be searched for, as in "from:bob build".
+// ParseQuery parses a typed query such as "from:bob build".
 func ParseQuery(typed string) (q Query) {
 	first, rest, _ := strings.Cut(strings.TrimSpace(typed), " ")
 	name, is := strings.CutPrefix(strings.ToLower(first), "from:")
@@ -27,7 +27,7 @@ func ParseQuery(typed string) (q Query) {
 	return q
 }
 
-// Find begins a search in some rooms.
+// Find starts a search in the given rooms.
 func (s State) Find(q Query, rooms []string) *Search {
 	var texts []string
 	if q.Text != "" {
@@ -39,14 +39,14 @@ func (s State) Find(q Query, rooms []string) *Search {
 	if !q.ForUser {
 		return s.newSearch(rooms, texts, wanted)
 	}
-	names := slices.Concat([]string{s.User}, s.Highlight) // shards know texts alone: whether that is a mention is seen here
+	names := slices.Concat([]string{s.User}, s.Highlight) // Shards only match text; mentions are verified here.
 	return s.newSearch(rooms, names, func(rec comms.Record) bool {
 		hasText := q.Text == "" || comms.NewFinder(q.Text).In(rec.Content)
 		return hasText && rec.Kind == comms.KindMessage && rec.User != s.User && s.Mentioned(rec.Content) && wanted(rec)
 	})
 }
 
-// InRooms returns the names of the rooms that the user is in, conversations and private rooms too.
+// InRooms returns the names of the user's rooms, including private rooms and direct conversations.
 func (l RoomList) InRooms() (names []string) {
 	for _, r := range l.taken() {
 		names = append(names, r.Name)

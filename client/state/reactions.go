@@ -11,15 +11,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A reaction is a record of its own, which is not shown. The message that it is about has it where it stands.
+// A reaction is a separate, hidden record. It is displayed on the message that it refers to.
 
-// QuickEmoji are what people react with most, one character each. /react takes them by their places, from 1 on.
+// QuickEmoji lists the most common reactions, one rune each. /react accepts their 1-based positions.
 const QuickEmoji = "👍❤😂🎉👀✅"
 
-// ReactsTo is what /react does, and '+' to the chosen message.
+// ReactsTo is the help text for /react and the '+' key.
 const ReactsTo = "react to a message"
 
-// reaction returns the reaction that a line is. It is not ok for other lines.
+// reaction returns the line's reaction; ok is false if it is not one.
 func (l Line) reaction() (to comms.Reaction, ok bool) {
 	if !l.Fields.ChangesMessages() {
 		return to, false
@@ -28,15 +28,15 @@ func (l Line) reaction() (to comms.Reaction, ok bool) {
 	return fact.Reaction()
 }
 
-// react gives the line what a later one says, unless that is taken into account already.
+// react applies the reaction recorded in by, unless the line already includes it.
 func (l *Line) react(to comms.Reaction, by Line) {
 	if reacted := l.Fields.Reacted(); by.Seq > reacted && l.IsSaid() {
 		l.Record, _ = l.WithReaction(to, by.User, by.Own, reacted)
 	}
 }
 
-// noteReactions gives messages the reactions that some lines tell of, which are new here. They may be older than others
-// that are loaded, so all that follow them are gone through again, in their order.
+// applyReactions applies the reactions among newly added lines. They may be older than reactions already loaded, so
+// all later ones are replayed in order.
 func (r *Room) noteReactions(lines []Line) {
 	first, changed := uint64(comms.MaxSeq), map[uint64]bool{}
 	for _, l := range lines {
@@ -57,8 +57,8 @@ func (r *Room) noteReactions(lines []Line) {
 	}
 }
 
-// Reactions returns what people have given a message, without those that the user ignores. A name has a question mark
-// where a guest has used it and it belongs to somebody.
+// Reactions returns a message's reactions, excluding those of ignored users. A guest who used a name that is now
+// registered gets a question mark.
 func (s State) Reactions(l Line) (all []comms.Reactions) {
 	for _, one := range l.Fields.Reactions() {
 		var users []string
@@ -78,7 +78,7 @@ func (s State) Reactions(l Line) (all []comms.Reactions) {
 	return all
 }
 
-// hasGiven reports whether the user has given a message an emoji.
+// hasReacted reports whether the user has reacted to l with emoji.
 func (s State) hasGiven(l Line, emoji string) bool {
 	name := s.User
 	if !s.Owned[name] {
@@ -87,8 +87,7 @@ func (s State) hasGiven(l Line, emoji string) bool {
 	return slices.ContainsFunc(l.Fields.Reactions(), func(one comms.Reactions) bool { return one.Emoji == emoji && slices.Contains(one.Users, name) })
 }
 
-// EmojiOf returns the emoji that somebody means with a text: the emoji itself, its name with or without colons, or
-// with a colon the start of its name.
+// EmojiOf parses an emoji given as itself, by name with or without colons, or by a colon and a prefix of its name.
 func EmojiOf(text string) (symbol string, ok bool) {
 	if symbol, ok = comms.ParseEmoji(text); ok {
 		return symbol, true
@@ -117,8 +116,8 @@ func EmojiName(symbol string) string {
 	return symbol
 }
 
-// runReact carries out /react: it gives a message an emoji, or takes it back if the user has given it before. Without
-// an emoji it tells who has reacted.
+// runReact implements /react, which toggles the user's reaction to a message. Without an emoji, it lists the
+// reactions.
 func runReact(p Program, line Parsed) bool {
 	s := p.State()
 	seq, text := cutNumber(line.Args)
@@ -142,7 +141,7 @@ func runReact(p Program, line Parsed) bool {
 	return true
 }
 
-// runReport carries out /report: it tells the room's owners of a message, that which /react means, too.
+// runReport implements /report, which reports a message to the room's owners. It selects the message as /react does.
 func runReport(p Program, line Parsed) bool {
 	seq, why := cutNumber(line.Args)
 	l, refused := p.State().toReact(seq)
@@ -154,7 +153,7 @@ func runReport(p Program, line Parsed) bool {
 	return true
 }
 
-// tellReactions tells who has reacted to a message.
+// printReactions shows who has reacted to a message.
 func tellReactions(p Program, l Line) bool {
 	var said []string
 	for _, one := range p.State().Reactions(l) {
@@ -168,8 +167,8 @@ func tellReactions(p Program, l Line) bool {
 	return true
 }
 
-// toReact returns the message that /react means by a number, or without one by 0: the chosen one, else the newest that
-// somebody else had said when the user began to type. Else refused says why it cannot be told.
+// reactTarget returns the message that /react refers to. If seq is 0, that is the selected message, or else the
+// newest one by another user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) toReact(seq uint64) (l Line, refused string) {
 	r := s.Current()
 	if chosen, ok := s.ChosenMessage(); ok && seq == 0 {

@@ -2,10 +2,8 @@ package state
 
 import "slices"
 
-// This file has what an input shows of lines that were sent before.
-
-// Recall shows an older line of the history, or with a negative number a newer one. The
-// newest is the last of history; after it comes the own text.
+// Recall shows an older history entry, or a newer one if by is negative. history is oldest first, and the user's own
+// text follows its last entry.
 func (in Input) Recall(history []string, by int) Input {
 	to := in.recalled + by
 	if to < 0 || to > len(history) {
@@ -13,7 +11,7 @@ func (in Input) Recall(history []string, by int) Input {
 	}
 	if in.recalled == 0 && to > 0 {
 		in.draft = in.text
-		if in.text != "" { // Undo leads back to the own text, even from a changed old line
+		if in.text != "" { // Let Undo return to the user's text, even after editing a recalled entry.
 			in = in.keepForUndo(len(in.undo))
 		}
 	}
@@ -25,8 +23,8 @@ func (in Input) Recall(history []string, by int) Input {
 	return in.moveTo(len(in.text))
 }
 
-// without returns the input without what was sent before, if is holds for it: a line of the history, a command
-// that edits a message, and all that undo brings back. What the user is writing stays.
+// without removes previously sent text for which is returns true: a recalled entry, an /edit command, and the undo
+// steps. New text that the user is writing is kept.
 func (in Input) without(is func(text string) bool) Input {
 	if slices.ContainsFunc(in.undo, func(e edit) bool { return is(e.text) }) {
 		in.undo = nil
@@ -41,5 +39,5 @@ func (in Input) without(is func(text string) bool) Input {
 	return in
 }
 
-// Recalling reports whether the text is a line of the history.
+// Recalling reports whether a history entry is being shown.
 func (in Input) Recalling() bool { return in.recalled > 0 }

@@ -8,18 +8,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// General is the room that everybody can go to.
+// General is the name of the default room, which is open to everyone.
 const General = "general"
 
-// RoomList is all rooms that are known, and which of them is open.
+// RoomList holds all known rooms and tracks the active one.
 type RoomList struct {
-	Rooms    []*Room // those with a Place first, in its order, the conversations of two after the rooms; then the others by name
-	Active   string  // name of the open room
-	Previous string  // active before Active
-	NewFirst bool    // Mine begins with the rooms that have something new
+	Rooms    []*Room // the user's rooms by Place, then direct conversations by Place, then other rooms by name
+	Active   string  // name of the room being displayed
+	Previous string  // previously active room
+	NewFirst bool    // Mine sorts unread rooms first
 }
 
-// Room returns a room, nil if there is none of that name.
+// Room returns the named room, or nil.
 func (l RoomList) Room(name string) *Room {
 	for _, r := range l.Rooms {
 		if r.Name == name {
@@ -29,7 +29,7 @@ func (l RoomList) Room(name string) *Room {
 	return nil
 }
 
-// Current returns the active room, an empty one without a name if there is none.
+// Current returns the active room, or an empty Room if there is none.
 func (l RoomList) Current() *Room {
 	if r := l.Room(l.Active); r != nil {
 		return r
@@ -37,13 +37,13 @@ func (l RoomList) Current() *Room {
 	return &Room{}
 }
 
-// taken returns the rooms that the user takes part in.
+// userRooms returns the user's rooms, which are those that have a Place.
 func (l RoomList) taken() []*Room {
 	return slices.DeleteFunc(slices.Clone(l.Rooms), func(r *Room) bool { return r.Place == 0 })
 }
 
-// Mine returns what the room list shows: the rooms that the user takes part in, and the open
-// one. That stands where it will be once it is joined.
+// Mine returns the rooms to display in the list: the user's rooms and the active room. An active room that is not
+// joined yet appears where it will be after joining.
 func (l RoomList) Mine() []*Room {
 	if l.NewFirst {
 		return newFirst(l.mine(), l.Active)
@@ -51,7 +51,7 @@ func (l RoomList) Mine() []*Room {
 	return l.mine()
 }
 
-// mine is Mine in the order of the places.
+// mine is like Mine, but ignores NewFirst.
 func (l RoomList) mine() []*Room {
 	mine, open := l.taken(), l.Current()
 	if open.Name == "" || open.Place > 0 {
@@ -64,8 +64,8 @@ func (l RoomList) mine() []*Room {
 	return slices.Insert(mine, at, open)
 }
 
-// Next returns the name of the room that stands by places after the active one, among
-// those that the user takes part in: to pass a room must not join it.
+// Next returns the name of the room at the given offset from the active one in Mine, wrapping around. Other rooms are
+// skipped, because opening a room joins it.
 func (l RoomList) Next(by int) string {
 	rooms := l.Mine()
 	for i, r := range rooms {
@@ -76,8 +76,7 @@ func (l RoomList) Next(by int) string {
 	return l.Active
 }
 
-// At returns the name of the i-th room of Mine, from 0. It is "" if there are fewer, or the user
-// takes no part in that one.
+// At returns the name of the room at index i of Mine, or "" if there is none or it is not one of the user's rooms.
 func (l RoomList) At(i int) string {
 	if mine := l.Mine(); i >= 0 && i < len(mine) && mine[i].Place > 0 {
 		return mine[i].Name
@@ -85,7 +84,7 @@ func (l RoomList) At(i int) string {
 	return ""
 }
 
-// First returns the name of the first room that the user takes part in, "" if there is none.
+// First returns the name of the user's first room, or "" if there is none.
 func (l RoomList) First() string {
 	if taken := l.taken(); len(taken) > 0 {
 		return taken[0].Name
@@ -93,8 +92,7 @@ func (l RoomList) First() string {
 	return ""
 }
 
-// Update changes a room. If there is none of that name, it is added first; without a name
-// nothing changes.
+// Update calls change on a copy of the named room, adding the room if necessary. It does nothing if name is empty.
 func (s State) Update(name string, change func(*Room)) State {
 	if name == "" {
 		return s
@@ -120,14 +118,14 @@ func (s State) Update(name string, change func(*Room)) State {
 func sorted(rooms []*Room) []*Room {
 	rooms = slices.Clone(rooms)
 	slices.SortStableFunc(rooms, func(a, b *Room) int {
-		place := func(r *Room) uint { return uint(r.Place - 1) } // the highest number for a room without a Place
+		place := func(r *Room) uint { return uint(r.Place - 1) } // Place 0 wraps around and sorts last.
 		return cmp.Or(cmp.Compare(a.group(), b.group()), cmp.Compare(place(a), place(b)), strings.Compare(a.Name, b.Name))
 	})
 	return rooms
 }
 
-// group is the part of the room list that the room stands in: 0 is the rooms that the user takes
-// part in, 1 the user's conversations of two, 2 all others.
+// group returns the room's section of the list: 0 for the user's rooms, 1 for the user's direct conversations, and 2
+// for all others.
 func (r *Room) group() int {
 	switch {
 	case r.Place == 0:
@@ -138,10 +136,10 @@ func (r *Room) group() int {
 	return 0
 }
 
-// Correspondents returns where the conversations of two begin in Mine.
+// Correspondents returns the index in Mine at which the direct conversations start.
 func (l RoomList) Correspondents() int { return correspondentsIn(l.Mine()) }
 
-// correspondentsIn returns where the conversations of two begin, which stand after all other rooms.
+// firstDirect returns the index of the first direct conversation, or len(rooms) if there is none.
 func correspondentsIn(rooms []*Room) int {
 	if i := slices.IndexFunc(rooms, func(r *Room) bool { return IsConversation(r.Name) }); i >= 0 {
 		return i
@@ -149,7 +147,7 @@ func correspondentsIn(rooms []*Room) int {
 	return len(rooms)
 }
 
-// Take gives a room the next Place, if it has none.
+// Take adds a room to the user's rooms by giving it the next Place, if it has none.
 func (s State) Take(name string) State {
 	last := 0
 	for _, r := range s.Rooms {
@@ -162,22 +160,22 @@ func (s State) Take(name string) State {
 	})
 }
 
-// Join notes that a join is under way. The event Joined ends it.
+// Join records that a join is in progress. The Joined event completes it.
 func (s State) Join(name string) State {
 	return s.Update(name, func(r *Room) { r.Parted, r.Joining = false, true })
 }
 
-// Leave notes that the user has left a room. The event Left confirms it, and that
-// nothing tells this client any more what is deleted there.
+// Leave records that the user has left a room; the Left event confirms it. The room's input history is removed,
+// because this client will not see further deletions there.
 func (s State) Leave(name string) State {
 	return s.keepInputsElsewhere(name).Update(name, func(r *Room) { r.Parted, r.Place = true, 0 })
 }
 
-// WithRooms adds rooms that a server has listed, and updates their descriptions.
+// WithRooms adds the rooms listed by a server and updates their topics.
 func (s State) WithRooms(rooms []comms.Room) State {
-	listed := make(map[string]string, len(rooms)) // descriptions by name
+	listed := make(map[string]string, len(rooms)) // topics by room name
 	for _, room := range rooms {
-		if comms.CheckRoomName(room.Name) == nil { // from the network: it may be anything
+		if comms.CheckRoomName(room.Name) == nil { // Untrusted input.
 			listed[room.Name] = room.Description
 		}
 	}
@@ -197,9 +195,8 @@ func (s State) WithRooms(rooms []comms.Room) State {
 	return s
 }
 
-// Open makes a room the active one. It shows the part where the room was left, and
-// marks all as read if that is the end. A room that is active already goes to its end
-// if something is unread there.
+// Open makes a room active at its previous scroll position, and marks it as read if that is the end. Opening the
+// active room again scrolls to its end if it has unread messages.
 func (s State) Open(name string) State {
 	if comms.CheckRoomName(name) != nil {
 		s.Notice = "a room name has 1 to 64 of a-z, 0-9 and '-'"
@@ -224,9 +221,9 @@ func (s State) Open(name string) State {
 	})
 }
 
-// Forget removes a room that does not exist, unless something was written for it. If it
-// was active, the previous room opens, else the first that the user takes part in, else
-// the general one. The last room stays, since a screen without a room takes no command.
+// Forget removes a nonexistent room, unless it has a draft or unsent messages. If it was active, the previous room is
+// opened, or else the user's first room, or else General. The last room is never removed, because commands need an
+// active room.
 func (s State) Forget(name string) State {
 	r := s.Room(name)
 	if r == nil || !r.Draft.Empty() || len(r.Waiting) > 0 {

@@ -12,66 +12,66 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Saved is what outlives the program: drafts, own records that may not be stored, how far
-// rooms were read. client/profile keeps it in a file, which other versions read too: a
-// field that is renamed is lost to them.
+// Saved is the state that persists across restarts: drafts, unacknowledged records and read positions. client/profile
+// stores it in a file that other versions also read, so the JSON keys must not change.
 type Saved struct {
 	User   string               `json:"user,omitempty"`
 	Active string               `json:"active,omitempty"`
 	Rooms  map[string]SavedRoom `json:"rooms,omitempty"`
-	Outbox []SavedMessage       `json:"outbox,omitempty"` // own records without an acknowledgement
-	Inputs []string             `json:"inputs,omitempty"` // sent lines to be recalled
-	// InputRooms has the rooms of Inputs. Earlier versions drop it, and then all rooms have them.
+	Outbox []SavedMessage       `json:"outbox,omitempty"` // unacknowledged records
+	Inputs []string             `json:"inputs,omitempty"` // input history
+	// InputRooms has the room of each entry in Inputs. Older versions drop it, and the entries then appear in all
+	// rooms.
 	InputRooms []string `json:"input_rooms,omitempty"`
-	// InputMessages has what Inputs have become. Earlier versions drop it.
+	// InputMessages has the message of each entry in Inputs. Older versions drop it.
 	InputMessages []SentMessage `json:"input_messages,omitempty"`
-	Asked         bool          `json:"asked,omitempty"` // see State
+	Asked         bool          `json:"asked,omitempty"` // see State.Asked
 	HideRooms     bool          `json:"hide_rooms,omitempty"`
 	HidePeople    bool          `json:"hide_people,omitempty"`
-	Ignored       []string      `json:"ignored,omitempty"`  // whom the user ignores, for the time until the cluster tells it
-	TimeZone      string        `json:"timezone,omitempty"` // of the account, until the cluster is reached
-	// NotesShown says that Unseen and Before have all that was never on the screen. Earlier versions drop it,
-	// and do not note that.
+	Ignored       []string      `json:"ignored,omitempty"`  // ignore list, until it is loaded from the cluster
+	TimeZone      string        `json:"timezone,omitempty"` // the account's time zone, until it is loaded from the cluster
+	// NotesShown means that Unseen and Before cover everything that was never displayed. Older versions do not track
+	// this, and drop the field.
 	NotesShown bool `json:"notes_shown,omitempty"`
-	// Settings is the configuration of who has no file for it, as that would have it.
+	// Settings is the configuration text of a user who has no configuration file, such as an SSH user.
 	Settings string `json:"settings,omitempty"`
 }
 
-// SavedRoom is what is saved of a room, in fields of the same names as Room has.
+// SavedRoom is the persistent state of a room. Most fields match those of Room.
 type SavedRoom struct {
-	Joined bool        `json:"joined,omitempty"` // the next visit joins it
+	Joined bool        `json:"joined,omitempty"` // rejoin at the next start
 	Parted bool        `json:"parted,omitempty"`
 	Draft  string      `json:"draft,omitempty"`
 	Aside  string      `json:"aside,omitempty"` // Input.Aside of the draft
 	Read   uint64      `json:"read,omitempty"`
-	Unseen comms.Spans `json:"unseen,omitempty"` // up to Read
-	Calls  comms.Spans `json:"calls,omitempty"`  // the same
-	Before comms.Spans `json:"before,omitempty"` // the same
+	Unseen comms.Spans `json:"unseen,omitempty"` // only up to Read
+	Calls  comms.Spans `json:"calls,omitempty"`  // unseen mentions, only up to Read
+	Before comms.Spans `json:"before,omitempty"` // only up to Read
 	Level  string      `json:"level,omitempty"`
 	Place  int         `json:"place,omitempty"`
-	About  string      `json:"about,omitempty"` // the description
-	// Visited tells a room that was empty, and is read up to 0, from one that was never
-	// entered. Files of earlier versions do not have it.
+	About  string      `json:"about,omitempty"` // the topic
+	// Visited distinguishes an empty room that was read up to 0 from one that was never joined. Files from older
+	// versions lack it.
 	Visited bool `json:"visited,omitempty"`
 }
 
-// SavedMessage is an own record without an acknowledgement.
+// SavedMessage is an unacknowledged record.
 type SavedMessage struct {
 	Room string `json:"room"`
 	ID   string `json:"id"`
 	Text string `json:"text"`
 	Seen uint64 `json:"seen"`
 	Kind string `json:"kind,omitempty"`
-	// Topic is Kind == comms.KindTopic. Earlier versions write and read it in place of Kind.
+	// Topic is Kind == comms.KindTopic. Older versions use it instead of Kind.
 	Topic bool `json:"topic,omitempty"`
-	// Answers is as in client.Pending. Earlier versions drop it, and send the same text.
+	// Answers is the message replied to; see client.Pending. Older versions drop it, but send the same text.
 	Answers uint64 `json:"answers,omitempty"`
-	Failed  string `json:"failed,omitempty"` // why it has failed, if it has
-	Unsure  bool   `json:"unsure,omitempty"` // it has failed, and may be stored all the same
+	Failed  string `json:"failed,omitempty"` // the error, if it failed
+	Unsure  bool   `json:"unsure,omitempty"` // it failed, but may have been stored anyway
 }
 
-// Written counts, in words, the drafts and the unsent messages that before does not have:
-// what the user would lose if s were not saved. "" is nothing.
+// Written describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
+// not saved. It returns "" if there are none.
 func (s Saved) Written(before Saved) string {
 	var parts []string
 	unsent := 0
@@ -101,9 +101,9 @@ func (s Saved) Written(before Saved) string {
 	return strings.Join(parts, " and ")
 }
 
-// Inherit adds what the same person has written under another name, which is refused: drafts, and
-// messages that were not stored. Those have failed, so that nothing is sent under the new name
-// unless the person wants that. Private rooms know the old name alone, and stay with it.
+// Inherit adds the drafts and unsent messages that the user wrote under another name, which was rejected. The
+// messages are marked as failed, so that they are only sent under the new name on request. Private rooms are
+// excluded, because they belong to the old name.
 func (s Saved) Inherit(old Saved) Saved {
 	old.Rooms = maps.Clone(old.Rooms)
 	maps.DeleteFunc(old.Rooms, func(name string, _ SavedRoom) bool { return comms.IsPrivate(name) })
@@ -112,7 +112,7 @@ func (s Saved) Inherit(old Saved) Saved {
 		old.Active = General
 	}
 	known, outbox := s.Rooms, slices.Clone(s.Outbox)
-	if s.Active == "" { // the new name was never used
+	if s.Active == "" { // The new name has never been used.
 		s, known = old, old.Rooms
 	}
 	s.Rooms = map[string]SavedRoom{}
@@ -131,7 +131,7 @@ func (s Saved) Inherit(old Saved) Saved {
 	return s
 }
 
-// Save returns what is to outlive the program.
+// Save returns the state to persist.
 func (s State) Save() Saved {
 	saved := Saved{User: s.User, Active: s.Active, Rooms: map[string]SavedRoom{}, Asked: s.Asked, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Ignored: s.Personal.Ignored(), TimeZone: s.Personal.TimeZone(), NotesShown: true}
 	for _, line := range s.Sent {
@@ -151,7 +151,7 @@ func (s State) Save() Saved {
 	return saved
 }
 
-// save returns what is saved of one room; zero if there is nothing to keep.
+// save returns the room's persistent state, which is zero if there is nothing to save.
 func (r *Room) save() SavedRoom {
 	saved := SavedRoom{
 		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.Draft.Own(), Aside: r.Draft.Aside(),
@@ -163,14 +163,14 @@ func (r *Room) save() SavedRoom {
 	return saved
 }
 
-// Restore puts what was saved into a state that has joined no room yet. The program has
-// still to join the rooms and to post what waits.
+// Restore loads saved state into a State that has not joined any rooms. The caller must then join the rooms and post
+// the queued records.
 func (s State) Restore(saved Saved) State {
 	s.Sent, s.User = saved.sent(), cmp.Or(s.User, saved.User)
 	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, remembered(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {
 		if comms.CheckRoomName(name) != nil {
-			continue // the file may have been edited
+			continue // The file may have been edited.
 		}
 		one := saved.Rooms[name]
 		if !saved.NotesShown {
@@ -178,7 +178,7 @@ func (s State) Restore(saved Saved) State {
 		}
 		s = s.Update(name, func(r *Room) { r.restore(one) })
 		if one.Joined {
-			s = s.Take(name) // files of early versions have no places
+			s = s.Take(name) // Files from early versions have no Place.
 		}
 	}
 	for _, m := range saved.Outbox {
@@ -199,8 +199,8 @@ func (s State) Restore(saved Saved) State {
 	return s
 }
 
-// sent returns the lines that can be recalled. An earlier version may have changed them alone: then nothing
-// else is known of them.
+// sent returns the input history. An older version may have changed Inputs alone, in which case the rooms and
+// messages are unknown.
 func (s Saved) sent() (lines []SentLine) {
 	for i, text := range s.Inputs {
 		line := SentLine{Text: text}
@@ -215,7 +215,7 @@ func (s Saved) sent() (lines []SentLine) {
 	return lines
 }
 
-// restore puts what was saved of a room into it.
+// restore loads a room's saved state.
 func (r *Room) restore(saved SavedRoom) {
 	r.Draft = NewInput(saved.Draft)
 	if saved.Aside != "" {
@@ -226,7 +226,7 @@ func (r *Room) restore(saved SavedRoom) {
 	r.Unseen, r.Calls, r.Before = checkedSpans(saved.Unseen, r.Read), checkedSpans(saved.Calls, r.Read), checkedSpans(saved.Before, r.Read)
 }
 
-// checkedSpans returns a saved set up to a sequence. The file may have been edited.
+// checkedSpans normalizes saved spans and limits them to last, because the file may have been edited.
 func checkedSpans(saved comms.Spans, last uint64) (set comms.Spans) {
 	for _, one := range saved {
 		set = set.Add(one[0], min(one[1], last))

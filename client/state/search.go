@@ -10,38 +10,38 @@ import (
 	"positivity-exchange/comms/timeline"
 )
 
-// Search looks for texts in rooms, and has what was found, the newest first. It says which room is to be looked through
-// next: the one that was looked through the least far back. So nothing newer turns up once all rooms have passed a time.
+// Search is an incremental search of several rooms, with its results newest first. It always continues with the room
+// that has been searched least far back, so the results newer than that point are final.
 type Search struct {
 	Found []Match
 
 	parts   []*SearchPart
-	several bool                    // a record may have more than one of the texts
-	wanted  func(comms.Record) bool // reports whether a record that has the text is a match
+	several bool                    // there are several search texts, so a record may be found more than once
+	wanted  func(comms.Record) bool // filters the records that contain a text
 }
 
-// Match is a record that was found.
+// Match is a search result.
 type Match struct {
 	Room string
 	comms.Record
 
-	at int64 // Time, or that of a newer record of the room if it is lower: clocks differ
+	at int64 // sort key: Time, capped at the times of newer records in the room because clocks differ
 }
 
 // SearchPart is the search for one text in one room.
 type SearchPart struct {
 	Room, Text string
-	From       uint64 // all records from this sequence on were looked at; 0: none yet; 1: all
-	Back       int64  // nothing newer than this, in Unix milliseconds, is missing in Found
-	Failed     string // why the room could not be looked through; empty: it can
+	From       uint64 // records from this sequence number on have been searched; 0 means none and 1 means all
+	Back       int64  // Found has every match newer than this, in Unix milliseconds
+	Failed     string // why the room could not be searched, if it failed
 }
 
-// Question returns what the room's shard is to be asked: for so many matches, and for none from before a time.
+// Question returns the next request for the room's shard, for at most limit matches no older than since.
 func (p *SearchPart) Question(limit int, since int64) comms.SearchRoom {
 	return comms.SearchRoom{Room: p.Room, Text: p.Text, Before: p.From, Since: since, Limit: limit}
 }
 
-// newSearch begins a search for any of some texts.
+// newSearch starts a search for any of the texts.
 func (s State) newSearch(rooms, texts []string, wanted func(comms.Record) bool) *Search {
 	search := &Search{several: len(texts) > 1, wanted: wanted}
 	for _, name := range rooms {
@@ -60,7 +60,7 @@ func (s State) newSearch(rooms, texts []string, wanted func(comms.Record) bool) 
 	return search
 }
 
-// Next returns the part that is to be looked through next, nil if there is none.
+// Next returns the part to search next, or nil if none is left.
 func (s *Search) Next() (next *SearchPart) {
 	for _, part := range s.parts {
 		if part.From != 1 && part.Failed == "" && (next == nil || part.Back > next.Back) {
@@ -70,7 +70,7 @@ func (s *Search) Next() (next *SearchPart) {
 	return next
 }
 
-// Final returns how many matches, from the newest on, stay where they are: none will come between them.
+// Final returns the number of leading results whose positions can no longer change.
 func (s *Search) Final() int {
 	if next := s.Next(); next != nil {
 		return s.after(next.Back)
@@ -78,7 +78,7 @@ func (s *Search) Final() int {
 	return len(s.Found)
 }
 
-// after returns how many matches are as new as a time, or newer.
+// countSince returns the number of results at least as new as at.
 func (s *Search) after(at int64) int {
 	i, _ := slices.BinarySearchFunc(s.Found, at, func(m Match, at int64) int {
 		if m.at >= at {
@@ -89,15 +89,14 @@ func (s *Search) after(at int64) int {
 	return i
 }
 
-// Take takes the answer of the room's shard to the question for older records than From. One that comes after Forget
-// is dropped.
+// Take adds a shard's response to part.Question. A response that arrives after Forget is dropped.
 func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 	if !slices.Contains(s.parts, part) {
 		return
 	}
 	for _, rec := range page.Records {
 		m := Match{part.Room, rec, part.backTo(rec.Time)}
-		mayBeFound := s.several || Line{Record: rec}.IsPart() // by another text, or in another part
+		mayBeFound := s.several || Line{Record: rec}.IsPart() // by another search text, or in another part of the message
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
 			s.Found = slices.Insert(s.Found, s.after(m.at), m)
 		}
@@ -105,7 +104,8 @@ func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 	part.From, part.Back = page.From, part.backTo(page.Time)
 }
 
-// backTo returns Back after a record with that time was looked at. A record from an unset clock does not move it.
+// backTo returns the new value of Back after searching a record with the given time. Timestamps from an unset clock
+// are ignored.
 func (p *SearchPart) backTo(at int64) int64 {
 	if p.Back != math.MaxInt64 && timeline.IsUnset(at, p.Back) {
 		return p.Back
@@ -113,8 +113,8 @@ func (p *SearchPart) backTo(at int64) int64 {
 	return min(p.Back, at)
 }
 
-// TakeLoaded looks through what is loaded of the room below From, up to the next gap. It reports false if that is
-// nothing: then the room's shard has to be asked.
+// TakeLoaded searches the room's loaded records before part.From, up to the next gap. It returns false if there are
+// none, and the shard must then be asked.
 func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 	seq := part.From - 1
 	if part.From == 0 {
@@ -130,7 +130,7 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 			break
 		}
 		page.From, page.Time, seq = l.Seq, l.Time, seq-1
-		told := l.Fields.ChangesMessages() || l.isDeleted() // words that nobody has said, which shards do not find either
+		told := l.Fields.ChangesMessages() || l.isDeleted() // Generated text, which shards do not search either.
 		if !told && finder.In(l.Content) {
 			page.Records = append(page.Records, l.Record)
 		}
@@ -142,23 +142,23 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 	return true
 }
 
-// Rest returns how long to wait after a question that has taken so long. One room after another would else keep a
-// processor busy that those who talk need, and others who search wait for their turn.
+// Rest returns how long to pause after a request that lasted took. Without pauses, a search of many rooms would
+// occupy a server CPU needed for messages and for other users' searches.
 func (s *Search) Rest(took time.Duration) time.Duration {
 	if len(s.parts) < 2 {
 		return 0
 	}
-	return min(took, comms.SearchTime) / 2 // what is longer was waiting
+	return min(took, comms.SearchTime) / 2 // Anything longer was time spent waiting.
 }
 
-// Index returns where a match stands in Found, or another part of the same message. It is -1 if none is there.
+// Index returns the index in Found of m or another part of its message, or -1.
 func (s *Search) Index(m Match) int {
 	return slices.IndexFunc(s.Found, func(other Match) bool {
 		return other.Room == m.Room && (other.Seq == m.Seq || other.User == m.User && sameMessage(other.ID, m.ID))
 	})
 }
 
-// Fail notes why a room could not be looked through.
+// Fail records why a room could not be searched.
 func (s *Search) Fail(room, why string) {
 	for _, part := range s.parts {
 		if part.Room == room && part.From != 1 {
@@ -167,7 +167,7 @@ func (s *Search) Fail(room, why string) {
 	}
 }
 
-// TryAgain goes on with a room that could not be looked through, or with "" all of them.
+// TryAgain clears a room's failure so that it is searched again. An empty room clears all failures.
 func (s *Search) TryAgain(room string) {
 	for _, part := range s.parts {
 		if room == "" || part.Room == room {
@@ -176,7 +176,7 @@ func (s *Search) TryAgain(room string) {
 	}
 }
 
-// Failed returns the rooms that could not be looked through to their beginnings, and why the first of them could not.
+// Failed returns the rooms that could not be searched completely, and the first one's error.
 func (s *Search) Failed() (rooms []string, why string) {
 	for _, part := range s.parts {
 		if part.Failed != "" && !slices.Contains(rooms, part.Room) {
@@ -187,8 +187,8 @@ func (s *Search) Failed() (rooms []string, why string) {
 	return rooms, why
 }
 
-// Back returns the time back to which the rooms were looked through, in Unix milliseconds. It is 0 if all were, to their
-// beginnings, and math.MaxInt64 if one was not begun yet.
+// Back returns how far back all rooms have been searched, in Unix milliseconds. It is 0 if the search is complete,
+// and math.MaxInt64 if a room has not been started.
 func (s *Search) Back() (back int64) {
 	for _, part := range s.parts {
 		if part.From > 1 || part.From == 0 && part.Failed == "" {
@@ -198,7 +198,7 @@ func (s *Search) Back() (back int64) {
 	return back
 }
 
-// Change gives messages of a room the text that a record says they have now.
+// Change applies an edit or deletion record to the results.
 func (s *Search) Change(room string, rec comms.Record) {
 	fact, _ := rec.Fields.Fact()
 	seqs, _ := fact.Messages()
@@ -209,7 +209,7 @@ func (s *Search) Change(room string, rec comms.Record) {
 	}
 }
 
-// Forget removes a room that the user is out of: what was said there is for others.
+// Forget removes the results of a room that the user is no longer in.
 func (s *Search) Forget(room string) {
 	s.Found = slices.DeleteFunc(s.Found, func(m Match) bool { return m.Room == room })
 	s.parts = slices.DeleteFunc(s.parts, func(p *SearchPart) bool { return p.Room == room })

@@ -20,31 +20,30 @@ const (
 	OverlayNone = iota
 	OverlayHelp
 	OverlayPalette
-	OverlayBare    // messages alone, for the terminal's own selection
-	OverlayPreview // a paste of several lines, to be confirmed
-	OverlaySearch  // what a search has found
+	OverlayBare    // messages only, for selecting text in the terminal
+	OverlayPreview // a multiline paste awaiting confirmation
+	OverlaySearch  // search results
 )
 
-// State is the whole picture. It is a value: functions return changed copies, which
-// share with the old one what did not change. Change a state once and go on with the
-// result: adding a line may write it into memory that the old state shares.
+// State is the client's entire model. It is a value: methods return modified copies that share unchanged data with
+// the original. Derive only one new state from each state, because adding a line may write to a shared backing array.
 type State struct {
 	Page    int       // PageConnect or PageChat
-	Overlay int       // what covers the chat page, OverlayNone if nothing does
-	Now     time.Time // set by the program before each change
-	User    string    // name
-	Notice  string    // one line about what just happened; the next key removes it, or time
+	Overlay int       // one of the Overlay constants
+	Now     time.Time // set by the front end before each change
+	User    string    // user name
+	Notice  string    // transient one-line notice, cleared by the next key or a timeout
 
-	Owned     map[string]bool // names that belong to somebody, as far as records have shown
-	Highlight []string        // words that count as a mention, as User does
+	Owned     map[string]bool // names known to be registered accounts
+	Highlight []string        // additional words that count as mentions
 	Search    string          // text that is highlighted in the conversation
-	Chosen    uint64          // sequence of the chosen message of the open room; 0: none is
-	Blurred   bool            // nobody looks at the terminal, as far as is known
-	Shares    bool            // the process has the states of many people: the active room keeps no more lines than others
+	Chosen    uint64          // sequence number of the selected message in the active room; 0 if none
+	Blurred   bool            // the terminal is known not to have focus
+	Shares    bool            // the process hosts many users, so the active room keeps no more lines than others
 
-	Asked      bool // the user was asked whether the name shall be the user's own
+	Asked      bool // the user has been asked whether to register the name
 	HideRooms  bool // the room list is hidden
-	HidePeople bool // what stands right of the conversation is hidden
+	HidePeople bool // the pane to the right of the conversation is hidden
 
 	Connect Connect
 	Palette Palette
@@ -55,32 +54,31 @@ type State struct {
 	Typed
 }
 
-// Login is what is known of the session and its routers.
+// Login is the state of the session and its router connection.
 type Login struct {
 	LoggedIn bool              // there is a session
-	HasNames bool              // names can belong to somebody in its cluster
-	Since    time.Time         // of the session
+	HasNames bool              // the cluster supports accounts
+	Since    time.Time         // when the session started
 	Router   client.RouterLink // as last reported
-	RouterAt time.Time         // when Router.Up got its value
-	Foreign  string            // address where another cluster answers; empty once a router of ours does
-	HowIn    string            // how other people come into the cluster, in a sentence
-	Offline  string            // why there is no session yet; empty while the first try is under way
+	RouterAt time.Time         // when Router.Up last changed
+	Foreign  string            // address at which a different cluster responded; cleared when our own does
+	HowIn    string            // a sentence that explains how others can connect to the cluster
+	Offline  string            // why there is no session yet; empty during the first attempt
 }
 
-// Paste is a paste of several lines, shown before it goes into a draft.
+// Paste is a multiline paste, which is previewed before it is added to a draft.
 type Paste struct {
-	Text     string // not cleaned
-	Room     string // that was active when it was pasted
+	Text     string // not sanitized
+	Room     string // the room that was active at the time
 	Arriving bool   // the terminal is still sending it
 }
 
-// Online is how long the user has been logged in, in words.
+// Online returns the formatted time since login.
 func (s State) Online() string {
 	return s.Now.Sub(s.Since).Truncate(time.Second).String()
 }
 
-// Edit changes the draft of the active room. What is cut in one room can be pasted in
-// another.
+// Edit changes the active room's draft. All rooms share one kill buffer.
 func (s State) Edit(change func(Input) Input) State {
 	killed := s.Killed
 	s = s.Update(s.Active, func(r *Room) {
@@ -95,7 +93,7 @@ func (s State) Edit(change func(Input) Input) State {
 	return s
 }
 
-// Tell adds a line to a room that only this user sees, such as the answer to a command.
+// Tell adds a local line to a room, such as a command's output.
 func (s State) Tell(room, text string) State {
 	return s.Update(room, func(r *Room) {
 		r.ToEnd()
@@ -103,23 +101,23 @@ func (s State) Tell(room, text string) State {
 	})
 }
 
-// Levels of a room's notifications.
+// Notification levels of a room.
 const (
 	NotifyAll      = "all"
 	NotifyMentions = "mentions"
 	NotifyNone     = "none"
 )
 
-// Room is one room. State.Update changes a copy of it, never the room itself.
+// Room is the client's state for one room. State.Update modifies a copy, never the original.
 type Room struct {
 	Name    string        // without the #
-	Place   int           // in the room list, from 1, kept across restarts; 0: the user does not take part
-	Level   string        // of notifications; empty is NotifyAll
-	Keeps   time.Duration // for how long the room keeps what is said; 0: for ever
+	Place   int           // 1-based position in the room list, persisted; 0 if not one of the user's rooms
+	Level   string        // notification level; empty means NotifyAll
+	Keeps   time.Duration // retention period; 0 means forever
 	Draft   Input         // the line being written
-	Waiting []Line        // own records without an acknowledgement, oldest first
+	Waiting []Line        // the user's unacknowledged records, oldest first
 
-	CommandAt uint64 // newest sequence as the command in Draft was begun; 0: not known
+	CommandAt uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
 	Membership
 	Participants
@@ -130,65 +128,65 @@ type Room struct {
 	Service
 }
 
-// Membership is whether the user is in a room, and wants to be.
+// Membership tracks whether the user is in a room.
 type Membership struct {
 	Joined  bool // the session is in the room
-	Joining bool // a join is under way
-	Parted  bool // the user has left it, and nothing is posted before a new join; with Joined, its shard has yet to confirm
-	Visited bool // it was joined once, in this visit or one before
-	Role    Role // what the user may do there
+	Joining bool // a join is in progress
+	Parted  bool // the user has left and cannot post; if Joined is also set, the shard has yet to confirm
+	Visited bool // joined at least once, in this or an earlier run
+	Role    Role
 }
 
-// Role is the user's role in a room, as far as it is known.
+// Role is the user's role in a room, if known.
 type Role struct {
 	Name  string // one of the comms.Role constants, or ""
-	Asked bool   // it is known, or was asked for
+	Asked bool   // the role is known or has been requested
 }
 
 // In reports whether the user is in the room and has not left it.
 func (m Membership) In() bool { return m.Joined && !m.Parted }
 
-// Participants are the users present in a room. Only those who are in it know them.
+// Participants are the users present in a room. They are only known while it is joined.
 type Participants struct {
 	Users map[string]bool // by name
-	Count int             // in all: Users has no more than comms.MaxUsersListed
+	Count int             // total number; Users has at most comms.MaxUsersListed
 }
 
-// People lists the participants by name.
+// People returns the participants' names, sorted.
 func (p Participants) People() []string { return slices.Sorted(maps.Keys(p.Users)) }
 
-// HasSeen reports whether somebody may be in a room, or has said something there that is loaded.
+// HasSeen reports whether user may be present in a room, or is the author of one of its loaded lines.
 func (s State) HasSeen(room, user string) bool {
 	r := s.Room(room)
 	return r == nil || r.Users[user] || r.Count > len(r.Users) || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
 }
 
-// Topic is a room's description.
+// Topic is a room's topic.
 type Topic struct {
-	Description string // one line, as /topic sets it
-	Described   uint64 // sequence up to which Description is the newest
+	Description string // one line, as set by /topic
+	Described   uint64 // sequence number as of which Description is current
 }
 
-// View is which part of the conversation is on the screen.
+// View is a room's scroll position.
 type View struct {
 	Scroll int // lines hidden below the screen
-	Under  int // rows hidden of the lowest line shown; client/tui knows how many it has
+	Under  int // hidden rows of the lowest visible line, as wrapped by client/tui
 }
 
-// AtEnd reports whether the end is shown: new lines appear there.
+// AtEnd reports whether the view is at the end of the conversation, where new lines appear.
 func (v View) AtEnd() bool { return v.Scroll == 0 && v.Under == 0 }
 
-// ToEnd shows the end.
+// ToEnd scrolls to the end.
 func (v *View) ToEnd() { *v = View{} }
 
-// Service is how the room is served to the session.
+// Service is the state of the connection to a room's shard.
 type Service struct {
-	Link      client.RoomLink // to its shard, as last reported
-	LinkSince time.Time       // when Link got its state
-	Held      string          // why its shard does not accept messages for now; empty: it does
+	Link      client.RoomLink // as last reported
+	LinkSince time.Time       // when Link.State last changed
+	Held      string          // why the shard is temporarily rejecting messages, if it is
 }
 
-// Out clears what is known only while the user is in the room, or joining it.
+// Out clears the state that is only valid while the room is joined or being joined.
 func (r *Room) Out() {
 	r.Joined, r.Participants, r.Service = false, Participants{}, Service{}
 }

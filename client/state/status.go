@@ -13,20 +13,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// statusPart is a piece of the status line.
+// statusPart is one segment of the status line.
 type statusPart struct {
-	rank  int    // where there is no room for all, parts of the lowest rank go first
-	text  string // what the status line says
-	short string // the same in fewer words; empty: there is no such text
+	rank  int // priority; the lowest is dropped first when space is short
+	text  string
+	short string // abbreviated text, if any
 }
 
-// Ranks of the parts of the status line. What a person has to do something about has a
-// high one.
+// Priorities of the status line's segments. Those that require action from the user rank highest.
 const (
 	rankHole = iota
 	rankUnread
 	rankJoining
-	rankBelow // from the next one on, a part tells of trouble
+	rankBelow // higher ranks report problems
 	rankRouter
 	rankMentions
 	rankWaiting
@@ -34,8 +33,8 @@ const (
 	rankFailed
 )
 
-// Status returns the status line for a room, in at most width columns. With narrow it
-// uses the short texts, and leaves out the unread messages, which the header has then.
+// Status returns a room's status line, fitted to width columns. If narrow is true, it uses the short texts and omits
+// the unread counts, which the header then shows.
 func (s State) Status(r *Room, width int, narrow bool) string {
 	var parts []statusPart
 	add := func(rank int, text, short string) {
@@ -55,14 +54,14 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 	}
 	switch seconds := int(s.Now.Sub(r.LinkSince).Seconds()); {
-	case s.Foreign != "": // the reason for the cases below
+	case s.Foreign != "": // This is the root cause of the cases below.
 		add(rankLink, "another cluster answers at "+s.Foreign, "another cluster")
 	case s.Offline != "":
 		add(rankLink, "offline: "+s.Offline, "offline")
-	case r.Link.State == client.LinkReconnecting && seconds >= 1: // when a room moves, it is sooner over
+	case r.Link.State == client.LinkReconnecting && seconds >= 1: // An ordinary room move takes less than a second.
 		room := *r
 		if !s.Router.Up {
-			room.Link.Err = nil // a router may have said that there is no shard, and is gone itself
+			room.Link.Err = nil // A "no shard" error is stale once the router is gone too.
 		}
 		text, short := room.linkText(seconds)
 		add(rankLink, text, short)
@@ -80,7 +79,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	if failed > 0 {
 		add(rankFailed, fmt.Sprintf("%d failed: /retry or /discard", failed), fmt.Sprintf("%d failed", failed))
 	}
-	if !s.Router.Up && s.Router.Addr != "" && s.Foreign == "" && s.Now.Sub(s.RouterAt) >= time.Second { // the next one may answer, or the same again
+	if !s.Router.Up && s.Router.Addr != "" && s.Foreign == "" && s.Now.Sub(s.RouterAt) >= time.Second { // Allow a second for a router to respond.
 		next := ""
 		if routers, err := client.ParseRouters(s.Connect.Router.String()); err == nil && len(routers) > 1 {
 			next = ", trying the next"
@@ -103,8 +102,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	return fitParts(parts, width)
 }
 
-// Unsent counts the messages of all rooms that have waited to be sent for so long that the user
-// should know.
+// Unsent counts the messages in all rooms that have been queued long enough to be reported to the user.
 func (s State) Unsent() (messages int) {
 	for _, r := range s.Rooms {
 		waiting, _ := s.unstored(r)
@@ -113,8 +111,7 @@ func (s State) Unsent() (messages int) {
 	return messages
 }
 
-// unstored counts the own records of a room that have failed, and those that have waited
-// for so long that the user should know.
+// countUnsent counts a room's failed messages, and those queued for longer than markAfter.
 func (s State) unstored(r *Room) (waiting, failed int) {
 	for i, l := range r.Waiting {
 		if i > 0 && sameMessage(r.Waiting[i-1].ID, l.ID) {
@@ -129,12 +126,11 @@ func (s State) unstored(r *Room) (waiting, failed int) {
 	return waiting, failed
 }
 
-// Asks reports whether the client asks for what is missing in a room. Without a
-// connection it cannot.
+// Asks reports whether the client can currently fetch a room's missing records.
 func (s State) Asks(r *Room) bool { return s.Offline == "" && r.Joined }
 
-// loss is the rank of what is lost when the part gets its short text, or is left out if
-// it has it already. Every part about trouble gets short before any of them is left out.
+// dropCost returns the cost of shortening the segment, or of dropping it if it is already short. All segments that
+// report problems are shortened before any of them is dropped.
 func (p statusPart) loss() int {
 	if p.rank > rankBelow && (p.short == "" || p.text == p.short) {
 		return p.rank + rankFailed
@@ -142,8 +138,8 @@ func (p statusPart) loss() int {
 	return p.rank
 }
 
-// fitParts joins parts within width columns. A part is never cut in its middle, where its
-// number stands: the least important parts get their short text, then they are left out.
+// fitParts joins segments within width columns by shortening and then dropping the least important ones. It never
+// truncates a segment, which could cut off its number.
 func fitParts(parts []statusPart, width int) string {
 	joined := func() string {
 		var texts []string
@@ -163,7 +159,7 @@ func fitParts(parts []statusPart, width int) string {
 		case p.short != "" && p.text != p.short:
 			p.text = p.short
 		case len(parts) == 1:
-			return p.text // the end of the screen cuts it
+			return p.text // The screen edge truncates it.
 		default:
 			parts = slices.Delete(parts, least, least+1)
 		}
@@ -171,7 +167,7 @@ func fitParts(parts []statusPart, width int) string {
 	return joined()
 }
 
-// Title is the terminal's title.
+// Title returns the terminal's window title.
 func (s State) Title() string {
 	title := "px"
 	if s.Active != "" {
@@ -187,8 +183,8 @@ func (s State) Title() string {
 	return title
 }
 
-// linkText says for how many seconds no shard has served the room to this client, with
-// the reason if it is known. Short is the same in fewer words.
+// linkText returns the long and short status texts for a room that has been disconnected for the given number of
+// seconds.
 func (r *Room) linkText(seconds int) (text, short string) {
 	var refused *client.RefusedError
 	if errors.As(r.Link.Err, &refused) && refused.Code == comms.CodeNoShard {

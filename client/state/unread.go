@@ -7,29 +7,29 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Reading is what of a room was on the screen, and what is new there.
+// Reading tracks which of a room's messages have been displayed.
 type Reading struct {
-	Read    uint64      // newest sequence that was on the screen. What comes after it is unread
-	Unseen  comms.Spans // messages that never were, without own ones. Those up to Read were passed over
-	Calls   comms.Spans // those of Unseen that mention the user, as far as they were loaded
-	Before  comms.Spans // what was said before the user has joined the room, and never was on the screen: no news here, but perhaps elsewhere
-	Counted uint64      // newest sequence that was looked at for Unseen
-	ForYou  []Line      // the newest messages that mention the user or are for nobody else, seen or not, oldest first
+	Read    uint64      // newest sequence number displayed; everything after it is unread
+	Unseen  comms.Spans // other users' messages that were never displayed; those up to Read were skipped
+	Calls   comms.Spans // the loaded messages in Unseen that mention the user
+	Before  comms.Spans // undisplayed messages from before the user joined; not unread here, but possibly on other clients
+	Counted uint64      // newest sequence number considered for Unseen
+	ForYou  []Line      // the newest mentions and direct messages, read or not, oldest first
 
-	LeftUnread bool // the user has marked it as unread: what is on the screen is not read before the room is opened again
+	LeftUnread bool // marked as unread by the user; nothing counts as read until the room is reopened
 
-	New    int    // messages below the line "new"; 0: there is no such line
-	Marker uint64 // sequence after which that line stands
+	New    int    // number of messages below the "new" divider; 0 if there is no divider
+	Marker uint64 // sequence number after which the divider is drawn
 }
 
-// Unread counts the messages that came since the user looked at the room.
+// Unread counts the messages that have arrived since the user last viewed the room.
 func (r *Reading) Unread() int { return r.Unseen.Count(r.Read+1, comms.MaxSeq) }
 
-// Mentions counts the mentions of the user that were never on the screen.
+// Mentions counts the mentions of the user that have never been displayed.
 func (r *Reading) Mentions() int { return r.Calls.Count(1, comms.MaxSeq) }
 
-// comesIntoSight is called when a room is opened, or joined while it is open. It puts the
-// line "new" after what was read. While nobody looks, nothing is read: Focus does that later.
+// onShown is called when a room is opened, or joined while active. It places the "new" divider. If the user is not
+// looking, the room stays unread until Focus is called.
 func (r *Room) comesIntoSight(s State) {
 	if n := r.Unread(); n > 0 {
 		r.Marker, r.New = r.Read, n
@@ -39,18 +39,18 @@ func (r *Room) comesIntoSight(s State) {
 	}
 }
 
-// readEnd notes that nothing is unread if the end of the conversation is in sight. What was
-// missed is counted once the room is joined.
+// markEndRead marks the room as read if its end is visible. It waits for the join if nothing is unread, because
+// missed messages are only counted then.
 func (r *Room) readEnd() {
 	if r.AtEnd() && !r.LeftUnread && (r.Joined || r.Unread() > 0) {
 		r.Read = max(r.Read, r.Last)
 	}
 }
 
-// Covered reports whether a list, the help or a paste covers the open conversation.
+// Covered reports whether an overlay hides the active conversation.
 func (s State) Covered() bool { return s.Overlay != OverlayNone && s.Overlay != OverlayBare }
 
-// looks reports whether the user is looking at the open conversation.
+// isViewing reports whether the user is looking at the active conversation.
 func (s State) looks() bool { return !s.Blurred && !s.Covered() }
 
 // Watches reports whether the user is looking at the end of a room.
@@ -58,10 +58,10 @@ func (s State) Watches(r *Room) bool {
 	return r.Name == s.Active && s.looks() && r.AtEnd() && !r.LeftUnread
 }
 
-// countNew counts a record that is newer than all before: as unread, unless the user watches
-// the room. An own record is read if nothing before it is unread.
+// countNew counts a newly arrived record as unread, unless the user is watching the room. The user's own record is
+// marked as read if nothing before it is unread.
 func (r *Room) countNew(rec comms.Record, s State) {
-	counted := rec.Seq <= r.Counted // with a mark of another client, which had the record before
+	counted := rec.Seq <= r.Counted // Already counted through another client's read position.
 	r.Counted = max(r.Counted, rec.Seq)
 	watched, unread := s.Watches(r), r.Unread()
 	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || goesOn(rec.ID)
@@ -79,7 +79,7 @@ func (r *Room) countNew(rec comms.Record, s State) {
 	r.noteCall(rec, s)
 }
 
-// countMissed counts what this client was not told of as it came, up to a sequence, unless it is removed.
+// countMissed counts the unexpired records up to last that this client did not receive live.
 func (r *Room) countMissed(last uint64, s State) {
 	first := max(r.Read, r.Counted) + 1
 	r.Unseen, r.Counted = r.Unseen.Add(first, last), max(r.Counted, last)
@@ -92,11 +92,11 @@ func (r *Room) countMissed(last uint64, s State) {
 	}
 }
 
-// maxForYou is how many messages Reading.ForYou has.
+// maxForYou limits the length of Reading.ForYou.
 const maxForYou = 10
 
-// noteCall notes a record if it mentions the user, or is for the user alone. Those that were missed
-// come as history, after they were counted.
+// trackMention records rec if it is a mention or a direct message. Missed records arrive as history, after they have
+// been counted.
 func (r *Room) noteCall(rec comms.Record, s State) {
 	if rec.Kind != comms.KindMessage || rec.User == s.User || rec.Fields.ChangesMessages() || (Line{Record: rec}).isDeleted() || s.Personal.Ignores(rec.User) {
 		return
@@ -113,16 +113,16 @@ func (r *Room) noteCall(rec comms.Record, s State) {
 	}
 }
 
-// discount corrects what was missed when a line turns out to be no news: an edit, a deletion, a deleted
-// message, a later part of one, what an ignored person says, or an own message, sent right before the end of the last visit, or
-// from another machine.
+// discount removes a missed line from the unread counts if it turns out not to count: an edit, deletion or reaction,
+// a deleted message, a later part, an ignored user's message, or the user's own message from an earlier run or
+// another device.
 func (r *Room) discount(l Line, p Personal) {
 	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || goesOn(l.ID) || p.Hides(l) {
 		r.isNoNews(l.Seq)
 	}
 }
 
-// isNoNews notes that the record with a sequence is no news.
+// uncount removes record seq from the unread counts.
 func (r *Room) isNoNews(seq uint64) {
 	if seq == 0 || !r.Unseen.Overlaps(seq, seq) {
 		return
@@ -133,16 +133,15 @@ func (r *Room) isNoNews(seq uint64) {
 	r.seen(seq, seq)
 }
 
-// seen notes that the records from first to last are no news any more.
+// markSeen marks the records from first to last as seen.
 func (r *Room) seen(first, last uint64) {
 	r.Unseen, r.Calls, r.Before = r.Unseen.Remove(first, last), r.Calls.Remove(first, last), r.Before.Remove(first, last)
-	if r.Joined && r.Unread() == 0 { // what was missed is counted once the room is joined
+	if r.Joined && r.Unread() == 0 { // Missed messages are only counted once the room is joined.
 		r.Read = max(r.Read, r.Last)
 	}
 }
 
-// Shown notes which records of the active room are on the screen, by their sequences. That
-// alone makes a message seen.
+// Shown marks the given records of the active room as displayed. Only displayed messages count as seen.
 func (s State) Shown(records []uint64) State {
 	r := s.Current()
 	news := func(seq uint64) bool { return r.Unseen.Overlaps(seq, seq) || r.Before.Overlaps(seq, seq) }
@@ -150,24 +149,23 @@ func (s State) Shown(records []uint64) State {
 		return s
 	}
 	return s.Update(r.Name, func(r *Room) {
-		for i, first := 0, 0; i < len(records); i++ { // most follow one another
+		for i, first := 0, 0; i < len(records); i++ { // Handle consecutive records as one range.
 			if i+1 == len(records) || records[i+1] != records[i]+1 {
 				r.seen(records[first], records[i])
 				first = i + 1
 			}
 		}
 		r.Read = max(r.Read, min(slices.Max(records), r.Counted))
-		r.readEnd() // more may have come than fits on the screen, while a list covered it
+		r.readEnd() // More than a screenful may have arrived while an overlay was open.
 	})
 }
 
-// beginAt notes that the user joins the room after a sequence: what was said up to there counts as read.
+// beginAt starts tracking after seq. Earlier messages count as read.
 func (r *Reading) beginAt(seq uint64) {
 	r.Read, r.Counted, r.Unseen, r.Calls, r.Before = seq, seq, nil, nil, comms.Spans(nil).Add(1, seq)
 }
 
-// endAt notes that the room ends at a sequence: the store has lost what came after it, and gives the
-// numbers out again.
+// endAt discards the read state after seq, because storage has lost those records and will reuse their numbers.
 func (r *Reading) endAt(seq uint64) {
 	r.Read, r.Counted = min(r.Read, seq), min(r.Counted, seq)
 	for _, set := range []*comms.Spans{&r.Unseen, &r.Calls, &r.Before} {
@@ -175,7 +173,7 @@ func (r *Reading) endAt(seq uint64) {
 	}
 }
 
-// forgetUnread marks everything in the room as read.
+// markAllRead marks everything in the room as read.
 func (r *Room) forgetUnread() {
 	r.Unseen, r.Calls, r.Read, r.LeftUnread = nil, nil, max(r.Read, r.Last), false
 }
@@ -190,8 +188,8 @@ func (s State) ReadAll() State {
 	return s
 }
 
-// FirstNew returns the first sequence of the active room that is new, 0 if none is. The
-// line "new" moves to the first message that was never on the screen, if there is one.
+// FirstNew returns the sequence number of the active room's first new message, or 0 if there is none. It moves the
+// "new" divider to the first message that was never displayed, if any.
 func (s State) FirstNew() (State, uint64) {
 	r := s.Current()
 	if first := r.Unseen.First(); first > 0 {
@@ -204,7 +202,7 @@ func (s State) FirstNew() (State, uint64) {
 	return s, 0
 }
 
-// Focus notes whether somebody looks at the terminal.
+// Focus records whether the terminal has focus.
 func (s State) Focus(focused bool) State {
 	s.Blurred = !focused
 	if s.looks() {
@@ -213,9 +211,8 @@ func (s State) Focus(focused bool) State {
 	return s
 }
 
-// NextUnread returns the name of the first room with a mention, or with something new that is for
-// the user alone, else of the first with unread messages. Muted rooms count for their mentions.
-// Without any it returns "".
+// NextUnread returns the first room with a mention or an unread direct message, or else the first with any unread
+// messages, or else "". Muted rooms count only for mentions.
 func (l RoomList) NextUnread() string {
 	unread := ""
 	for _, r := range l.Rooms {
@@ -229,13 +226,13 @@ func (l RoomList) NextUnread() string {
 	return unread
 }
 
-// Mentioned reports whether a text has the user's name, or a word of Highlight.
+// Mentioned reports whether text mentions the user's name or a word in Highlight.
 func (s State) Mentioned(text string) bool {
 	return comms.Mentions(text, s.User) || slices.ContainsFunc(s.Highlight, func(word string) bool { return comms.Mentions(text, word) })
 }
 
-// ForUser counts what a room has for the user: mentions and, in a conversation that is not muted, all that
-// is unread.
+// ForUser counts the room's messages that are addressed to the user: mentions, or all unread messages in an unmuted
+// direct conversation.
 func (r *Room) ForUser() int {
 	if IsConversation(r.Name) && r.Level != NotifyNone {
 		return max(r.Mentions(), r.Unread())
@@ -243,7 +240,7 @@ func (r *Room) ForUser() int {
 	return r.Mentions()
 }
 
-// FirstForUser returns the sequence of the oldest message that ForUser counts. There must be one.
+// FirstForUser returns the sequence number of the oldest message that ForUser counts. ForUser must be positive.
 func (r *Room) FirstForUser() uint64 {
 	if r.Mentions() < r.ForUser() {
 		return r.Unseen.Remove(1, r.Read).First()
@@ -251,8 +248,8 @@ func (r *Room) FirstForUser() uint64 {
 	return r.Calls.First()
 }
 
-// Totals counts in all rooms what is for the user, and the unread messages in those that are not
-// muted.
+// Totals returns the number of unread messages in unmuted rooms, the sum of ForUser over all rooms, and the number of
+// unmuted rooms with unread messages.
 func (l RoomList) Totals() (unread, mentions, rooms int) {
 	for _, r := range l.Rooms {
 		mentions += r.ForUser()

@@ -8,14 +8,14 @@ import (
 	"slices"
 )
 
-// Within returns what is saved as a text of at most so many bytes, 1,000 or more, and what of it is kept there. The oldest
-// lines that the user could recall fall away first, then the longest drafts and unsent messages, and in the end all rooms but
-// the open one.
+// Within encodes s as JSON of at most most bytes, which must be at least 1,000, and also returns what was kept. To
+// fit, it drops the oldest input history first, then the longest drafts and unsent messages, and finally all rooms
+// except the active one.
 func (s Saved) Within(most int) (text string, kept Saved) {
 	for {
 		b, err := json.Marshal(s)
 		if err != nil {
-			panic(err) // only for types that no JSON can have
+			panic(err) // Only possible for types that JSON cannot encode.
 		}
 		if len(b) <= most {
 			return string(b), s
@@ -24,7 +24,8 @@ func (s Saved) Within(most int) (text string, kept Saved) {
 	}
 }
 
-// withLess returns s with less in it. If there are lines to recall, the oldest ones go that have so many bytes.
+// shrink returns a smaller copy of s. It drops about the given number of bytes of input history if there is any, and
+// otherwise the next item in the order described at Within.
 func (s Saved) withLess(bytes int) Saved {
 	lines := 0
 	for ; lines < len(s.Inputs) && bytes > 0; lines++ {
@@ -45,7 +46,7 @@ func (s Saved) withLess(bytes int) Saved {
 			longest, id = len(m.Text), m.ID
 		}
 	}
-	if id != "" { // with all parts of the message
+	if id != "" { // Drop all parts of the message.
 		s.Outbox = slices.DeleteFunc(slices.Clone(s.Outbox), func(m SavedMessage) bool { return m.ID == id || sameMessage(m.ID, id) })
 		return s
 	}
@@ -59,8 +60,8 @@ func (s Saved) withLess(bytes int) Saved {
 	return s
 }
 
-// Done returns what the user has done of what is saved, as a text to compare. The rest also changes while the user only
-// looks on, or does something with another client.
+// Done returns a comparable fingerprint of the parts of s that only the user's actions on this client change. The
+// rest also changes when messages arrive or another client is used.
 func (s Saved) Done() string {
 	done := Saved{Active: s.Active, Outbox: s.Outbox, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Settings: s.Settings, Rooms: map[string]SavedRoom{}}
 	for name, r := range s.Rooms {
