@@ -14,7 +14,7 @@ const tabWidth = 4
 // Clean sanitizes untrusted text for display. It expands tabs, and removes control characters other than newlines,
 // invisible and bidirectional formatting characters, and excess combining marks.
 func Clean(s string) string {
-	if !strings.ContainsFunc(s, suspect) {
+	if !strings.ContainsFunc(s, needsCheck) {
 		return s
 	}
 	var b strings.Builder
@@ -39,7 +39,7 @@ func Clean(s string) string {
 }
 
 // needsCheck reports whether Clean has to examine r.
-func suspect(r rune) bool { return r < 0x20 && r != '\n' || r >= 0x7f }
+func needsCheck(r rune) bool { return r < 0x20 && r != '\n' || r >= 0x7f }
 
 // Hidden reports whether r could control the terminal, hide text or change its direction. U+FFFD is allowed, because
 // it shows that the input had invalid UTF-8.

@@ -76,7 +76,7 @@ func Spans(text string) (all []Span) {
 }
 
 // urlPattern matches a URL, excluding trailing punctuation.
-var address = regexp.MustCompile(`https?://[^\s<>"]+[^\s<>".,;:!?')\]}]`)
+var urlPattern = regexp.MustCompile(`https?://[^\s<>"]+[^\s<>".,;:!?')\]}]`)
 
 // inline matches *bold* and `code` within a line.
 var inline = regexp.MustCompile("(^|[\\s(])(\\*[^\\s*](?:[^*\\n]*[^\\s*])?\\*|`[^`\\n]+`)($|[\\s).,;:!?])")
@@ -170,7 +170,7 @@ func mark(flags []bool) {
 // links returns the start and end offsets of the URLs in text. A trailing closing bracket is part of a URL that
 // contains the matching opening bracket.
 func links(text string) [][]int {
-	found := address.FindAllStringIndex(text, -1)
+	found := urlPattern.FindAllStringIndex(text, -1)
 	for _, m := range found {
 		open := map[byte]int{} // number of unclosed brackets, by closing character
 		for i, closing := range []byte(")]}") {

@@ -12,13 +12,13 @@ const fence = "```"
 var language = regexp.MustCompile(`^ *[\w+#.-]{0,32}$`)
 
 // fenceTracker tracks the fenced code blocks of a text that is supplied in pieces.
-type blocks struct {
+type fenceTracker struct {
 	block string // opening line of the block in which the last line starts; "" outside a block
 	line  string // the last line, if it is incomplete
 }
 
 // add adds the next piece of the text.
-func (b *blocks) add(piece string) {
+func (b *fenceTracker) add(piece string) {
 	piece, b.line = b.line+piece, ""
 	if !strings.Contains(piece, fence) { // Fast path for most texts.
 		b.line = piece[strings.LastIndexByte(piece, '\n')+1:]
@@ -34,7 +34,7 @@ func (b *blocks) add(piece string) {
 }
 
 // opening returns the opening line of the block that is still open at the end of the text, or "".
-func (b *blocks) opening() string { return blockAfter(b.block, b.line) }
+func (b *fenceTracker) opening() string { return blockAfter(b.block, b.line) }
 
 // blockAfter returns the opening line of the block that is open after line, given the one that is open before it.
 func blockAfter(block, line string) string {

@@ -14,7 +14,7 @@ import (
 // Text is normally split at newlines, which the parts omit. A part that starts inside a code block also repeats the
 // block's opening line. Both additions make a part readable by itself, and join removes them.
 
-const goesOn = "…"
+const continuation = "…"
 
 // Cut splits text into parts. It returns just the text if that fits into one message.
 func Cut(text string) []string { return CutAfter("", text) }
@@ -24,7 +24,7 @@ func Cut(text string) []string { return CutAfter("", text) }
 func CutAfter(before, text string) []string {
 	texts := []string{text}
 	if len(before)+len(text) > comms.MaxContent {
-		texts = write(text, cuts(text, partSize))
+		texts = split(text, splitPoints(text, partSize))
 	}
 	texts[0] = before + texts[0]
 	return texts
@@ -37,7 +37,7 @@ func Join(texts []string) string {
 }
 
 // splitPoints returns the end offsets of parts of at most limit bytes.
-func cuts(text string, limit int) (ends []int) {
+func splitPoints(text string, limit int) (ends []int) {
 	at := 0
 	for len(text)-at > limit {
 		if i := strings.LastIndexByte(text[at:at+limit], '\n'); i >= limit/2 {
@@ -78,16 +78,16 @@ func Within(text string, limit int) int {
 }
 
 // split returns the parts of text that end at the given offsets.
-func write(text string, ends []int) (texts []string) {
-	code, from := blocks{}, 0
+func split(text string, ends []int) (texts []string) {
+	code, from := fenceTracker{}, 0
 	for i, to := range ends {
 		piece := text[from:to]
 		part, isLine := strings.CutSuffix(piece, "\n")
 		switch {
 		case i == len(ends)-1:
 			part = piece
-		case !isLine, part == "", strings.HasSuffix(part, goesOn):
-			part = piece + goesOn
+		case !isLine, part == "", strings.HasSuffix(part, continuation):
+			part = piece + continuation
 		}
 		texts = append(texts, code.opening()+part)
 		code.add(piece)
@@ -99,12 +99,12 @@ func write(text string, ends []int) (texts []string) {
 // join returns the reassembled text and the end offset of each part in it.
 func join(texts []string) (text string, ends []int) {
 	var joined strings.Builder
-	var code blocks
+	var code fenceTracker
 	for i, part := range texts {
 		piece := strings.TrimPrefix(part, code.opening())
 		if i < len(texts)-1 {
 			within := false
-			if piece, within = strings.CutSuffix(piece, goesOn); !within {
+			if piece, within = strings.CutSuffix(piece, continuation); !within {
 				piece += "\n"
 			}
 		}

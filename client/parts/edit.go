@@ -12,8 +12,8 @@ import (
 func Edit(former []string, text string) (texts []string, err error) {
 	before, ends := join(former)
 	starts := append([]int{0}, ends...) // start of each part, and the end of the last
-	same := commonStart(before, text)
-	sameEnd := commonEnd(before[same:], text[same:])
+	same := commonPrefixLen(before, text)
+	sameEnd := commonSuffixLen(before[same:], text[same:])
 	grown := len(text) - len(before)
 	first, last := 0, len(former) // range of parts that change
 	for first < last && starts[first+1] <= same {
@@ -26,7 +26,7 @@ func Edit(former []string, text string) (texts []string, err error) {
 		from, to := starts[first], starts[last]+grown
 		var between []int // end offsets of the changed parts
 		if from < to {
-			for _, end := range cuts(text[from:to], maxPart) {
+			for _, end := range splitPoints(text[from:to], maxPart) {
 				between = append(between, from+end)
 			}
 		}
@@ -35,7 +35,7 @@ func Edit(former []string, text string) (texts []string, err error) {
 			for _, end := range ends[last:] {
 				all = append(all, end+grown)
 			}
-			texts = write(text, all)
+			texts = split(text, all)
 			kept := first + len(between)
 			return append(append(append([]string{}, texts[:kept]...), make([]string, unused)...), texts[kept:]...), nil
 		}
@@ -51,7 +51,7 @@ func Edit(former []string, text string) (texts []string, err error) {
 }
 
 // commonPrefixLen returns the length in bytes of the common prefix of a and b.
-func commonStart(a, b string) (n int) {
+func commonPrefixLen(a, b string) (n int) {
 	for n < len(a) && n < len(b) && a[n] == b[n] {
 		n++
 	}
@@ -59,7 +59,7 @@ func commonStart(a, b string) (n int) {
 }
 
 // commonSuffixLen returns the length in bytes of the common suffix of a and b.
-func commonEnd(a, b string) (n int) {
+func commonSuffixLen(a, b string) (n int) {
 	for n < len(a) && n < len(b) && a[len(a)-1-n] == b[len(b)-1-n] {
 		n++
 	}

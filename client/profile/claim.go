@@ -39,7 +39,7 @@ func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	var refused *client.RefusedError
 	switch {
 	case before == nil && (errors.As(err, &refused) || err == nil && !s.HasNames() && !s.Own()):
-		forgetKey(opts.User, opts.Routers, opts.Key)
+		removeKey(opts.User, opts.Routers, opts.Key)
 	case err == nil: // Record the place, so that KnownKey finds the key.
 		SetPlace(Place(opts.User, opts.Routers, s.Cluster()), opts.Routers, s.Cluster()) //nolint:errcheck // registration has succeeded anyway, and the client reports the problem later
 	}
@@ -52,7 +52,7 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 		return err
 	}
 	if key, _ := Key(s.User(), routers); key != nil { //nolint:errcheck // an unreadable key is useless anyway
-		forgetKey(s.User(), routers, key)
+		removeKey(s.User(), routers, key)
 	}
 	if LastUser() == s.User() {
 		return os.Remove(lastUserPath())
@@ -77,7 +77,7 @@ func tryKey(ctx context.Context, opts client.Options) (*client.Session, error) {
 	case err == nil:
 		s.Close() //nolint:errcheck // never fails
 	case errors.As(err, &refused) && refused.Code == comms.CodeNameTaken:
-		forgetKey(opts.User, opts.Routers, key)
+		removeKey(opts.User, opts.Routers, key)
 	default:
 		return nil, err
 	}

@@ -88,11 +88,11 @@ func (c Config) Text() string { return c.file.text }
 // parseConfig parses the text of a configuration file. On failure it returns the defaults.
 func parseConfig(path, text string) (Config, error) {
 	var defaults Config
-	if _, err := toml.Decode(withLater(Sample), &defaults); err != nil {
+	if _, err := toml.Decode(uncommentNewer(Sample), &defaults); err != nil {
 		return defaults, fmt.Errorf("the built-in configuration: %w", err)
 	}
 	c := defaults
-	c.file = configFile{path, withLater(text)}
+	c.file = configFile{path, uncommentNewer(text)}
 	if err := c.file.checkTypes(); err != nil {
 		return defaults, err
 	}

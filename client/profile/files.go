@@ -35,7 +35,7 @@ var errNoHome = errors.New("there is no home directory to keep it in: set HOME, 
 
 // makeDir creates a profile directory. Without a home directory, it does so only if an earlier version has already
 // stored data under the current directory.
-func makeFolder(path string) error {
+func makeDir(path string) error {
 	if _, err := os.Stat(stateHome()); err != nil && !filepath.IsAbs(path) {
 		return errNoHome
 	}

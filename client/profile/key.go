@@ -19,7 +19,7 @@ import (
 
 // keyPath returns the path of a user's key for a router address.
 func keyPath(user, router string) string {
-	return filepath.Join(stateHome(), "keys", folderName(user+"@"+spelled(router)))
+	return filepath.Join(stateHome(), "keys", fileName(user+"@"+normalizeAddr(router)))
 }
 
 // Key returns the user's account key for any of the routers, or nil if this device has none.
@@ -71,7 +71,7 @@ func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
 // different key, that key is kept and an error is returned.
 func KeepKey(user string, routers []string, key ed25519.PrivateKey) error {
 	dir := filepath.Dir(keyPath(user, ""))
-	if err := makeFolder(dir); err != nil {
+	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("key: %w", err)
 	}
 	tmp, err := os.CreateTemp(dir, "new-*") // Mode 0600. The file is complete before it is linked into place.
@@ -123,7 +123,7 @@ func writeNew(path, text string) error {
 
 // removeKey deletes a useless key. A different key is left in place, because a client that started concurrently may
 // have registered the name with it.
-func forgetKey(user string, routers []string, key ed25519.PrivateKey) {
+func removeKey(user string, routers []string, key ed25519.PrivateKey) {
 	for _, r := range routers {
 		if there, _ := ReadKey(keyPath(user, r)); there.Equal(key) {
 			os.Remove(keyPath(user, r)) //nolint:errcheck // a leftover key only blocks a new one
@@ -151,6 +151,6 @@ func KnownKey(user, cluster string) (key ed25519.PrivateKey, router string) {
 
 // Visited reports whether the user has previously opened rooms of the cluster from this device.
 func Visited(user string, routers []string, cluster string) bool {
-	_, visited := glanceAt(user, Place(user, routers, cluster))
+	_, visited := peekProfile(user, Place(user, routers, cluster))
 	return visited
 }

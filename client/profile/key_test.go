@@ -61,7 +61,7 @@ func TestARefusedKeyAloneIsForgotten(t *testing.T) {
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	forgetKey("ada", routers, lost)
+	removeKey("ada", routers, lost)
 	if key, err := Key("ada", routers); !won.Equal(key) || err != nil {
 		t.Errorf("the key that has the name is %v, %v", key, err)
 	}

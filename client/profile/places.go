@@ -48,7 +48,7 @@ func (s serversFile) clusterOf(place string) string {
 func LastPlace(routers []string) string {
 	s, _ := readServers() // Without the file, no place is known.
 	for _, r := range routers {
-		if place, ok := s.Places[spelled(r)]; ok {
+		if place, ok := s.Places[normalizeAddr(r)]; ok {
 			return place
 		}
 	}
@@ -64,17 +64,17 @@ func LastPlace(routers []string) string {
 func Place(user string, routers []string, cluster string) string {
 	s, _ := readServers()
 	free := func(place string) bool { // whether this cluster may use the place
-		owner, _ := glanceAt(user, place)
+		owner, _ := peekProfile(user, place)
 		owner = cmp.Or(owner, s.clusterOf(place))
 		return owner == "" || owner == cmp.Or(cluster, unnamedCluster)
 	}
 	for _, r := range routers {
-		if place, ok := s.Places[spelled(r)]; ok && free(place) {
+		if place, ok := s.Places[normalizeAddr(r)]; ok && free(place) {
 			return place
 		}
 	}
 	place := newPlace(routers)
-	_, visited := glanceAt(user, place)
+	_, visited := peekProfile(user, place)
 	if known, ok := s.Places[clusterKey+cluster]; ok && free(known) && !(free(place) && visited) {
 		return known
 	}
@@ -100,7 +100,7 @@ func SetPlace(place string, routers []string, cluster string) error {
 	}
 	for _, r := range routers {
 		if r != "" {
-			s.Places[spelled(r)] = place
+			s.Places[normalizeAddr(r)] = place
 		}
 	}
 	if cluster != "" {
@@ -109,7 +109,7 @@ func SetPlace(place string, routers []string, cluster string) error {
 	if maps.Equal(before, s.Places) {
 		return nil
 	}
-	if err := makeFolder(filepath.Dir(serversPath())); err != nil {
+	if err := makeDir(filepath.Dir(serversPath())); err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
 	s.Version = version
@@ -129,7 +129,7 @@ func LastRouters() (routers, trust string) {
 // KeepRouters saves the routers of a successful login for the next start. trust is the path of a CA certificate file,
 // TrustSystem, or "" for no TLS.
 func KeepRouters(routers []string, trust string) error {
-	if err := makeFolder(stateHome()); err != nil {
+	if err := makeDir(stateHome()); err != nil {
 		return err
 	}
 	return os.WriteFile(lastRoutersPath(), []byte(strings.Join(routers, ",")+"\n"+trust+"\n"), 0o600)
@@ -139,18 +139,18 @@ func KeepRouters(routers []string, trust string) error {
 const TrustSystem = "system"
 
 // newPlace returns the place for routers that have not been seen before.
-func newPlace(routers []string) string { return spelled(strings.Join(routers, ",")) }
+func newPlace(routers []string) string { return normalizeAddr(strings.Join(routers, ",")) }
 
 // normalizeAddr normalizes an address or a list of them. It replaces localhost with 127.0.0.1, which px up uses.
-func spelled(router string) string {
+func normalizeAddr(router string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(router, " ", ""), "localhost", "127.0.0.1")
 }
 
 // peekProfile reads a user's profile at a place without locking it. It returns the profile's cluster ID ("" if
 // unknown), and whether a room has ever been opened.
-func glanceAt(user, place string) (cluster string, visited bool) {
+func peekProfile(user, place string) (cluster string, visited bool) {
 	var f stateFile
-	dir := filepath.Join(stateHome(), folderName(user+"@"+place))
+	dir := filepath.Join(stateHome(), fileName(user+"@"+place))
 	if readJSON(filepath.Join(dir, "client.json"), &f, func() int { return f.Version }) != nil {
 		return "", true // Make the caller open it, so that Load reports the error.
 	}

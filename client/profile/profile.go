@@ -29,10 +29,10 @@ type Profile struct {
 // Open opens the named profile. The name has 1 to 64 characters; all but letters, digits, '-', '_' and '.' are
 // replaced by '_'. On any error, including ErrInUse, Open still returns a read-only profile.
 func Open(name string) (*Profile, error) {
-	folder := folderName(name)
+	folder := fileName(name)
 	p := &Profile{dir: filepath.Join(stateHome(), folder), cache: filepath.Join(Home("XDG_CACHE_HOME", ".cache"), folder)}
-	makeFolder(p.cache) //nolint:errcheck // SaveRoom reports the error; drafts do not need the cache
-	err := makeFolder(p.dir)
+	makeDir(p.cache) //nolint:errcheck // SaveRoom reports the error; drafts do not need the cache
+	err := makeDir(p.dir)
 	if err == nil {
 		p.lock, err = lockFile(filepath.Join(p.dir, "lock"))
 	}
@@ -43,7 +43,7 @@ func Open(name string) (*Profile, error) {
 }
 
 // fileName converts a profile or key name to a safe file name.
-func folderName(name string) string {
+func fileName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.", r) {
 			return r
@@ -179,7 +179,7 @@ func KeepUser(name string, given bool) error {
 	if given && LastUser() != "" {
 		return nil
 	}
-	if err := makeFolder(filepath.Dir(lastUserPath())); err != nil {
+	if err := makeDir(filepath.Dir(lastUserPath())); err != nil {
 		return err
 	}
 	return os.WriteFile(lastUserPath(), []byte(name+"\n"), 0o600)

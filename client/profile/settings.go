@@ -29,22 +29,22 @@ var startOnly = []string{"user", "router", "room", "log"}
 
 // newerSettings lists the settings that older versions do not know, and for which they would reject the whole file.
 // These are written after newerPrefix, which older versions treat as a comment.
-var laterSettings = []string{"order", "clock"}
+var newerSettings = []string{"order", "clock"}
 
-const laterMark = "#px "
+const newerPrefix = "#px "
 
 // newerLine matches the start of a line with one of newerSettings.
-var laterLine = regexp.MustCompile(`(?m)^` + laterMark + `(\w+\s*=)`)
+var newerLine = regexp.MustCompile(`(?m)^` + newerPrefix + `(\w+\s*=)`)
 
 // uncommentNewer removes newerPrefix from the settings in a configuration text.
-func withLater(text string) string { return laterLine.ReplaceAllString(text, "$1") }
+func uncommentNewer(text string) string { return newerLine.ReplaceAllString(text, "$1") }
 
 // sampleLine matches a setting in the sample and its trailing comment.
 var sampleLine = regexp.MustCompile(`(?m)^(\w+) = .*?# (.*)$`)
 
 // Settings returns the settings that Set can change, in the order of the sample.
 func (c Config) Settings() (all []Setting) {
-	top, _, _ := strings.Cut(withLater(Sample), "\n[")
+	top, _, _ := strings.Cut(uncommentNewer(Sample), "\n[")
 	values := map[string]any{}
 	toml.Decode(top, &values)         //nolint:errcheck // the sample is valid
 	toml.Decode(c.file.text, &values) //nolint:errcheck // already validated by LoadConfig
@@ -132,7 +132,7 @@ func (c Config) change(path, text, name, typed string) (next Config, changed str
 	}
 	changed = withSetting(text, name, valueText(value))
 	if next, err = parseConfig(path, changed); err != nil {
-		at := configFile{path, withLater(changed)}.where(name) // Strip the location: that line is not in the file.
+		at := configFile{path, uncommentNewer(changed)}.where(name) // Strip the location: that line is not in the file.
 		return c, "", errors.New(strings.TrimPrefix(err.Error(), at+": "))
 	}
 	next.Profiled = c.Profiled // Flags may have overridden these.
@@ -142,7 +142,7 @@ func (c Config) change(path, text, name, typed string) (next Config, changed str
 // withSetting returns the configuration text with a top-level setting replaced or added.
 func withSetting(text, name, value string) string {
 	lines := strings.SplitAfter(text, "\n")
-	set := regexp.MustCompile(`^((?:` + laterMark + `)?\s*` + name + `\s*=\s*)("[^"]*"|'[^']*'|\[[^\]]*\]|\w+)`)
+	set := regexp.MustCompile(`^((?:` + newerPrefix + `)?\s*` + name + `\s*=\s*)("[^"]*"|'[^']*'|\[[^\]]*\]|\w+)`)
 	at := 0 // insertion point, after the last top-level setting
 	for i, line := range lines {
 		if strings.HasPrefix(strings.TrimSpace(line), "[") {
@@ -160,8 +160,8 @@ func withSetting(text, name, value string) string {
 		lines[at-1] += "\n"
 	}
 	setting := name + " = " + value + "\n"
-	if slices.Contains(laterSettings, name) {
-		setting = laterMark + setting
+	if slices.Contains(newerSettings, name) {
+		setting = newerPrefix + setting
 	}
 	return strings.Join(slices.Insert(lines, at, setting), "")
 }

@@ -29,7 +29,7 @@ func (c *Conversation) AnsweredBy(l Line) (original Line, loaded, ok bool) {
 	if i := c.index(to.Seq); i >= 0 {
 		return c.Lines[i], true, true
 	}
-	if i := c.fetched(to.Seq); i >= 0 && c.Answered[i].ID != "" {
+	if i := c.fetchedIndex(to.Seq); i >= 0 && c.Answered[i].ID != "" {
 		return c.Answered[i], true, true
 	}
 	original.User, original.Seq = to.User, to.Seq
@@ -37,21 +37,21 @@ func (c *Conversation) AnsweredBy(l Line) (original Line, loaded, ok bool) {
 }
 
 // fetchedIndex returns the index of a message in Answered, or -1 if it has not been requested.
-func (c *Conversation) fetched(seq uint64) int {
+func (c *Conversation) fetchedIndex(seq uint64) int {
 	return slices.IndexFunc(c.Answered, func(l Line) bool { return l.Seq == seq })
 }
 
 // LacksAnswered reports whether the message that l replies to is neither loaded nor requested.
 func (c *Conversation) LacksAnswered(l Line) (seq uint64, lacks bool) {
 	original, loaded, ok := c.AnsweredBy(l)
-	return original.Seq, ok && !loaded && c.fetched(original.Seq) < 0
+	return original.Seq, ok && !loaded && c.fetchedIndex(original.Seq) < 0
 }
 
 // WithAnswered adds a message that another one replies to. While it is being fetched, rec has only a sequence number.
 func (s State) WithAnswered(room string, rec comms.Record) State {
 	return s.Update(room, func(r *Room) {
 		r.Answered = slices.Clone(r.Answered)
-		if i := r.fetched(rec.Seq); i >= 0 {
+		if i := r.fetchedIndex(rec.Seq); i >= 0 {
 			if asked := r.Answered[i]; asked.Fields.Change() != "" { // It was edited or deleted during the fetch.
 				rec.Content, rec.Fields = asked.Content, asked.Fields
 			}
@@ -66,7 +66,7 @@ func (s State) WithAnswered(room string, rec comms.Record) State {
 // runAnswer implements /answer. It replies to the given message, or else to the newest one addressed to the user.
 func runAnswer(p Program, line Parsed) bool {
 	seq, text := cutNumber(line.Args)
-	original, refused := p.State().toAnswer(seq)
+	original, refused := p.State().replyTarget(seq)
 	if comms.IsBlank(text) {
 		refused = "/answer takes a text"
 	}
@@ -81,7 +81,7 @@ func runAnswer(p Program, line Parsed) bool {
 
 // replyTarget returns the message that /answer refers to; seq is 0 if no number was given. On failure, refused is the
 // explanation for the user.
-func (s State) toAnswer(seq uint64) (original Line, refused string) {
+func (s State) replyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
 	if i := r.index(seq); seq > 0 && i >= 0 {
 		return r.Lines[i], ""

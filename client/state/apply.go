@@ -12,15 +12,15 @@ import (
 func (s State) Apply(e client.Event) State {
 	switch e := e.(type) {
 	case client.Joined:
-		return s.WithOwner(e.Own...).joined(e)
+		return s.WithOwner(e.Own...).applyJoined(e)
 	case client.Left:
-		return s.left(e)
+		return s.applyLeft(e)
 	case client.Message:
-		return s.record(e)
+		return s.applyMessage(e)
 	case client.NamesTaken:
 		return s.WithOwner(e.Users...)
 	case client.Presence:
-		return s.WithOwner(e.Own...).presence(e)
+		return s.WithOwner(e.Own...).applyPresence(e)
 	case client.People:
 		return s.WithOwner(e.Own...).Update(e.Room, func(r *Room) { r.replaceParticipants(e.Users, e.Count, s.Now) })
 	case client.Cut:
@@ -29,7 +29,7 @@ func (s State) Apply(e client.Event) State {
 		}
 		return s.Update(e.Room, func(r *Room) {
 			if e.Removed {
-				r.beginWith(e.At + 1)
+				r.expireBefore(e.At + 1)
 			} else {
 				r.dropLost(e.At, s.Now)
 			}
@@ -72,7 +72,7 @@ func (s State) Apply(e client.Event) State {
 }
 
 // applyJoined marks a room as joined and counts the missed messages as unread.
-func (s State) joined(e client.Joined) State {
+func (s State) applyJoined(e client.Joined) State {
 	return s.forgetExpiredInputs(e.Room, e.First).Take(e.Room).Update(e.Room, func(r *Room) {
 		if e.Head.Seq < r.Last {
 			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
@@ -84,28 +84,28 @@ func (s State) joined(e client.Joined) State {
 		r.Membership = Membership{Joined: true, Visited: true}
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
-		if r.missesMuch(e.Head.Seq) { // The missed records may have edited or deleted the loaded ones.
+		if r.isFarBehind(e.Head.Seq) { // The missed records may have edited or deleted the loaded ones.
 			r.Lines, r.Answered, r.ForYou = nil, nil, nil
 			r.ToEnd()
 		}
 		r.Last = e.Head.Seq
 		r.countMissed(r.Last, s)
-		r.beginWith(e.First)
+		r.expireBefore(e.First)
 		if r.Name == s.Active {
-			r.comesIntoSight(s)
+			r.onShown(s)
 		}
 	})
 }
 
 // applyLeft marks a room as left. Messages not yet passed to a session fail, or the next login would rejoin the room
 // to send them.
-func (s State) left(e client.Left) State {
+func (s State) applyLeft(e client.Left) State {
 	if r := s.Room(e.Room); r != nil && r.Joining { // The user is already rejoining; a Joined event will follow.
 		return s.Update(e.Room, (*Room).Out)
 	}
 	why := "the room was left before it was sent"
 	if e.Err != nil {
-		why, s = e.Err.Error(), s.keepInputsElsewhere(e.Room)
+		why, s = e.Err.Error(), s.forgetRoomInputs(e.Room)
 	}
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
 		r.Out()
@@ -117,11 +117,11 @@ func (s State) left(e client.Left) State {
 }
 
 // applyMessage adds a record to its room, and removes it from Waiting if this session posted it.
-func (s State) record(e client.Message) State {
+func (s State) applyMessage(e client.Message) State {
 	if e.User == s.User {
-		s = s.noteSent(e.Room, e.Record)
+		s = s.linkInput(e.Room, e.Record)
 	}
-	return s.noteOwners(e.Record).forgetInputs(e.Room, e.Record).Update(e.Room, func(r *Room) {
+	return s.recordAccounts(e.Record).forgetInputs(e.Room, e.Record).Update(e.Room, func(r *Room) {
 		if e.Mine {
 			r.dropWaiting(e.ID)
 		}
@@ -137,7 +137,7 @@ func (s State) record(e client.Message) State {
 		}
 		l := recordLine(e.Record, e.User == s.User, s.Now)
 		r.discount(l, s.Personal)
-		r.noteOwn(l)
+		r.trackOwn(l)
 		r.add(l, keep)
 		r.countNew(e.Record, s)
 		switch fact, _ := e.Fields.Fact(); fact.Key {
@@ -146,9 +146,9 @@ func (s State) record(e client.Message) State {
 		case comms.FactKeeps:
 			r.Keeps = comms.Keeps(fact.Value)
 		}
-		r.noteChange(e.Record)
-		r.noteReactions([]Line{l})
-		r.noteDeletions([]Line{l})
+		r.applyEdit(e.Record)
+		r.applyReactions([]Line{l})
+		r.applyDeletedBy([]Line{l})
 	})
 }
 
@@ -162,7 +162,7 @@ func setOf(names []string) map[string]bool {
 }
 
 // plural formats a count with its noun: "1 message", "2 messages".
-func count(n int, thing string) string {
+func plural(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
 	}

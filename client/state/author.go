@@ -8,7 +8,7 @@ import (
 )
 
 // recordAccounts records the authors that the records show to be registered.
-func (s State) noteOwners(records ...comms.Record) State {
+func (s State) recordAccounts(records ...comms.Record) State {
 	for _, rec := range records {
 		if (rec.Own || rec.Taken) && !s.Owned[rec.User] {
 			s = s.WithOwner(rec.User)
@@ -34,16 +34,16 @@ func (s State) IsGuestIn(room, user string) bool {
 
 // authenticated reports whether the line's author was logged in to an account. For a line that is not stored yet, it
 // reports whether the user has an account.
-func (s State) proven(l Line) bool { return l.Own || l.Seq == 0 && s.Owned[l.User] }
+func (s State) authenticated(l Line) bool { return l.Own || l.Seq == 0 && s.Owned[l.User] }
 
 // Author returns the display name of a line's author. A guest who used a name that is now registered gets a question
 // mark: "ada?".
 func (s State) Author(l Line) string {
-	if s.Owned[l.User] && !s.proven(l) {
+	if s.Owned[l.User] && !s.authenticated(l) {
 		return l.User + "?"
 	}
 	return l.User
 }
 
 // Guest reports whether a line should be shown as a guest's. It is always false in a cluster without accounts.
-func (s State) Guest(l Line) bool { return s.HasNames && !s.proven(l) }
+func (s State) Guest(l Line) bool { return s.HasNames && !s.authenticated(l) }

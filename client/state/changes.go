@@ -13,7 +13,7 @@ import (
 // IsSaid reports whether the line is an undeleted chat message, or the first part of one.
 func (l Line) IsSaid() bool {
 	_, sets := l.Fields.Fact()
-	return l.Kind == comms.KindMessage && !sets && !l.isDeleted() && !goesOn(l.ID)
+	return l.Kind == comms.KindMessage && !sets && !l.isDeleted() && !isLaterPart(l.ID)
 }
 
 // Shown returns line i as it should be displayed; ok is false if it is hidden. Edits, deletions and reactions are
@@ -23,19 +23,19 @@ func (c *Conversation) Shown(i int) (l Line, ok bool) {
 	case l.Fields.ChangesMessages():
 		return l, false
 	case l.isDeleted():
-		return c.deletedFrom(i)
+		return c.deletionNotice(i)
 	}
 	return l, true
 }
 
 // applyEdit applies rec to the affected messages if it is an edit or deletion.
-func (r *Room) noteChange(rec comms.Record) {
+func (r *Room) applyEdit(rec comms.Record) {
 	fact, _ := rec.Fields.Fact()
 	seqs, _ := fact.Messages()
 	for _, seq := range seqs {
-		r.change(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
+		r.updateMessage(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
 		if fact.Value == "" {
-			r.isNoNews(seq)
+			r.uncount(seq)
 		}
 	}
 }
@@ -51,11 +51,11 @@ func withText(message comms.Record, text string) comms.Record {
 
 // replace updates a loaded message with the text and fields of rec. It keeps the loaded reactions if they are newer.
 func (r *Room) replace(rec comms.Record) {
-	r.change(rec.Seq, func(old comms.Record) comms.Record { return rec.WithReactionsOf(old) })
+	r.updateMessage(rec.Seq, func(old comms.Record) comms.Record { return rec.WithReactionsOf(old) })
 }
 
 // updateMessage replaces the text and fields of a message, if it is loaded, with those returned by changed.
-func (r *Room) change(seq uint64, changed func(comms.Record) comms.Record) {
+func (r *Room) updateMessage(seq uint64, changed func(comms.Record) comms.Record) {
 	for _, lines := range []*[]Line{&r.Lines, &r.ForYou, &r.Answered} {
 		i := slices.IndexFunc(*lines, func(l Line) bool { return l.Seq == seq })
 		if i < 0 {
@@ -73,7 +73,7 @@ func (r *Room) change(seq uint64, changed func(comms.Record) comms.Record) {
 	if r.Own == seq {
 		r.Own = 0
 		for _, l := range r.Lines {
-			r.noteOwn(l)
+			r.trackOwn(l)
 		}
 	}
 }

@@ -349,7 +349,7 @@ func TestEditAndDeleteTheLastMessage(t *testing.T) {
 			t.Errorf("%s: %v, %+v, %q; want %+v", c.line, done, p.fact, p.said, c.want)
 		}
 	}
-	if got := ownText(edited, ""); !slices.Equal(got, []string{"#2 zwei"}) {
+	if got := completeEdit(edited, ""); !slices.Equal(got, []string{"#2 zwei"}) {
 		t.Errorf("/edit is completed with %q", got)
 	}
 }

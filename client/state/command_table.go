@@ -33,7 +33,7 @@ func CommandGroups() []CommandGroup {
 		{ForTalk, []Command{
 			{Name: "me", Args: "TEXT", Does: "say what you are doing"}, // No run: /me is sent as a message, which clients format specially.
 			{Name: "answer", Also: []string{"reply", "r"}, Args: "[#NUMBER] TEXT", Does: "answer who wrote to you", run: runAnswer},
-			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "change your last message", Needs: NeedsRoom, complete: ownText, run: runEdit},
+			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "change your last message", Needs: NeedsRoom, complete: completeEdit, run: runEdit},
 			{Name: "delete", Args: "[#NUMBER]", Does: "delete your last message", Needs: NeedsRoom, run: runEdit},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom, run: runReact},
 			{Name: "copy", Args: "[COUNT]", Does: "copy the last messages", Needs: NeedsScreen, run: onScreen(Screen.Copy)},
@@ -41,7 +41,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "discard", Does: "forget failed messages", Needs: NeedsScreen, run: onScreen(runDiscard)},
 		}},
 		{ForPeople, []Command{
-			{Name: "msg", Also: []string{"query"}, Args: "NAME or #ROOM TEXT", Does: "write to one person alone", split: markedRoomAndText, complete: correspondent, run: runMsg},
+			{Name: "msg", Also: []string{"query"}, Args: "NAME or #ROOM TEXT", Does: "write to one person alone", split: hashRoomAndText, complete: completeRecipient, run: runMsg},
 			{Name: "private", Args: "ROOM [DESCRIPTION]", Does: "make a private room", Needs: NeedsRouter, split: roomAndText, run: runPrivate},
 			{Name: "invite", Args: "NAME ...", Does: "let people in", Needs: NeedsRoom, run: runInvite},
 			{Name: "newcomer", Args: "[COUNT, list, revoke ID]", Does: "invite somebody new", Needs: NeedsScreen, run: onScreen(Screen.Newcomer)},
@@ -51,11 +51,11 @@ func CommandGroups() []CommandGroup {
 		}},
 		{ForRooms, []Command{
 			{
-				Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "open a room", split: roomOnly, complete: anyRoom,
+				Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "open a room", split: roomOnly, complete: completeAnyRoom,
 				run: func(p Program, line Parsed) bool { return p.Open(line.Room) },
 			},
 			{
-				Name: "part", Also: []string{"leave", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly, complete: joinedRoom,
+				Name: "part", Also: []string{"leave", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly, complete: completeJoinedRoom,
 				run: always(func(p Program, line Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) }),
 			},
 			{
@@ -63,27 +63,27 @@ func CommandGroups() []CommandGroup {
 				run: func(p Program, line Parsed) bool { return p.Create(line.Room, line.Text) },
 			},
 			{Name: "list", Args: "[PREFIX]", Does: "find rooms", split: roomOnly, run: always(func(p Program, line Parsed) { p.List(line.Room) })},
-			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the description", complete: presentTopic, run: runTopic},
-			{Name: "names", Also: []string{"n", "who"}, Args: "[ROOM]", Does: "who is in a room", split: roomOnly, complete: joinedRoom, run: runNames},
+			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the description", complete: completeTopic, run: runTopic},
+			{Name: "names", Also: []string{"n", "who"}, Args: "[ROOM]", Does: "who is in a room", split: roomOnly, complete: completeJoinedRoom, run: runNames},
 			{
-				Name: "notify", Args: "all, mentions or none", Does: "what notifies you here", Needs: NeedsScreen, complete: notifyLevel,
+				Name: "notify", Args: "all, mentions or none", Does: "what notifies you here", Needs: NeedsScreen, complete: completeNotifyLevel,
 				run: onScreen(runNotify),
 			},
 			{Name: "move", Args: "PLACE", Does: "move the room in the list", Needs: NeedsScreen, run: onScreen(runMove)},
 		}},
 		{ForOwners, []Command{
-			{Name: "ban", Args: "NAME [TIME]", Does: "keep somebody out", Needs: NeedsRoom, run: notBetweenTwo(runOwner("ban", ""))},
-			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom, run: notBetweenTwo(runOwner("unban", comms.RoleBanned))},
+			{Name: "ban", Args: "NAME [TIME]", Does: "keep somebody out", Needs: NeedsRoom, run: notInDirect(runModeration("ban", ""))},
+			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom, run: notInDirect(runModeration("unban", comms.RoleBanned))},
 			{Name: "clean", Args: "NAME [TIME]", Does: "delete what somebody said", Needs: NeedsRoom, run: runClean},
-			{Name: "mute", Args: "NAME [TIME]", Does: "let somebody only read", Needs: NeedsRoom, run: notBetweenTwo(runMute)},
-			{Name: "unmute", Args: "NAME", Does: "let somebody speak again", Needs: NeedsRoom, run: notBetweenTwo(runOwner("unmute", comms.RoleMuted))},
+			{Name: "mute", Args: "NAME [TIME]", Does: "let somebody only read", Needs: NeedsRoom, run: notInDirect(runMute)},
+			{Name: "unmute", Args: "NAME", Does: "let somebody speak again", Needs: NeedsRoom, run: notInDirect(runModeration("unmute", comms.RoleMuted))},
 			{Name: "member", Args: "NAME", Does: "always let somebody speak", Needs: NeedsRoom, run: runMember},
-			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "make somebody an owner", Needs: NeedsRoom, run: notBetweenTwo(runOwner("owner", ""))},
-			{Name: "speak", Also: []string{"guests"}, Args: "WHO", Does: "who may speak here", Needs: NeedsRoom, run: notBetweenTwo(runOwner("speak", ""))},
-			{Name: "slow", Args: "TIME or no", Does: "a pause between messages", Needs: NeedsRoom, run: notBetweenTwo(runOwner("slow", ""))},
+			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "make somebody an owner", Needs: NeedsRoom, run: notInDirect(runModeration("owner", ""))},
+			{Name: "speak", Also: []string{"guests"}, Args: "WHO", Does: "who may speak here", Needs: NeedsRoom, run: notInDirect(runModeration("speak", ""))},
+			{Name: "slow", Args: "TIME or no", Does: "a pause between messages", Needs: NeedsRoom, run: notInDirect(runModeration("slow", ""))},
 			{Name: "history", Args: "TIME or off", Does: "remove old messages", Needs: NeedsRoom, run: runHistory},
-			{Name: "describe", Args: "owners or everybody", Does: "who may change the topic", Needs: NeedsRoom, run: notBetweenTwo(runOwner("describe", ""))},
-			{Name: "publish", Args: "[search or no]", Does: "let all read it on the web", Needs: NeedsRoom, run: notBetweenTwo(runOwner("publish", ""))},
+			{Name: "describe", Args: "owners or everybody", Does: "who may change the topic", Needs: NeedsRoom, run: notInDirect(runModeration("describe", ""))},
+			{Name: "publish", Args: "[search or no]", Does: "let all read it on the web", Needs: NeedsRoom, run: notInDirect(runModeration("publish", ""))},
 		}},
 		{ForReading, []Command{
 			{
@@ -109,13 +109,13 @@ func CommandGroups() []CommandGroup {
 			{Name: "forget-me", Args: "[no]", Does: "ask to be deleted", Needs: NeedsScreen, run: onScreen(Screen.ForgetMe)},
 			{Name: "device", Args: "[list, remove NAME]", Does: "add another computer", Needs: NeedsScreen, run: onScreen(Screen.Device)},
 			{
-				Name: "hook", Args: "[ROOM]", Does: "let a tool speak as you", Needs: NeedsScreen, split: roomOnly, complete: anyRoom,
+				Name: "hook", Args: "[ROOM]", Does: "let a tool speak as you", Needs: NeedsScreen, split: roomOnly, complete: completeAnyRoom,
 				run: func(p Program, line Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) },
 			},
 			{Name: "phone", Args: "[ADDRESS [text], off]", Does: "mentions on your phone", Needs: NeedsScreen, run: onScreen(Screen.Phone)},
 			{Name: "set", Args: "[SETTING VALUE]", Does: "have it as you like it", run: func(p Program, line Parsed) bool { return p.Set(line.Args) }},
 			{
-				Name: "where", Args: "[ROOM]", Does: "which shard serves a room", Needs: NeedsRoom, split: roomOnly, complete: anyRoom,
+				Name: "where", Args: "[ROOM]", Does: "which shard serves a room", Needs: NeedsRoom, split: roomOnly, complete: completeAnyRoom,
 				run: always(func(p Program, line Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) }),
 			},
 			{Name: "whoami", Does: "your name, rooms and router", run: always(runWhoAmI)},
@@ -185,7 +185,7 @@ func runNames(p Program, line Parsed) bool {
 }
 
 // notInDirect wraps a moderation command to reject it in a direct conversation, which has no roles.
-func notBetweenTwo(run func(Program, Parsed) bool) func(Program, Parsed) bool {
+func notInDirect(run func(Program, Parsed) bool) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		if s := p.State(); IsConversation(s.Active) {
 			p.Say("this is between the two of you; /ignore %s and you hear nothing more", comms.RoomTitle(s.Active, s.User))
@@ -238,8 +238,8 @@ func (s State) NotIn(room string) string { return "you are not in " + s.Label(ro
 
 // runClaim implements /claim, which registers the user's current name.
 func runClaim(s Screen, name string) bool {
-	if name != "" && personNamed(name) != s.State().User {
-		s.Say("/claim makes the name yours that you have here, %s; /connect logs you in as %s", s.State().User, personNamed(name))
+	if name != "" && normalizeUser(name) != s.State().User {
+		s.Say("/claim makes the name yours that you have here, %s; /connect logs you in as %s", s.State().User, normalizeUser(name))
 		return false
 	}
 	s.Claim()
@@ -305,5 +305,5 @@ func runWhoAmI(p Program, _ Parsed) {
 	if s.Router.Up {
 		router = "router " + s.Router.Addr
 	}
-	p.Tell(fmt.Sprintf("you are %s, online for %s, in %s; %s", s.User, s.Online(), count(rooms, "room"), router))
+	p.Tell(fmt.Sprintf("you are %s, online for %s, in %s; %s", s.User, s.Online(), plural(rooms, "room"), router))
 }

@@ -111,7 +111,7 @@ func Run(p Program, typed string) bool {
 	}
 	command, _ := commandNamed(line.Command)
 	if command.complete != nil { // The command takes an existing room, so resolve short titles.
-		line.Room = p.State().roomTitled(line.Room)
+		line.Room = p.State().resolveRoom(line.Room)
 	}
 	if !p.Has(command.Needs, cmp.Or(line.Room, open)) {
 		what := "a connection, and there is none now"
@@ -150,7 +150,7 @@ func Parse(line string) (Parsed, error) {
 	case isPath(word):
 		return Parsed{Text: line}, nil
 	case !ok:
-		return Parsed{}, fmt.Errorf("there is no command /%s; %s", word, cmp.Or(insteadOf(word), "/help lists them, // sends a slash"))
+		return Parsed{}, fmt.Errorf("there is no command /%s; %s", word, cmp.Or(ircHint(word), "/help lists them, // sends a slash"))
 	case command.run == nil && args == "":
 		return Parsed{}, fmt.Errorf("/%s takes a text, as in /me waves", command.Name)
 	case command.run == nil:
@@ -196,7 +196,7 @@ func commandNamed(word string) (command Command, ok bool) {
 }
 
 // ircHint explains the px equivalent of an IRC command. It returns "" for other words.
-func insteadOf(word string) string {
+func ircHint(word string) string {
 	switch word {
 	case "nick":
 		return "/connect asks for another name"
@@ -236,7 +236,7 @@ func roomAndText(args string) (room, text string) {
 
 // hashRoomAndText is like roomAndText, but requires the '#', because otherwise the first word is a user name. It
 // preserves leading spaces in the text.
-func markedRoomAndText(args string) (room, text string) {
+func hashRoomAndText(args string) (room, text string) {
 	if room, text, _ = strings.Cut(args, " "); strings.HasPrefix(room, "#") {
 		return RoomName(strings.ToLower(room)), text
 	}

@@ -70,18 +70,18 @@ func (s State) candidates(word, before string) []string {
 	}
 	switch first := before == ""; {
 	case first && word[0] == '/':
-		return commandsNamed(word)
+		return completeCommand(word)
 	case word[0] == '#':
-		return s.roomsNamed(s.Rooms, word, " ")
+		return s.completeRoom(s.Rooms, word, " ")
 	case word[0] == ':' && len(word) > 1:
-		return emojiNamed(word)
+		return completeEmoji(word)
 	default:
-		return s.peopleNamed(word, first)
+		return s.completeUser(word, first)
 	}
 }
 
 // completeCommand returns the commands that start with word, which includes the slash.
-func commandsNamed(word string) (list []string) {
+func completeCommand(word string) (list []string) {
 	for _, c := range Commands() {
 		if strings.HasPrefix("/"+c.Name, word) {
 			list = append(list, "/"+c.Name+" ")
@@ -92,7 +92,7 @@ func commandsNamed(word string) (list []string) {
 
 // completeRoom returns the titles of the rooms that start with word, each followed by end. They have a '#' if word
 // does. A direct conversation is returned under its full name and never has a '#'.
-func (s State) roomsNamed(rooms []*Room, word, end string) (list []string) {
+func (s State) completeRoom(rooms []*Room, word, end string) (list []string) {
 	sign := word[:len(word)-len(RoomName(word))]
 	for _, r := range rooms {
 		name := r.Name
@@ -107,25 +107,27 @@ func (s State) roomsNamed(rooms []*Room, word, end string) (list []string) {
 }
 
 // completeAnyRoom completes the name of any known room.
-func anyRoom(s State, word string) []string { return s.roomsNamed(s.Rooms, word, "") }
+func completeAnyRoom(s State, word string) []string { return s.completeRoom(s.Rooms, word, "") }
 
 // completeJoinedRoom completes the name of one of the user's rooms.
-func joinedRoom(s State, word string) []string { return s.roomsNamed(s.taken(), word, "") }
+func completeJoinedRoom(s State, word string) []string {
+	return s.completeRoom(s.userRooms(), word, "")
+}
 
 // completeHashRoom is like completeJoinedRoom, but adds a leading '#' and a trailing space.
-func markedRoom(s State, word string) []string {
-	return s.roomsNamed(s.taken(), "#"+RoomName(word), " ")
+func completeHashRoom(s State, word string) []string {
+	return s.completeRoom(s.userRooms(), "#"+RoomName(word), " ")
 }
 
 // completeNotifyLevel completes the argument of /notify.
-func notifyLevel(_ State, word string) []string {
+func completeNotifyLevel(_ State, word string) []string {
 	levels := []string{NotifyAll, NotifyMentions, NotifyNone}
 	return slices.DeleteFunc(levels, func(level string) bool { return !strings.HasPrefix(level, word) })
 }
 
 // completeTopic completes an empty argument of /topic to the current topic, for editing. Other words are completed
 // like message text.
-func presentTopic(s State, word string) []string {
+func completeTopic(s State, word string) []string {
 	if about := s.Current().Description; word == "" && about != "" {
 		return []string{about}
 	}
@@ -137,7 +139,7 @@ func presentTopic(s State, word string) []string {
 
 // completeEdit completes an empty argument of /edit to the user's last message, for editing. It includes the message
 // number, because another client may send a newer message meanwhile. Other words are completed like message text.
-func ownText(s State, word string) []string {
+func completeEdit(s State, word string) []string {
 	if own, ok := s.Current().ownMessage(); word == "" && ok {
 		return []string{fmt.Sprintf("#%d %s", own.Seq, s.Current().Whole(own).Text())}
 	}
@@ -148,7 +150,7 @@ func ownText(s State, word string) []string {
 }
 
 // completeEmoji returns the distinct emoji whose :name: starts with word, shortest name first.
-func emojiNamed(word string) (list []string) {
+func completeEmoji(word string) (list []string) {
 	codes := emoji.CodeMap()
 	var names []string
 	for name := range codes {
@@ -168,7 +170,7 @@ func emojiNamed(word string) (list []string) {
 // completeUser returns the active room's users whose names start with word. Recent authors come first, newest at the
 // top and including those who have left, followed by the other participants in alphabetical order. A name at the
 // start of a message gets a colon.
-func (s State) peopleNamed(word string, first bool) (list []string) {
+func (s State) completeUser(word string, first bool) (list []string) {
 	r := s.Current()
 	name, mention := strings.CutPrefix(word, "@")
 	at, end := "", " "

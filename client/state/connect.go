@@ -40,12 +40,12 @@ func (c *Connect) GoTo(field int) {
 // public.
 func (c *Connect) Who() (name, code string, err error) {
 	text := strings.ToLower(strings.TrimSpace(c.Name.String())) // Names are lowercase.
-	if after := readCode(strings.TrimPrefix(text, c.Taken)); c.Taken != "" && after != "" {
+	if after := parseDeviceCode(strings.TrimPrefix(text, c.Taken)); c.Taken != "" && after != "" {
 		return c.Taken, after, nil
 	}
 	name, rest, hasMore := strings.Cut(text, " ")
-	switch code = readCode(rest); {
-	case readCode(text) != "":
+	switch code = parseDeviceCode(rest); {
+	case parseDeviceCode(text) != "":
 		return "", "", errors.New("this is a code for another computer: type your name before it, as in: ada " + text)
 	case hasMore && code == "":
 		return "", "", errors.New("a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t")
@@ -60,7 +60,7 @@ func (c *Connect) Who() (name, code string, err error) {
 
 // parseDeviceCode returns text as a device code, or "" if it is not one. The groups must be separated by hyphens or
 // spaces, because the text could otherwise be a name.
-func readCode(text string) string {
+func parseDeviceCode(text string) string {
 	if code := strings.Join(strings.Fields(text), "-"); comms.IsDeviceCode(code) {
 		return code
 	}

@@ -21,7 +21,7 @@ const (
 const LargeHole = 1000
 
 // isFarBehind reports whether catching up to head would leave a gap of LargeHole or more.
-func (c *Conversation) missesMuch(head uint64) bool { return c.Last+LargeHole <= head }
+func (c *Conversation) isFarBehind(head uint64) bool { return c.Last+LargeHole <= head }
 
 // Conversation holds a room's loaded records, interleaved with local lines.
 type Conversation struct {
@@ -39,7 +39,7 @@ type Conversation struct {
 }
 
 // trackOwn updates Own if l is the user's newest message.
-func (c *Conversation) noteOwn(l Line) {
+func (c *Conversation) trackOwn(l Line) {
 	if l.Mine && l.IsSaid() {
 		c.Own = max(c.Own, l.Seq)
 	}
@@ -187,7 +187,7 @@ func (r *Room) Below(p Personal) int {
 	n := int(r.Last-min(r.Last, lowest)) + countMessages(r.Waiting)
 	for _, l := range r.Lines[len(r.Lines)-min(r.Scroll, len(r.Lines)):] {
 		n -= int(l.Skipped)
-		if l.Fields.ChangesMessages() || l.isDeleted() || goesOn(l.ID) || p.Hides(l) {
+		if l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
 			n--
 		}
 	}

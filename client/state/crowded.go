@@ -2,7 +2,7 @@ package state
 
 // softRoomLimit is the number of joined rooms from which a new direct conversation replaces an old one. A session's
 // hard limit is 1,000.
-const manyRooms = 950
+const softRoomLimit = 950
 
 // MakesSpace returns the direct conversation to leave before joining a new one, or "" if there is no need or no
 // candidate. It picks the least recently active one with no unread, unsent or draft messages. That conversation
@@ -23,7 +23,7 @@ func (s State) MakesSpace() (room string) {
 			room, since = r.Name, saidAt
 		}
 	}
-	if rooms < manyRooms {
+	if rooms < softRoomLimit {
 		return ""
 	}
 	return room

@@ -15,11 +15,11 @@ func TestAQuietConversationMakesSpace(t *testing.T) {
 		change func(r *Room)
 		leaves string
 	}{
-		"there is space":             {manyRooms - 4, nil, ""},
-		"the oldest goes":            {manyRooms - 3, nil, with("bob")},
-		"something is unread there":  {manyRooms, func(r *Room) { r.Unseen, r.Read = r.Unseen.Add(5, 6), 4 }, with("eve")},
-		"something is being written": {manyRooms, func(r *Room) { r.Draft = r.Draft.Set("dear bob") }, with("eve")},
-		"it was left already":        {manyRooms, func(r *Room) { r.Parted = true }, with("eve")},
+		"there is space":             {softRoomLimit - 4, nil, ""},
+		"the oldest goes":            {softRoomLimit - 3, nil, with("bob")},
+		"something is unread there":  {softRoomLimit, func(r *Room) { r.Unseen, r.Read = r.Unseen.Add(5, 6), 4 }, with("eve")},
+		"something is being written": {softRoomLimit, func(r *Room) { r.Draft = r.Draft.Set("dear bob") }, with("eve")},
+		"it was left already":        {softRoomLimit, func(r *Room) { r.Parted = true }, with("eve")},
 	} {
 		s := State{User: "ada", RoomList: RoomList{Active: "room-0"}}
 		for n := range c.rooms {

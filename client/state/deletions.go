@@ -12,23 +12,23 @@ import (
 func (l Line) isDeleted() bool { return l.Fields.Change() == comms.ChangeDeleted }
 
 // isBlank reports whether line i is a deleted message, an edit, a deletion or a reaction.
-func (c *Conversation) saysNothing(i int) bool {
+func (c *Conversation) isBlank(i int) bool {
 	return c.Lines[i].Fields.ChangesMessages() || c.Lines[i].isDeleted()
 }
 
 // deletionNotice returns the notice for the run of deleted messages that starts at line i; ok is false if i is not
 // the first of its run. A single message that its own author deleted remains that author's line.
-func (c *Conversation) deletedFrom(i int) (l Line, ok bool) {
+func (c *Conversation) deletionNotice(i int) (l Line, ok bool) {
 	l = c.Lines[i]
-	for above := i - 1; above >= 0 && c.saysNothing(above); above-- {
-		if c.Lines[above].isDeleted() && !goesOn(c.Lines[above].ID) {
+	for above := i - 1; above >= 0 && c.isBlank(above); above-- {
+		if c.Lines[above].isDeleted() && !isLaterPart(c.Lines[above].ID) {
 			return l, false
 		}
 	}
 	messages, by, author := 0, l.DeletedBy, l.User
-	for ; i < len(c.Lines) && c.saysNothing(i); i++ {
+	for ; i < len(c.Lines) && c.isBlank(i); i++ {
 		m := c.Lines[i]
-		if !m.isDeleted() || messages > 0 && goesOn(m.ID) {
+		if !m.isDeleted() || messages > 0 && isLaterPart(m.ID) {
 			continue
 		}
 		messages++
@@ -39,7 +39,7 @@ func (c *Conversation) deletedFrom(i int) (l Line, ok bool) {
 			author = ""
 		}
 	}
-	what := count(messages, "message")
+	what := plural(messages, "message")
 	switch {
 	case messages == 1 && (by == "" || by == author):
 		return l, true
@@ -57,7 +57,7 @@ func (c *Conversation) deletedFrom(i int) (l Line, ok bool) {
 }
 
 // applyDeletedBy sets Line.DeletedBy from the deletion records among lines.
-func (r *Room) noteDeletions(lines []Line) {
+func (r *Room) applyDeletedBy(lines []Line) {
 	copied := false
 	for _, l := range lines {
 		if !l.Fields.ChangesMessages() {

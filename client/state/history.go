@@ -10,8 +10,8 @@ import (
 
 // WithHistory merges a page of records into a room, at any position.
 func (s State) WithHistory(room string, page comms.HistoryPage) State {
-	return s.noteOwners(page.Records...).forgetInputs(room, page.Records...).Update(room, func(r *Room) {
-		r.beginWith(page.First)
+	return s.recordAccounts(page.Records...).forgetInputs(room, page.Records...).Update(room, func(r *Room) {
+		r.expireBefore(page.First)
 		r.dropDiverged(page, s)
 		var added []Line
 		below := 0 // number of added lines below the screen
@@ -21,7 +21,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 		}
 		for _, rec := range page.Records {
 			for seq := rec.Seq - rec.Skipped; seq < rec.Seq; seq++ { // Skipped records are reactions.
-				r.isNoNews(seq)
+				r.uncount(seq)
 			}
 			if r.Has(rec.Seq) {
 				r.replace(rec)
@@ -35,7 +35,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 			}
 			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate it, so that its mark is shown immediately.
 			r.discount(l, s.Personal)
-			r.noteOwn(l)
+			r.trackOwn(l)
 			added = append(added, l)
 		}
 		if len(added) > 0 {
@@ -43,21 +43,21 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 			slices.SortStableFunc(r.Lines, compareLines)
 			r.Scroll += below
 			for _, l := range added {
-				r.noteCall(l.Record, s)
+				r.trackMention(l.Record, s)
 			}
 			for _, l := range added {
-				r.noteChange(l.Record)
+				r.applyEdit(l.Record)
 			}
 		}
 		later := r.Lines[r.find(page.Head+1):] // These changes are newer than the page, so apply them again.
 		for _, l := range later {
-			r.noteChange(l.Record)
+			r.applyEdit(l.Record)
 		}
-		r.noteReactions(slices.Concat(added, later))
+		r.applyReactions(slices.Concat(added, later))
 		if slices.ContainsFunc(added, Line.isDeleted) {
-			r.noteDeletions(r.Lines)
+			r.applyDeletedBy(r.Lines)
 		} else {
-			r.noteDeletions(added)
+			r.applyDeletedBy(added)
 		}
 		r.Last = max(r.Last, page.Head)
 		if n := len(page.Records); n > 0 {
@@ -92,18 +92,18 @@ func compareLines(a, b Line) int {
 }
 
 // lostLine returns a local line reporting how many messages storage has lost after seq.
-func lostAfter(seq uint64, messages int, now time.Time) Line {
-	return clientLine(LineCut, count(messages, "message")+" missing: lost by the store", seq, now)
+func lostLine(seq uint64, messages int, now time.Time) Line {
+	return localLine(LineCut, plural(messages, "message")+" missing: lost by the store", seq, now)
 }
 
 // dropLost removes the lines after sequence number at, which storage has lost, and adds a line reporting that.
 func (r *Room) dropLost(at uint64, now time.Time) {
 	kept := slices.DeleteFunc(slices.Clone(r.Lines), func(l Line) bool { return l.Position() > at })
-	r.Lines = append(kept, lostAfter(at, int(r.Last-min(at, r.Last)), now))
+	r.Lines = append(kept, lostLine(at, int(r.Last-min(at, r.Last)), now))
 	r.Answered = nil
 	r.Last, r.Own, r.Described = at, 0, min(r.Described, at)
 	for _, l := range kept {
-		r.noteOwn(l)
+		r.trackOwn(l)
 	}
 	r.endAt(at)
 	r.lowerSeen(at)
@@ -112,7 +112,7 @@ func (r *Room) dropLost(at uint64, now time.Time) {
 
 // expireBefore records the room's oldest remaining record. Earlier messages are removed from memory and from the
 // unread counts.
-func (r *Room) beginWith(first uint64) {
+func (r *Room) expireBefore(first uint64) {
 	if first <= r.First {
 		return
 	}
@@ -121,7 +121,7 @@ func (r *Room) beginWith(first uint64) {
 	r.Lines = slices.DeleteFunc(slices.Clone(r.Lines), isGone)
 	r.Answered, r.ForYou = slices.DeleteFunc(slices.Clone(r.Answered), isGone), slices.DeleteFunc(slices.Clone(r.ForYou), isGone)
 	r.Scroll = min(r.Scroll, max(len(r.Lines)-1, 0))
-	r.seen(1, first-1)
+	r.markSeen(1, first-1)
 }
 
 // lowerSeen caps Seen for the unacknowledged records after storage has lost everything after at. Those sequence
@@ -146,7 +146,7 @@ func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
 	if first == 0 {
 		return
 	}
-	from, lost := first, lostAfter(first-1, gone, s.Now)
+	from, lost := first, lostLine(first-1, gone, s.Now)
 	if first == page.Records[0].Seq && first > 1 {
 		// The loss may start before this page, so reload all older lines.
 		from, lost.Content = 0, "messages missing: lost by the store"

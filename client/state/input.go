@@ -21,7 +21,7 @@ type Input struct {
 	killed string // most recently cut text, for Yank
 	aside  string // text temporarily replaced by a command; see Command
 
-	undo []edit // earlier states, newest last
+	undo []undoStep // earlier states, newest last
 
 	recalled int    // history entry being shown, counted from the newest; 0 if none
 	draft    string // the user's own text while a history entry is shown
@@ -34,7 +34,7 @@ type Input struct {
 }
 
 // undoStep is a state that Undo restores.
-type edit struct {
+type undoStep struct {
 	text   string
 	cursor int // byte offset in text
 }
@@ -75,7 +75,7 @@ func (in Input) change(text string, cursor int) Input {
 		text, cursor, in.aside = in.aside, len(in.aside), ""
 	}
 	if text != in.text {
-		in = in.keepForUndo(maxUndo)
+		in = in.pushUndo(maxUndo)
 		in.recalled = 0
 	}
 	in.text = text
@@ -84,9 +84,9 @@ func (in Input) change(text string, cursor int) Input {
 
 // pushUndo saves the current text for Undo, keeping at most limit older steps. It does not modify the old slice,
 // which earlier copies of the Input share.
-func (in Input) keepForUndo(limit int) Input {
+func (in Input) pushUndo(limit int) Input {
 	from, to := max(0, len(in.undo)-min(limit, maxUndoBytes/(len(in.text)+1))), len(in.undo)
-	in.undo = append(in.undo[from:to:to], edit{in.text, in.cursor})
+	in.undo = append(in.undo[from:to:to], undoStep{in.text, in.cursor})
 	return in
 }
 

@@ -77,15 +77,15 @@ func (s State) SentBefore(room string, messages []comms.Record) State {
 }
 
 // filterInputs removes the history entries for which keep returns false.
-func (s State) keepInputs(keep func(SentLine) bool) State {
+func (s State) filterInputs(keep func(SentLine) bool) State {
 	s.Sent = slices.DeleteFunc(slices.Clone(s.Sent), func(line SentLine) bool { return !keep(line) })
 	return s
 }
 
 // forgetRoomInputs removes the history entries typed in or sent to a room. It is used when this client will no longer
 // see that room's deletions.
-func (s State) keepInputsElsewhere(room string) State {
-	return s.keepInputs(func(line SentLine) bool { return line.Room != room && line.Message.Room != room })
+func (s State) forgetRoomInputs(room string) State {
+	return s.filterInputs(func(line SentLine) bool { return line.Room != room && line.Message.Room != room })
 }
 
 // forgetExpiredInputs forgets the lines whose messages retention has removed from a room, which now starts at first.
@@ -93,12 +93,12 @@ func (s State) forgetExpiredInputs(room string, first uint64) State {
 	if first == 0 {
 		return s
 	}
-	return s.keepInputs(func(line SentLine) bool { return line.Message.Room != room || line.Message.Seq >= first })
+	return s.filterInputs(func(line SentLine) bool { return line.Message.Room != room || line.Message.Seq >= first })
 }
 
 // linkInput links one of the user's records to the newest history entry with the same text. The link is needed later,
 // when the message itself may no longer be loaded.
-func (s State) noteSent(room string, rec comms.Record) State {
+func (s State) linkInput(room string, rec comms.Record) State {
 	seqs, text := changedBy(rec)
 	if len(seqs) == 0 {
 		seqs, text = []uint64{rec.Seq}, Line{Record: rec}.Text()
@@ -159,7 +159,7 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 			s.Killed = ""
 		}
 	}
-	return s.keepInputs(func(line SentLine) bool { return !isFormer(line.Text) })
+	return s.filterInputs(func(line SentLine) bool { return !isFormer(line.Text) })
 }
 
 // typedText returns the message text that an input line posts, or sets by editing.

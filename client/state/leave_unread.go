@@ -43,7 +43,7 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 		r.Read, r.Counted, r.Unseen = mark.Read, mark.Read, mark.Unseen
 		r.countMissed(r.Last, s)
 		for _, l := range r.Lines {
-			r.noteCall(l.Record, s)
+			r.trackMention(l.Record, s)
 		}
 		r.LeftUnread = true
 		if room == s.Active {

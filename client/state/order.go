@@ -30,13 +30,13 @@ func newFirst(rooms []*Room, open string) []*Room {
 // Move moves the active room to a 1-based position in the room list. Direct conversations stay after the other rooms.
 // It does nothing if the room is not one of the user's.
 func (s State) Move(to int) State {
-	list, open := s.taken(), s.Current()
+	list, open := s.userRooms(), s.Current()
 	at := slices.Index(list, open)
 	if at < 0 {
 		return s
 	}
 	list = slices.Delete(list, at, at+1)
-	first, last := 0, correspondentsIn(list)
+	first, last := 0, firstDirect(list)
 	if IsConversation(open.Name) {
 		first, last = last, len(list)
 	}

@@ -29,9 +29,9 @@ func OwnerFacts(typed, do string, args []string) (facts []comms.Fact, err error)
 	case do == "slow":
 		facts, err = slowFacts(typed, args)
 	case do == "history":
-		facts, err = historyFacts(typed, args)
+		facts, err = retentionFacts(typed, args)
 	case do == "describe":
-		facts, err = describeFacts(typed, args)
+		facts, err = topicFacts(typed, args)
 	case do == "publish":
 		facts, err = pageFacts(typed, args)
 	case do == "close" && len(args) == 0:
@@ -52,7 +52,7 @@ func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	if len(args) == 0 || len(args) > 2 {
 		return nil, errors.New(typed + " takes somebody's name")
 	}
-	user := personNamed(args[0])
+	user := normalizeUser(args[0])
 	facts := []comms.Fact{{Key: comms.FactRole + user, Value: role}}
 	if len(args) == 1 {
 		return facts, nil
@@ -97,7 +97,7 @@ func slowFacts(typed string, args []string) ([]comms.Fact, error) {
 }
 
 // retentionFacts returns the setting for a room's retention period.
-func historyFacts(typed string, args []string) ([]comms.Fact, error) {
+func retentionFacts(typed string, args []string) ([]comms.Fact, error) {
 	value := strings.Join(args, " ")
 	keeps, ok := comms.ParseTime(value)
 	if value != "off" && value != "no" && (!ok || keeps < time.Hour) {
@@ -130,7 +130,7 @@ func runHistory(p Program, line Parsed) bool {
 }
 
 // topicFacts returns the setting for who may change a room's topic.
-func describeFacts(typed string, args []string) ([]comms.Fact, error) {
+func topicFacts(typed string, args []string) ([]comms.Fact, error) {
 	switch strings.Join(args, " ") {
 	case "owners":
 		return []comms.Fact{{Key: comms.FactTopics, Value: "owners"}}, nil
@@ -152,7 +152,7 @@ func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 
 // runModeration returns the implementation of a moderation command for the active room. If only is set, the target
 // user must have that sanction.
-func runOwner(do, only string) func(Program, Parsed) bool {
+func runModeration(do, only string) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
 		facts, err := OwnerFacts("/"+line.Command, do, strings.Fields(line.Args))
 		if err != nil {
@@ -169,7 +169,7 @@ func runMember(p Program, line Parsed) bool {
 	if comms.IsPrivate(p.State().Active) {
 		return runInvite(p, line)
 	}
-	return runOwner("member", "")(p, line)
+	return runModeration("member", "")(p, line)
 }
 
 // runMute implements /mute. It is rejected in private rooms, where only members can read and muting would remove the
@@ -179,7 +179,7 @@ func runMute(p Program, line Parsed) bool {
 		p.Say("in a private room nobody can only read; /ban NAME puts somebody out")
 		return false
 	}
-	return runOwner("mute", "")(p, line)
+	return runModeration("mute", "")(p, line)
 }
 
 // runClean implements /clean, which deletes a user's recent messages in the active room.
@@ -190,6 +190,6 @@ func runClean(p Program, line Parsed) bool {
 		p.Say("/clean takes somebody's name, and perhaps a time: /clean eve 2h deletes what eve has said here in 2 hours, else in one")
 		return false
 	}
-	p.Clean(p.State().Active, personNamed(user), lately)
+	p.Clean(p.State().Active, normalizeUser(user), lately)
 	return true
 }

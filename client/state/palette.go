@@ -40,7 +40,7 @@ type Choice struct {
 func (s State) Choices() []Choice {
 	switch query := strings.TrimSpace(s.Palette.Query.String()); {
 	case query == "":
-		return s.newsFirst()
+		return s.unreadFirstChoices()
 	case query == "#":
 		return s.roomChoices()
 	case query == "/":
@@ -48,10 +48,10 @@ func (s State) Choices() []Choice {
 	case strings.HasPrefix(query, "#"):
 		return matchingChoices(query, s.roomChoices(), "")
 	case strings.HasPrefix(query, "/"):
-		return matchingChoices(query, append(commandChoices(), s.personChoices()...), "")
+		return matchingChoices(query, append(commandChoices(), s.userChoices()...), "")
 	default:
 		all := append(s.roomChoices(), commandChoices()...)
-		return matchingChoices(query, append(all, s.personChoices()...), "#/")
+		return matchingChoices(query, append(all, s.userChoices()...), "#/")
 	}
 }
 
@@ -80,7 +80,7 @@ func (s State) roomChoices() (all []Choice) {
 }
 
 // unreadFirstChoices returns all rooms, those in Palette.News first.
-func (s State) newsFirst() (all []Choice) {
+func (s State) unreadFirstChoices() (all []Choice) {
 	var others []Choice
 	for _, c := range s.roomChoices() {
 		if s.Palette.News[c.Room] {
@@ -101,7 +101,7 @@ func commandChoices() (all []Choice) {
 }
 
 // userChoices returns everyone who shares a room with the user, with the shared rooms.
-func (s State) personChoices() (all []Choice) {
+func (s State) userChoices() (all []Choice) {
 	rooms := map[string][]string{}
 	var names []string
 	for _, r := range s.Rooms {

@@ -13,10 +13,10 @@ import (
 // as one message, at the position of its first part, even if other messages came between the parts.
 
 // partSearchRange is how many lines before and after a part are searched for the other parts.
-const partsWithin = 500
+const partSearchRange = 500
 
 // isLaterPart reports whether id belongs to a part other than the first.
-func goesOn(id string) bool {
+func isLaterPart(id string) bool {
 	part, ok := comms.FindPart(id)
 	return ok && part.Number > 1
 }
@@ -65,10 +65,10 @@ func (r *Room) partsOf(l Line) (all []*Line) {
 			all = append(all, other)
 		}
 	}
-	for i := at; i < min(len(r.Lines), at+partsWithin) && len(all) < part.Count; i++ {
+	for i := at; i < min(len(r.Lines), at+partSearchRange) && len(all) < part.Count; i++ {
 		take(&r.Lines[i])
 	}
-	for i := at - 1; i >= max(0, at-partsWithin) && len(all) < part.Count; i-- {
+	for i := at - 1; i >= max(0, at-partSearchRange) && len(all) < part.Count; i-- {
 		take(&r.Lines[i])
 	}
 	for i := 0; i < len(r.Waiting) && len(all) < part.Count; i++ {
@@ -84,7 +84,7 @@ func (r *Room) partsOf(l Line) (all []*Line) {
 
 // Begins reports whether l starts a message, meaning that no earlier part is loaded.
 func (r *Room) Begins(l Line) bool {
-	if !goesOn(l.ID) {
+	if !isLaterPart(l.ID) {
 		return true
 	}
 	if i := r.index(l.Seq); i > 0 && r.Lines[i-1].User == l.User && sameMessage(r.Lines[i-1].ID, l.ID) { // Fast path for adjacent parts.
@@ -103,31 +103,31 @@ func (r *Room) Beginning(l Line) Line { return beginning(l, r.Parts(l)) }
 
 // Whole returns the message that starts with l, with the text of all undeleted parts.
 func (r *Room) Whole(l Line) Line {
-	said := r.Parts(l)
-	if len(said) == 0 {
+	kept := r.Parts(l)
+	if len(kept) == 0 {
 		return l
 	}
 	var texts []string
-	for _, part := range said {
+	for _, part := range kept {
 		texts = append(texts, part.Text())
 	}
 	text := parts.Join(texts)
-	if to, _, answers := said[0].Answer(); answers {
+	if to, _, answers := kept[0].Answer(); answers {
 		text = to.Content(text)
 	}
-	l = beginning(l, said)
+	l = beginning(l, kept)
 	l.Content = text
 	return l
 }
 
 // beginning returns l with the text of its first part. The result is marked as edited, queued or failed if any part
 // is.
-func beginning(l Line, said []*Line) Line {
-	if len(said) == 0 {
+func beginning(l Line, kept []*Line) Line {
+	if len(kept) == 0 {
 		return l
 	}
-	l.Content, l.Fields = said[0].Content, said[0].Fields
-	for _, part := range said {
+	l.Content, l.Fields = kept[0].Content, kept[0].Fields
+	for _, part := range kept {
 		if part.Mark != Stored && l.Mark != Failed {
 			l.Delivery = part.Delivery
 		}
@@ -141,7 +141,7 @@ func beginning(l Line, said []*Line) Line {
 // firstPart returns the sequence number of the first loaded part of rec's message. Mentions are counted once, at that
 // part.
 func (r *Room) firstPart(rec comms.Record) uint64 {
-	if goesOn(rec.ID) {
+	if isLaterPart(rec.ID) {
 		for _, part := range r.partsOf(Line{Record: rec}) {
 			return part.Seq
 		}
@@ -181,7 +181,7 @@ func (r *Room) LacksRest(l Line) bool {
 // BeginsWithin reports whether the oldest loaded record is a later part of a message.
 func (r *Room) BeginsWithin() bool {
 	i := r.index(r.Oldest())
-	return i >= 0 && goesOn(r.Lines[i].ID)
+	return i >= 0 && isLaterPart(r.Lines[i].ID)
 }
 
 // countMessages counts the messages in lines, treating adjacent parts as one.

@@ -11,7 +11,7 @@ import (
 )
 
 // applyPresence applies joins and leaves to a room.
-func (s State) presence(e client.Presence) State {
+func (s State) applyPresence(e client.Presence) State {
 	return s.Update(e.Room, func(r *Room) {
 		users := maps.Clone(r.Users)
 		if users == nil {
@@ -31,9 +31,9 @@ func (s State) presence(e client.Presence) State {
 			delete(users, u)
 		}
 		r.Users, r.Count = users, e.Count
-		r.notePresence(joined, left, s.Now)
+		r.addPresenceLine(joined, left, s.Now)
 		if s.Watches(r) {
-			r.readEnd() // A removed presence line may have been the only line below the screen.
+			r.markEndRead() // A removed presence line may have been the only line below the screen.
 		}
 	})
 }
@@ -54,18 +54,18 @@ func (r *Room) replaceParticipants(users []string, count int, now time.Time) {
 	isComplete := len(users) >= count
 	back := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Left), func(u string) bool { return !r.Users[u] })
 	gone := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Joined), func(u string) bool { return r.Users[u] || !isComplete })
-	r.notePresence(back, gone, now)
+	r.addPresenceLine(back, gone, now)
 }
 
 // addPresenceLine adds a line for joins and leaves. If the last line is a presence line too, the two are merged, and
 // users who both joined and left are omitted.
-func (r *Room) notePresence(joined, left []string, now time.Time) {
+func (r *Room) addPresenceLine(joined, left []string, now time.Time) {
 	if len(joined)+len(left) == 0 {
 		return
 	}
 	n := len(r.Lines)
 	if n == 0 || r.Lines[n-1].Kind != LinePresence {
-		l := clientLine(LinePresence, "", r.Last, now)
+		l := localLine(LinePresence, "", r.Last, now)
 		l.Joined, l.Left = joined, left
 		r.add(l, maxLines)
 		return

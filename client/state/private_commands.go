@@ -12,7 +12,7 @@ func runMsg(p Program, line Parsed) bool {
 		return runMsgRoom(p, line)
 	}
 	name, text, _ := strings.Cut(line.Args, " ")
-	room := comms.Conversation(p.State().User, personNamed(name))
+	room := comms.Conversation(p.State().User, normalizeUser(name))
 	if comms.CheckRoomName(room) != nil {
 		p.Say("/msg takes the name of somebody else, or a #ROOM, and then a text")
 		return false
@@ -41,7 +41,7 @@ func runMsgRoom(p Program, line Parsed) bool {
 }
 
 // normalizeUser strips a leading '@' from a typed user name, and lowercases it if the result is a valid name.
-func personNamed(typed string) string {
+func normalizeUser(typed string) string {
 	typed = strings.TrimPrefix(strings.TrimSpace(typed), "@")
 	if name := strings.ToLower(typed); comms.CheckUserName(name) == nil {
 		return name
@@ -58,7 +58,7 @@ func runPrivate(p Program, line Parsed) bool {
 func runInvite(p Program, line Parsed) bool {
 	s, names := p.State(), strings.FieldsFunc(line.Args, func(r rune) bool { return r == ' ' || r == ',' })
 	for i, name := range names {
-		names[i] = personNamed(name)
+		names[i] = normalizeUser(name)
 		if err := comms.CheckUserName(names[i]); err != nil {
 			p.Say("%v", err)
 			return false
@@ -86,7 +86,7 @@ func runInvite(p Program, line Parsed) bool {
 // runIgnore returns the implementation of /ignore or /unignore. Without a name, it shows the ignore list.
 func runIgnore(value string) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
-		s, user := p.State(), personNamed(line.Args)
+		s, user := p.State(), normalizeUser(line.Args)
 		if user == "" && len(s.Personal.Ignored()) > 0 {
 			p.Tell("you ignore " + strings.Join(s.Personal.Ignored(), " "))
 			return true
@@ -106,13 +106,13 @@ func runIgnore(value string) func(Program, Parsed) bool {
 }
 
 // completeRecipient completes the first argument of /msg: users who share a room, then rooms.
-func correspondent(s State, word string) (list []string) {
+func completeRecipient(s State, word string) (list []string) {
 	if !strings.HasPrefix(word, "#") {
-		for _, c := range s.personChoices() {
+		for _, c := range s.userChoices() {
 			if c.Name != s.User && strings.HasPrefix(c.Name, strings.TrimPrefix(word, "@")) {
 				list = append(list, c.Name+" ")
 			}
 		}
 	}
-	return append(list, markedRoom(s, word)...)
+	return append(list, completeHashRoom(s, word)...)
 }

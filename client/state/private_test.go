@@ -185,7 +185,7 @@ func TestWhatWasReadElsewhereIsNoNews(t *testing.T) {
 		s := State{User: "ada"}.Open("go").Take("go").Update("go", func(r *Room) {
 			r.Read, r.Last, r.Counted, r.Unseen = 20, 30, 30, passedOver.Add(21, 30)
 			r.Joined = true
-			r.comesIntoSight(State{})
+			r.onShown(State{})
 		})
 		r := s.ReadBefore(comms.Marks{"go": {Read: marked, Unseen: passedOver}}).Room("go")
 		if r.New != want.below || r.Unseen.Count(1, comms.MaxSeq) != want.unseen {

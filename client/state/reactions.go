@@ -37,7 +37,7 @@ func (l *Line) react(to comms.Reaction, by Line) {
 
 // applyReactions applies the reactions among newly added lines. They may be older than reactions already loaded, so
 // all later ones are replayed in order.
-func (r *Room) noteReactions(lines []Line) {
+func (r *Room) applyReactions(lines []Line) {
 	first, changed := uint64(comms.MaxSeq), map[uint64]bool{}
 	for _, l := range lines {
 		if to, reacts := l.reaction(); reacts {
@@ -79,7 +79,7 @@ func (s State) Reactions(l Line) (all []comms.Reactions) {
 }
 
 // hasReacted reports whether the user has reacted to l with emoji.
-func (s State) hasGiven(l Line, emoji string) bool {
+func (s State) hasReacted(l Line, emoji string) bool {
 	name := s.User
 	if !s.Owned[name] {
 		name += comms.GuestSign
@@ -96,7 +96,7 @@ func EmojiOf(text string) (symbol string, ok bool) {
 	if symbol, ok = comms.ParseEmoji(emoji.CodeMap()[":"+strings.Trim(name, ":")+":"]); ok || !strings.HasPrefix(name, ":") || len(name) < 2 {
 		return symbol, ok
 	}
-	for _, named := range emojiNamed(name) {
+	for _, named := range completeEmoji(name) {
 		if symbol, ok = comms.ParseEmoji(named); ok {
 			return symbol, true
 		}
@@ -121,13 +121,13 @@ func EmojiName(symbol string) string {
 func runReact(p Program, line Parsed) bool {
 	s := p.State()
 	seq, text := cutNumber(line.Args)
-	l, refused := s.toReact(seq)
+	l, refused := s.reactTarget(seq)
 	if refused != "" {
 		p.Say("%s", refused)
 		return false
 	}
 	if text == "" {
-		return tellReactions(p, l)
+		return printReactions(p, l)
 	}
 	symbol, ok := EmojiOf(text)
 	if quick, place := []rune(QuickEmoji), strings.IndexAny("123456789", text); len(text) == 1 && place >= 0 && place < len(quick) {
@@ -137,14 +137,14 @@ func runReact(p Program, line Parsed) bool {
 		p.Say("%q is no emoji: type :th and Tab, or say it with /answer", text)
 		return false
 	}
-	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.hasGiven(l, symbol)}.Fact(), "")
+	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.hasReacted(l, symbol)}.Fact(), "")
 	return true
 }
 
 // runReport implements /report, which reports a message to the room's owners. It selects the message as /react does.
 func runReport(p Program, line Parsed) bool {
 	seq, why := cutNumber(line.Args)
-	l, refused := p.State().toReact(seq)
+	l, refused := p.State().reactTarget(seq)
 	if refused != "" {
 		p.Say("%s", refused)
 		return false
@@ -154,7 +154,7 @@ func runReport(p Program, line Parsed) bool {
 }
 
 // printReactions shows who has reacted to a message.
-func tellReactions(p Program, l Line) bool {
+func printReactions(p Program, l Line) bool {
 	var said []string
 	for _, one := range p.State().Reactions(l) {
 		said = append(said, one.Emoji+" "+strings.Join(one.Users, ", "))
@@ -169,7 +169,7 @@ func tellReactions(p Program, l Line) bool {
 
 // reactTarget returns the message that /react refers to. If seq is 0, that is the selected message, or else the
 // newest one by another user when the user began typing. On failure, refused is the explanation for the user.
-func (s State) toReact(seq uint64) (l Line, refused string) {
+func (s State) reactTarget(seq uint64) (l Line, refused string) {
 	r := s.Current()
 	if chosen, ok := s.ChosenMessage(); ok && seq == 0 {
 		return chosen, ""

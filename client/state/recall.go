@@ -12,7 +12,7 @@ func (in Input) Recall(history []string, by int) Input {
 	if in.recalled == 0 && to > 0 {
 		in.draft = in.text
 		if in.text != "" { // Let Undo return to the user's text, even after editing a recalled entry.
-			in = in.keepForUndo(len(in.undo))
+			in = in.pushUndo(len(in.undo))
 		}
 	}
 	in.text = in.draft
@@ -26,7 +26,7 @@ func (in Input) Recall(history []string, by int) Input {
 // without removes previously sent text for which is returns true: a recalled entry, an /edit command, and the undo
 // steps. New text that the user is writing is kept.
 func (in Input) without(is func(text string) bool) Input {
-	if slices.ContainsFunc(in.undo, func(e edit) bool { return is(e.text) }) {
+	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return is(e.text) }) {
 		in.undo = nil
 	}
 	switch line, _ := Parse(in.text); {

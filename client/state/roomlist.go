@@ -38,7 +38,7 @@ func (l RoomList) Current() *Room {
 }
 
 // userRooms returns the user's rooms, which are those that have a Place.
-func (l RoomList) taken() []*Room {
+func (l RoomList) userRooms() []*Room {
 	return slices.DeleteFunc(slices.Clone(l.Rooms), func(r *Room) bool { return r.Place == 0 })
 }
 
@@ -53,13 +53,13 @@ func (l RoomList) Mine() []*Room {
 
 // mine is like Mine, but ignores NewFirst.
 func (l RoomList) mine() []*Room {
-	mine, open := l.taken(), l.Current()
+	mine, open := l.userRooms(), l.Current()
 	if open.Name == "" || open.Place > 0 {
 		return mine
 	}
 	at := len(mine)
 	if !IsConversation(open.Name) {
-		at = correspondentsIn(mine)
+		at = firstDirect(mine)
 	}
 	return slices.Insert(mine, at, open)
 }
@@ -86,7 +86,7 @@ func (l RoomList) At(i int) string {
 
 // First returns the name of the user's first room, or "" if there is none.
 func (l RoomList) First() string {
-	if taken := l.taken(); len(taken) > 0 {
+	if taken := l.userRooms(); len(taken) > 0 {
 		return taken[0].Name
 	}
 	return ""
@@ -137,10 +137,10 @@ func (r *Room) group() int {
 }
 
 // Correspondents returns the index in Mine at which the direct conversations start.
-func (l RoomList) Correspondents() int { return correspondentsIn(l.Mine()) }
+func (l RoomList) Correspondents() int { return firstDirect(l.Mine()) }
 
 // firstDirect returns the index of the first direct conversation, or len(rooms) if there is none.
-func correspondentsIn(rooms []*Room) int {
+func firstDirect(rooms []*Room) int {
 	if i := slices.IndexFunc(rooms, func(r *Room) bool { return IsConversation(r.Name) }); i >= 0 {
 		return i
 	}
@@ -168,7 +168,7 @@ func (s State) Join(name string) State {
 // Leave records that the user has left a room; the Left event confirms it. The room's input history is removed,
 // because this client will not see further deletions there.
 func (s State) Leave(name string) State {
-	return s.keepInputsElsewhere(name).Update(name, func(r *Room) { r.Parted, r.Place = true, 0 })
+	return s.forgetRoomInputs(name).Update(name, func(r *Room) { r.Parted, r.Place = true, 0 })
 }
 
 // WithRooms adds the rooms listed by a server and updates their topics.
@@ -217,7 +217,7 @@ func (s State) Open(name string) State {
 			r.ToEnd()
 		}
 		r.LeftUnread = false
-		r.comesIntoSight(s)
+		r.onShown(s)
 	})
 }
 

@@ -96,7 +96,7 @@ func (s Saved) Written(before Saved) string {
 		}
 	}
 	if drafts > 0 {
-		parts = append(parts, count(drafts, "draft"))
+		parts = append(parts, plural(drafts, "draft"))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -167,7 +167,7 @@ func (r *Room) save() SavedRoom {
 // the queued records.
 func (s State) Restore(saved Saved) State {
 	s.Sent, s.User = saved.sent(), cmp.Or(s.User, saved.User)
-	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, remembered(saved.Ignored, saved.TimeZone)
+	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, cachedPersonal(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {
 		if comms.CheckRoomName(name) != nil {
 			continue // The file may have been edited.

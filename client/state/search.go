@@ -73,13 +73,13 @@ func (s *Search) Next() (next *SearchPart) {
 // Final returns the number of leading results whose positions can no longer change.
 func (s *Search) Final() int {
 	if next := s.Next(); next != nil {
-		return s.after(next.Back)
+		return s.countSince(next.Back)
 	}
 	return len(s.Found)
 }
 
 // countSince returns the number of results at least as new as at.
-func (s *Search) after(at int64) int {
+func (s *Search) countSince(at int64) int {
 	i, _ := slices.BinarySearchFunc(s.Found, at, func(m Match, at int64) int {
 		if m.at >= at {
 			return -1
@@ -98,7 +98,7 @@ func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 		m := Match{part.Room, rec, part.backTo(rec.Time)}
 		mayBeFound := s.several || Line{Record: rec}.IsPart() // by another search text, or in another part of the message
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
-			s.Found = slices.Insert(s.Found, s.after(m.at), m)
+			s.Found = slices.Insert(s.Found, s.countSince(m.at), m)
 		}
 	}
 	part.From, part.Back = page.From, part.backTo(page.Time)
@@ -130,8 +130,8 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 			break
 		}
 		page.From, page.Time, seq = l.Seq, l.Time, seq-1
-		told := l.Fields.ChangesMessages() || l.isDeleted() // Generated text, which shards do not search either.
-		if !told && finder.In(l.Content) {
+		generated := l.Fields.ChangesMessages() || l.isDeleted() // Generated text, which shards do not search either.
+		if !generated && finder.In(l.Content) {
 			page.Records = append(page.Records, l.Record)
 		}
 	}

@@ -97,7 +97,7 @@ func (s State) Edit(change func(Input) Input) State {
 func (s State) Tell(room, text string) State {
 	return s.Update(room, func(r *Room) {
 		r.ToEnd()
-		r.add(clientLine(LineNotice, text, r.Last, s.Now), maxLines)
+		r.add(localLine(LineNotice, text, r.Last, s.Now), maxLines)
 	})
 }
 

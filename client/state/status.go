@@ -48,9 +48,9 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		case missing >= LargeHole:
 			add(rankHole, fmt.Sprintf("%d messages between are not loaded", missing), fmt.Sprintf("%d not loaded", missing))
 		case s.Asks(r):
-			add(rankHole, fmt.Sprintf("%s missing, asking for them", count(int(missing), "message")), fmt.Sprintf("%d missing, asking", missing))
+			add(rankHole, fmt.Sprintf("%s missing, asking for them", plural(int(missing), "message")), fmt.Sprintf("%d missing, asking", missing))
 		default:
-			add(rankHole, fmt.Sprintf("%s not loaded", count(int(missing), "message")), fmt.Sprintf("%d not loaded", missing))
+			add(rankHole, fmt.Sprintf("%s not loaded", plural(int(missing), "message")), fmt.Sprintf("%d not loaded", missing))
 		}
 	}
 	switch seconds := int(s.Now.Sub(r.LinkSince).Seconds()); {
@@ -68,7 +68,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	case r.Joining:
 		add(rankJoining, "joining", "")
 	}
-	waiting, failed := s.unstored(r)
+	waiting, failed := s.countUnsent(r)
 	if waiting > 0 {
 		text := fmt.Sprintf("%d waiting to be sent", waiting)
 		if r.Held != "" {
@@ -87,7 +87,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		add(rankRouter, "no router answers at "+s.Router.Addr+next, "no router")
 	}
 	if n := r.Below(s.Personal); n > 0 {
-		add(rankBelow, count(n, "message")+" below", fmt.Sprintf("%d below", n))
+		add(rankBelow, plural(n, "message")+" below", fmt.Sprintf("%d below", n))
 	} else if !r.AtEnd() {
 		add(rankBelow, "more below", "")
 	}
@@ -96,7 +96,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 			add(rankMentions, fmt.Sprintf("@%d", mentions), "")
 		}
 		if rooms > 0 {
-			add(rankUnread, fmt.Sprintf("%d unread in %s", unread, count(rooms, "room")), "")
+			add(rankUnread, fmt.Sprintf("%d unread in %s", unread, plural(rooms, "room")), "")
 		}
 	}
 	return fitParts(parts, width)
@@ -105,14 +105,14 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 // Unsent counts the messages in all rooms that have been queued long enough to be reported to the user.
 func (s State) Unsent() (messages int) {
 	for _, r := range s.Rooms {
-		waiting, _ := s.unstored(r)
+		waiting, _ := s.countUnsent(r)
 		messages += waiting
 	}
 	return messages
 }
 
 // countUnsent counts a room's failed messages, and those queued for longer than markAfter.
-func (s State) unstored(r *Room) (waiting, failed int) {
+func (s State) countUnsent(r *Room) (waiting, failed int) {
 	for i, l := range r.Waiting {
 		if i > 0 && sameMessage(r.Waiting[i-1].ID, l.ID) {
 			continue
@@ -131,7 +131,7 @@ func (s State) Asks(r *Room) bool { return s.Offline == "" && r.Joined }
 
 // dropCost returns the cost of shortening the segment, or of dropping it if it is already short. All segments that
 // report problems are shortened before any of them is dropped.
-func (p statusPart) loss() int {
+func (p statusPart) dropCost() int {
 	if p.rank > rankBelow && (p.short == "" || p.text == p.short) {
 		return p.rank + rankFailed
 	}
@@ -151,7 +151,7 @@ func fitParts(parts []statusPart, width int) string {
 	for utf8.RuneCountInString(joined()) > width {
 		least := 0
 		for i, p := range parts {
-			if p.loss() < parts[least].loss() {
+			if p.dropCost() < parts[least].dropCost() {
 				least = i
 			}
 		}

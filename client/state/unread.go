@@ -30,18 +30,18 @@ func (r *Reading) Mentions() int { return r.Calls.Count(1, comms.MaxSeq) }
 
 // onShown is called when a room is opened, or joined while active. It places the "new" divider. If the user is not
 // looking, the room stays unread until Focus is called.
-func (r *Room) comesIntoSight(s State) {
+func (r *Room) onShown(s State) {
 	if n := r.Unread(); n > 0 {
 		r.Marker, r.New = r.Read, n
 	}
-	if s.looks() {
-		r.readEnd()
+	if s.isViewing() {
+		r.markEndRead()
 	}
 }
 
 // markEndRead marks the room as read if its end is visible. It waits for the join if nothing is unread, because
 // missed messages are only counted then.
-func (r *Room) readEnd() {
+func (r *Room) markEndRead() {
 	if r.AtEnd() && !r.LeftUnread && (r.Joined || r.Unread() > 0) {
 		r.Read = max(r.Read, r.Last)
 	}
@@ -51,11 +51,11 @@ func (r *Room) readEnd() {
 func (s State) Covered() bool { return s.Overlay != OverlayNone && s.Overlay != OverlayBare }
 
 // isViewing reports whether the user is looking at the active conversation.
-func (s State) looks() bool { return !s.Blurred && !s.Covered() }
+func (s State) isViewing() bool { return !s.Blurred && !s.Covered() }
 
 // Watches reports whether the user is looking at the end of a room.
 func (s State) Watches(r *Room) bool {
-	return r.Name == s.Active && s.looks() && r.AtEnd() && !r.LeftUnread
+	return r.Name == s.Active && s.isViewing() && r.AtEnd() && !r.LeftUnread
 }
 
 // countNew counts a newly arrived record as unread, unless the user is watching the room. The user's own record is
@@ -64,7 +64,7 @@ func (r *Room) countNew(rec comms.Record, s State) {
 	counted := rec.Seq <= r.Counted // Already counted through another client's read position.
 	r.Counted = max(r.Counted, rec.Seq)
 	watched, unread := s.Watches(r), r.Unread()
-	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || goesOn(rec.ID)
+	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || isLaterPart(rec.ID)
 	if watched || unread == 0 && noNews {
 		r.Read = max(r.Read, rec.Seq)
 	}
@@ -76,7 +76,7 @@ func (r *Room) countNew(rec comms.Record, s State) {
 		}
 		r.Unseen = r.Unseen.Add(rec.Seq, rec.Seq)
 	}
-	r.noteCall(rec, s)
+	r.trackMention(rec, s)
 }
 
 // countMissed counts the unexpired records up to last that this client did not receive live.
@@ -88,7 +88,7 @@ func (r *Room) countMissed(last uint64, s State) {
 	}
 	for i := len(r.Lines) - 1; i >= 0 && r.Lines[i].Position() >= first; i-- {
 		r.discount(r.Lines[i], s.Personal)
-		r.noteCall(r.Lines[i].Record, s)
+		r.trackMention(r.Lines[i].Record, s)
 	}
 }
 
@@ -97,7 +97,7 @@ const maxForYou = 10
 
 // trackMention records rec if it is a mention or a direct message. Missed records arrive as history, after they have
 // been counted.
-func (r *Room) noteCall(rec comms.Record, s State) {
+func (r *Room) trackMention(rec comms.Record, s State) {
 	if rec.Kind != comms.KindMessage || rec.User == s.User || rec.Fields.ChangesMessages() || (Line{Record: rec}).isDeleted() || s.Personal.Ignores(rec.User) {
 		return
 	}
@@ -117,24 +117,24 @@ func (r *Room) noteCall(rec comms.Record, s State) {
 // a deleted message, a later part, an ignored user's message, or the user's own message from an earlier run or
 // another device.
 func (r *Room) discount(l Line, p Personal) {
-	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || goesOn(l.ID) || p.Hides(l) {
-		r.isNoNews(l.Seq)
+	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
+		r.uncount(l.Seq)
 	}
 }
 
 // uncount removes record seq from the unread counts.
-func (r *Room) isNoNews(seq uint64) {
+func (r *Room) uncount(seq uint64) {
 	if seq == 0 || !r.Unseen.Overlaps(seq, seq) {
 		return
 	}
 	if r.New > 0 && seq > r.Marker {
 		r.New--
 	}
-	r.seen(seq, seq)
+	r.markSeen(seq, seq)
 }
 
 // markSeen marks the records from first to last as seen.
-func (r *Room) seen(first, last uint64) {
+func (r *Room) markSeen(first, last uint64) {
 	r.Unseen, r.Calls, r.Before = r.Unseen.Remove(first, last), r.Calls.Remove(first, last), r.Before.Remove(first, last)
 	if r.Joined && r.Unread() == 0 { // Missed messages are only counted once the room is joined.
 		r.Read = max(r.Read, r.Last)
@@ -151,12 +151,12 @@ func (s State) Shown(records []uint64) State {
 	return s.Update(r.Name, func(r *Room) {
 		for i, first := 0, 0; i < len(records); i++ { // Handle consecutive records as one range.
 			if i+1 == len(records) || records[i+1] != records[i]+1 {
-				r.seen(records[first], records[i])
+				r.markSeen(records[first], records[i])
 				first = i + 1
 			}
 		}
 		r.Read = max(r.Read, min(slices.Max(records), r.Counted))
-		r.readEnd() // More than a screenful may have arrived while an overlay was open.
+		r.markEndRead() // More than a screenful may have arrived while an overlay was open.
 	})
 }
 
@@ -174,7 +174,7 @@ func (r *Reading) endAt(seq uint64) {
 }
 
 // markAllRead marks everything in the room as read.
-func (r *Room) forgetUnread() {
+func (r *Room) markAllRead() {
 	r.Unseen, r.Calls, r.Read, r.LeftUnread = nil, nil, max(r.Read, r.Last), false
 }
 
@@ -182,7 +182,7 @@ func (r *Room) forgetUnread() {
 func (s State) ReadAll() State {
 	for _, r := range s.Rooms {
 		if len(r.Unseen) > 0 {
-			s = s.Update(r.Name, (*Room).forgetUnread)
+			s = s.Update(r.Name, (*Room).markAllRead)
 		}
 	}
 	return s
@@ -205,8 +205,8 @@ func (s State) FirstNew() (State, uint64) {
 // Focus records whether the terminal has focus.
 func (s State) Focus(focused bool) State {
 	s.Blurred = !focused
-	if s.looks() {
-		s = s.Update(s.Active, (*Room).readEnd)
+	if s.isViewing() {
+		s = s.Update(s.Active, (*Room).markEndRead)
 	}
 	return s
 }

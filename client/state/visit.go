@@ -20,13 +20,13 @@ func (s Saved) Within(most int) (text string, kept Saved) {
 		if len(b) <= most {
 			return string(b), s
 		}
-		s = s.withLess(len(b) - most)
+		s = s.shrink(len(b) - most)
 	}
 }
 
 // shrink returns a smaller copy of s. It drops about the given number of bytes of input history if there is any, and
 // otherwise the next item in the order described at Within.
-func (s Saved) withLess(bytes int) Saved {
+func (s Saved) shrink(bytes int) Saved {
 	lines := 0
 	for ; lines < len(s.Inputs) && bytes > 0; lines++ {
 		bytes -= len(s.Inputs[lines])
