@@ -167,7 +167,7 @@ package client
 //
 // The files by topic:
 //
-//   - Session: session.go, connect.go, options.go, loop.go, calls.go, backoff.go.
+//   - Session: session.go, connect.go, options.go, loop.go, dirtyrooms.go, calls.go, backoff.go.
 //   - Events and errors: events.go, eventqueue.go, errors.go.
 //   - Connections: link.go, writer.go, requests.go, routers.go, login.go, shard.go, ticket.go.
 //   - Rooms: room.go, locate.go, join.go, position.go, moves.go, failover.go, leave.go.

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -99,94 +97,4 @@ func (s State) Tell(room, text string) State {
 		r.ToEnd()
 		r.add(localLine(LineNotice, text, r.Last, s.Now), maxLines)
 	})
-}
-
-// Notification levels of a room.
-const (
-	NotifyAll      = "all"
-	NotifyMentions = "mentions"
-	NotifyNone     = "none"
-)
-
-// Room is the client's state for one room. State.Update modifies a copy, never the original.
-type Room struct {
-	Name    string        // without the #
-	Place   int           // 1-based position in the room list, persisted; 0 if not one of the user's rooms
-	Level   string        // notification level; empty means NotifyAll
-	Keeps   time.Duration // retention period; 0 means forever
-	Draft   Input         // the line being written
-	Waiting []Line        // the user's unacknowledged records, oldest first
-
-	CommandAt uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
-
-	Membership
-	Participants
-	Topic
-	Conversation
-	View
-	Reading
-	Service
-}
-
-// Membership tracks whether the user is in a room.
-type Membership struct {
-	Joined  bool // the session is in the room
-	Joining bool // a join is in progress
-	Parted  bool // the user has left and cannot post; if Joined is also set, the shard has yet to confirm
-	Visited bool // joined at least once, in this or an earlier run
-	Role    Role
-}
-
-// Role is the user's role in a room, if known.
-type Role struct {
-	Name  string // one of the comms.Role constants, or ""
-	Asked bool   // the role is known or has been requested
-}
-
-// In reports whether the user is in the room and has not left it.
-func (m Membership) In() bool { return m.Joined && !m.Parted }
-
-// Participants are the users present in a room. They are only known while it is joined.
-type Participants struct {
-	Users map[string]bool // by name
-	Count int             // total number; Users has at most comms.MaxUsersListed
-}
-
-// People returns the participants' names, sorted.
-func (p Participants) People() []string { return slices.Sorted(maps.Keys(p.Users)) }
-
-// HasSeen reports whether user may be present in a room, or is the author of one of its loaded lines.
-func (s State) HasSeen(room, user string) bool {
-	r := s.Room(room)
-	return r == nil || r.Users[user] || r.Count > len(r.Users) || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
-}
-
-// Topic is a room's topic.
-type Topic struct {
-	Description string // one line, as set by /topic
-	Described   uint64 // sequence number as of which Description is current
-}
-
-// View is a room's scroll position.
-type View struct {
-	Scroll int // lines hidden below the screen
-	Under  int // hidden rows of the lowest visible line, as wrapped by client/tui
-}
-
-// AtEnd reports whether the view is at the end of the conversation, where new lines appear.
-func (v View) AtEnd() bool { return v.Scroll == 0 && v.Under == 0 }
-
-// ToEnd scrolls to the end.
-func (v *View) ToEnd() { *v = View{} }
-
-// Service is the state of the connection to a room's shard.
-type Service struct {
-	Link      client.RoomLink // as last reported
-	LinkSince time.Time       // when Link.State last changed
-	Held      string          // why the shard is temporarily rejecting messages, if it is
-}
-
-// Out clears the state that is only valid while the room is joined or being joined.
-func (r *Room) Out() {
-	r.Joined, r.Participants, r.Service = false, Participants{}, Service{}
 }

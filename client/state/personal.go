@@ -1,0 +1,129 @@
+package state
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// Personal holds the account settings that all of a user's clients share. They are the facts of the user's
+// comms.PersonalRoom.
+type Personal struct {
+	Known bool                  // the facts have been loaded; never true for guests
+	facts map[string]comms.Fact // by key
+}
+
+// Has reports whether fact is set, with the same value.
+func (p Personal) Has(fact comms.Fact) bool { return p.facts[fact.Key] == fact }
+
+// Ignores reports whether user is on the ignore list.
+func (p Personal) Ignores(user string) bool { return p.facts[comms.FactIgnored+user].Value != "" }
+
+// Hides reports whether l is a message by an ignored user. Changes of room settings are never hidden.
+func (p Personal) Hides(l Line) bool {
+	_, sets := l.Fields.Fact()
+	return l.Kind == comms.KindMessage && !l.Mine && !sets && p.Ignores(l.User)
+}
+
+// Silences reports whether rec is a message, edit, deletion or reaction by an ignored user.
+func (p Personal) Silences(rec comms.Record) bool {
+	return p.Hides(Line{Record: rec}) || p.Ignores(rec.User) && rec.Fields.ChangesMessages()
+}
+
+// Ignored returns the ignore list, sorted.
+func (p Personal) Ignored() (users []string) {
+	for key := range p.facts {
+		if user, is := strings.CutPrefix(key, comms.FactIgnored); is {
+			users = append(users, user)
+		}
+	}
+	slices.Sort(users)
+	return users
+}
+
+// TimeZone returns the name of the account's time zone, or "" if none is set.
+func (p Personal) TimeZone() string { return p.facts[comms.FactTimeZone].Value }
+
+// Remembered returns the subset of the settings to use until they are loaded again.
+func (p Personal) Remembered() Personal { return cachedPersonal(p.Ignored(), p.TimeZone()) }
+
+// Marks returns the user's stored read positions.
+func (p Personal) Marks() comms.Marks {
+	stored := comms.Marks{}
+	for _, fact := range p.facts {
+		if marks, err := comms.ParseMarks(fact.Value); fact.TellsRead() && err == nil {
+			maps.Copy(stored, marks)
+		}
+	}
+	return stored
+}
+
+// LeavesUnread reports whether the user has marked a room as unread, and no client has displayed it since.
+func (p Personal) LeavesUnread(room string) bool { return p.facts[comms.FactUnread+room].Value != "" }
+
+// IsIn reports whether the user has joined a private room on any client.
+func (p Personal) IsIn(room string) bool { return p.facts[comms.FactRoom+room].Value != "" }
+
+// About returns the user's facts about a room: joined, invited, or marked as unread.
+func (p Personal) About(room string) (facts []comms.Fact) {
+	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room} {
+		if fact, known := p.facts[key]; known {
+			facts = append(facts, fact)
+		}
+	}
+	return facts
+}
+
+// cachedPersonal returns a Personal that has only the ignore list and time zone.
+func cachedPersonal(users []string, zone string) Personal {
+	p := Personal{facts: map[string]comms.Fact{}}
+	if zone != "" {
+		p.facts[comms.FactTimeZone] = comms.Fact{Key: comms.FactTimeZone, Value: zone}
+	}
+	for _, user := range users {
+		key := comms.FactIgnored + user
+		p.facts[key] = comms.Fact{Key: key, Value: "yes"}
+	}
+	return p
+}
+
+// WithPersonal replaces all account settings.
+func (s State) WithPersonal(facts []comms.Fact) State {
+	s.Personal = Personal{Known: true, facts: map[string]comms.Fact{}}
+	for _, fact := range facts {
+		s.Personal.facts[fact.Key] = fact
+	}
+	return s.discountIgnored()
+}
+
+// discountIgnored removes the loaded messages of ignored users from the unread counts.
+func (s State) discountIgnored() State {
+	if len(s.Personal.Ignored()) == 0 {
+		return s
+	}
+	for _, r := range s.Rooms {
+		s = s.Update(r.Name, func(r *Room) {
+			for _, l := range r.Lines {
+				r.discount(l, s.Personal)
+			}
+		})
+	}
+	return s
+}
+
+// WithFact changes one account setting.
+func (s State) WithFact(fact comms.Fact) State {
+	s.Personal.facts = maps.Clone(s.Personal.facts)
+	if s.Personal.facts == nil {
+		s.Personal.facts = map[string]comms.Fact{}
+	}
+	if s.Personal.facts[fact.Key] = fact; fact.Value == "" {
+		delete(s.Personal.facts, fact.Key)
+	}
+	if strings.HasPrefix(fact.Key, comms.FactIgnored) {
+		return s.discountIgnored()
+	}
+	return s
+}
