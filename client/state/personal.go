@@ -11,7 +11,7 @@ import (
 // Personal holds the account settings that all of a user's clients share. They are the facts of the user's
 // comms.PersonalRoom.
 type Personal struct {
-	Known bool                  // the facts have been loaded; never true for guests
+	Known bool                  // the facts have been loaded; guests have none
 	facts map[string]comms.Fact // by key
 }
 

@@ -36,7 +36,7 @@ type State struct {
 	Highlight []string        // additional words that count as mentions
 	Search    string          // text that is highlighted in the conversation
 	Chosen    uint64          // sequence number of the selected message in the active room; 0 if none
-	Blurred   bool            // the terminal is known not to have focus
+	Blurred   bool            // the user is not looking at the terminal, as far as is known
 	Shares    bool            // the process hosts many users, so the active room keeps no more lines than others
 
 	Asked      bool // the user has been asked whether to register the name
