@@ -18,7 +18,7 @@ func served(rooms int) *Session {
 	return s
 }
 
-// TestTheLoopLooksAtRoomsThatWaitForSomething, and now and then at all of them. A room stays on the agenda
+// TestTheLoopLooksAtRoomsThatWaitForSomething, and now and then at all of them. A room stays dirty
 // for as long as it waits.
 func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 	s, now := served(1000), time.Now()
@@ -27,7 +27,7 @@ func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 	for i, step := range []struct {
 		about     string
 		change    func()
-		listed    int // rooms on the agenda before the step
+		listed    int // dirty rooms before the step
 		nextDelay time.Duration
 	}{
 		{"the first", func() { s.dirty.markAll() }, 0, busyInterval},
@@ -48,7 +48,7 @@ func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 		}
 	}
 	now = now.Add(fullScanInterval)
-	s.rooms["r7"].watch.addr = "" // without a word to the agenda
+	s.rooms["r7"].watch.addr = "" // without marking the room dirty
 	if s.dirty.step(s.rooms, now); !s.dirty.rooms["r7"] {
 		t.Error("not all rooms were looked at in time")
 	}
