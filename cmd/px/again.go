@@ -12,7 +12,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// startWords says how this process is started again, for px top: the command, and the machine on which it is given.
+// restartCommand returns the hint that px top shows for restarting this process: command, or the systemctl command if
+// systemd started the process, followed by the host name.
 func startWords(command string) string {
 	if os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid()) {
 		groups, _ := os.ReadFile("/proc/self/cgroup") //nolint:errcheck // then the command itself is told
@@ -26,7 +27,8 @@ func startWords(command string) string {
 	return command
 }
 
-// systemdStart returns the command that starts the service with these control groups; "": they name none.
+// systemdStartCommand returns the systemctl command for the service named in groups, the content of
+// /proc/self/cgroup. It returns "" if there is no such service.
 func systemdStart(groups string) string {
 	for _, group := range strings.Fields(groups) {
 		switch unit, isService := strings.CutSuffix(path.Base(group), ".service"); {
@@ -40,7 +42,8 @@ func systemdStart(groups string) string {
 	return ""
 }
 
-// commandLine returns the command that is running, with all flags that were typed or set by variables, and without passwords.
+// commandLine reconstructs the running command with every flag that was set on the command line or in the
+// environment. Passwords are redacted, and store replaces the value of --log.
 func commandLine(c *cli.Context, place string) string {
 	line := "px " + c.Command.Name
 	if os.Getenv("PX_SECRET") != "" {
@@ -76,7 +79,7 @@ func commandLine(c *cli.Context, place string) string {
 	return line
 }
 
-// quoted returns a word as a shell takes it.
+// shellQuote quotes word for a POSIX shell, if necessary.
 func quoted(word string) string {
 	if regexp.MustCompile(`^[\w@%+=:,./-]+$`).MatchString(word) {
 		return word

@@ -21,7 +21,7 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 	if len(args) < 3 {
 		return args, nil
 	}
-	if args[1] == "help" || args[1] == "h" { // the library's help command has its own error and exit code for an unknown command
+	if args[1] == "help" || args[1] == "h" { // The library's help command has its own error and exit code for unknown commands.
 		return []string{args[0], args[2], "--help"}, nil
 	}
 	if looksLikeFlag(args[1]) { // A flag of px itself, none of which takes a value, may precede the command.
@@ -46,7 +46,7 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 			}
 			rest = append(rest, args[i:]...)
 			i = len(args)
-		case text && known && flagName(args[i]) == "id": // scripts send texts that have it
+		case text && known && flagName(args[i]) == "id": // Existing scripts send text that contains --id.
 			fmt.Fprintf(app.ErrWriter, "px: %s is sent as text: to give the message an id, put it before the text\n", args[i])
 			rest = append(rest, args[i])
 		case text && known:
@@ -68,7 +68,7 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 		}
 	}
 	if command.Name == "send" && slices.Equal(rest, []string{"-"}) {
-		rest = nil // read standard input, as without a text; "-- -" sends a dash
+		rest = nil // Read standard input, as without a text; "-- -" sends a dash.
 	}
 	return slices.Concat(head, flags, rest), nil
 }
@@ -88,8 +88,7 @@ func isFreeText(command *cli.Command, index int) bool {
 	return false
 }
 
-// knownFlag tells whether arg is a flag of the command, and whether its value
-// is the next argument.
+// knownFlag reports whether arg is a flag of the command, and whether the next argument is its value.
 func knownFlag(command *cli.Command, arg string) (known, takesValue bool) {
 	if !strings.HasPrefix(arg, "-") {
 		return false, false
@@ -103,7 +102,7 @@ func knownFlag(command *cli.Command, arg string) (known, takesValue bool) {
 	return false, false
 }
 
-// flagName is the name in an argument like --name or -name=value.
+// flagName returns the name in an argument such as --name or -name=value.
 func flagName(arg string) string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(arg, "-"), "-"), "=")
 	return name
@@ -121,8 +120,8 @@ func noArgs(c *cli.Context) error {
 	return nil
 }
 
-// needs returns an error of usage if a flag is missing. The library's own check
-// prints the help on standard output, and main could not tell its error from others.
+// requireFlag returns a usage error if a flag is missing. The library's own check is unsuitable: it prints the help
+// on standard output, and main cannot distinguish its error from others.
 func needs(c *cli.Context, name string) error {
 	if c.String(name) == "" {
 		return usagef("px %s needs --%s; px %s --help shows an example", c.Command.Name, name, c.Command.Name)
@@ -130,7 +129,7 @@ func needs(c *cli.Context, name string) error {
 	return nil
 }
 
-// oneArg returns an error of usage unless there is exactly one argument.
+// oneArg returns a usage error unless there is exactly one argument.
 func oneArg(c *cli.Context) error {
 	if c.Args().Len() != 1 {
 		return usagef("px %s takes one argument; px %s --help shows an example", c.Command.Name, c.Command.Name)
@@ -138,7 +137,7 @@ func oneArg(c *cli.Context) error {
 	return nil
 }
 
-// roomName checks a room's name, which may begin with the '#' that px prints.
+// roomName validates a room name and strips an optional leading '#'.
 func roomName(typed string) (string, error) {
 	name := strings.TrimPrefix(typed, "#")
 	if err := comms.CheckRoomName(name); err != nil {
@@ -147,7 +146,7 @@ func roomName(typed string) (string, error) {
 	return name, nil
 }
 
-// roomArg is the command's only argument, a room.
+// roomArg returns the room named by the command's only argument.
 func roomArg(c *cli.Context) (string, error) {
 	if err := oneArg(c); err != nil {
 		return "", err

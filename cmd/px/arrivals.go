@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// raidFlags are those of px people arrivals and px people out.
+// loginFilterFlags returns the flags that select recent logins for px people arrivals and px people out.
 func raidFlags() []cli.Flag {
 	return []cli.Flag{
 		timeFlag("last", time.Hour, "who has come in this `TIME`, a day at most"),
@@ -27,18 +27,18 @@ func raidFlags() []cli.Flag {
 	}
 }
 
-// newcomer is somebody who has come to the cluster lately.
+// recentLogin describes a user who logged in recently.
 type newcomer struct {
 	comms.Arrival
 	invitedBy string
-	since     int64 // when the name was claimed, in Unix milliseconds; 0: it is a guest's, or older than that was kept
-	lost      bool  // no router has the login: Time is that of the registration or first message, and the address is unknown
+	since     int64 // registration time in Unix milliseconds; 0 for guests and for accounts that predate the field
+	lost      bool  // no router recorded the login: Time is that of the registration or first message, and the address is unknown
 }
 
-// isNew reports whether the name is none that people have had for longer.
+// isNew reports whether the user is a guest, or registered at or after since.
 func (n *newcomer) isNew(since time.Time) bool { return !n.Own || n.since >= since.UnixMilli() }
 
-// logins is what the routers have recorded about logins.
+// routerLogins holds the logins that the routers have recorded.
 type logins struct {
 	byName     map[string][]comms.Arrival // the newest login at each router
 	lastStart  time.Time                  // when the most recently started router began to record
@@ -71,8 +71,8 @@ func (u *undoing) readLogins(ctx context.Context) (known logins, err error) {
 	return known, nil
 }
 
-// newcomers returns the users who logged in within --last from an --address, oldest first. uncertain are the new accounts
-// and guests for whom that cannot be decided, because their login is lost.
+// recentLogins returns the users who logged in within --last from an --address, oldest first. uncertain lists the new
+// accounts and guests for whom that cannot be decided, because no router recorded their login.
 func (u *undoing) newcomers(ctx context.Context) (all []newcomer, uncertain []string, err error) {
 	networks, err := networksOf(u.operator.c.StringSlice("address"))
 	if err != nil {
@@ -110,12 +110,13 @@ func (u *undoing) newcomers(ctx context.Context) (all []newcomer, uncertain []st
 	return slices.SortedFunc(maps.Values(byName), func(a, b newcomer) int { return cmp.Compare(a.Time, b.Time) }), uncertain, nil
 }
 
-// describeUncertain explains why users are left out of the newcomers. It lists all names, to be passed to px people out.
+// describeUncertain explains why users are missing from the recent logins. It lists every name, so that the operator
+// can pass them to px people out.
 func describeUncertain(names []string) string {
 	return fmt.Sprintf("no router has recorded when or from where %s logged in, as after a router restart: %s", count(len(names), "user"), strings.Join(names, " "))
 }
 
-// networksOf reads the addresses and networks of --address.
+// parseNetworks parses the addresses and networks of --address.
 func networksOf(typed []string) (networks []netip.Prefix, err error) {
 	for _, text := range typed {
 		if addr, err := netip.ParseAddr(text); err == nil {
@@ -135,7 +136,7 @@ func isFrom(a comms.Arrival, networks []netip.Prefix) bool {
 	return len(networks) == 0 || err == nil && slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) })
 }
 
-// arrivalsAt returns all logins that the router at addr has recorded.
+// loginsAt returns all logins that the router at addr has recorded.
 func (o *operator) arrivalsAt(ctx context.Context, addr string) (all []comms.Arrival, err error) {
 	for {
 		ask := comms.ListArrivals{Limit: comms.MaxPage}
@@ -153,7 +154,7 @@ func (o *operator) arrivalsAt(ctx context.Context, addr string) (all []comms.Arr
 	}
 }
 
-// listArrivals prints who has come lately.
+// listLogins runs px people arrivals, which prints recent logins.
 func listArrivals(c *cli.Context) error {
 	return withRooms(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, u *undoing) error {
 		all, uncertain, err := u.newcomers(ctx)

@@ -50,7 +50,7 @@ func auditCommand() *cli.Command {
 	}
 }
 
-// printJSON prints a line for each act.
+// printAuditJSON prints one JSON object per audit entry.
 func printJSON(acts []comms.Act) error {
 	out := json.NewEncoder(os.Stdout)
 	for _, act := range acts {
@@ -61,7 +61,7 @@ func printJSON(acts []comms.Act) error {
 	return nil
 }
 
-// readActs returns the newest acts of operators, oldest first.
+// readAuditLog returns up to last of the newest audit entries, oldest first.
 func readActs(c *cli.Context, last int) (acts []comms.Act, err error) {
 	s, operator, err := logIn(c, c.String("user"))
 	if err != nil {
@@ -84,7 +84,8 @@ func readActs(c *cli.Context, last int) (acts []comms.Act, err error) {
 	return acts, err
 }
 
-// pageOfActs asks in the session's name, or with the secret if there is an operator.
+// auditPage fetches one page of the audit log. It authenticates with the cluster secret, or as the session's user if
+// operator is nil.
 func pageOfActs(ctx context.Context, s *client.Session, operator *operator, ask comms.ListActs) ([]comms.Act, error) {
 	if operator == nil {
 		return s.Acts(ctx, ask.Before, ask.Limit)

@@ -58,10 +58,10 @@ func deleteCommand() *cli.Command {
 	}
 }
 
-// authorFlag is --user of the commands that change messages.
+// authorFlag returns the --user flag of px edit and px delete.
 func authorFlag() cli.Flag { return flag("user", "", "`NAME` in which the message is changed") }
 
-// messageOf returns the room and the message that the arguments name.
+// messageArgs parses the first two arguments as a room and a message's sequence number.
 func messageOf(c *cli.Context) (room string, seq uint64, err error) {
 	if room, err = roomName(c.Args().First()); err != nil {
 		return "", 0, err
@@ -113,16 +113,16 @@ func runDelete(c *cli.Context) error {
 	return nil
 }
 
-// deletion is one run of px delete.
+// deletion holds the state of one run of px delete.
 type deletion struct {
 	c        *cli.Context
 	session  *client.Session
-	operator *operator // deletes; nil: the session's user does
+	operator *operator // nil: act as the session's user
 	room     string
 }
 
-// history asks for a page of the room's history. An operator asks as such, since a private room exists
-// for no guest.
+// history fetches a page of the room's history. Without --user it authenticates with the cluster secret, because
+// private rooms are invisible to guests.
 func (d *deletion) history(q comms.History) (page comms.HistoryPage, err error) {
 	err = d.ask(func(ctx context.Context) (err error) {
 		if d.operator == nil {
@@ -165,7 +165,7 @@ func (d *deletion) confirmMessage(seq uint64) (seqs []uint64, err error) {
 	return seqs, confirm(d.c, "Do it?", effect)
 }
 
-// delete deletes messages of the room.
+// delete deletes messages from the room, in batches.
 func (d *deletion) delete(seqs []uint64) error {
 	slices.Sort(seqs)
 	for some := range slices.Chunk(seqs, comms.MaxChanged) {
@@ -182,7 +182,7 @@ func (d *deletion) delete(seqs []uint64) error {
 	return nil
 }
 
-// ask asks the room's shard for one answer. Each has the time of patience, since a flood takes many.
+// ask runs one request to the room's shard. Each request has its own timeout, because deleting a flood requires many.
 func (d *deletion) ask(ask func(context.Context) error) error {
 	defer tellWait(d.c, forShard(d.room)).Stop()
 	return askWithin(d.c, d.room, ask)

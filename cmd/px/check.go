@@ -16,9 +16,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
-// checkFlags checks the values of a command's flags before the command runs. A value
-// that can never be right is an error of usage. Flags of one name mean the same in
-// every command.
+// checkFlags validates a command's flag values before the command runs. A value that can never be valid is a usage
+// error. A flag name has the same meaning in every command.
 func checkFlags(c *cli.Context) error {
 	for _, f := range c.Command.Flags {
 		if err := checkFlag(c, f); err != nil {
@@ -66,15 +65,15 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 	return nil
 }
 
-// typed reports whether a flag stands on the command line. Its variable may be set for
-// other processes, or for the nats command.
+// isOnCommandLine reports whether a flag is set and none of its environment variables is. Variables do not count,
+// because they may be meant for other processes or for the nats command.
 func typed(c *cli.Context, f cli.Flag) bool {
 	d, ok := f.(cli.DocGenerationFlag)
 	return ok && c.IsSet(f.Names()[0]) && !slices.ContainsFunc(d.GetEnvVars(), func(v string) bool { return os.Getenv(v) != "" })
 }
 
-// refuseBeside returns an error of usage if one of the other flags stands on the command line, which
-// say nothing beside the flag.
+// rejectCombination returns a usage error if any of the other flags, which have no effect together with flag, is on
+// the command line.
 func refuseBeside(c *cli.Context, flag string, others ...string) error {
 	for _, f := range c.Command.Flags {
 		if name := f.Names()[0]; slices.Contains(others, name) && typed(c, f) {
@@ -84,8 +83,8 @@ func refuseBeside(c *cli.Context, flag string, others ...string) error {
 	return nil
 }
 
-// wrongValue describes what is wrong with a flag's value; "" if nothing is. For most
-// flags an empty value means that the flag is not set.
+// valueProblem describes what is wrong with a flag's value, or returns "" if it is valid. For most flags, an empty
+// value means unset.
 func wrongValue(name, value string) string {
 	if name == "data" && value == "" {
 		return "name a directory"
@@ -128,7 +127,7 @@ func wrongValue(name, value string) string {
 	return ""
 }
 
-// reachable reports whether addr is host:port, or a host alone.
+// isHostOrHostPort reports whether addr is host:port or just a host.
 func reachable(addr string) bool {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {

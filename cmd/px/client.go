@@ -42,7 +42,7 @@ func runClient(c *cli.Context) error {
 		fmt.Print(tui.Sample())
 		return nil
 	}
-	room := "" // empty: the last visit's, or the configuration's
+	room := "" // empty: the last open room, or the configured one
 	if c.String("room") != "" {
 		var err error
 		if room, err = roomName(c.String("room")); err != nil {
@@ -50,7 +50,7 @@ func runClient(c *cli.Context) error {
 		}
 	}
 	config, err := profile.LoadConfig(c.String("config"))
-	wrong := err // the screen asks about it; --plain ends with it
+	wrong := err // The full-screen client prompts about this error; --plain exits with it.
 	if err == nil {
 		err = tui.CheckKeys(config)
 	}
@@ -67,7 +67,7 @@ func runClient(c *cli.Context) error {
 		return nil
 	}
 	opts := tui.Options{Ask: c.Bool("connect"), Command: ownCommand(), Patience: clientPatience()}
-	warn := func(err error) { // the client starts all the same
+	warn := func(err error) { // The client still starts.
 		opts.Warning = strings.TrimPrefix(opts.Warning+"; "+err.Error(), "; ")
 	}
 	if err != nil {
@@ -76,7 +76,7 @@ func runClient(c *cli.Context) error {
 	if config, err = config.With(c.String("profile")); err != nil {
 		warn(err)
 		wrong = errors.Join(wrong, err)
-		opts.Ask = true // the profile would have named the user and the router
+		opts.Ask = true // The profile would have supplied the user and the router.
 	}
 	config.Room = strings.TrimPrefix(config.Room, "#")
 	if c.IsSet("router") {
@@ -109,7 +109,7 @@ func runClient(c *cli.Context) error {
 	}
 	if plain {
 		if wrong != nil {
-			return wrong // else messages may go to another cluster, or under another name
+			return wrong // Otherwise messages could go to the wrong cluster, or under the wrong name.
 		}
 		if opts.Warning != "" {
 			fmt.Fprintln(os.Stderr, "px:", opts.Warning)
@@ -130,9 +130,9 @@ func runClient(c *cli.Context) error {
 	return ended(c.Context, tui.Run(c.Context, opts))
 }
 
-// lastRouters returns the routers that the user has been at last, and sets the flags of TLS as they were then,
-// unless one is given now. At first it returns the default of all other commands, and so for a script and with
-// --profile: what these do must not depend on where a person has been.
+// lastRouters returns the routers that the client last used, and restores that connection's TLS flags unless one is
+// set now. It returns defaultRouter on the first run, for scripts and with --profile: their behaviour must not depend
+// on where a user last chatted.
 func lastRouters(c *cli.Context) (string, error) {
 	routers, trust := profile.LastRouters()
 	if routers == "" || c.String("profile") != "" || !term.IsTerminal(int(os.Stdin.Fd())) {
@@ -150,7 +150,7 @@ func lastRouters(c *cli.Context) (string, error) {
 	return routers, c.Set("tls-ca", trust)
 }
 
-// noScreen is the reason why no screen can be drawn; "" if one can.
+// whyNoScreen returns the reason why the full-screen client cannot run, or "" if it can.
 func noScreen() string {
 	switch name := os.Getenv("TERM"); {
 	case !term.IsTerminal(int(os.Stdin.Fd())) || !term.IsTerminal(int(os.Stdout.Fd())):
@@ -163,7 +163,7 @@ func noScreen() string {
 	return ""
 }
 
-// clientOptions configure the client that px up opens.
+// clientOptions returns the options for the client that px up opens.
 func clientOptions(c *cli.Context, router string) tui.Options {
 	trust, _ := trusted(c) //nolint:errcheck // the members have read the file
 	config, err := profile.LoadConfig("")

@@ -7,8 +7,9 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// What shells read to complete px's commands and, after a -, their flags. Everywhere else they complete files. No shell
-// calls px for that, as it would with the library's completion: on a line that has a --, that would send a message.
+// These are the templates of the shell completion scripts. They complete commands and, after a dash, flags;
+// everywhere else they complete file names. Unlike the library's completion they never run px, which would send a
+// message if the line contained "--".
 const (
 	bashCompletion = `_px() {
 	local words=
@@ -50,14 +51,14 @@ _describe px found
 {{end}}{{end}}`
 )
 
-// completed is a command or a flag that shells complete.
+// completionItem is a command or a flag in a completion template.
 type completed struct {
 	Name, Usage string
 	TakesValue  bool
 	Flags       []completed
 }
 
-// addCompletions adds the completions to files, by the names under which shells look for them.
+// addCompletions adds the completion scripts to files, under the file names that the shells expect.
 func addCompletions(files map[string]string, app *cli.App) error {
 	var commands []completed
 	for _, c := range app.Commands {
@@ -66,7 +67,7 @@ func addCompletions(files map[string]string, app *cli.App) error {
 		}
 		command := completed{Name: c.Name, Usage: c.Usage}
 		for _, f := range c.VisibleFlags() {
-			flag := f.(cli.DocGenerationFlag) // as all of the library's are
+			flag := f.(cli.DocGenerationFlag) // All of the library's flag types implement this.
 			command.Flags = append(command.Flags, completed{
 				Name: f.Names()[0], Usage: strings.ReplaceAll(flag.GetUsage(), "`", ""), TakesValue: flag.TakesValue(),
 			})

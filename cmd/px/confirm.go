@@ -102,14 +102,14 @@ func readYes(ctx context.Context, in io.Reader) error {
 	return errors.New("nothing was done")
 }
 
-// readAnswer reads a line that a person types, until ctx ends.
+// readAnswer reads one line of user input. It returns errInterrupted if ctx is cancelled first.
 func readAnswer(ctx context.Context, in *bufio.Reader) (line string, err error) {
 	type answer struct {
 		line string
 		err  error
 	}
 	read := make(chan answer, 1)
-	go func() { // nothing ends a read of a terminal but the end of the process
+	go func() { // A terminal read cannot be cancelled, so this goroutine may run until the process exits.
 		line, err := in.ReadString('\n')
 		read <- answer{line, err}
 	}()

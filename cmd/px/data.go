@@ -11,12 +11,12 @@ import (
 	"positivity-exchange/cmd/internal/app"
 )
 
-// dataFlag is --data of the commands that use a cluster's data.
+// dataFlag returns the --data flag, which names the cluster's data directory.
 func dataFlag(usage string) cli.Flag { return flag("data", app.DefaultData(), usage) }
 
-// findData sets --data where neither the user nor a home directory names a place. Below the
-// current directory each directory would make a cluster of its own, so data are only used there
-// if they exist.
+// resolveDataDir sets --data if it is empty, which happens when there is no home directory. It falls back to a
+// directory below the current one, but only if that exists: otherwise every working directory would get its own
+// cluster.
 func findData(c *cli.Context) error {
 	if c.String("data") != "" {
 		return nil
@@ -29,11 +29,11 @@ func findData(c *cli.Context) error {
 		return usagef("px %s needs --data DIR, or PX_DATA: there is no home directory for the data (HOME is not set)", c.Command.Name)
 	}
 	fmt.Fprintf(os.Stderr, "px: there is no home directory (HOME is not set): using the data in the current one; name them from now on, --data %s\n", here)
-	return errors.Join(c.Set("data", here), os.Setenv(env("data"), here)) // the variable is for px itself, should it start again
+	return errors.Join(c.Set("data", here), os.Setenv(env("data"), here)) // The variable is needed if px re-executes itself.
 }
 
-// findDataFirst is findData before the command begins, for those that need data whatever their
-// arguments are. The others call findData, or readSecret, when they do.
+// resolveDataDirEarly calls resolveDataDir for commands that always need the data directory. The other commands call
+// resolveDataDir or readSecret when they need it.
 func findDataFirst(c *cli.Context) error {
 	switch c.Command.Name {
 	case "room", "people", "delete", "top", "where":
@@ -46,7 +46,8 @@ func findDataFirst(c *cli.Context) error {
 	return findData(c)
 }
 
-// hasOtherSecret reports whether the cluster's secret is given without its data.
+// hasExplicitSecret reports whether the cluster secret comes from --secret-file or PX_SECRET instead of the data
+// directory.
 func hasOtherSecret(c *cli.Context) bool {
 	return c.String("secret-file") != "" || os.Getenv("PX_SECRET") != ""
 }

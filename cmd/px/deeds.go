@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// clockGap is how much the clocks of shards may differ from this one.
+	// maxClockSkew is how far the shards' clocks may differ from the local one.
 	clockGap = 2 * time.Minute
-	// atOnce is how many commands are under way at a time.
+	// maxParallel is the number of tasks that runParallel runs concurrently.
 	atOnce = 8
-	// knownWithin is how long it takes at most until all members know that a name is blocked.
+	// blockPropagation is the longest time until all nodes know that a name is blocked.
 	knownWithin = 1500 * time.Millisecond
 )
 
-// undoing is one run of a command that undoes what people have done since some time.
+// purge holds the state of a command that finds, and usually deletes, user activity since a given time.
 type undoing struct {
 	operator *operator
 	session  *client.Session
@@ -35,7 +35,8 @@ type undoing struct {
 	since    time.Time
 }
 
-// withRooms calls do with the cluster's secret and its rooms. It has no time limit: there may be much to do.
+// withPurge reads the cluster secret, opens storage and an operator session, and calls do. It sets no timeout,
+// because there may be a lot to delete.
 func withRooms(c *cli.Context, since time.Time, do func(context.Context, *undoing) error) error {
 	operator, err := newOperator(c)
 	if err != nil {
@@ -57,12 +58,12 @@ func withRooms(c *cli.Context, since time.Time, do func(context.Context, *undoin
 	return do(c.Context, u)
 }
 
-// deeds returns what the people have done, by room.
+// findActivity returns the activity of the named users, with one entry per room.
 func (u *undoing) deeds(ctx context.Context, names map[string]bool) ([]roomlog.Deeds, error) {
 	return u.deedsIn(ctx, names, func(int) bool { return true })
 }
 
-// deedsIn is deeds for some of the partitions.
+// findActivityIn is like findActivity, but only searches the partitions for which searches returns true.
 func (u *undoing) deedsIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.Deeds, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
@@ -83,11 +84,11 @@ func (u *undoing) deedsIn(ctx context.Context, names map[string]bool, searches f
 	return all, err
 }
 
-// undo sets the facts that undo what people have done whose names were blocked a moment ago. It looks a second time once
-// all members know of that.
+// undo reverts the activity of users who have just been blocked, by setting the facts that factsFor returns. It makes
+// a second pass once all nodes know of the block.
 func (u *undoing) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.Deeds) []comms.Fact) error {
 	known := time.Now().Add(knownWithin)
-	hasReactions := map[int]bool{} // by partition
+	hasReactions := map[int]bool{} // keyed by partition
 	for isLast := false; ; isLast = true {
 		all, err := u.deeds(ctx, names)
 		if err != nil {
@@ -135,12 +136,12 @@ func (u *undoing) deleteReactionRecords(ctx context.Context, names map[string]bo
 	return together(tasks)
 }
 
-// setFacts sets facts about a room, one after the other.
+// setFacts sets facts of a room, in order.
 func (u *undoing) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
 	for _, fact := range facts {
 		err := u.operator.setFact(ctx, u.session, room, fact)
 		if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadRange {
-			continue // the room has removed a message meanwhile, as it keeps them for a time
+			continue // Retention has removed the message in the meantime.
 		}
 		if err != nil {
 			return err
@@ -149,7 +150,7 @@ func (u *undoing) setFacts(ctx context.Context, room string, facts []comms.Fact)
 	return nil
 }
 
-// together carries out tasks, atOnce at a time, and returns what went wrong.
+// runParallel runs all tasks, maxParallel at a time, and returns the first error.
 func together(tasks []func() error) error {
 	next, errs := make(chan func() error), make(chan error, len(tasks))
 	var wg sync.WaitGroup

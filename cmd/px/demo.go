@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// demoCommand has flags without variables: those are meant for a cluster that matters.
+// demoCommand returns px demo. Its flags ignore environment variables, which are meant for real clusters.
 func demoCommand() *cli.Command {
 	return &cli.Command{
 		Name: "demo", Usage: "run a cluster in which anybody may kill a shard, and see what that does", UsageText: "px demo [OPTIONS]\nexample: px demo --user ada",
@@ -37,7 +37,7 @@ func demoCommand() *cli.Command {
 	}
 }
 
-// checkDemo returns an error of usage if friends could not come in as the options say.
+// checkDemo returns a usage error if other users could not connect with these options.
 func checkDemo(opts demo.Options) error {
 	if why := wrongValue("listen", opts.SSH); why != "" {
 		return usagef("--ssh %q: %s", opts.SSH, why)
@@ -65,7 +65,7 @@ func runDemo(c *cli.Context) (err error) {
 	}
 	withClient := !c.Bool("no-client") && noScreen() == ""
 	if withClient {
-		neverSuspend() // the host and the simulated people would stop, too
+		neverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {
 		becomeService(c.Context, func() {})
 		opts.Said = func(text string) { fmt.Println(tui.Clean(text)) }
@@ -92,7 +92,7 @@ func runDemo(c *cli.Context) (err error) {
 	return errors.Join(err, <-done)
 }
 
-// demoHints tell how others come into a demo, and how to watch it. px is how this program is started.
+// demoHints returns the instructions for joining and watching a demo. px is the command that starts this program.
 func demoHints(d *demo.Demo, px string) tui.Demo {
 	var ways []string
 	if d.Public != "" {
@@ -112,7 +112,8 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 	return hints
 }
 
-// runDemoClient shows the client with the user's keys and colours. What it keeps, it keeps in the demo's directory.
+// runDemoClient runs the client with the user's key bindings and colours. The client stores its state and cache in
+// the demo's directory.
 func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Demo) error {
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
@@ -131,7 +132,8 @@ func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Dem
 	return tui.Run(ctx, opts)
 }
 
-// loginName is the name with which the user is logged in at this machine; "" if it is no name for px, so that the client asks.
+// loginName returns the user's system login name. It returns "" if that is not a valid px username, so that the
+// client prompts for one.
 func loginName() string {
 	name := strings.ToLower(os.Getenv("USER"))
 	if comms.CheckUserName(name) != nil {

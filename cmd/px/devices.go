@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// addDevice prints a code with which another computer logs in under the user's name.
+// addDevice prints a one-time code with which another device can log in to the account.
 func addDevice(c *cli.Context, name string) error {
 	s, err := dial(c.Context, c, c.String("router"), client.Options{User: name, EventBuffer: -1})
 	if err != nil {
@@ -33,8 +33,8 @@ func addDevice(c *cli.Context, name string) error {
 	})
 }
 
-// giveCode prints a code for somebody who has lost all devices, as an operator. Their keys are taken off
-// the name at once: somebody may have found one of them.
+// recoverUser prints a recovery code for a user who has lost all devices. It requires operator access. The account's
+// keys are revoked immediately, because someone else may have found a device.
 func giveCode(c *cli.Context, name string) error {
 	if err := confirm(c, "Remove them?", "this removes all devices of "+name+", and prints a recovery code"); err != nil {
 		return err
@@ -48,13 +48,13 @@ func giveCode(c *cli.Context, name string) error {
 	return err
 }
 
-// printCode prints a code and, for people, what it is for.
+// printCode prints a device code on standard output, and instructions on standard error.
 func printCode(name, code string) {
 	fmt.Println(code)
 	fmt.Fprintf(os.Stderr, "px: good once, for 10 minutes: px client asks for it on the other computer, or px people claim --code %s %s\n", code, name)
 }
 
-// listDevices prints the devices of a name.
+// listDevices prints an account's devices and webhooks.
 func listDevices(c *cli.Context, name string) error {
 	return onName(c, name, func(ctx context.Context, n nameChanger) error {
 		devices, err := n.devices(ctx)
@@ -65,7 +65,7 @@ func listDevices(c *cli.Context, name string) error {
 	})
 }
 
-// removeDevice takes the device that the command line names off a name.
+// removeDevice revokes the device or webhook named on the command line.
 func removeDevice(c *cli.Context, name string) error {
 	device := c.Args().Get(2)
 	err := onName(c, name, func(ctx context.Context, n nameChanger) error {
@@ -74,7 +74,7 @@ func removeDevice(c *cli.Context, name string) error {
 		case err != nil:
 			return err
 		case !slices.ContainsFunc(devices, func(d comms.Device) bool { return d.Name == device }):
-			return fmt.Errorf("%s has no device %s", name, device) // a server would take it for one that was removed before
+			return fmt.Errorf("%s has no device %s", name, device) // The server would treat it as already removed.
 		}
 		return n.change(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: device, Why: c.String("why")})
 	})
@@ -84,15 +84,15 @@ func removeDevice(c *cli.Context, name string) error {
 	return err
 }
 
-// nameChanger is a name of which somebody may change the devices and hooks.
+// accountAccess lists and changes one account's devices and webhooks, as its owner or as an operator.
 type nameChanger struct {
-	session *client.Session // at a router, under any name
+	session *client.Session // a router session, under any name
 	devices func(context.Context) ([]comms.Device, error)
 	change  func(context.Context, comms.ChangeName) error
 }
 
-// whoChanges returns the name in which px does something to a name. On a computer that has a key for it, that is the
-// owner's. Elsewhere, or with --secret-file, it is an operator's: --user, or "" with the cluster's secret.
+// actingUser returns the user who acts on the account name. That is the account's owner if this device has its key
+// and --secret-file is not set. Otherwise it is an operator: --user, or "" for the cluster secret.
 func whoChanges(c *cli.Context, name string) (user string, err error) {
 	routers, err := routersOf(c.String("router"))
 	if err != nil {
@@ -105,7 +105,8 @@ func whoChanges(c *cli.Context, name string) (user string, err error) {
 	return c.String("user"), err
 }
 
-// onName calls do in the name of whoChanges. An operator without the secret may change only names that were made for hooks.
+// withAccount logs in as the actingUser and calls do. An operator without the cluster secret may only change accounts
+// that were created for webhooks.
 func onName(c *cli.Context, name string, do func(context.Context, nameChanger) error) error {
 	user, err := whoChanges(c, name)
 	if err != nil {
@@ -132,13 +133,13 @@ func onName(c *cli.Context, name string, do func(context.Context, nameChanger) e
 	})
 }
 
-// printDevices prints the devices of a name.
+// printDevices prints a table of devices and webhooks.
 func printDevices(devices []comms.Device) error {
 	return table(os.Stdout, func(w io.Writer) {
 		for _, d := range devices {
 			var notes []string
 			place := "#" + d.Room
-			if comms.CheckRoomName(d.Room) != nil { // operators are not told which one
+			if comms.CheckRoomName(d.Room) != nil { // Operators are not shown the names of private rooms.
 				place = "a private room"
 			}
 			if d.Reads {

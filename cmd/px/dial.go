@@ -20,14 +20,15 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// patience is how long a command of a script tries to reach a router, and then waits for each
-// answer: 10 s, or PX_PATIENCE.
+// requestTimeout returns how long a non-interactive command tries to reach a router, and how long it waits for each
+// response. It is PX_PATIENCE, or 10 seconds by default.
 func patience() time.Duration {
 	d, _ := readPatience() //nolint:errcheck // checkFlag has refused a wrong one
 	return d
 }
 
-// clientPatience is PX_PATIENCE; 0: people hear sooner that nothing answers than scripts.
+// clientTimeout returns PX_PATIENCE, or 0 if that is unset, so that interactive commands use their own, shorter
+// default.
 func clientPatience() time.Duration {
 	if os.Getenv(env("patience")) == "" {
 		return 0
@@ -45,24 +46,23 @@ func readPatience() (time.Duration, error) {
 	return d, nil
 }
 
-// lateShard is the error of a query that a room's shard answers and has not.
+// shardTimeoutError returns the error for a request that the room's shard did not answer in time.
 func lateShard(room string) error {
 	return fmt.Errorf("#%s: no shard answered within %s; px status shows who is there", room, patience())
 }
 
-// silentFor is how long a command waits in silence.
+// waitNoticeDelay is how long a command waits before it prints what it is waiting for.
 const silentFor = time.Second
 
-// tellWait prints what a command waits for, unless the returned timer is stopped soon.
+// startWaitNotice prints what a command is waiting for, unless the returned timer is stopped within waitNoticeDelay.
 func tellWait(c *cli.Context, what string) *time.Timer {
 	return time.AfterFunc(silentFor, func() { fmt.Fprintln(c.App.ErrWriter, "px:", what) })
 }
 
-// forShard is what a command waits for that wants something of a room.
+// shardWaitText returns the notice for a command that is waiting for a room's shard.
 func forShard(room string) string { return "waiting for a shard that serves #" + room }
 
-// dial logs in at the first router that answers. It gives up after patience, or
-// when ctx ends.
+// dial logs in at the first router that responds. It gives up after requestTimeout, or when ctx is cancelled.
 func dial(ctx context.Context, c *cli.Context, router string, opts client.Options) (*client.Session, error) {
 	if v := visitorOf(ctx); v != nil {
 		return v.connect(ctx, c, opts)
@@ -70,7 +70,7 @@ func dial(ctx context.Context, c *cli.Context, router string, opts client.Option
 	return dialWith(ctx, c, router, opts, client.Connect)
 }
 
-// dialWith is dial with another function than client.Connect.
+// dialWith is like dial, but calls connect instead of client.Connect.
 func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Options, connect func(context.Context, client.Options) (*client.Session, error)) (*client.Session, error) {
 	var err error
 	if opts.Routers, err = routersOf(router); err != nil {
@@ -127,7 +127,7 @@ func routerHint(tried []string) string {
 	return hint + "; px client last used --router " + last
 }
 
-// explainLogin adds to the refusal of a login what to do if the name is the user's own.
+// explainLogin adds advice to a rejected login, for the case that the account belongs to the user.
 func explainLogin(e *client.LoginError, opts client.Options) error {
 	if e.Refused.Code != comms.CodeNameTaken || opts.Claim {
 		return e.Refused
@@ -139,12 +139,12 @@ func explainLogin(e *client.LoginError, opts client.Options) error {
 	return fmt.Errorf("%w (if it is yours, px people --help says how to use it on this computer)", e.Refused)
 }
 
-// keyFlag is --key of the commands that speak under a name.
+// keyFlag returns the --key flag of commands that log in to an account.
 func keyFlag() cli.Flag {
 	return flag("key", "", "`FILE` with the key of that name, if it belongs to somebody (default: the one that px people claim has made)")
 }
 
-// keyOf returns the key with which a user logs in, nil for a guest.
+// loginKey returns the user's private key, or nil for a guest.
 func keyOf(c *cli.Context, user string, routers []string) (ed25519.PrivateKey, error) {
 	if path := c.String("key"); path != "" {
 		return profile.ReadKey(path)
@@ -152,7 +152,7 @@ func keyOf(c *cli.Context, user string, routers []string) (ed25519.PrivateKey, e
 	return profile.Key(user, routers)
 }
 
-// routersOf parses a list of routers.
+// parseRouters parses a comma-separated list of routers. Its errors are usage errors.
 func routersOf(list string) ([]string, error) {
 	routers, err := client.ParseRouters(list)
 	if err != nil {
@@ -161,9 +161,11 @@ func routersOf(list string) ([]string, error) {
 	return routers, nil
 }
 
-// query connects as a guest and calls ask, which has the time of patience. It asks the shard that serves room, or
-// a router if that is empty. ask must be safe to repeat: while registration is closed, a router admits guests for such
-// questions, but disconnects them whenever an account changes.
+// query connects as a guest and calls ask with a deadline of requestTimeout. If usage is not nil, it returns that
+// error instead. room is the room whose shard ask contacts, or "" for a router; it is only used in messages.
+//
+// ask must be safe to repeat: while registration is closed, a router admits guests for such queries, but disconnects
+// them whenever an account changes.
 func query(c *cli.Context, usage error, room string, ask func(context.Context, *client.Session) error) error {
 	if usage != nil {
 		return usage
@@ -175,10 +177,10 @@ func query(c *cli.Context, usage error, room string, ask func(context.Context, *
 	}
 }
 
-// guestAttempts is how often query logs in before it gives up.
+// guestAttempts is how many times query logs in before it gives up.
 const guestAttempts = 5
 
-// queryAs is query in a user's name, "" for a guest's.
+// queryAs is like query, but logs in as user and does not retry. An empty user means a guest.
 func queryAs(c *cli.Context, user, room string, ask func(context.Context, *client.Session) error) error {
 	s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 	if err != nil {
@@ -187,8 +189,8 @@ func queryAs(c *cli.Context, user, room string, ask func(context.Context, *clien
 	return askAndClose(c, s, room, ask)
 }
 
-// queryPublic is query for a question that any guest may ask while registration is open. It logs in as --user if that is
-// set. Otherwise it falls back to the cluster secret if guests are rejected.
+// queryPublic is like query, for a request that any guest may make while registration is open. It logs in as --user
+// if that is set. Otherwise it falls back to the cluster secret if guests are rejected.
 func queryPublic(c *cli.Context, room string, ask func(context.Context, *client.Session) error) error {
 	err := queryAs(c, c.String("user"), room, ask)
 	if c.String("user") != "" || !isLoginRejected(err) {
@@ -219,7 +221,7 @@ func withGuestHint(action cli.ActionFunc) cli.ActionFunc {
 	}
 }
 
-// askAndClose runs the question of a query, then closes the session.
+// askAndClose calls ask with a timeout and a wait notice, then closes the session.
 func askAndClose(c *cli.Context, s *client.Session, room string, ask func(context.Context, *client.Session) error) error {
 	defer s.Close() //nolint:errcheck // never fails
 	wait := "waiting for the router's answer"
@@ -230,7 +232,8 @@ func askAndClose(c *cli.Context, s *client.Session, room string, ask func(contex
 	return askWithin(c, room, func(ctx context.Context) error { return ask(ctx, s) })
 }
 
-// askWithin calls ask, which has the time of patience. It asks as query says.
+// askWithTimeout calls ask with a deadline of requestTimeout, and explains a timeout in its error. room is the room
+// whose shard ask contacts, or "" for a router.
 func askWithin(c *cli.Context, room string, ask func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(c.Context, patience())
 	defer cancel()
@@ -239,7 +242,7 @@ func askWithin(c *cli.Context, room string, ask func(context.Context) error) err
 		return errInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		var refused *client.RefusedError
-		if errors.As(err, &refused) && refused.Code != comms.CodeNoShard { // else the reason below says it better
+		if errors.As(err, &refused) && refused.Code != comms.CodeNoShard { // For CodeNoShard, the message below is clearer.
 			return fmt.Errorf("not done within %s: %w", patience(), refused)
 		}
 		if room == "" {
@@ -251,8 +254,8 @@ func askWithin(c *cli.Context, room string, ask func(context.Context) error) err
 	}
 }
 
-// shutOut returns an error if the event says that the session can never go on: another cluster answers at
-// the router's address, or the routers refuse the user's name. Without it the command would wait for ever.
+// fatalSessionError returns an error if the event means that the session cannot recover: another cluster answers at
+// the router's address, or the routers reject the user's name. Without this check the command would wait forever.
 func shutOut(e client.Event) error {
 	link, is := e.(client.RouterLink)
 	var refused *client.RefusedError
@@ -265,8 +268,8 @@ func shutOut(e client.Event) error {
 	return nil
 }
 
-// noteOutage keeps outage up to date, and prints at once why a shard takes no messages
-// now. A command without a timeout would wait in silence else.
+// recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
+// a command without a timeout would wait silently.
 func noteOutage(c *cli.Context, outage *tui.Outage, e client.Event) {
 	outage.Note(e)
 	if held, is := e.(client.Held); is {
@@ -274,15 +277,15 @@ func noteOutage(c *cli.Context, outage *tui.Outage, e client.Event) {
 	}
 }
 
-// printOutage prints what a command waits for.
+// printOutage prints what the command is waiting for during an outage.
 func printOutage(c *cli.Context, outage *tui.Outage) {
 	for _, line := range outage.Lines() {
 		fmt.Fprintf(c.App.ErrWriter, "px: %s; trying again\n", tui.Clean(line))
 	}
 }
 
-// printRefusal prints why a room's shard refuses something for now, and reports whether
-// it did. It prints only refusals with one of codes, if any are given.
+// printRefusal prints why a room's shard is temporarily rejecting a request, and reports whether it printed anything.
+// If codes are given, it only prints errors with one of those codes.
 func printRefusal(c *cli.Context, room string, err error, codes ...string) bool {
 	var refused *client.RefusedError
 	if !errors.As(err, &refused) || len(codes) > 0 && !slices.Contains(codes, refused.Code) {

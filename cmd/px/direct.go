@@ -14,23 +14,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// direct is one run of px tail --direct. It follows all private rooms of a user, also those that
-// somebody begins meanwhile: the facts of the user's personal room name them.
+// directTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
+// while it runs. The facts of the user's personal room list these rooms.
 type direct struct {
 	c       *cli.Context
 	session *client.Session
 	user    string
-	since   time.Time                 // when the run began, less what the clocks of two machines may differ
-	st      state.State               // has the facts of the personal room
+	since   time.Time                 // start of the run, minus the allowed clock skew
+	st      state.State               // holds the facts of the personal room
 	joined  map[string]bool           // rooms that are joined, or are being joined; all values are true
-	last    map[string]comms.Position // newest record that has come of each room
+	last    map[string]comms.Position // newest record received from each room
 
-	facts  chan []comms.Fact // gets those of the personal room
-	putOut chan string       // gets rooms that cannot be joined, since they do not exist for the user
-	failed chan error        // gets why the rooms cannot be followed
+	facts  chan []comms.Fact // receives the facts of the personal room
+	putOut chan string       // receives rooms that cannot be joined because the user has no access
+	failed chan error        // receives the error that ends the run
 }
 
-// tailDirect carries out px tail --direct.
+// tailDirect runs px tail --direct.
 func tailDirect(c *cli.Context) error {
 	user, err := ownName(c)
 	if err != nil {
@@ -51,7 +51,7 @@ func tailDirect(c *cli.Context) error {
 	return d.follow(ctx)
 }
 
-// begin joins the personal room, unless the session is there, and reads its facts.
+// loadPersonalRoom joins the personal room if necessary, and sends its facts to d.facts.
 func (d *direct) begin(ctx context.Context) {
 	facts, err := tui.PersonalFacts(ctx, d.session)
 	if err != nil {
@@ -64,7 +64,7 @@ func (d *direct) begin(ctx context.Context) {
 	}
 }
 
-// fail ends the run, unless it has ended.
+// fail ends the run with err, unless an error is already pending.
 func (d *direct) fail(err error) {
 	select {
 	case d.failed <- err:
@@ -72,8 +72,8 @@ func (d *direct) fail(err error) {
 	}
 }
 
-// enter joins the private room that a fact is about, if it is about one that the user is in, or
-// invited to.
+// joinListedRoom joins the private room that a fact of the personal room refers to, if the user is a member of it or
+// invited.
 func (d *direct) enter(ctx context.Context, fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if room == "" || fact.Value == "" || d.joined[room] {
@@ -91,28 +91,28 @@ func (d *direct) enter(ctx context.Context, fact comms.Fact, after *comms.Positi
 			case d.putOut <- room:
 			case <-ctx.Done():
 			}
-		case err != nil && !errors.As(err, &refused): // else the room is closed, for example
+		case err != nil && !errors.As(err, &refused): // Rejections, such as for a closed room, are not fatal.
 			d.fail(err)
 		}
 	}()
 }
 
-// forgetRoom takes a room that the user was put out of off the personal room. Otherwise the next
-// invitation would change nothing there, and nobody would hear of it.
+// forgetRoom deletes the personal room's facts about a room that the user was removed from. Otherwise the next
+// invitation would change no fact, and would go unnoticed.
 func (d *direct) forgetRoom(ctx context.Context, room string) {
 	delete(d.joined, room)
 	if !d.session.Own() {
-		return // while the cluster cannot decide about names, no private room exists for the user
+		return // While accounts cannot be verified, all private rooms are inaccessible.
 	}
 	for _, fact := range d.st.Personal.About(room) {
 		go d.session.SetFact(ctx, comms.PersonalRoom(d.user), comms.Fact{Key: fact.Key}) //nolint:errcheck // px client does the same
 	}
 }
 
-// follow prints what is said until --count messages have come.
+// follow prints messages until --count of them have arrived.
 func (d *direct) follow(ctx context.Context) error {
 	var outage tui.Outage
-	var after *comms.Position // at first, what is new in the rooms
+	var after *comms.Position // nil at first: existing rooms are followed from their newest message
 	for printed := 0; ; {
 		select {
 		case <-d.c.Context.Done():
@@ -146,7 +146,7 @@ func (d *direct) follow(ctx context.Context) error {
 					d.forgetRoom(ctx, e.Room)
 				}
 			case client.Cut:
-				if comms.IsPersonal(e.Room) { // what was set meanwhile may have no record any more
+				if comms.IsPersonal(e.Room) { // The records of recently set facts may be gone.
 					go d.begin(ctx)
 				}
 			case client.Message:
@@ -164,8 +164,8 @@ func (d *direct) follow(ctx context.Context) error {
 	}
 }
 
-// isNews takes a record into account, and reports whether it is to be printed. A conversation that is
-// taken up again begins with older ones.
+// handleRecord updates the state with a record, and reports whether to print it. Records from before the run are
+// skipped: a resumed conversation is replayed from its start.
 func (d *direct) isNews(ctx context.Context, m client.Message) bool {
 	if comms.IsPersonal(m.Room) {
 		if fact, is := m.Fields.Fact(); is {

@@ -1,24 +1,24 @@
-// Command px is the whole of Positivity Exchange: shards, routers, the client, and
-// the tools of operators and scripts. It holds flags, wiring, signals, exit codes
-// and what commands print. The work is done elsewhere: cmd/internal/app runs members
-// of a cluster, client/tui the screen, client the connections of all commands.
+// Command px is the single binary of Positivity Exchange, a self-hosted chat cluster. It contains the shard, the
+// router, the chat client, and the commands for operators and scripts.
 //
-// A command walked through, px send: main turns signals into the end of a context
-// and calls flagsFirst, so that flags may follow arguments. The command-line
-// library parses them. checkFlags refuses values that can never be right, before
-// anything is opened. The command's Action connects through a router and runs. Its
-// error comes back to main, which prints it and chooses the exit code: 0 done,
-// 1 failed, 2 a wrong command line, 130 interrupted.
+// This package handles flags, wiring, signals, exit codes and output. It does not implement the servers or the
+// client: cmd/internal/app runs cluster nodes, client/tui draws the screen, and package client provides the
+// connections.
 //
-// Files: serve.go, up.go and demo.go have the commands that run a cluster, client.go and plain.go the chat client,
-// send.go, tail.go, direct.go and search.go scripts' commands, change.go edit and delete, react.go reactions, private.go
-// what these do in private rooms, operate.go the commands that ask a running cluster (rooms, create, where, status,
-// drain), top.go its live view, again.go the command that it shows beside a drained shard, people.go, devices.go and
-// room.go names and rights, door.go, arrivals.go and raid.go who comes in and who is
-// put out, audit.go what operators have done, hook.go what lets tools speak, ssh.go and visitor.go people who come over
-// ssh, secret.go and secretmembers.go the cluster's new secret, transfer.go export and import, stress.go the load, manual.go
-// the manual pages. operator.go speaks to shards with the cluster's secret.
+// Start with main.go. main turns signals into context cancellation and calls flagsFirst, so that flags may follow
+// arguments. The command-line library parses the flags, and checkFlags rejects invalid values before anything is
+// opened. The command's Action then runs, and main prints its error and chooses the exit code: 0 for success, 1 for
+// failure, 2 for a usage error and 130 for an interrupt.
 //
-// Goroutines: main's reads signals until the process ends. A command waits for those
-// that it starts, but for reads of a terminal, which nothing can end.
+// Each command is in the file of its name, and further files of a command share that prefix. The exceptions are:
+//
+//   - px people is dispatched in user.go. Its subcommands are in user_*.go, device.go, invite.go, registration.go and
+//     purge*.go.
+//   - px hook is in webhook.go.
+//
+// Commands connect through dial.go, or through admin.go if they authenticate with the cluster secret. serverflags.go
+// and server.go hold what the server commands share.
+//
+// One goroutine handles signals until the process exits. A command waits for the goroutines that it starts, except
+// for terminal reads, which cannot be cancelled.
 package main

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// doorFlags are those of px people door.
+// registrationFlags returns the flags of px people door.
 func doorFlags() []cli.Flag {
 	return []cli.Flag{
 		timeFlag("for", 0, "`TIME` after which the door opens again, such as 1h or 2d (default: never)"),
@@ -21,7 +21,7 @@ func doorFlags() []cli.Flag {
 	}
 }
 
-// changeDoor decides who may come into the cluster, or tells how that is.
+// runRegistration runs px people door, which sets or prints the registration policy.
 func changeDoor(c *cli.Context) error {
 	if c.Args().Len() == 1 {
 		return query(c, nil, "", func(ctx context.Context, s *client.Session) error {
@@ -39,7 +39,7 @@ func changeDoor(c *cli.Context) error {
 	return changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.SetDoor, Value: door.String()})
 }
 
-// doorWords says how a door is that comms.StatusReport describes.
+// describeRegistration formats the registration policy in comms.StatusReport.Door for display.
 func doorWords(text string) string {
 	door, known := accounts.ParseDoor(text)
 	if !known {
@@ -55,7 +55,7 @@ func doorWords(text string) string {
 	return words
 }
 
-// invite prints a code with which new people come in where the door is not open.
+// createInvitation prints a code with which new users can register while registration is restricted.
 func invite(c *cli.Context) error {
 	places := c.Int("places")
 	if places < 1 || places > accounts.MaxPlaces {
@@ -70,7 +70,7 @@ func invite(c *cli.Context) error {
 	return err
 }
 
-// operatorName returns the name of who gives a command for operators: --user, or that of the cluster's secret.
+// operatorName returns the user who runs an operator command: --user, or the reserved name for the cluster secret.
 func operatorName(c *cli.Context) string {
 	if user := c.String("user"); user != "" {
 		return user

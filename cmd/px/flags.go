@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// flag makes a flag with a string value. The variable PX_NAME sets it, too.
+// flag returns a string flag that can also be set with its PX_ environment variable.
 func flag(name, value, usage string) *cli.StringFlag {
 	return &cli.StringFlag{Name: name, Value: value, Usage: usage, EnvVars: []string{env(name)}}
 }
@@ -21,12 +21,12 @@ func boolFlag(name, usage string) *cli.BoolFlag {
 
 func jsonFlag(usage string) *cli.BoolFlag { return boolFlag("json", usage) }
 
-// timeFlag makes a flag with a time that may also be typed in days or weeks, as in 2d. c.Duration reads it.
+// timeFlag returns a duration flag that also accepts days and weeks, as in 2d. Read it with c.Duration.
 func timeFlag(name string, value time.Duration, usage string) cli.Flag {
 	return &cli.GenericFlag{Name: name, Value: (*typedTime)(&value), Usage: usage}
 }
 
-// typedTime is the value of such a flag.
+// durationValue is the value of a timeFlag.
 type typedTime time.Duration
 
 func (t *typedTime) Set(typed string) error {
@@ -41,7 +41,7 @@ func (t *typedTime) Set(typed string) error {
 	return nil
 }
 
-// String is empty for no time, so that the help tells no default.
+// String returns "" for zero, so that the help shows no default.
 func (t *typedTime) String() string {
 	if t == nil || *t == 0 {
 		return ""
@@ -49,7 +49,7 @@ func (t *typedTime) String() string {
 	return inHours(time.Duration(*t))
 }
 
-// inHours writes a time without the minutes and seconds that it does not have, such as 24h.
+// shortDuration formats d without trailing zero units: 24h instead of 24h0m0s.
 func inHours(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {
@@ -61,14 +61,14 @@ func inHours(d time.Duration) string {
 	return text
 }
 
-// defaultRouter is where commands look for a router if nothing says where one is.
+// defaultRouter is the address that commands use if no router is configured.
 const defaultRouter = "localhost:8080"
 
 func routerFlag() cli.Flag {
 	return flag("router", defaultRouter, "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas")
 }
 
-// env is the name of a flag's environment variable.
+// env returns the name of a flag's environment variable, such as PX_LOG_LEVEL for log-level.
 func env(name string) string {
 	b := []byte("PX_" + name)
 	for i, c := range b {

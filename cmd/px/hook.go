@@ -14,7 +14,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// hookHelp says what a hook does, and who may make one.
 const hookHelp = `Whatever is posted to the address appears in ROOM, said by NAME:
   px hook alerts ops             once: each call makes another hook
   curl -d "backup done" ADDRESS
@@ -40,7 +39,7 @@ func hookCommand() *cli.Command {
 			if c.Args().Len() != 2 {
 				return usagef("px hook takes a name and a room; px hook --help shows an example")
 			}
-			name := strings.ToLower(c.Args().First()) // all names have small letters
+			name := strings.ToLower(c.Args().First()) // Usernames are lower case.
 			if err := comms.CheckOwnName(name); err != nil {
 				return usagef("%s", err)
 			}
@@ -53,7 +52,8 @@ func hookCommand() *cli.Command {
 	}
 }
 
-// printHook makes a hook. It prints its address or, if it reads, its secret, and tells people what that is for.
+// createWebhook creates a webhook and prints its URL, or its token if it is for reading. Instructions go to standard
+// error.
 func printHook(ctx context.Context, n nameChanger, name, room string, reads bool) error {
 	hook, err := n.session.NewHookBy(ctx, n.change, name, room, reads)
 	var refused *client.RefusedError

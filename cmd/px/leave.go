@@ -17,10 +17,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// whatStays tells what px people delete leaves, before it asks.
+// deleteLeftovers describes what px people delete does not remove. It is part of the confirmation prompt.
 const whatStays = "what others have said stays, also where it names %[1]s or answers, and so does what is in backups. Nobody gets the name again"
 
-// deletePerson has the owner of a name ask to be deleted. Somebody with the cluster's secret does it.
+// deleteUser runs px people delete. The account's owner can only request the deletion; an operator with the cluster
+// secret performs it.
 func deletePerson(c *cli.Context, name string) error {
 	user, err := whoChanges(c, name)
 	switch {
@@ -44,7 +45,7 @@ func deletePerson(c *cli.Context, name string) error {
 	return err
 }
 
-// keepPerson takes back what deletePerson has asked for.
+// undeleteUser withdraws a deletion request.
 func keepPerson(c *cli.Context, name string) error {
 	err := onName(c, name, func(ctx context.Context, n nameChanger) error {
 		return n.change(ctx, comms.ChangeName{User: name, Do: comms.StayName})
@@ -55,8 +56,8 @@ func keepPerson(c *cli.Context, name string) error {
 	return err
 }
 
-// deletePerson deletes all that is stored of the owner of a name, as an operator. Run again, it goes on where it was
-// interrupted.
+// deleteUser deletes an account and everything stored about its user. If it is interrupted, running it again resumes
+// the work.
 func (u *undoing) deletePerson(ctx context.Context, name string) error {
 	entry, claimed := u.names.Entry(name)
 	if !claimed {
@@ -83,7 +84,7 @@ func (u *undoing) deletePerson(ctx context.Context, name string) error {
 	if err := u.closePersonal(ctx, name); err != nil {
 		return err
 	}
-	if data := u.operator.c.String("data"); data != "" { // earlier versions of px ssh have kept drafts there
+	if data := u.operator.c.String("data"); data != "" { // Earlier versions of px ssh stored drafts there.
 		if err := os.RemoveAll(filepath.Join(data, "visitors", name)); err != nil {
 			return err
 		}
@@ -92,7 +93,8 @@ func (u *undoing) deletePerson(ctx context.Context, name string) error {
 	return nil
 }
 
-// deleteEntry ends the name, and deletes what its records have. Each command deletes some of them.
+// deleteAccount marks the account as deleted and erases its earlier records. Each request erases only a batch, so it
+// repeats until none is left.
 func (u *undoing) deleteEntry(ctx context.Context, name string) error {
 	change := comms.ChangeName{User: name, Do: comms.DeleteName, Why: u.operator.c.String("why")}
 	for {
@@ -106,7 +108,8 @@ func (u *undoing) deleteEntry(ctx context.Context, name string) error {
 	}
 }
 
-// closePersonal closes the room with what the person's clients have shared: then the log erases all facts.
+// closePersonalRoom closes the room that holds the state shared by the user's clients. Closing makes storage erase
+// all of its facts.
 func (u *undoing) closePersonal(ctx context.Context, name string) error {
 	room := comms.PersonalRoom(name)
 	_, info, err := u.log.Head(ctx, membership.Partition(room), room)

@@ -6,17 +6,16 @@ import (
 	"path/filepath"
 )
 
-// maxLogFile is how many bytes a log file takes before a new one begins.
+// maxLogFile is the size in bytes at which a log file is rotated.
 const maxLogFile = 10 << 20
 
-// logFile is a file that logs are added to. When it is full it gets the ending .1, in the place
-// of the one before, and a new one begins. A slog handler writes to it, and so one record at a
-// time.
+// logFile is an append-only log file with rotation. A full file is renamed with the suffix .1, replacing the previous
+// one. It is not safe for concurrent use; the slog handler writes one record at a time.
 type logFile struct {
 	*os.File
 	path  string
 	size  int64
-	limit int64 // 0: it is no regular file, and has none
+	limit int64 // 0: not a regular file, so never rotated
 }
 
 func openLogFile(path string, limit int64) (*logFile, error) {
@@ -34,7 +33,7 @@ func openLogFile(path string, limit int64) (*logFile, error) {
 	return l, nil
 }
 
-// Write adds a record.
+// Write appends a record, after rotating the file if the record would exceed the limit.
 func (l *logFile) Write(b []byte) (int, error) {
 	if l.limit > 0 && l.size > 0 && l.size+int64(len(b)) > l.limit {
 		if err := l.begin(); err != nil {
@@ -46,10 +45,10 @@ func (l *logFile) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Close closes the present file.
+// Close closes the current file.
 func (l *logFile) Close() error { return l.File.Close() }
 
-// begin begins a new file. If the old one cannot be renamed it is emptied.
+// rotate starts a new file. If the old one cannot be renamed, it is truncated.
 func (l *logFile) begin() error {
 	l.Close() //nolint:errcheck // what was written is in; some systems rename no open file
 	flags := os.O_CREATE | os.O_APPEND | os.O_WRONLY

@@ -19,10 +19,10 @@ const (
 	exitInterrupted = 130
 )
 
-// errUsage marks errors of the command line itself.
+// errUsage marks command-line errors.
 var errUsage = errors.New("usage")
 
-// errInterrupted ends a command that was interrupted by a signal and stopped in order.
+// errInterrupted is returned by a command that stopped cleanly after a signal.
 var errInterrupted = errors.New("interrupted")
 
 func main() {
@@ -39,7 +39,8 @@ func main() {
 	}
 }
 
-// exitCode returns the exit code of a command that has ended with an error, and prints the error.
+// exitCode returns the exit code for a command's error. It prints the error, unless the command was interrupted or
+// was a dry run.
 func exitCode(ctx context.Context, err error, to io.Writer) int {
 	switch {
 	case err == nil, errors.Is(err, errDryRun):
@@ -47,7 +48,7 @@ func exitCode(ctx context.Context, err error, to io.Writer) int {
 	case errors.Is(err, errInterrupted), errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return exitInterrupted
 	}
-	fmt.Fprintln(to, "px:", tui.Clean(err.Error())) // a server may have written a part of it
+	fmt.Fprintln(to, "px:", tui.Clean(err.Error())) // Part of the text may come from a server.
 	if errors.Is(err, errUsage) {
 		return exitUsage
 	}
@@ -66,9 +67,9 @@ func newApp() *cli.App {
 			statusCommand(), topCommand(), drainCommand(), secretCommand(), roomCommand(), peopleCommand(), hookCommand(), auditCommand(), reactCommand(), editCommand(), deleteCommand(), exportCommand(), importCommand(), stressCommand(), versionCommand(), manualCommand(),
 		}),
 		ErrWriter:      os.Stderr,
-		HideVersion:    true, // the library prints one line, and has no --json
+		HideVersion:    true, // The library's version output is one line and has no --json.
 		Flags:          []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "print the version", DisableDefaultText: true}},
-		ExitErrHandler: func(*cli.Context, error) {}, // main decides on the exit code
+		ExitErrHandler: func(*cli.Context, error) {}, // main chooses the exit code.
 		Action: func(c *cli.Context) error {
 			if c.Bool("version") && !c.Args().Present() {
 				version().print(os.Stdout)
@@ -88,7 +89,7 @@ func newApp() *cli.App {
 	return app
 }
 
-// withChecks has commands check the values of their flags before they run.
+// withChecks makes the commands validate their flags before they run.
 func withChecks(commands []*cli.Command) []*cli.Command {
 	for _, command := range commands {
 		command.OnUsageError = usageError
@@ -100,7 +101,7 @@ func withChecks(commands []*cli.Command) []*cli.Command {
 			}
 			return err
 		}
-		command.HideHelpCommand = true // else "px where help" would print help, not where #help is
+		command.HideHelpCommand = true // Otherwise "px where help" would print help instead of locating #help.
 	}
 	return commands
 }

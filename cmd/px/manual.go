@@ -10,7 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// manualCommand writes what a package has beside px itself. It is hidden, since who has px has its help, too.
+// manualCommand returns px manual, which writes the man pages and completion scripts for distribution packages. It is
+// hidden because only packagers need it.
 func manualCommand() *cli.Command {
 	return &cli.Command{
 		Name: "manual", Hidden: true, Usage: "write manual pages and completions for shells into a directory", UsageText: "px manual DIR",
@@ -33,8 +34,8 @@ func manualCommand() *cli.Command {
 	}
 }
 
-// manualPages returns the page of px and that of each command, by the names of their files. They say what the help says;
-// the library's own pages leave the descriptions out.
+// manualPages returns the man pages of px and of each command, keyed by file name. They have the same content as the
+// help. The library's own man pages would omit the descriptions.
 func manualPages(app *cli.App) map[string]string {
 	pages := map[string]string{}
 	var commands []string
@@ -53,7 +54,7 @@ func manualPages(app *cli.App) map[string]string {
 	return pages
 }
 
-// manualPage writes a page for man. Each item has a term, a tab, and what the term means.
+// manualPage formats one man page. Each item is a term and its description, separated by a tab.
 func manualPage(name, usage, synopsis, description, heading string, items []string) string {
 	var page strings.Builder
 	fmt.Fprintf(&page, ".TH %s 1 \"\" \"Positivity Exchange\"\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n.nf\n%s\n.fi\n",
@@ -69,15 +70,15 @@ func manualPage(name, usage, synopsis, description, heading string, items []stri
 	return page.String()
 }
 
-// withTerms has man indent what the rows of a description's tables say, as wide as the terminal is.
+// formatManTables converts the tables in a description to tagged paragraphs, which man wraps to the terminal's width.
 func withTerms(description string) string {
-	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // a table ends
+	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // end of a table
 	description = regexp.MustCompile(`(?m)^ +(\S.*?) {2,}(\S)`).ReplaceAllString(description, ".TP\n$1\n$2")
-	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // a row's further lines
+	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // continuation lines of a row
 	return strings.ReplaceAll(description, "\n\n", "\n.PP\n")
 }
 
-// forMan returns a text in which man takes no character for one of its own, or for a typographical one.
+// escapeMan escapes the characters that man would interpret or replace with typographic ones.
 func forMan(text string) string {
 	return strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n.", "\n\\&.").Replace(text)
 }

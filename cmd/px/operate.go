@@ -71,7 +71,7 @@ func listRooms(ctx context.Context, s *client.Session, prefix string) (rooms []c
 	}
 }
 
-// checkPrefix returns an error of usage if no room's name can begin with prefix.
+// checkPrefix returns a usage error if no room name can begin with prefix.
 func checkPrefix(prefix string) error {
 	if prefix == "" {
 		return nil
@@ -82,14 +82,14 @@ func checkPrefix(prefix string) error {
 	return nil
 }
 
-// table writes rows, whose cells are separated by tabs, in columns. What servers have put into them
-// cannot control the terminal.
+// printTable aligns tab-separated rows in columns. It sanitizes the text, so that data from servers cannot control
+// the terminal.
 func table(to io.Writer, rows func(io.Writer)) error {
 	var text, trimmed strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	rows(w)
 	w.Flush()                                                  //nolint:errcheck // to a text it never fails
-	for row := range strings.Lines(tui.Clean(text.String())) { // an empty last cell leaves blanks, which a terminal would wrap
+	for row := range strings.Lines(tui.Clean(text.String())) { // An empty last cell leaves spaces, which a terminal would wrap.
 		trimmed.WriteString(strings.TrimRight(row, " \n") + "\n")
 	}
 	_, err := io.WriteString(to, trimmed.String())
@@ -187,7 +187,7 @@ func statusCommand() *cli.Command {
 	}
 }
 
-// printMembers prints a line for each member of the cluster.
+// printNodes prints one line per cluster node.
 func printMembers(to io.Writer, report comms.StatusReport) error {
 	return table(to, func(w io.Writer) {
 		fmt.Fprintf(w, "cluster %s, table %s\n\nNAME\tROLE\tSTATE\tCLIENT\tOWNED\tROOMS\tSESSIONS\n", report.Cluster, report.Table)
@@ -208,7 +208,7 @@ func printMembers(to io.Writer, report comms.StatusReport) error {
 	})
 }
 
-// printFaults prints what does not work in the cluster, a line each.
+// printFaults prints one line per cluster fault.
 func printFaults(to io.Writer, faults []comms.Fault) error {
 	var lines strings.Builder
 	for _, f := range faults {
@@ -236,7 +236,7 @@ func drainCommand() *cli.Command {
 	}
 }
 
-// secretFlags say where the cluster's secret is.
+// secretFlags returns the flags that locate the cluster secret.
 func secretFlags() []cli.Flag {
 	return []cli.Flag{
 		dataFlag("data `DIR` of the cluster, which has its secret"),
@@ -248,7 +248,7 @@ func secretFileFlag() cli.Flag {
 	return flag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret)")
 }
 
-// readSecret reads the cluster's secret from where secretFlags say.
+// readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.
 func readSecret(c *cli.Context) (membership.Secret, error) {
 	if !hasOtherSecret(c) {
 		if err := findData(c); err != nil {
@@ -262,7 +262,7 @@ func readSecret(c *cli.Context) (membership.Secret, error) {
 	return secret, err
 }
 
-// count writes a number of things: "1 session", "2 sessions".
+// count formats a number with a noun: "1 session", "2 sessions".
 func count(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
@@ -270,10 +270,10 @@ func count(n int, thing string) string {
 	return fmt.Sprint(n, " ", thing, "s")
 }
 
-// answerSoon is how long a draining shard may be silent until px drain prints that.
+// drainNoticeDelay is how long a draining shard may be silent before px drain prints a notice.
 const answerSoon = 2 * time.Second
 
-// drain tells the shard to hand over all its rooms, and prints its progress.
+// drain asks the shard named by the argument to hand over all its rooms, and prints the progress.
 func drain(c *cli.Context, report comms.StatusReport) error {
 	name := c.Args().First()
 	secret, err := readSecret(c)
@@ -304,7 +304,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	})
 	defer silent.Stop()
 	fate := "may drain all the same"
-	// Without a time limit: the shard reports its progress.
+	// There is no overall timeout, because the shard reports its progress.
 	err = app.Drain(c.Context, toShards, report.Members[i].Client, name, secret.Present, func(p comms.DrainProgress) {
 		silent.Reset(answerSoon)
 		fate = "goes on draining"
@@ -323,8 +323,8 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	return explainSecret(c, name, err)
 }
 
-// awaitUnlisted waits until the router has heard that a member has left, so that the next command does not
-// list it any more. boot is that of the member's process.
+// awaitUnlisted waits until the router no longer lists a node that has left, so that the next command does not show
+// it. boot is the ID of the node's process.
 func awaitUnlisted(c *cli.Context, boot string) {
 	query(c, nil, "", func(ctx context.Context, s *client.Session) error { //nolint:errcheck // the member has left all the same
 		for {
@@ -341,7 +341,7 @@ func awaitUnlisted(c *cli.Context, boot string) {
 	})
 }
 
-// explainSecret says where the secret came from if a shard does not know it.
+// explainSecret adds the source of the secret to err if a node rejected the secret.
 func explainSecret(c *cli.Context, shard string, err error) error {
 	var refused *comms.Error
 	if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket {
@@ -350,7 +350,7 @@ func explainSecret(c *cli.Context, shard string, err error) error {
 	return err
 }
 
-// secretPlace names where readSecret found the cluster's secret.
+// secretSource returns where readSecret reads the cluster secret from.
 func secretPlace(c *cli.Context) string {
 	switch file := c.String("secret-file"); {
 	case file != "":

@@ -19,18 +19,18 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// operator gives commands with the cluster's secret.
+// operator sends commands that are authenticated with the cluster secret.
 type operator struct {
 	c      *cli.Context
 	secret membership.Secret
-	dial   peer.Dial // to shards
+	dial   peer.Dial // connects to nodes
 
-	present  atomic.Pointer[[]byte] // secret.Present, for the goroutines of a session
-	answered atomic.Value           // address of the shard that has answered last, a string; nil: none has
+	present  atomic.Pointer[[]byte] // copy of secret.Present for the session's goroutines
+	answered atomic.Value           // address (a string) of the shard that responded last; nil if none has
 }
 
-// operatorFlags are those of commands for operators. --user has no variable: scripts that set PX_USER for px send use the
-// secret here.
+// operatorFlags returns the flags of operator commands. --user has no environment variable, so that scripts that set
+// PX_USER for px send still use the cluster secret here.
 func operatorFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you may do this, in place of the cluster's secret"},
@@ -38,7 +38,7 @@ func operatorFlags() []cli.Flag {
 	}
 }
 
-// newOperator reads the secret from where the flags say.
+// newOperator returns an operator with the secret that the flags select.
 func newOperator(c *cli.Context) (*operator, error) {
 	secret, err := readSecret(c)
 	if err != nil {
@@ -92,22 +92,22 @@ func logIn(c *cli.Context, user string) (*client.Session, *operator, error) {
 	return s, o, err
 }
 
-// decidesWithin is how long a shard may take to carry out a command before another one is asked: it
-// may be frozen. After each silence it doubles, since all may be slow.
+// attemptTimeout is how long a shard may take to execute a command before another is tried, in case it is frozen. ask
+// doubles the time after each timeout, because all shards may be slow.
 const decidesWithin = 2 * time.Second
 
-// change has a command carried out that is answered by Done. s is as in ask.
+// change is like ask, for commands whose reply is comms.Done.
 func (o *operator) change(ctx context.Context, s *client.Session, command comms.Command) error {
 	_, err := o.ask(ctx, s, command)
 	return err
 }
 
-// ask gives a command to the shard that decides about it, and returns the answer. s is a session at
-// a router, which knows the shards.
+// ask sends a command to the shard that is responsible for it, and returns the reply. It follows redirects and
+// retries until ctx is done. s is a router session, used to find a shard.
 func (o *operator) ask(ctx context.Context, s *client.Session, command comms.Command) (comms.Event, error) {
-	addr, _ := o.answered.Load().(string)  // of the shard to ask
-	why := errors.New("no shard runs yet") // why none has answered
-	var refused *comms.Error               // latest refusal for now, which says more than a silence after it
+	addr, _ := o.answered.Load().(string)  // the shard to try next
+	why := errors.New("no shard runs yet") // the error to return if no shard responds
+	var refused *comms.Error               // the latest retryable error, which is more informative than a later timeout
 	for within := decidesWithin; ; {
 		if addr == "" {
 			var err error
@@ -130,9 +130,9 @@ func (o *operator) ask(ctx context.Context, s *client.Session, command comms.Com
 		case refused != nil:
 			why = fmt.Errorf("not done within %s: %w", patience(), refused)
 		case err != nil && addr != "":
-			why = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // a time limit in it is not that of ctx
+			why = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // Not wrapped: the attempt's deadline must not pass for that of ctx.
 		}
-		redirect, elsewhere := answer.(comms.Redirect) // to the shard that decides
+		redirect, elsewhere := answer.(comms.Redirect) // names the responsible shard
 		if answer != nil && !elsewhere {
 			o.answered.Store(addr)
 			return answer, nil
@@ -146,29 +146,30 @@ func (o *operator) ask(ctx context.Context, s *client.Session, command comms.Com
 	}
 }
 
-// setFact changes a fact about a room.
+// setFact sets a fact of a room.
 func (o *operator) setFact(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
 	err := o.change(ctx, s, comms.SetFact{Room: room, Key: fact.Key, Value: fact.Value, Why: o.c.String("why")})
 	if refused := (*comms.Error)(nil); fact.Key == comms.FactClosed && errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
-		return nil // only a closed room refuses that to operators: a slow shard has closed it, and was asked again
+		return nil // Only a closed room rejects this from operators: an earlier, slow attempt has succeeded.
 	}
 	return err
 }
 
-// askAt asks the router at addr what it alone knows.
+// askAt sends a command to the router at addr, for data that only that router has.
 func (o *operator) askAt(ctx context.Context, addr string, command comms.Command) (comms.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, decidesWithin)
 	defer cancel()
 	return app.AskAsOperator(ctx, o.dial, addr, o.secret.Present, command)
 }
 
-// appoint makes a session's user an operator.
+// grantOperator grants the operator role to the session's user.
 func (o *operator) appoint(ctx context.Context, s *client.Session) error {
 	return o.change(ctx, s, comms.ChangeName{User: s.User(), Do: comms.AppointName, Why: "runs px up"})
 }
 
-// checkUsesData refuses a command for a cluster that does not use the data whose secret was read, while another
-// one does: a copy of the data has the same secret, and whoever tries px there may have left out --router.
+// checkDataDirCluster returns an error if the secret was read from a data directory that is in use by a different
+// running cluster than the reported one. A copy of a data directory has the same secret, so an operator who
+// experiments with a copy and forgets --router would otherwise change the original cluster.
 func checkUsesData(c *cli.Context, report comms.StatusReport) error {
 	entries, err := sqlitelog.ReadRoll(c.String("data"))
 	if err != nil || hasOtherSecret(c) || len(report.Members) == 0 {
@@ -188,8 +189,9 @@ func checkUsesData(c *cli.Context, report comms.StatusReport) error {
 	return nil
 }
 
-// anyShard returns the address of a shard that answers, "" if there is none. A router may name
-// only itself as the place of a room, and operators speak to shards alone.
+// anyShard returns the address of a responsive shard, or "" if there is none. It uses the status report instead of
+// locating a room, because a relaying router returns its own address for rooms, and operator commands must go to a
+// shard.
 func (o *operator) anyShard(ctx context.Context, s *client.Session) (addr string, err error) {
 	report, err := s.Status(ctx)
 	if err == nil {

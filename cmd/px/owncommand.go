@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// ownCommand returns what a person types to start this program again: px only where that is found.
+// selfCommand returns the command that a user types to run this program again. It is "px" if PATH resolves that to
+// this executable.
 func ownCommand() string {
 	self, err := os.Executable()
 	if err != nil {
@@ -15,13 +16,13 @@ func ownCommand() string {
 	if found, err := exec.LookPath("px"); err == nil && isSameFile(found, self) {
 		return "px"
 	}
-	if strings.Contains(self, "go-build") { // where go run builds it, and removes it after
+	if strings.Contains(self, "go-build") { // go run builds into a temporary directory and deletes it afterwards.
 		return "go run ./cmd/px"
 	}
 	return os.Args[0]
 }
 
-// isSameFile reports whether two paths lead to one file.
+// isSameFile reports whether two paths refer to the same file.
 func isSameFile(a, b string) bool {
 	first, err := os.Stat(a)
 	if err != nil {

@@ -57,7 +57,7 @@ func peopleCommand() *cli.Command {
 			case do != "remove" && c.Args().Len() != 2:
 				return usagef("px people %s takes one name", do)
 			}
-			name := strings.ToLower(c.Args().Get(1)) // all names have small letters
+			name := strings.ToLower(c.Args().Get(1)) // Usernames are lower case.
 			checkName := comms.CheckOwnName
 			if do == "block" || do == "unblock" { // Guests may use names that no account can have.
 				checkName = checkBlockable
@@ -75,19 +75,19 @@ func checkBlockable(name string) error {
 	return cmp.Or(comms.CheckNotReserved(name), comms.CheckUserName(name))
 }
 
-// ofName has what px people does with one name. Its argument name has been checked.
+// userSubcommands holds the subcommands of px people that act on one username. The caller validates the name.
 var ofName = map[string]func(c *cli.Context, name string) error{
 	"claim": claimName, "unclaim": unclaimName, "device": addDevice, "devices": listDevices, "remove": removeDevice, "code": giveCode, "export": exportPerson, "delete": deletePerson, "undelete": keepPerson,
 	"appoint": changeTo(comms.AppointName), "dismiss": changeTo(comms.DismissName),
 	"keep": changeTo(comms.KeepName), "unkeep": changeTo(comms.UnkeepName), "block": changeTo(comms.BlockName), "unblock": changeTo(comms.UnblockName),
 }
 
-// changeTo returns a function that changes the rights of a name, as an operator.
+// accountChange returns a subcommand that applies the change do to a username, as an operator.
 func changeTo(do string) func(c *cli.Context, name string) error {
 	return func(c *cli.Context, name string) error { return changeName(c, comms.ChangeName{User: name, Do: do}) }
 }
 
-// claimName makes a name the user's own, or this computer one of those that log in under it.
+// registerUser registers an account or, with a device code, adds this device to one.
 func claimName(c *cli.Context, name string) error {
 	routers, err := routersOf(c.String("router"))
 	if err != nil {
@@ -113,7 +113,7 @@ func claimName(c *cli.Context, name string) error {
 	return nil
 }
 
-// unclaimName gives a name back.
+// unregisterUser releases an account's name.
 func unclaimName(c *cli.Context, name string) error {
 	routers, err := routersOf(c.String("router"))
 	if err != nil {
@@ -131,7 +131,7 @@ func unclaimName(c *cli.Context, name string) error {
 	return err
 }
 
-// useKnownKey uses the key for some routers, too, that the user has at a known address.
+// useKnownKey copies the user's key for the address known, so that it is also used for routers.
 func useKnownKey(name string, routers []string, known string) error {
 	from, err := routersOf(known)
 	if err != nil {
@@ -144,7 +144,7 @@ func useKnownKey(name string, routers []string, known string) error {
 	return profile.KeepKey(name, routers, key)
 }
 
-// changeName changes the rights of a name, as an operator: in the name of --user, or with the cluster's secret.
+// changeName sends an account or registration change, as --user or with the cluster secret.
 func changeName(c *cli.Context, change comms.ChangeName) error {
 	change.Why = c.String("why")
 	if user := c.String("user"); user != "" && !accounts.OperatorsMay(change.Do) && change.Do != comms.Invite && change.Do != comms.RevokeInvitation {
@@ -161,7 +161,7 @@ func changeName(c *cli.Context, change comms.ChangeName) error {
 	return operator.query("", func(ctx context.Context, s *client.Session) error { return operator.change(ctx, s, change) })
 }
 
-// listPeople prints all names that belong to somebody, are kept or blocked.
+// listUsers prints all registered, reserved and blocked names.
 func listPeople(c *cli.Context) error {
 	log, err := openLog(c)
 	if err != nil {
@@ -197,14 +197,14 @@ func listPeople(c *cli.Context) error {
 			if e.Operator {
 				notes = append(notes, "operator")
 			}
-			if len(notes) > 0 { // else the name is free again
+			if len(notes) > 0 { // Without notes, the name is unregistered again.
 				fmt.Fprintf(w, "%s\t%s\n", e.Name, strings.Join(notes, ", "))
 			}
 		}
 	})
 }
 
-// openLog opens the room log that the flags name, which must exist.
+// openLog opens the existing storage that the flags select.
 func openLog(c *cli.Context) (roomlog.Log, error) {
 	if err := findData(c); err != nil {
 		return nil, err

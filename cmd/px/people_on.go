@@ -14,7 +14,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// turnPeopleOn gives the room log the version in which rooms have facts.
+// enableAccounts runs px people on. It upgrades storage to the version that supports accounts and room settings
+// (facts).
 func turnPeopleOn(c *cli.Context) error {
 	log, err := openLog(c)
 	if err != nil {
@@ -41,8 +42,8 @@ func turnPeopleOn(c *cli.Context) error {
 		}
 		done = "names can be claimed from now on, and rooms can have owners and bans. The limits of new clusters apply: see --talk-rate and --shared-address of px shard"
 	}
-	// A member of the first release may have started before that; no other can any more. The version
-	// stays all the same: the other members may have stored somebody's name.
+	// A node of the first release may have started just before the upgrade; none can start afterwards. The upgrade is
+	// not rolled back in that case, because other nodes may already have stored an account.
 	if err := roomlog.CheckMembers(c.Context, log, roomlog.VersionFacts); err != nil {
 		return err
 	}
@@ -50,11 +51,11 @@ func turnPeopleOn(c *cli.Context) error {
 	return nil
 }
 
-// tellReserved prints who has spoken here under a name that nobody can use from then on: a program of that name has
-// to get another.
+// printReservedAuthors lists the names that have posted messages and that the upgrade reserves. Bots with such a name
+// must be renamed.
 func tellReserved(c *cli.Context, log roomlog.Log) error {
 	defer tellWait(c, "reading who has spoken here, as some names are reserved from now on").Stop()
-	where := map[string][]string{} // rooms in which a name has spoken
+	where := map[string][]string{} // the rooms in which each name has posted
 	for p := range membership.Partitions {
 		if err := findReserved(c.Context, log, p, where); err != nil {
 			return err
@@ -71,7 +72,7 @@ func tellReserved(c *cli.Context, log roomlog.Log) error {
 	return nil
 }
 
-// findReserved adds to where the rooms of a partition in which reserved names have spoken, by name.
+// findReservedAuthors scans a partition for records by reserved names, and adds their rooms to where, keyed by name.
 func findReserved(ctx context.Context, log roomlog.Log, partition int, where map[string][]string) error {
 	for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
 		if err != nil {

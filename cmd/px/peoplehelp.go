@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// peopleHelp lists what px people does, by what it takes.
+// userHelp lists the subcommands of px people, grouped by the access that they require.
 const peopleHelp = `Your own name:
   claim NAME                  make a free name your own: from then on it takes the key that is kept on this computer
   device NAME                 print a code with which another computer uses the name, too: good once, for 10 minutes
@@ -51,7 +51,7 @@ With the cluster's data, which have its rooms:
                               first release. The limits of new clusters apply then, and only a backup leads back.
                               Update all members first`
 
-// peopleFlags are those of px people, each under what takes it.
+// userFlags returns the flags of px people, grouped by subcommand.
 func peopleFlags() []cli.Flag {
 	return slices.Concat(
 		[]cli.Flag{routerFlag()},
@@ -67,7 +67,7 @@ func peopleFlags() []cli.Flag {
 	)
 }
 
-// under has the help list flags below a heading. Headings stand in the order of the alphabet.
+// flagGroup lists flags under a heading in the help. The library sorts headings alphabetically.
 func under(heading string, flags ...cli.Flag) []cli.Flag {
 	for _, f := range flags {
 		reflect.ValueOf(f).Elem().FieldByName("Category").SetString(heading)

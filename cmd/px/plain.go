@@ -26,7 +26,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 	enter := client.Connect
 	if person && user == "" {
 		lines := bufio.NewReader(os.Stdin)
-		in = lines // it may hold more than the name's line
+		in = lines // The buffer may hold input beyond the name.
 		if user, err = askName(c.Context, lines); err != nil {
 			return err
 		}
@@ -53,7 +53,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 	return err
 }
 
-// claimCommand returns the command that registers a name in the cluster of some routers.
+// registerCommandLine returns the command that registers user in the cluster at routers.
 func claimCommand(c *cli.Context, routers, user string) string {
 	trust, err := trusted(c)
 	if err != nil {
@@ -62,8 +62,8 @@ func claimCommand(c *cli.Context, routers, user string) string {
 	return tui.CommandsAt(ownCommand(), routers, trust, "px people claim "+user)
 }
 
-// claimTyped logs in under the name that was typed at the first start, and makes it the user's own. If
-// the key cannot be kept, or nobody may own the name, the user is a guest.
+// registerAndConnect registers the name that the user typed on the first run, and logs in. If the key cannot be saved
+// or the name cannot be registered, it logs in as a guest. claim is the command for trying again later.
 func claimTyped(ctx context.Context, opts client.Options, claim string) (*client.Session, error) {
 	s, why := profile.Claim(ctx, opts)
 	var unreachable *client.UnreachableError
@@ -80,7 +80,7 @@ func claimTyped(ctx context.Context, opts client.Options, claim string) (*client
 		return nil, why
 	}
 	var err error
-	if opts.Key, err = profile.Key(opts.User, opts.Routers); err != nil { // the claim may have come through all the same
+	if opts.Key, err = profile.Key(opts.User, opts.Routers); err != nil { // The registration may have succeeded despite the error.
 		return nil, err
 	}
 	if s, err = client.Connect(ctx, opts); err == nil {
@@ -89,8 +89,8 @@ func claimTyped(ctx context.Context, opts client.Options, claim string) (*client
 	return s, err
 }
 
-// askName asks for the user's name, as the connect page does; "" means a guest. It
-// prints on standard error, since standard output may go to a file.
+// askName prompts for a username; "" means a guest. The prompt goes to standard error, because standard output may be
+// redirected to a file.
 func askName(ctx context.Context, in *bufio.Reader) (string, error) {
 	for {
 		fmt.Fprint(os.Stderr, "Which name will you use? (leave it empty to be a guest this time) ")
@@ -101,7 +101,7 @@ func askName(ctx context.Context, in *bufio.Reader) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		name := strings.ToLower(strings.TrimSpace(line)) // all names have small letters
+		name := strings.ToLower(strings.TrimSpace(line)) // Usernames are lower case.
 		err = comms.CheckUserName(name)
 		if name == "" || err == nil {
 			return name, nil

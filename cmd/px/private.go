@@ -15,10 +15,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file has what px create, px send, px tail and px search do in private rooms.
+// This file has the helpers that px create, px send, px tail and px search use for private rooms.
 
-// connectOwn is dial for what takes a name of one's own. It claims the name again, since it may have
-// been claimed a moment ago, so that the router has yet to read it.
+// connectAccount is like dial, but fails unless the session is logged in to an account. It repeats the registration,
+// because the router may not yet know an account that was just registered.
 func connectOwn(ctx context.Context, c *cli.Context, opts client.Options) (*client.Session, error) {
 	opts.Claim = true
 	s, err := dial(ctx, c, c.String("router"), opts)
@@ -32,7 +32,7 @@ func connectOwn(ctx context.Context, c *cli.Context, opts client.Options) (*clie
 	return s, err
 }
 
-// connectFor logs in for a room. No guest enters a private one: there the user's name is ownName.
+// connectFor logs in to access a room. Guests cannot enter private rooms, so for those it logs in as accountName.
 func connectFor(ctx context.Context, c *cli.Context, room string, opts client.Options) (*client.Session, error) {
 	if !comms.IsPrivate(room) {
 		return dial(ctx, c, c.String("router"), opts)
@@ -45,7 +45,8 @@ func connectFor(ctx context.Context, c *cli.Context, room string, opts client.Op
 	return connectOwn(ctx, c, opts)
 }
 
-// ownName returns the user's name in private rooms: --user, else that of px client. A visitor has said it already.
+// accountName returns the account to use in private rooms: the SSH user, else --user, else the last user of px
+// client.
 func ownName(c *cli.Context) (string, error) {
 	if v := visitorOf(c.Context); v != nil && v.user == "" {
 		return "", errGuest
@@ -59,7 +60,7 @@ func ownName(c *cli.Context) (string, error) {
 	return user, nil
 }
 
-// sendTarget returns the room in which px send speaks, and the user; "" is a guest.
+// sendTarget returns the room that px send posts to, and the user. An empty user means a guest.
 func sendTarget(c *cli.Context) (room, user string, err error) {
 	to := c.String("to")
 	if to == "" {
@@ -84,7 +85,7 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 	return room, user, nil
 }
 
-// createPrivate makes a private room, invites people, and prints the room's name.
+// createPrivate creates a private room, prints its full name, and invites the users in --invite.
 func createPrivate(c *cli.Context, title string) error {
 	user, err := ownName(c)
 	if err != nil {
@@ -109,7 +110,7 @@ func createPrivate(c *cli.Context, title string) error {
 			return err
 		}
 		fmt.Fprintln(c.App.Writer, room)
-		var failed []error // the others are invited all the same
+		var failed []error // One failure does not stop the other invitations.
 		for _, name := range invited {
 			if err := s.Invite(ctx, name, room); err != nil {
 				failed = append(failed, fmt.Errorf("%s is not invited: %w", name, err))
@@ -119,7 +120,7 @@ func createPrivate(c *cli.Context, title string) error {
 	})
 }
 
-// checkOwnNames returns an error if one of the names that a flag has can belong to nobody.
+// checkAccountNames returns a usage error if one of a flag's names is not a valid account name.
 func checkOwnNames(flag string, names ...string) error {
 	for _, name := range names {
 		if err := comms.CheckOwnName(name); err != nil {

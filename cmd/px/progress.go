@@ -8,8 +8,7 @@ import (
 	"golang.org/x/term"
 )
 
-// progressLine rewrites one line at the bottom of a terminal. It writes nothing where w
-// is no terminal.
+// progressLine rewrites one line at the bottom of a terminal. It writes nothing if w is not a terminal.
 type progressLine struct {
 	w     io.Writer
 	on    bool // w is a terminal

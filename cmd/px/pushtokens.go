@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/phone"
 )
 
-// readPushTokens gives the hosts the access tokens of --push-token-file. Errors omit the path, which may be a token that
-// was passed by mistake.
+// readPushTokens loads the access tokens of --push-token-file into hosts. Errors omit the path, which may be a token
+// that was passed by mistake.
 func readPushTokens(path string, hosts *phone.Hosts) error {
 	text, err := os.ReadFile(path)
 	if failed, is := errors.AsType[*fs.PathError](err); is {

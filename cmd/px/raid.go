@@ -17,15 +17,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// outFor is how long guests' names stay blocked: others may want them later.
+// guestBlockTime is how long a purge blocks a guest's name. It is limited because someone else may want the name
+// later.
 const outFor = 24 * time.Hour
 
-// putOut puts out who came lately, or the people that the command line names, and deletes what they have said and done
-// in that time. Run again, it goes on where it was interrupted.
+// runPurge runs px people out. It blocks recent guests and new accounts, or the users named on the command line, and
+// deletes their activity within --last. If it is interrupted, running it again resumes the work.
 func putOut(c *cli.Context) error {
 	typed := c.Args().Tail()
 	for i, name := range typed {
-		typed[i] = strings.ToLower(name) // all names have small letters
+		typed[i] = strings.ToLower(name) // Usernames are lower case.
 		if err := checkBlockable(typed[i]); err != nil {
 			return usagef("%s", err)
 		}
@@ -71,8 +72,9 @@ func putOut(c *cli.Context) error {
 	})
 }
 
-// choose returns the users to remove: the typed ones, or else all newcomers. names maps each to whether it is an account.
-// Older accounts among the newcomers stay, and so do the uncertain ones (see newcomers).
+// selectUsers returns the users to remove: the typed ones, or else all recent guests and new accounts. names maps
+// each to whether it is an account. Older accounts that logged in recently stay, and so do uncertain users (see
+// recentLogins).
 func (u *undoing) choose(ctx context.Context, typed []string) (names, older map[string]bool, uncertain []string, err error) {
 	names, older = map[string]bool{}, map[string]bool{}
 	if len(typed) > 0 {
@@ -93,7 +95,7 @@ func (u *undoing) choose(ctx context.Context, typed []string) (names, older map[
 	return names, older, uncertain, err
 }
 
-// some lists the first few names, or all in a dry run.
+// abbreviateNames lists the first few names, or all of them in a dry run.
 func some(c *cli.Context, names map[string]bool) string {
 	const few = 5
 	sorted := slices.Sorted(maps.Keys(names))
@@ -103,8 +105,8 @@ func some(c *cli.Context, names map[string]bool) string {
 	return strings.Join(sorted, ", ")
 }
 
-// block blocks the names, those of guests for a day. A name that the cluster refuses to block does not stop the others:
-// rejected has an error for each.
+// block blocks accounts permanently and guests for guestBlockTime. A name that the cluster refuses to block does not
+// stop the others: rejected has an error for each such name.
 func (u *undoing) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
 	var mu sync.Mutex
 	var tasks []func() error
@@ -132,7 +134,8 @@ func (u *undoing) block(ctx context.Context, names map[string]bool) (rejected []
 	return rejected, err
 }
 
-// endRaid returns the facts that undo what was done in a raid. They close rooms that nobody else has used.
+// purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
+// closed.
 func endRaid(d roomlog.Deeds) []comms.Fact {
 	if d.Alone {
 		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
@@ -140,7 +143,7 @@ func endRaid(d roomlog.Deeds) []comms.Fact {
 	return d.Undoing()
 }
 
-// alone says how many rooms endRaid closes.
+// describeClosedRooms returns a clause with the number of rooms that purgeFacts closes.
 func alone(deeds []roomlog.Deeds) string {
 	n := 0
 	for _, d := range deeds {
@@ -151,7 +154,7 @@ func alone(deeds []roomlog.Deeds) string {
 	return ", " + count(n, "room") + " in which nobody else spoke"
 }
 
-// sumOf says how much there is to undo.
+// describeActivity summarizes how much a purge or deletion removes.
 func sumOf(deeds []roomlog.Deeds) string {
 	said, rooms, reactions, invitations, reports := 0, 0, 0, 0, 0
 	for _, d := range deeds {

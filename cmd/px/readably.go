@@ -9,12 +9,11 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// badValue matches the library's errors about values that it cannot parse. They speak
-// of Go's types.
+// badValuePattern matches the library's errors for flag values that it cannot parse. Those errors mention Go types.
 const badValue = `^(?:invalid (?:boolean )?value|could not parse) ("(?:[^"\\]|\\.)*")(?: as .* value from environment variable "([^"]*)")? for (?:flag )?-?([a-z-]+): `
 
-// readably turns such an error into one that says how to write the value. It names the
-// environment variable if the value came from there. Other errors stay as they are.
+// explainFlagError replaces an error that matches badValuePattern with one that shows the expected format. It names
+// the environment variable if the value came from one. Other errors are returned unchanged.
 func readably(command *cli.Command, err error) error {
 	m := regexp.MustCompile(badValue).FindStringSubmatch(err.Error())
 	if m == nil || command == nil {

@@ -8,28 +8,28 @@ import (
 )
 
 const (
-	memoryAhead = 4 << 20 // bytes of an input that are kept in memory
-	fileAhead   = 1 << 30 // bytes that are kept in a temporary file besides
+	memoryAhead = 4 << 20 // bytes of input buffered in memory
+	fileAhead   = 1 << 30 // further bytes buffered in a temporary file
 )
 
-// readAhead reads an input as fast as it comes, so that the program that writes it does not
-// wait while messages are sent slowly. What memory does not take goes to a temporary file. If
-// that is full, or cannot be written, the input is read on once everything was taken.
+// spool reads its input as fast as it arrives, so that the writing program is not blocked while messages are sent
+// slowly. Data that does not fit in memory goes to a temporary file. If the file is full or cannot be written,
+// reading pauses until all buffered data has been consumed.
 type readAhead struct {
 	ended chan struct{} // closed once the input has ended
-	limit int64         // bytes that the file may have: fileAhead, or 0
+	limit int64         // maximum file size: spoolFileLimit, or 0 for no file
 
 	mu      sync.Mutex
-	changed sync.Cond // signalled when a field below has changed; it uses mu
-	memory  []byte    // comes before what is in the file
-	file    *os.File  // nil: none was needed yet
-	from    int64     // the file has what was not taken from here
-	to      int64     // to here
-	err     error     // why nothing more comes: the input has ended, or close was called
+	changed sync.Cond // signalled when a field below changes; uses mu
+	memory  []byte    // precedes the data in the file
+	file    *os.File  // nil until it is needed
+	from    int64     // file offset at which the unread data starts
+	to      int64     // file offset at which the unread data ends
+	err     error     // set when the input has ended or close was called
 }
 
-// newReadAhead begins to read an input. Its goroutine ends with the input, since nothing else
-// can end a read of a terminal.
+// newSpool starts reading input. Its goroutine runs until the input ends, because a terminal read cannot be
+// cancelled.
 func newReadAhead(input io.Reader, limit int64) *readAhead {
 	r := &readAhead{ended: make(chan struct{}), limit: limit}
 	r.changed.L = &r.mu
@@ -55,11 +55,12 @@ func (r *readAhead) run(input io.Reader) {
 	}
 }
 
-// keepInMemory keeps a piece of the input, if there is space and nothing is in the file.
+// bufferInMemory buffers piece if there is space and the file has no unread data. It reports whether piece was
+// handled.
 func (r *readAhead) keepInMemory(piece []byte) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.err != nil { // it is closed
+	if r.err != nil { // The spool is closed: discard the data.
 		return true
 	}
 	if r.from < r.to || len(r.memory)+len(piece) > memoryAhead {
@@ -70,7 +71,7 @@ func (r *readAhead) keepInMemory(piece []byte) bool {
 	return true
 }
 
-// keepInFile appends a piece of the input to the file.
+// bufferInFile appends piece to the temporary file, and reports whether it succeeded.
 func (r *readAhead) keepInFile(piece []byte) bool {
 	r.mu.Lock()
 	if r.from == r.to {
@@ -100,7 +101,7 @@ func (r *readAhead) keepInFile(piece []byte) bool {
 	return true
 }
 
-// awaitTaken waits until everything that was kept was taken.
+// awaitDrained waits until all buffered data has been read.
 func (r *readAhead) awaitTaken() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -109,7 +110,7 @@ func (r *readAhead) awaitTaken() {
 	}
 }
 
-// Read implements io.Reader: it takes what was kept. One goroutine at a time calls it.
+// Read implements io.Reader. Only one goroutine may call it at a time.
 func (r *readAhead) Read(p []byte) (n int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -127,7 +128,7 @@ func (r *readAhead) Read(p []byte) (n int, err error) {
 		n, err = file.ReadAt(p, from)
 		r.mu.Lock()
 		if errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF // somebody has cut the file
+			err = io.ErrUnexpectedEOF // The file was truncated by another process.
 		}
 		r.from += int64(n)
 	default:
@@ -137,8 +138,8 @@ func (r *readAhead) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// close forgets what was kept, and removes the temporary file. What still comes is read and dropped: px ssh goes on after
-// one command, and would keep it for ever.
+// close discards the buffered data and removes the temporary file. Further input is read and dropped, because px ssh
+// outlives the command and would otherwise buffer it forever.
 func (r *readAhead) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

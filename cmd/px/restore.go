@@ -63,7 +63,7 @@ func readBackupSecret(c *cli.Context) (membership.Secret, error) {
 	}
 	_, err = membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
 	if errors.Is(err, fs.ErrNotExist) && !hasOtherSecret(c) {
-		if err = nil; c.String("log") != "" { // a generated secret would not reach the other hosts
+		if err = nil; c.String("log") != "" { // A generated secret would not reach the other hosts.
 			err = usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// roomHelp lists what px room does.
 const roomHelp = `Without a word it shows the room. A TIME is one like 10m, 1h or 2d.
   owner NAME, member NAME     give somebody that role
   ban NAME [TIME]             put somebody out, for good or for that time
@@ -81,7 +80,7 @@ func roomCommand() *cli.Command {
 	}
 }
 
-// showRoom prints what is known about a room.
+// showRoom prints a room's roles and settings.
 func showRoom(c *cli.Context, room string) error {
 	facts, err := factsOf(c, room)
 	if err != nil {
@@ -150,7 +149,7 @@ func showRoom(c *cli.Context, room string) error {
 	})
 }
 
-// speakWords says who may speak in a room besides owners and members, for a value of comms.FactGuests.
+// describeWhoMayPost describes who may post in a room besides owners and members, for a value of comms.FactGuests.
 func speakWords(value string) string {
 	age, isAge := comms.SpeaksFrom(value)
 	switch {
@@ -164,7 +163,8 @@ func speakWords(value string) string {
 	return "everybody"
 }
 
-// factsOf returns the settings of a room. For a private room it uses the cluster secret, or --user if there is no secret.
+// roomFacts returns the settings of a room. For a private room it uses the cluster secret, or --user if there is no
+// secret.
 func factsOf(c *cli.Context, room string) (facts []comms.Fact, err error) {
 	if comms.IsPrivate(room) {
 		operator, err := newOperator(c)
@@ -210,7 +210,7 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	return confirm(c, "Do it?", effect)
 }
 
-// changeRoom sets a fact about a room, in the name of --user or with the cluster's secret.
+// changeRoom sets a fact of a room, as --user or with the cluster secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 	if user := c.String("user"); user != "" {
 		return queryAs(c, user, room, func(ctx context.Context, s *client.Session) error {
@@ -232,7 +232,7 @@ func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 	})
 }
 
-// printPage prints where everybody reads a room, after a fact that has published it.
+// printPageURL prints the URL of a room's web page if fact has just published the room.
 func printPage(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
 	if fact.Key != comms.FactPage || fact.Value == comms.PageNone {
 		return nil

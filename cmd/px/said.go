@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// exportPerson prints all that is stored of a person.
+// exportUser runs px people export, which prints everything stored about a user.
 func exportPerson(c *cli.Context, name string) error {
 	user, err := whoChanges(c, name)
 	if err != nil {
@@ -54,7 +54,7 @@ func exportPerson(c *cli.Context, name string) error {
 	return nil
 }
 
-// askRouter asks the first router that answers. s is a session at any.
+// askRouter sends a command to the first router that responds. s is a session at any router, used to list them.
 func (o *operator) askRouter(ctx context.Context, s *client.Session, command comms.Command) (answer comms.Event, err error) {
 	report, err := s.Status(ctx)
 	if err != nil {
@@ -72,7 +72,7 @@ func (o *operator) askRouter(ctx context.Context, s *client.Session, command com
 	return answer, err
 }
 
-// printSaid prints an object for what a room has about a person, and one for each record.
+// printUserData prints one JSON object with a room's facts about the user, and one per record.
 func printSaid(c *cli.Context, page comms.SaidPage) error {
 	out := json.NewEncoder(c.App.Writer)
 	out.SetEscapeHTML(false)

@@ -68,7 +68,7 @@ func runSearch(c *cli.Context) error {
 	return err
 }
 
-// searchAll prints what one room after another has.
+// searchAll searches the public rooms one after another and prints the matches.
 func searchAll(c *cli.Context, s *client.Session, text string) error {
 	var rooms []comms.Room
 	err := askWithin(c, "", func(ctx context.Context) (err error) {
@@ -95,8 +95,8 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 	return nil
 }
 
-// searchRoom prints what a room has, up to limit messages; 0: all. It returns how many it has found, and before which
-// sequence and time it has not looked.
+// searchRoom prints up to limit matches in a room; 0 means no limit. It returns the number of matches, and the
+// sequence number and time back to which it searched.
 func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int) (found int, before uint64, back time.Time, err error) {
 	prefix := ""
 	if c.Bool("all") {

@@ -58,18 +58,18 @@ func secretCommand() *cli.Command {
 	}
 }
 
-// secretChange changes the cluster's secret. How far that is stands in its file.
+// rotation rotates the cluster secret. The secret file itself records how far the rotation has progressed.
 type secretChange struct {
 	*operator
 	session *client.Session
-	file    string // empty: PX_SECRET has the secret
+	file    string // empty if the secret comes from PX_SECRET
 }
 
-// secretStep is a step of the change. It can be taken again.
+// rotationStep is one idempotent step of a rotation.
 type secretStep struct {
 	take func(*secretChange) error
-	done func(*secretChange) error // returns which members do not follow yet, nil if all do
-	said string                    // once all do
+	done func(*secretChange) error // returns an error that lists the lagging nodes, or nil
+	said string                    // printed once all nodes have applied the step
 }
 
 var secretSteps = map[string]secretStep{
@@ -78,7 +78,7 @@ var secretSteps = map[string]secretStep{
 	"drop": {(*secretChange).drop, (*secretChange).acceptOne, "the former secret opens nothing any more; px audit shows what was done with it"},
 }
 
-// take takes one step, and says who does not follow yet.
+// runStep runs one step, and prints which nodes have not applied it yet.
 func (s *secretChange) take(step secretStep) error {
 	if err := step.take(s); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (s *secretChange) take(step secretStep) error {
 	return nil
 }
 
-// all takes the steps that are left.
+// runAll runs all remaining steps.
 func (s *secretChange) all() error {
 	if s.file == "" {
 		return usagef("px secret change is for a file that all members read; with PX_SECRET, px secret new comes first")
@@ -119,7 +119,7 @@ func (s *secretChange) all() error {
 	return err
 }
 
-// begin has members accept a new secret beside the present one.
+// addNext generates a new secret, which nodes then accept in addition to the current one.
 func (s *secretChange) begin() error {
 	switch {
 	case s.secret.Former != nil:
@@ -133,7 +133,7 @@ func (s *secretChange) begin() error {
 	return s.save(comms.SecretNew, membership.Secret{Present: s.secret.Present, Next: membership.NewSecret()})
 }
 
-// use has the new secret take the place of the present one.
+// useNext makes the new secret the current one. Nodes still accept the former secret.
 func (s *secretChange) use() error {
 	switch {
 	case s.secret.Former != nil:
@@ -147,10 +147,10 @@ func (s *secretChange) use() error {
 	return s.save(comms.SecretUse, membership.Secret{Present: s.secret.Next, Former: s.secret.Present})
 }
 
-// ticketsWithin is how long routers may take to give their clients tickets that the new secret has signed.
+// ticketRenewalTime is how long routers may take to send their clients tickets signed with the new secret.
 const ticketsWithin = time.Second
 
-// drop has members refuse the former secret.
+// dropFormer makes nodes reject the former secret.
 func (s *secretChange) drop() error {
 	switch {
 	case s.secret.Next != nil:
@@ -187,11 +187,11 @@ func (s *secretChange) acceptOne() error {
 	return s.await("have given the former secret up", func(marks string) bool { return marks == present })
 }
 
-// markOf returns what comms.Keys.Secrets says of a secret.
+// secretFingerprint returns the fingerprint by which nodes report a secret (see comms.Keys.Secrets).
 func markOf(secret []byte) string { return comms.NewKeys(secret).Secrets() }
 
-// save notes a step in the cluster, and then writes it into the secret's file. Members read the file only once the cluster
-// knows that its secret changes.
+// save records a step in the cluster, and then writes the secret file. Nodes only reload the file once the cluster
+// has recorded that a rotation is under way.
 func (s *secretChange) save(step string, secret membership.Secret) error {
 	ctx, cancel := context.WithTimeout(s.c.Context, patience())
 	defer cancel()
@@ -207,7 +207,7 @@ func (s *secretChange) save(step string, secret membership.Secret) error {
 	return err
 }
 
-// checkFile returns an error if another operator has changed the secret in its file meanwhile.
+// checkFile returns an error if another operator has changed the secret file in the meantime.
 func (s *secretChange) checkFile() error {
 	if s.file == "" {
 		return nil

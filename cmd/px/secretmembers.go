@@ -12,11 +12,11 @@ import (
 	"positivity-exchange/membership"
 )
 
-// followWithin is how long members may take to read a new secret. They look twice a second.
+// secretReloadTimeout is how long nodes may take to load a new secret. They check twice a second.
 const followWithin = 3 * time.Second
 
-// await waits until the secrets of all members, as comms.MemberStatus has them, are as wanted. Its error says who does not
-// do what they are to do.
+// await waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error lists the
+// lagging nodes; do describes the expected state for that message.
 func (s *secretChange) await(do string, wanted func(marks string) bool) error {
 	for deadline := time.Now().Add(followWithin); ; {
 		members, err := s.members()
@@ -42,7 +42,7 @@ func (s *secretChange) await(do string, wanted func(marks string) bool) error {
 		if len(lagging) == 0 {
 			return nil
 		}
-		if time.Now().After(deadline) || s.file == "" { // it takes a restart there
+		if time.Now().After(deadline) || s.file == "" { // With PX_SECRET, nodes must be restarted, so waiting is pointless.
 			return fmt.Errorf("not all members %s yet: %s", do, strings.Join(lagging, "; "))
 		}
 		select {
@@ -53,7 +53,8 @@ func (s *secretChange) await(do string, wanted func(marks string) bool) error {
 	}
 }
 
-// members returns the state of all members. A router knows that of all shards, and of no other router.
+// nodes returns the status of all nodes. A router knows the status of all shards but not of other routers, so each
+// router is queried separately.
 func (s *secretChange) members() ([]comms.MemberStatus, error) {
 	ctx, cancel := context.WithTimeout(s.c.Context, patience())
 	defer cancel()
@@ -65,7 +66,7 @@ func (s *secretChange) members() ([]comms.MemberStatus, error) {
 		return m.Role == string(membership.RoleRouter) && !m.Unknown && m.Secrets == ""
 	}
 	if i := slices.IndexFunc(report.Members, isEarlier); i >= 0 {
-		return report.Members[i : i+1], nil // that router has answered, and leaves out what the others say
+		return report.Members[i : i+1], nil // An older router has responded, and it omits the other nodes' fingerprints.
 	}
 	named, err := routersOf(s.c.String("router"))
 	if err != nil {
@@ -75,7 +76,7 @@ func (s *secretChange) members() ([]comms.MemberStatus, error) {
 		if m.Role != string(membership.RoleRouter) || !m.Unknown {
 			continue
 		}
-		for _, addr := range append([]string{m.Client}, named...) { // a router's public address may lead there from outside alone
+		for _, addr := range append([]string{m.Client}, named...) { // A router's public address may only be reachable from outside.
 			answer, _ := s.askAt(ctx, addr, comms.Status{}) //nolint:errcheck // then it stays unknown
 			at, _ := answer.(comms.StatusReport)
 			if j := slices.IndexFunc(at.Members, func(of comms.MemberStatus) bool { return of.Boot == m.Boot && !of.Unknown }); j >= 0 {
@@ -87,7 +88,7 @@ func (s *secretChange) members() ([]comms.MemberStatus, error) {
 	return report.Members, nil
 }
 
-// askRouter asks one of the routers that the command line names.
+// askRouter sends a command to the first router in --router that responds.
 func (s *secretChange) askRouter(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
 	named, err := routersOf(s.c.String("router"))
 	for _, addr := range named {

@@ -34,7 +34,7 @@ func sendCommand() *cli.Command {
 		Flags: []cli.Flag{
 			routerFlag(), flag("room", "", "`ROOM` to send to"), flag("to", "", "`NAME` of a person who alone is to read it. That takes a name of your own: see px people"),
 			flag("user", "", "`NAME` to use (default: a guest name; with --to and in a private room, the one in px client)"), keyFlag(),
-			// Without a variable, which would give all messages of a script the same id.
+			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "`ID` of the message, 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.': it is stored once, however often it is sent"},
 			&cli.Uint64Flag{Name: "answer", Usage: "answer the message with this `NUMBER`; of several lines, the first does", DefaultText: "none"},
 			boolFlag("whole", "send standard input as one message, and not line by line"),
@@ -45,7 +45,7 @@ func sendCommand() *cli.Command {
 	}
 }
 
-// inFlight is how many messages of px send may be unacknowledged.
+// maxInFlight is the maximum number of unacknowledged messages in px send.
 const inFlight = 256
 
 func runSend(c *cli.Context) error {
@@ -76,7 +76,7 @@ func runSend(c *cli.Context) error {
 	acks, refusals := make(chan client.Message, inFlight), make(chan client.SendFailed, inFlight)
 	go func() {
 		var outage tui.Outage
-		var refused error // why no router lets the user in any more
+		var refused error // why the routers now reject the user
 		for {
 			select {
 			case <-outage.Due:
@@ -92,7 +92,7 @@ func runSend(c *cli.Context) error {
 					}
 				case client.SendFailed:
 					refusals <- e
-				case client.Left: // all that was not stored has failed
+				case client.Left: // All unstored messages have been reported as failed.
 					if refused != nil {
 						giveUp(refused)
 					}
@@ -136,7 +136,7 @@ func runSend(c *cli.Context) error {
 	return (&sending{c: c, ctx: ctx, session: s, room: room, text: text, id: id, answer: to, posted: map[string]int{}}).run(acks, refusals)
 }
 
-// answered returns what a message says that answers the one with a sequence; 0: it answers none.
+// replyTarget returns the reference for a reply to message seq. If seq is 0, it returns the zero value.
 func answered(ctx context.Context, s *client.Session, room string, seq uint64) (to comms.Answer, err error) {
 	if seq == 0 {
 		return to, nil
@@ -151,8 +151,8 @@ func answered(ctx context.Context, s *client.Session, room string, seq uint64) (
 	return comms.Answer{User: page.Records[0].User, Seq: seq}, nil
 }
 
-// guestOf is the name of a guest who sends a message with an id: the same one each time, since
-// the id is known for its user alone.
+// guestNameForID derives a guest name from a message ID. IDs are deduplicated per user, so a retry must use the same
+// name.
 func guestOf(id string) string {
 	sum := sha256.Sum256([]byte(id))
 	return strings.ToLower(base32.HexEncoding.EncodeToString(sum[:])[:8])

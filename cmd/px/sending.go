@@ -18,29 +18,29 @@ import (
 	"positivity-exchange/comms"
 )
 
-// sending is one run of px send, in a room that it has joined.
+// sender holds the state of px send after it has joined the room.
 type sending struct {
 	c       *cli.Context
-	ctx     context.Context // ends with a signal, with --timeout, and when the cluster lets px in no more: see shutOut
+	ctx     context.Context // cancelled by a signal, by --timeout, or on a fatalSessionError
 	session *client.Session
 	room    string
-	text    string       // empty: the lines of standard input
-	id      string       // of the first message; empty: the session gives ids
-	answer  comms.Answer // what the first message answers; zero: nothing
+	text    string       // empty: send the lines of standard input
+	id      string       // ID of the first message; empty: the session generates IDs
+	answer  comms.Answer // what the first message replies to; zero if it is not a reply
 
-	input     *readAhead     // standard input; nil if there is a text
-	readErr   <-chan error   // gets the result of reading the input; nil: it has ended
-	linesRead int            // lines of the input that were read to their end
-	messages  int            // how many messages there were so far
-	newest    uint64         // sequence of the newest message that is acknowledged
-	posted    map[string]int // message id -> line, of unacknowledged messages
-	unsent    int            // how many lines were not sent
-	lastLine  int            // the last of them
-	left      bool           // the room is gone: nothing more is sent
-	err       error          // why the text of the arguments was not sent, or the input not read to its end
+	input     *readAhead     // standard input; nil if text is given
+	readErr   <-chan error   // receives the result of reading the input; nil afterwards
+	linesRead int            // input lines read completely
+	messages  int            // messages posted so far
+	newest    uint64         // sequence number of the newest acknowledged message
+	posted    map[string]int // input line of each unacknowledged message, by ID
+	unsent    int            // number of lines that were not sent
+	lastLine  int            // the last line that was not sent
+	left      bool           // the session has left the room, so nothing more is sent
+	err       error          // why text was not sent, or why reading the input failed
 }
 
-// run sends all lines and returns once each is acknowledged or refused.
+// run sends all lines, and returns once each is acknowledged or rejected.
 func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
 	lines := make(chan tui.InputLine)
 	if s.text == "" {
@@ -52,7 +52,7 @@ func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFai
 		}
 		ahead := int64(fileAhead)
 		if visitorOf(s.ctx) != nil {
-			ahead = 0 // many of them would fill this computer's disk
+			ahead = 0 // Many SSH users could fill the gateway's disk.
 		}
 		s.input = newReadAhead(s.c.App.Reader, ahead)
 		defer s.input.close()
@@ -86,7 +86,7 @@ func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFai
 			return s.end()
 		}
 	}
-	if s.err != nil && errors.Is(s.err, s.ctx.Err()) { // the reader noticed the end first
+	if s.err != nil && errors.Is(s.err, s.ctx.Err()) { // The reader noticed the cancellation first.
 		return s.end()
 	}
 	if s.unsent > 0 {
@@ -95,14 +95,14 @@ func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFai
 	return s.err
 }
 
-// isTerminal reports whether an input or output is the terminal that px was started in.
+// isTerminal reports whether stream is a file that refers to a terminal.
 func isTerminal(stream any) bool {
 	f, is := stream.(*os.File)
 	return is && term.IsTerminal(int(f.Fd()))
 }
 
-// mayWait is how many messages may be unacknowledged. The first one with an id of the user's
-// is sent alone: the shard searches the room for it, and for the next ones only from there on.
+// window returns how many messages may be unacknowledged. With --id, the first message is sent alone: the shard
+// searches the room for a duplicate of it, and for later messages only from that position on.
 func (s *sending) mayWait() int {
 	if s.id != "" && s.newest == 0 {
 		return 1
@@ -110,8 +110,8 @@ func (s *sending) mayWait() int {
 	return inFlight
 }
 
-// read writes all lines of the input to lines, then its result to the returned channel.
-// Its goroutine may stay until the process ends, since nothing can end a read of a terminal.
+// read sends all input lines to lines, and then its result to the returned channel. Its goroutine may run until the
+// process exits, because a terminal read cannot be cancelled.
 func (s *sending) read(lines chan<- tui.InputLine) <-chan error {
 	ended := make(chan error, 1)
 	go func() {
@@ -133,8 +133,8 @@ func (s *sending) read(lines chan<- tui.InputLine) <-chan error {
 	return ended
 }
 
-// tellRest says what px send still does if that takes long after the input has ended. done ends
-// the wait for that.
+// printBacklogNotice explains why px send is still running backlogNoticeDelay after its input has ended. Closing done
+// cancels the notice.
 func (s *sending) tellRest(done <-chan struct{}) {
 	select {
 	case <-s.input.ended:
@@ -148,11 +148,11 @@ func (s *sending) tellRest(done <-chan struct{}) {
 	}
 }
 
-// restAfter is how long px send may go on after its input has ended before it says why.
+// backlogNoticeDelay is how long px send may run after its input has ended before it prints why.
 const restAfter = 3 * time.Second
 
-// line posts a line. It skips blank lines, as the client does. Whatever happens to a line,
-// the next one is read: the program that writes the input would be killed else.
+// postLine posts a line. Like the client, it skips blank lines. A failure does not stop the reading, because closing
+// the pipe would kill the program that writes the input.
 func (s *sending) line(line tui.InputLine) {
 	if !line.More {
 		s.linesRead = line.Number
@@ -162,7 +162,7 @@ func (s *sending) line(line tui.InputLine) {
 	}
 	s.messages++
 	if s.c.Bool("whole") {
-		s.text = line.Text // from here on it is like one of the arguments
+		s.text = line.Text // From here on, treat the input like text from the arguments.
 	}
 	p := client.Pending{Room: s.room, Content: line.Text, ID: s.nextID(), Seen: s.newest}
 	if s.answer.Seq != 0 && s.messages == 1 {
@@ -177,7 +177,7 @@ func (s *sending) line(line tui.InputLine) {
 	}
 }
 
-// nextID is the id of the newest message; "" if the session gives it one.
+// currentID returns the ID for the message being posted, or "" if the session generates it.
 func (s *sending) nextID() string {
 	if s.id == "" || s.messages == 1 {
 		return s.id
@@ -185,7 +185,7 @@ func (s *sending) nextID() string {
 	return fmt.Sprint(s.id, ".", s.messages)
 }
 
-// notSent notes that a line was not sent, and prints why if it is one of the input.
+// recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
 func (s *sending) notSent(line int, err error) {
 	var refused *client.RefusedError
 	if errors.As(err, &refused) && refused.Code == comms.CodeConflict && s.id != "" {
@@ -205,8 +205,7 @@ func (s *sending) notSent(line int, err error) {
 	}
 }
 
-// acked notes that a message is stored, and prints it for --json. An error is one of
-// writing to standard output.
+// handleAck records that a message is stored, and prints it with --json. It only fails if writing the output fails.
 func (s *sending) acked(m client.Message) error {
 	delete(s.posted, m.ID)
 	s.newest = max(s.newest, m.Seq)
@@ -221,19 +220,19 @@ func (s *sending) acked(m client.Message) error {
 	}{m.Room, m.ID, m.Seq, m.Epoch})
 }
 
-// failed notes that a posted message was refused, and returns its id.
+// handleFailure records that a posted message was rejected, and returns its ID.
 func (s *sending) failed(f client.SendFailed) string {
 	s.notSent(s.posted[f.ID], f.Err)
 	return f.ID
 }
 
-// end is the error of a run that did not finish: why it ended, which lines are stored,
-// which messages are not acknowledged, and what went wrong before.
+// abortError returns the error for a run that ended early. It reports the cause, which lines are stored, which
+// messages are unacknowledged, and any earlier error.
 func (s *sending) end() error {
 	over, stopped := "timed out", s.ctx.Err()
 	if cause := context.Cause(s.ctx); s.c.Context.Err() != nil {
 		over = "interrupted"
-	} else if cause != stopped { // see shutOut
+	} else if cause != stopped { // See fatalSessionError.
 		over = cause.Error()
 	}
 	err := fmt.Errorf("%s: %s", over, s.stored())
@@ -247,7 +246,7 @@ func (s *sending) end() error {
 	return err
 }
 
-// stored describes which lines are certainly stored, and which messages may be.
+// describeStored describes which lines are certainly stored, and which messages may be.
 func (s *sending) stored() string {
 	var ids []string
 	upTo := s.linesRead

@@ -27,8 +27,8 @@ import (
 	"positivity-exchange/shard/phone"
 )
 
-// logFlags configure the room log. The variables of the nats command name the
-// files of credentials, too.
+// storeFlags returns the flags that configure storage. The credential flags also read the environment variables of
+// the nats command.
 func logFlags() []cli.Flag {
 	file := func(name, theirs, usage string) cli.Flag {
 		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{env(name), theirs}}
@@ -52,7 +52,7 @@ func logFlags() []cli.Flag {
 	}
 }
 
-// logConfig is the configuration from logFlags.
+// storeConfig returns the configuration that storeFlags select.
 func logConfig(c *cli.Context) app.Config {
 	return app.Config{
 		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), Starting: c.Context,
@@ -64,7 +64,7 @@ func logConfig(c *cli.Context) app.Config {
 	}
 }
 
-// memberFlags are the flags of every command that runs a member of a cluster.
+// nodeFlags returns the flags of every command that runs a cluster node.
 func memberFlags() []cli.Flag {
 	return append([]cli.Flag{
 		dataFlag("`DIR` for data; processes that share it find each other"),
@@ -82,7 +82,7 @@ func memberFlags() []cli.Flag {
 	}, logFlags()...)
 }
 
-// reachFlags are for commands that run a router: they say how people reach it.
+// routerAccessFlags returns the flags that configure how users and integrations reach a router.
 func reachFlags() []cli.Flag {
 	return []cli.Flag{
 		flag("hooks", "", "`ADDR` at which tools post into rooms and read them by HTTP, or systemd for the port of its socket unit (default: nowhere)"),
@@ -93,7 +93,7 @@ func reachFlags() []cli.Flag {
 	}
 }
 
-// phoneFlags are for commands that run shards: those tell people's phones what is for them.
+// pushFlags returns the flags that configure push notifications, which shards send.
 func phoneFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{env("phones")}},
@@ -164,7 +164,8 @@ func config(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	return cfg, nil
 }
 
-// limit returns a limit as app.Config has it: 0 if the flag is not given, and below 0 for no limit.
+// limitFlagValue converts a limit flag to the convention of app.Config: 0 if the flag is unset, and negative for no
+// limit.
 func limit(c *cli.Context, name string) (int, error) {
 	switch n := c.Int(name); {
 	case n < 0:
@@ -186,8 +187,8 @@ func checkPublic(addr string) error {
 	return nil
 }
 
-// sharedAddresses returns the addresses that --shared-address names, and those of this machine
-// unless one of the values is none.
+// sharedAddresses parses --shared-address, the networks that are exempt from per-address limits. It adds the loopback
+// networks unless one of the values is "none".
 func sharedAddresses(values []string) ([]netip.Prefix, error) {
 	shared := limits.Loopback()
 	if i := slices.Index(values, "none"); i >= 0 {
@@ -206,7 +207,7 @@ func sharedAddresses(values []string) ([]netip.Prefix, error) {
 	return shared, nil
 }
 
-// loggerTo makes a logger that writes to w at the level of --log-level. It names no private rooms.
+// loggerTo returns a logger that writes to w at the level of --log-level. It redacts the names of private rooms.
 func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(c.String("log-level"))); err != nil {
@@ -215,7 +216,7 @@ func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: hidePrivateRooms})), nil
 }
 
-// hidePrivateRooms takes the names of private rooms out of what is logged, errors included.
+// hidePrivateRooms redacts the names of private rooms in a log attribute, including in errors.
 func hidePrivateRooms(_ []string, a slog.Attr) slog.Attr {
 	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
 		if text := a.Value.String(); comms.IsPrivate(text) {
@@ -259,9 +260,9 @@ func shardCommand() *cli.Command {
 	}
 }
 
-// relaxTimers is what a server does before it opens anything: see app.RelaxTimers.
+// relaxTimers must run before a server opens anything, because app.RelaxTimers may re-execute the process.
 func relaxTimers(c *cli.Context) error {
-	if c.Context.Err() == nil { // else a signal has come, which the program would forget
+	if c.Context.Err() == nil { // Re-executing would lose a signal that has already arrived.
 		app.RelaxTimers()
 	}
 	return nil
@@ -285,7 +286,7 @@ func printRouter(r *app.Router) {
 	fmt.Printf("ready router client=%s http=%s gossip=%s%s%s\n", r.Addr(), cmp.Or(r.HTTPAddr(), "none"), m.Gossip, public, hooks)
 }
 
-// serve runs a member until it ends. It calls printReady once the member is ready.
+// serve runs a node until it stops. It calls printReady once the node is ready.
 func serve(ctx context.Context, ready <-chan struct{}, printReady func(), run func(context.Context) error) error {
 	defer returnMemory(ctx)()
 	done := make(chan error, 1)
@@ -311,7 +312,7 @@ func returnMemory(ctx context.Context) (stop func()) {
 	}
 }
 
-// ended is nil for the error of a context that a signal has ended, else err.
+// ignoreCanceled returns nil if err is the result of cancelling ctx, as a signal does. Otherwise it returns err.
 func ended(ctx context.Context, err error) error {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		return nil

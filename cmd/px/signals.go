@@ -11,30 +11,29 @@ import (
 	"positivity-exchange/client/tui"
 )
 
-// hangupKey is the context key of what SIGHUP does.
+// hangupKey is the context key of the SIGHUP handler.
 type hangupKey struct{}
 
-// withSignals returns a context that ends with a signal, and a function that ends it. A second
-// signal ends px at once.
+// withSignals returns a context that SIGINT, SIGTERM or SIGHUP cancels. A second signal exits immediately.
 func withSignals(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, editing := tui.WithEditor(ctx)
 	reload := new(atomic.Pointer[func()])
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, hangupKey{}, reload))
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
-	if !signal.Ignored(syscall.SIGHUP) { // nohup has px outlive the terminal
+	if !signal.Ignored(syscall.SIGHUP) { // Under nohup, px must outlive the terminal.
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	hadTerminal := hasTerminal()
 	go func() {
 		for s := range signals {
 			switch stopping := ctx.Err() != nil; {
-			case !stopping && s == syscall.SIGINT && editing(): // Ctrl-C is for the editor
+			case !stopping && s == syscall.SIGINT && editing(): // Ctrl-C is meant for the external editor.
 			case !stopping && s == syscall.SIGHUP && reload.Load() != nil && !(hadTerminal && terminalCloses()):
 				(*reload.Load())()
 			case !stopping:
 				cancel()
-			case s != syscall.SIGHUP: // a closed terminal sends SIGHUP twice
+			case s != syscall.SIGHUP: // A closed terminal sends SIGHUP twice.
 				os.Exit(exitInterrupted)
 			}
 		}
@@ -42,15 +41,14 @@ func withSignals(ctx context.Context) (context.Context, context.CancelFunc) {
 	return ctx, cancel
 }
 
-// becomeService makes SIGHUP call reload from now on, and not end px; only a terminal that closes
-// still does. Nor does px end with a program that has read its output, as in px up | head -1.
+// becomeService makes SIGHUP call reload instead of stopping px, unless the terminal has closed. It also ignores
+// SIGPIPE, so that a server outlives the reader of its output, as in px up | head -1.
 func becomeService(ctx context.Context, reload func()) {
 	signal.Ignore(syscall.SIGPIPE)
 	ctx.Value(hangupKey{}).(*atomic.Pointer[func()]).Store(&reload)
 }
 
-// hasTerminal reports whether px belongs to a terminal, wherever its input and output go. A
-// service does not.
+// hasTerminal reports whether px has a controlling terminal, regardless of redirections. A service has none.
 func hasTerminal() bool {
 	f, err := os.Open("/dev/tty")
 	if err != nil {
@@ -60,8 +58,8 @@ func hasTerminal() bool {
 	return true
 }
 
-// terminalCloses reports whether a SIGHUP came from px's terminal and not from a person: then
-// the terminal is gone, or will be in a moment.
+// terminalCloses reports whether a SIGHUP was caused by the terminal closing and not sent by a user. It waits up to
+// half a second for the terminal to disappear.
 func terminalCloses() bool {
 	for range 25 {
 		if !hasTerminal() {

@@ -38,11 +38,11 @@ func sshCommand() *cli.Command {
 	}
 }
 
-// sshPlaces is how many people px ssh and px up let in over ssh, if no flag says another number.
+// defaultSSHSessions is the default limit on concurrent SSH sessions, for px ssh and px up.
 const sshPlaces = 200
 
-// collectAt is by how many percent the memory of px ssh may grow before what is not used any more is collected. Each screen
-// takes 1 MB for as long as somebody looks at it, and with the runtime's 100 percent it would take 2. With much less, people who type wait for the collector.
+// sshGCPercent is the garbage collection target of px ssh. Each session's screen holds 1 MB, which the default of 100
+// would double. With a much lower value, typing users would wait for the collector.
 const collectAt = 60
 
 func runSSH(c *cli.Context) error {
@@ -79,11 +79,11 @@ func runSSH(c *cli.Context) error {
 type sshServer struct {
 	*gateway.Gateway
 	listener net.Listener
-	host     ssh.Signer // nil: the cluster keeps it
-	former   []byte     // secret before the present one; nil: there is none
+	host     ssh.Signer // nil: use the host key stored in the cluster
+	former   []byte     // the previous cluster secret; nil if there is none
 }
 
-// newSSHServer listens on an address for people who come over ssh.
+// newSSHServer creates a gateway and listens on addr.
 func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer, error) {
 	var err error
 	if err = findData(c); err != nil {
@@ -118,8 +118,8 @@ func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer
 	return s, nil
 }
 
-// secretNow returns a function that reads the secret anew, since px secret may have changed it. While it cannot be read, the
-// function returns the last one.
+// secretReloader returns a function that rereads the secret on every call, because px secret may have rotated it. If
+// reading fails, the function returns the last good value.
 func secretNow(c *cli.Context) (now func() membership.Secret, err error) {
 	last, err := readSecret(c)
 	var mu sync.Mutex
@@ -133,7 +133,7 @@ func secretNow(c *cli.Context) (now func() membership.Secret, err error) {
 	}, err
 }
 
-// readHostKey reads a private key as ssh-keygen makes it.
+// readHostKey reads a private key in the format of ssh-keygen.
 func readHostKey(file string) (ssh.Signer, error) {
 	b, err := textfile.Read(file)
 	if err != nil {
@@ -146,7 +146,7 @@ func readHostKey(file string) (ssh.Signer, error) {
 	return host, nil
 }
 
-// run lets people in until ctx ends. tell gets the ready line.
+// run serves SSH connections until ctx is cancelled. It first passes the ready line to printReady.
 func (s *sshServer) run(ctx context.Context, tell func(ready string)) (err error) {
 	defer s.listener.Close() //nolint:errcheck // Run has closed it
 	if s.host == nil {
@@ -158,14 +158,14 @@ func (s *sshServer) run(ctx context.Context, tell func(ready string)) (err error
 	return s.Run(ctx, s.listener, s.host)
 }
 
-// runScript carries out a command that somebody gives over ssh.
+// runRemoteCommand runs a command received over SSH.
 func runScript(ctx context.Context, s gateway.Script) (exit int) {
 	v := &visitor{user: s.User, logIn: s.LogIn, in: s.In, out: s.Out, errs: s.Errs, zone: s.Zone}
 	return v.run(ctx, splitRemoteCommand(s.Line))
 }
 
-// openSSH lets people in at px up's --ssh, if there is one, until ctx ends and the returned function is called.
-// address is where users reach the gateway; it is empty without --ssh.
+// startSSH starts a gateway at the --ssh address of px up. The gateway runs until ctx is cancelled, and wait blocks
+// until it has stopped. address is where users reach it, and is empty without --ssh.
 func openSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string, tell func(ready string)) (address string, wait func(), err error) {
 	if c.String("ssh") == "" {
 		return "", func() {}, nil
@@ -201,7 +201,8 @@ func publicSSH(listening, public string) string {
 	return net.JoinHostPort(publicHost, port)
 }
 
-// dialHere returns dial for somebody beside a router: its public address may lead here only from outside.
+// dialLocalRouter wraps dial to replace the router's public address with its local one, because the public address
+// may only be reachable from outside.
 func dialHere(dial peer.Dial, public, router string) peer.Dial {
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		if addr == public {

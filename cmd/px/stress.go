@@ -38,8 +38,7 @@ func profileLines() string {
 	return strings.Join(lines, "\n")
 }
 
-// profileFlags change the numbers of a profile. Numbers that are not given stay the
-// profile's.
+// profileFlags returns the flags that override the parameters of a load profile.
 func profileFlags() []cli.Flag {
 	number := func(name, usage string) cli.Flag {
 		return &cli.IntFlag{Name: name, Usage: usage, EnvVars: []string{env(name)}, DefaultText: "the profile's"}
@@ -64,7 +63,7 @@ func profileFlags() []cli.Flag {
 	}
 }
 
-// stressProfile is the profile that the argument names, with the flags' numbers.
+// stressProfile returns the profile named by the argument, with the flags' overrides applied.
 func stressProfile(c *cli.Context) (stress.Profile, error) {
 	if c.Args().Len() != 1 {
 		return stress.Profile{}, usagef("name one profile; px stress --help lists them")
@@ -133,7 +132,7 @@ func runStress(c *cli.Context) error {
 	if len(opts.Pids) == 0 {
 		opts.Find = func() []int { return stress.Listeners(servers()) }
 	}
-	if _, err := stress.UsageOf(opts.Pids); err != nil { // a wrong --pid is an error now, not once the load runs
+	if _, err := stress.UsageOf(opts.Pids); err != nil { // Report a wrong --pid before the load starts.
 		return err
 	}
 	result, err := stress.Run(c.Context, dialect, p, opts)
@@ -149,8 +148,8 @@ func runStress(c *cli.Context) error {
 	return err
 }
 
-// stressProgress shows a run's progress: on a terminal in the progress line, elsewhere
-// as a line after the first second, and then every ten.
+// stressProgress returns a callback that shows a run's progress. On a terminal it updates the progress line;
+// otherwise it prints a line after the first second and then every ten seconds.
 func stressProgress(line *progressLine) func(stress.Progress) {
 	calls := 0
 	return func(p stress.Progress) {

@@ -7,6 +7,6 @@ import (
 	"syscall"
 )
 
-// neverSuspend makes this program ignore Ctrl-Z. An editor that it opens inherits
-// that, and cannot be suspended either: its user would find no way back to it.
+// neverSuspend makes this process ignore Ctrl-Z. An editor that it starts inherits the setting, which is intended:
+// the user could not resume a suspended editor.
 func neverSuspend() { signal.Ignore(syscall.SIGTSTP) }

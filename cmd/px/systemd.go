@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// tellSystemd tells systemd that this process is ready, if its unit has Type=notify. A restart of
-// several shards then stops the next one only when this one can take its rooms.
+// notifySystemd reports readiness to systemd if the unit has Type=notify. A rolling restart then stops the next shard
+// only when this one can take over its rooms.
 func tellSystemd() {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {

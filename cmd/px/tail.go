@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// tailHelp says how scripts read what px tail prints.
+// tailHelp documents the output of px tail for script authors.
 const tailHelp = `It goes on when the room moves to another shard, or its shard crashes.
 
 --json prints one object per line. Those keys are left out that have nothing to tell:
@@ -74,7 +74,7 @@ func runTail(c *cli.Context) error {
 	}
 	after, err := comms.ParsePosition(c.String("since"))
 	if err != nil {
-		return err // checkFlags has refused it
+		return err // checkFlags has already rejected this.
 	}
 	if after == nil && c.Bool("no-follow") {
 		after = &comms.Position{}
@@ -92,28 +92,28 @@ func runTail(c *cli.Context) error {
 	return t.follow()
 }
 
-// tailing is one run of px tail.
+// tailer holds the state of one run of px tail.
 type tailing struct {
 	c       *cli.Context
 	session *client.Session
 	room    string
-	after   *comms.Position // where it begins; nil: with what is new
+	after   *comms.Position // start position; nil: new messages only
 
 	joined chan error
-	found  chan stop // gets where to stop, with --no-follow
-	last   uint64    // sequence of the last message that was printed, or that --since names
-	cut    bool      // the store has lost messages
+	found  chan stop // receives the stop position, with --no-follow
+	last   uint64    // sequence number of the last message received, initially that of --since
+	cut    bool      // storage has lost or removed messages
 
-	joiner client.Joiner // with --whole
+	joiner client.Joiner // reassembles long messages for --whole
 }
 
-// stop is where px tail --no-follow stops.
+// tailEnd is the position at which px tail --no-follow stops.
 type stop struct {
-	at  uint64 // sequence of the newest message
-	cut bool   // the store has lost the message that --since names: client.Cut comes first
+	at  uint64 // sequence number of the newest message
+	cut bool   // storage has lost the --since message, so wait for client.Cut first
 }
 
-// join joins the room, and finds out where to stop.
+// join joins the room and, with --no-follow, determines where to stop.
 func (t *tailing) join() {
 	defer tellWait(t.c, forShard(t.room)).Stop()
 	if !t.c.Bool("no-follow") {
@@ -136,8 +136,7 @@ func (t *tailing) join() {
 	t.joined <- err
 }
 
-// findStop asks for the newest record that is printed. There may be newer ones of kinds that
-// this version does not know.
+// findEnd finds the newest message or topic. The room may have newer records of other kinds, which are not printed.
 func (t *tailing) findStop(ctx context.Context) (end stop, err error) {
 	if t.after.Epoch != 0 {
 		page, err := t.session.History(ctx, comms.History{Room: t.room, From: max(t.after.Seq, 1), Limit: 1})
@@ -160,8 +159,7 @@ func (t *tailing) findStop(ctx context.Context) (end stop, err error) {
 	}
 }
 
-// sinceError explains a refused --since: it names the room's newest record. Other
-// errors stay as they are.
+// sinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
 func (t *tailing) sinceError(err error) error {
 	var refused *client.RefusedError
 	if !errors.As(err, &refused) || refused.Code != comms.CodeBadRange {
@@ -177,15 +175,15 @@ func (t *tailing) sinceError(err error) error {
 	return fmt.Errorf("--since %s: the newest in #%s is %d", t.c.String("since"), t.room, page.Records[0].Seq)
 }
 
-// follow prints a room's messages until --count of them have come, or with --no-follow
-// until all have that were there.
+// follow prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
+// are printed.
 func (t *tailing) follow() error {
-	// A store that cannot read on looks like a silent room, so that it is reported;
-	// once, since each further try fails at the same record.
+	// Unreadable storage would look like a quiet room, so it is reported, but only once: every retry fails at the
+	// same record.
 	reported := false
 	var outage tui.Outage
 	var end *stop
-	var silent <-chan time.Time // yields if --no-follow waits for messages that do not come
+	var silent <-chan time.Time // fires if --no-follow waits too long for an existing message
 	for n := 0; ; {
 		if end != nil && (t.cut || !end.cut) && t.last >= end.at {
 			return t.printUnfinished()
@@ -209,7 +207,7 @@ func (t *tailing) follow() error {
 				return client.ErrClosed
 			}
 			switch e := e.(type) {
-			case client.Left: // px tail never leaves
+			case client.Left: // px tail never leaves a room on its own.
 				return fmt.Errorf("#%s is followed no more: %w", e.Room, e.Err)
 			case client.Cut:
 				t.tellCut(e)
@@ -242,7 +240,8 @@ func (t *tailing) follow() error {
 	}
 }
 
-// tellCut prints which messages the store has lost, whose numbers are given out again, or which are removed.
+// printCut reports messages that were removed, or that storage has lost. The sequence numbers of lost messages are
+// reused.
 func (t *tailing) tellCut(e client.Cut) {
 	if e.Removed {
 		fmt.Fprintf(t.c.App.ErrWriter, "px: the messages up to #%d are removed\n", e.At)
@@ -257,7 +256,7 @@ func (t *tailing) tellCut(e client.Cut) {
 	t.last, t.cut = e.At, true
 }
 
-// print prints a message, or with --whole none as long as parts of it are to come.
+// print prints a message. With --whole, it prints nothing until the last part has arrived.
 func (t *tailing) print(m client.Message) (printed bool, err error) {
 	t.last = m.Seq
 	at, whole := comms.Position{Seq: m.Seq, Epoch: m.Epoch}, true
@@ -270,7 +269,7 @@ func (t *tailing) print(m client.Message) (printed bool, err error) {
 	return true, printRecordAt(t.c, at, "", m.Room, m.Record)
 }
 
-// printUnfinished prints the messages of which the last parts were not there.
+// printUnfinished prints the long messages whose last parts are missing.
 func (t *tailing) printUnfinished() (err error) {
 	for _, m := range t.joiner.Unfinished() {
 		err = cmp.Or(err, printRecord(t.c, "", m.Room, m.Record))
@@ -278,13 +277,13 @@ func (t *tailing) printUnfinished() (err error) {
 	return err
 }
 
-// printRecord prints a message or topic, each line after a prefix. With --json it prints an
-// object instead.
+// printRecord prints a message or topic with prefix before each line, or a JSON object with --json.
 func printRecord(c *cli.Context, prefix, room string, r comms.Record) error {
 	return printRecordAt(c, comms.Position{Seq: r.Seq, Epoch: r.Epoch}, prefix, room, r)
 }
 
-// printRecordAt is printRecord for a message whose last part has another position.
+// printRecordAt is like printRecord, but reports pos as the position. For a reassembled message, pos is that of the
+// last part.
 func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r comms.Record) (err error) {
 	at, author := timeAtUser(c, r.Time), tui.Clean(r.User)
 	if r.Taken {

@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// withTLS adds the flags of TLS to the commands that listen (they have --gossip) or
-// dial (--router).
+// withTLS adds TLS flags to the commands that run nodes (those with --gossip) or connect to them (those with
+// --router).
 func withTLS(commands []*cli.Command) []*cli.Command {
 	has := func(c *cli.Command, name string) bool {
 		return slices.ContainsFunc(c.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
@@ -39,7 +39,7 @@ func withTLS(commands []*cli.Command) []*cli.Command {
 	return commands
 }
 
-// memberTLS is a member's configuration of TLS from its flags.
+// nodeTLS returns a node's TLS configuration from its flags.
 func memberTLS(c *cli.Context) (app.TLS, error) {
 	t := app.TLS{Cert: c.String("tls-cert"), Key: c.String("tls-key"), CA: c.String("tls-ca")}
 	if err := t.Check(); err != nil {
@@ -48,8 +48,8 @@ func memberTLS(c *cli.Context) (app.TLS, error) {
 	return t, nil
 }
 
-// clientTLS configures TLS for connections to the cluster; nil: plain. px up has no
-// --tls: its client uses TLS if its members do.
+// clientTLS returns the TLS configuration for connections to the cluster, or nil for plaintext. px up has no --tls:
+// its client uses TLS if its nodes do.
 func clientTLS(c *cli.Context) (*tls.Config, error) {
 	if !c.Bool("tls") && c.String("tls-ca") == "" && c.String("tls-cert") == "" {
 		return nil, nil
@@ -57,7 +57,7 @@ func clientTLS(c *cli.Context) (*tls.Config, error) {
 	return tlsconn.Roots(c.String("tls-ca"))
 }
 
-// trusted is what clientTLS checks certificates against, as profile.KeepRouters takes it.
+// trustSource returns the CA certificates that clientTLS uses, in the form that profile.KeepRouters expects.
 func trusted(c *cli.Context) (string, error) {
 	switch ca := c.String("tls-ca"); {
 	case ca != "":
@@ -68,9 +68,8 @@ func trusted(c *cli.Context) (string, error) {
 	return "", nil
 }
 
-// memberDial returns how a command connects to the cluster's members. Their certificate may be for
-// the host of a router that the command names, instead of for their own addresses: that is enough
-// for a px up with --public.
+// nodeDialer returns the function that connects a command to cluster nodes. It also accepts a certificate for the
+// host of a router named on the command line, so that px up --public needs only that one certificate.
 func memberDial(c *cli.Context) (peer.Dial, error) {
 	secure, err := clientTLS(c)
 	if err != nil {

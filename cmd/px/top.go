@@ -66,14 +66,14 @@ func runTop(c *cli.Context) error {
 	case c.Bool("once") || noScreen() != "":
 		width, _, err := term.GetSize(int(os.Stdout.Fd()))
 		if err != nil || width == 0 {
-			width = 140 // all columns
+			width = 140 // wide enough for all columns
 		}
 		return top.Print(c.Context, opts, os.Stdout, width)
 	}
 	return top.Run(c.Context, opts)
 }
 
-// printReports prints a line for each report. While no router answers, it says so and goes on.
+// printReports prints one JSON line per report. While no router responds, it prints a warning and keeps trying.
 func printReports(c *cli.Context, opts top.Options) error {
 	out := json.NewEncoder(os.Stdout)
 	if c.Bool("once") {
@@ -92,10 +92,11 @@ func printReports(c *cli.Context, opts top.Options) error {
 	})
 }
 
-// lookWithin is how long a router may take to answer px top.
+// topTimeout returns how long px top waits for a router's response.
 func lookWithin() time.Duration { return cmp.Or(clientPatience(), 5*time.Second) }
 
-// withActivity returns a router's answer, or says in plain words why there is none with an Activity.
+// requireActivity passes on a router's response, or returns a readable error if the request timed out or the report
+// has no Activity.
 func withActivity(report comms.StatusReport, err error) (comms.StatusReport, error) {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
@@ -108,14 +109,15 @@ func withActivity(report comms.StatusReport, err error) (comms.StatusReport, err
 
 var errEarlierRouter = errors.New("the router runs an earlier px, which does not tell what goes on: update it, or use px status")
 
-// watcher looks at a cluster with its secret. It reads that anew each time, since it may be changed meanwhile.
+// topAdmin fetches reports and drains shards for px top with the cluster secret. It rereads the secret for every
+// request, because the secret may be rotated.
 type watcher struct {
 	c       *cli.Context
-	routers []string // the one that has answered last comes first
-	reached bool     // a router has answered before, so the address is right
+	routers []string // the router that responded last comes first
+	reached bool     // a router has responded before, so the address is right
 }
 
-// look asks the first router that answers.
+// fetch requests a report from the first router that responds.
 func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
 	o, err := newOperator(w.c)
 	if err != nil {
@@ -134,7 +136,7 @@ func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusRepo
 			return withActivity(report, nil)
 		case ctx.Err() != nil:
 			return report, ctx.Err()
-		case errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed: // it lets no operator in
+		case errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed: // Older routers accept no operator login.
 			err = errEarlierRouter
 		case refused != nil:
 			err = explainSecret(w.c, "the router at "+addr, err)
@@ -150,7 +152,7 @@ func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusRepo
 	return comms.StatusReport{}, err
 }
 
-// drain is px drain without words.
+// drain drains a shard like px drain, but prints nothing.
 func (w *watcher) drain(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error {
 	o, err := newOperator(w.c)
 	if err == nil {

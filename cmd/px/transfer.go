@@ -82,7 +82,7 @@ func importCommand() *cli.Command {
 			in := os.Stdin
 			if path := c.Args().First(); path != "-" {
 				var err error
-				if in, err = os.Open(path); err != nil { // checked before OpenLog creates a room log
+				if in, err = os.Open(path); err != nil { // Open the file first, so that a typo creates no storage.
 					return err
 				}
 				defer in.Close() //nolint:errcheck // only read
@@ -94,7 +94,7 @@ func importCommand() *cli.Command {
 	}
 }
 
-// endImport ends an interrupted import without the rest of its file.
+// endImport finishes an interrupted import without loading the rest of its file.
 func endImport(c *cli.Context) error {
 	if err := noArgs(c); err != nil {
 		return err
@@ -104,7 +104,7 @@ func endImport(c *cli.Context) error {
 	})
 }
 
-// openToImport is open for a program that may open the log before an import has ended.
+// openToImport wraps open so that it accepts storage with an unfinished import.
 func openToImport(open func(app.Config) (roomlog.Log, error)) func(app.Config) (roomlog.Log, error) {
 	return func(cfg app.Config) (roomlog.Log, error) {
 		cfg.Imports = true
@@ -112,8 +112,8 @@ func openToImport(open func(app.Config) (roomlog.Log, error)) func(app.Config) (
 	}
 }
 
-// openStored opens a room log that exists. It never creates one, so that a mistyped
-// --data is an error and not a cluster without rooms.
+// openExistingLog opens storage without ever creating it, so that a mistyped --data is an error and not an empty
+// cluster.
 func openStored(cfg app.Config) (roomlog.Log, error) {
 	if cfg.Log == "" {
 		_, err := os.Stat(filepath.Join(cfg.Data, "cluster.json"))
@@ -128,13 +128,13 @@ func openStored(cfg app.Config) (roomlog.Log, error) {
 	return app.OpenLog(cfg)
 }
 
-// hasRooms returns an error if a room log has no rooms: somebody would take its export
-// for a backup. The rooms that come with px are in the log once they are used.
+// requireRooms returns an error if storage has no rooms, because an empty export could be mistaken for a backup. The
+// built-in rooms are only stored once they are used.
 func hasRooms(ctx context.Context, log roomlog.Log) error {
 	for p := range membership.Partitions {
 		rooms, err := log.Rooms(ctx, p, "", 1)
 		if errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || len(rooms) > 0 {
-			return nil // the export itself retries, and reports damage
+			return nil // The export itself retries, and reports damage.
 		}
 		if err != nil {
 			return err
@@ -143,14 +143,14 @@ func hasRooms(ctx context.Context, log roomlog.Log) error {
 	return errors.New("no room was ever used here, nothing is exported: look at --data, or at --log and --cluster")
 }
 
-// runTransfer opens the room log, runs an export or import, and shows its progress.
+// runTransfer opens storage, runs an export or import, and shows its progress. done is the verb for the summary line.
 func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log, error), run func(context.Context, roomlog.Log, string, transfer.Options) (transfer.Summary, error)) error {
 	logger, err := loggerTo(c, os.Stderr)
 	if err != nil {
 		return err
 	}
 	cfg := logConfig(c)
-	cfg.AnyCluster = true // --data names the cluster
+	cfg.AnyCluster = true // --data identifies the cluster.
 	cfg.Logger = logger
 	log, err := open(cfg)
 	if err != nil {
@@ -178,12 +178,12 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 	return nil
 }
 
-// progress shows the progress of a transfer.
+// transferProgress shows the progress of an export or import.
 type progress struct {
 	progressLine
 	start time.Time
 	last  time.Time
-	first uint64 // records done by an earlier run, which this one continues
+	first uint64 // records completed by the earlier run that this one resumes
 }
 
 const (
@@ -203,8 +203,8 @@ func (p *progress) show(done, of uint64) {
 	p.write(transferLine(done, of, done-min(p.first, done), now.Sub(p.start)))
 }
 
-// transferLine draws the progress line: done records out of of, lately of them within
-// took.
+// transferLine formats the progress bar for done records out of total. recent of them were transferred within
+// elapsed, which gives the rate and the remaining time.
 func transferLine(done, of, lately uint64, took time.Duration) string {
 	of = max(of, done, 1)
 	filled := int(done * barWidth / of)

@@ -41,7 +41,7 @@ func runUp(c *cli.Context) error {
 	if !withClient {
 		becomeService(c.Context, func() {})
 	} else {
-		neverSuspend() // Ctrl-Z in an editor would stop the cluster, too
+		neverSuspend() // Ctrl-Z in an editor would also stop the cluster.
 		// The client draws on the terminal, so the log goes to a file.
 		if err := os.MkdirAll(c.String("data"), 0o700); err != nil {
 			return fmt.Errorf("data directory: %w", err)
@@ -59,7 +59,7 @@ func runUp(c *cli.Context) error {
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerName(""), c.String("listen"), c.String("http")
 	cfg.Start = "it is a part of px up: end that, and start it again"
-	silent := tellWait(c, "waiting for the rooms on "+cfg.Place()) // the log may be in a file
+	silent := tellWait(c, "waiting for the rooms on "+cfg.Place()) // The log may go to a file that the user does not see.
 	defer silent.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))
 	if err != nil {
@@ -105,7 +105,7 @@ func runUp(c *cli.Context) error {
 	defer sshEnded()
 	if stopAtOnce() {
 		context.AfterFunc(ctx, func() {
-			sshEnded() // until then the rooms take what people leave behind
+			sshEnded() // SSH sessions need the shards to save their state.
 			stop()
 		})
 	}
@@ -114,7 +114,7 @@ func runUp(c *cli.Context) error {
 	}
 	opts.Serves, opts.SSH = true, sshAddress
 	opts.BecomeOperator = func(ctx context.Context, s *client.Session) error {
-		self, err := newOperator(c) // with the secret as it is then
+		self, err := newOperator(c) // Reread the secret, which may have been rotated.
 		if err != nil {
 			return err
 		}

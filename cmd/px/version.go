@@ -19,15 +19,15 @@ import (
 // versionReport is the output of px version: the source that px was built from, and
 // the protocols and stores that it supports.
 type versionReport struct {
-	Version   string `json:"version"`            // of the module; "(devel)" where Go knows none
-	Revision  string `json:"revision,omitempty"` // of the source, if it was built in a checkout
-	Modified  bool   `json:"modified"`           // the source had changes beyond that revision
+	Version   string `json:"version"`            // module version; "(devel)" if unknown
+	Revision  string `json:"revision,omitempty"` // VCS revision, if built in a checkout
+	Modified  bool   `json:"modified"`           // the checkout had uncommitted changes
 	Go        string `json:"go"`
 	OS        string `json:"os"`
 	Arch      string `json:"arch"`
-	Wire      int    `json:"wire"`    // protocol with clients
-	Members   int    `json:"members"` // protocol among members
-	SQLite    int    `json:"sqlite"`  // schemas of the room logs
+	Wire      int    `json:"wire"`    // version of the client protocol
+	Members   int    `json:"members"` // version of the protocol between nodes
+	SQLite    int    `json:"sqlite"`  // storage schema version, like JetStream
 	JetStream int    `json:"jetstream"`
 }
 

@@ -18,27 +18,28 @@ import (
 	"positivity-exchange/client/tui"
 )
 
-// visitor is somebody at another computer who runs px send, tail, search or rooms in this process, as in
-// ssh chat.example.org send ci. The commands take nothing from the process: no files, variables or streams.
+// remoteUser is an SSH user who runs px send, tail, search or rooms inside the gateway process, as in "ssh
+// chat.example.org send ci". These commands must not use the process's files, environment variables or standard
+// streams.
 type visitor struct {
-	user  string                                                         // name; empty: a guest's
-	logIn func(context.Context, client.Options) (*client.Session, error) // as tui.Options has it
+	user  string                                                         // empty for a guest
+	logIn func(context.Context, client.Options) (*client.Session, error) // same contract as tui.Options.LogIn
 
 	in        io.Reader
 	out, errs io.Writer
-	zone      *time.Location // of the times that are printed; nil: the process's
+	zone      *time.Location // time zone for output; nil: that of the process
 }
 
-// visitorKey is the context key of the visitor who runs a command.
+// remoteUserKey is the context key of the remoteUser who runs a command.
 type visitorKey struct{}
 
-// visitorOf returns who runs a command; nil: the user of this computer.
+// remoteUserFrom returns the SSH user who runs a command, or nil if the command runs locally.
 func visitorOf(ctx context.Context) *visitor {
 	v, _ := ctx.Value(visitorKey{}).(*visitor)
 	return v
 }
 
-// run carries out a command, and returns its exit code. The word after send or tail is a room.
+// run runs a command and returns its exit code. The first argument of send and tail is the room.
 func (v *visitor) run(ctx context.Context, args []string) (exit int) {
 	const commands = "send ROOM [TEXT], tail ROOM, search ROOM TEXT, search --all TEXT and rooms; --help after one of them says more"
 	app := v.app()
@@ -65,16 +66,16 @@ func (v *visitor) run(ctx context.Context, args []string) (exit int) {
 	return exitCode(ctx, err, app.ErrWriter)
 }
 
-// app returns the commands for a visitor. The flags are missing that name a server, a file or another user, and no flag
-// has a value from the environment.
+// app returns the commands available over SSH. It removes the flags that name a server, a file or another user, and
+// no flag reads the environment.
 func (v *visitor) app() *cli.App {
 	commands := []*cli.Command{sendCommand(), tailCommand(), searchCommand(), roomsCommand()}
 	for _, command := range commands {
 		command.Flags = slices.DeleteFunc(command.Flags, func(f cli.Flag) bool { return slices.Contains([]string{"router", "user", "key"}, f.Names()[0]) })
 		for _, f := range command.Flags {
-			reflect.ValueOf(f).Elem().FieldByName("EnvVars").SetZero() // all types of flags have it
+			reflect.ValueOf(f).Elem().FieldByName("EnvVars").SetZero() // Every flag type has this field.
 		}
-		command.HideHelp = true // the library has one flag --help for all, and writes into it
+		command.HideHelp = true // The library shares one --help flag among all commands, and writes to it.
 	}
 	return &cli.App{
 		Name: "px", Commands: withChecks(commands), Reader: v.in, Writer: v.out, ErrWriter: withoutPx{v.errs},
@@ -82,7 +83,7 @@ func (v *visitor) app() *cli.App {
 	}
 }
 
-// timeAtUser returns a time in the time zone of who runs a command.
+// timeInUserZone converts a timestamp to the time zone of the user who runs the command.
 func timeAtUser(c *cli.Context, unixMilli int64) time.Time {
 	at := time.UnixMilli(unixMilli)
 	if v := visitorOf(c.Context); v != nil && v.zone != nil {
@@ -91,7 +92,7 @@ func timeAtUser(c *cli.Context, unixMilli int64) time.Time {
 	return at
 }
 
-// withRoom puts --room in front of the first word after px send and px tail, unless a flag says where to.
+// withRoom inserts --room before the first argument of send and tail, unless a flag has already named the target.
 func withRoom(command *cli.Command, args []string) []string {
 	for i := 0; i < len(args) && (command.Name == "send" || command.Name == "tail"); i++ {
 		known, takesValue := knownFlag(command, args[i])
@@ -107,7 +108,7 @@ func withRoom(command *cli.Command, args []string) []string {
 	return args
 }
 
-// withoutPx writes the names of commands as visitors type them.
+// remoteWriter strips "px " from command names in its output, because SSH users type them without it.
 type withoutPx struct{ io.Writer }
 
 var pxCommand = regexp.MustCompile(`\bpx (send|tail|search|rooms|COMMAND)\b`)
@@ -117,7 +118,7 @@ func (w withoutPx) Write(b []byte) (int, error) {
 	return len(b), err
 }
 
-// connect is dial for a visitor.
+// connect replaces dial for an SSH user.
 func (v *visitor) connect(ctx context.Context, c *cli.Context, opts client.Options) (*client.Session, error) {
 	opts.User, opts.Claim = cmp.Or(v.user, opts.User), v.user != ""
 	ctx, cancel := context.WithTimeout(ctx, patience())
@@ -125,7 +126,7 @@ func (v *visitor) connect(ctx context.Context, c *cli.Context, opts client.Optio
 	defer tellWait(c, "waiting for a router").Stop()
 	s, err := v.logIn(ctx, opts)
 	var login *client.LoginError
-	if errors.As(err, &login) && opts.Claim { // the name may be kept for programs, so that nobody can claim it
+	if errors.As(err, &login) && opts.Claim { // A name reserved for keyless bots cannot be registered.
 		opts.Claim = false
 		s, err = v.logIn(ctx, opts)
 	}
@@ -135,11 +136,11 @@ func (v *visitor) connect(ctx context.Context, c *cli.Context, opts client.Optio
 	if err == nil && s.WhyGuest() != nil {
 		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest()) //nolint:errcheck // nobody listens then
 	}
-	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // the others print times
+	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // The other commands print times.
 		v.zone = cmp.Or(tui.AccountZone(ctx, s), v.zone)
 	}
 	return s, err
 }
 
-// errGuest is why a visitor without a name of their own is in no private room.
+// errGuest is returned when an SSH user without an account tries to use a private room.
 var errGuest = errors.New(tui.ForOwners("a login with a key"))

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/client/tui"
 )
 
-// readWhole returns all lines of an input as one text, as a terminal shows them. It reads on if the text is too
-// long for a message: the program that writes the input would be killed else.
+// readWhole returns the whole input as one text, as a terminal would display it. It reads to the end even if the text
+// is too long for a message, because closing the pipe would kill the program that writes the input.
 func readWhole(ctx context.Context, input io.Reader) (text string, err error) {
 	lines, ended := make(chan tui.InputLine), make(chan error, 1)
 	go func() {
@@ -23,7 +23,7 @@ func readWhole(ctx context.Context, input io.Reader) (text string, err error) {
 		if !line.More {
 			line.Text += "\n"
 		}
-		if size += len(line.Text); size <= parts.MaxText+1 { // with the end of the last line, which is left out
+		if size += len(line.Text); size <= parts.MaxText+1 { // Allow for the final newline, which is trimmed.
 			whole.WriteString(line.Text)
 		}
 	}
