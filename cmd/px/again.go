@@ -14,10 +14,10 @@ import (
 
 // restartCommand returns the hint that px top shows for restarting this process: command, or the systemctl command if
 // systemd started the process, followed by the host name.
-func startWords(command string) string {
+func restartCommand(command string) string {
 	if os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid()) {
 		groups, _ := os.ReadFile("/proc/self/cgroup") //nolint:errcheck // then the command itself is told
-		if start := systemdStart(string(groups)); start != "" {
+		if start := systemdStartCommand(string(groups)); start != "" {
 			command = start
 		}
 	}
@@ -29,14 +29,14 @@ func startWords(command string) string {
 
 // systemdStartCommand returns the systemctl command for the service named in groups, the content of
 // /proc/self/cgroup. It returns "" if there is no such service.
-func systemdStart(groups string) string {
+func systemdStartCommand(groups string) string {
 	for _, group := range strings.Fields(groups) {
 		switch unit, isService := strings.CutSuffix(path.Base(group), ".service"); {
 		case !isService:
 		case strings.Contains(group, "/user@"):
-			return "systemctl --user start " + quoted(unit)
+			return "systemctl --user start " + shellQuote(unit)
 		default:
-			return "systemctl start " + quoted(unit)
+			return "systemctl start " + shellQuote(unit)
 		}
 	}
 	return ""
@@ -44,7 +44,7 @@ func systemdStart(groups string) string {
 
 // commandLine reconstructs the running command with every flag that was set on the command line or in the
 // environment. Passwords are redacted, and store replaces the value of --log.
-func commandLine(c *cli.Context, place string) string {
+func commandLine(c *cli.Context, store string) string {
 	line := "px " + c.Command.Name
 	if os.Getenv("PX_SECRET") != "" {
 		line = "PX_SECRET=... " + line
@@ -69,18 +69,18 @@ func commandLine(c *cli.Context, place string) string {
 		}
 		for _, value := range values {
 			if name == "log" && value != "" {
-				value = place
+				value = store
 			} else if u, err := url.Parse(value); err == nil && u.User != nil {
 				value = u.Redacted()
 			}
-			line += " --" + name + " " + quoted(value)
+			line += " --" + name + " " + shellQuote(value)
 		}
 	}
 	return line
 }
 
 // shellQuote quotes word for a POSIX shell, if necessary.
-func quoted(word string) string {
+func shellQuote(word string) string {
 	if regexp.MustCompile(`^[\w@%+=:,./-]+$`).MatchString(word) {
 		return word
 	}

@@ -122,7 +122,7 @@ func noArgs(c *cli.Context) error {
 
 // requireFlag returns a usage error if a flag is missing. The library's own check is unsuitable: it prints the help
 // on standard output, and main cannot distinguish its error from others.
-func needs(c *cli.Context, name string) error {
+func requireFlag(c *cli.Context, name string) error {
 	if c.String(name) == "" {
 		return usagef("px %s needs --%s; px %s --help shows an example", c.Command.Name, name, c.Command.Name)
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // loginFilterFlags returns the flags that select recent logins for px people arrivals and px people out.
-func raidFlags() []cli.Flag {
+func loginFilterFlags() []cli.Flag {
 	return []cli.Flag{
 		timeFlag("last", time.Hour, "who has come in this `TIME`, a day at most"),
 		&cli.StringSliceFlag{Name: "address", Usage: "from this `ADDRESS` or network alone; may be repeated"},
@@ -28,7 +28,7 @@ func raidFlags() []cli.Flag {
 }
 
 // recentLogin describes a user who logged in recently.
-type newcomer struct {
+type recentLogin struct {
 	comms.Arrival
 	invitedBy string
 	since     int64 // registration time in Unix milliseconds; 0 for guests and for accounts that predate the field
@@ -36,18 +36,18 @@ type newcomer struct {
 }
 
 // isNew reports whether the user is a guest, or registered at or after since.
-func (n *newcomer) isNew(since time.Time) bool { return !n.Own || n.since >= since.UnixMilli() }
+func (n *recentLogin) isNew(since time.Time) bool { return !n.Own || n.since >= since.UnixMilli() }
 
 // routerLogins holds the logins that the routers have recorded.
-type logins struct {
+type routerLogins struct {
 	byName     map[string][]comms.Arrival // the newest login at each router
 	lastStart  time.Time                  // when the most recently started router began to record
 	incomplete bool                       // a router did not answer
 }
 
 // readLogins collects the logins of all routers. It prints a warning for each router that does not answer.
-func (u *undoing) readLogins(ctx context.Context) (known logins, err error) {
-	report, err := u.session.Status(ctx)
+func (p *purge) readLogins(ctx context.Context) (known routerLogins, err error) {
+	report, err := p.session.Status(ctx)
 	if err != nil {
 		return known, err
 	}
@@ -56,7 +56,7 @@ func (u *undoing) readLogins(ctx context.Context) (known logins, err error) {
 		if m.Role != string(membership.RoleRouter) {
 			continue
 		}
-		arrivals, err := u.operator.arrivalsAt(ctx, m.Client)
+		arrivals, err := p.operator.loginsAt(ctx, m.Client)
 		if err != nil {
 			fmt.Fprintf(os.Stderr, "px: %s does not tell who came there: %v\n", m.Name, err)
 			known.incomplete = true
@@ -73,20 +73,20 @@ func (u *undoing) readLogins(ctx context.Context) (known logins, err error) {
 
 // recentLogins returns the users who logged in within --last from an --address, oldest first. uncertain lists the new
 // accounts and guests for whom that cannot be decided, because no router recorded their login.
-func (u *undoing) newcomers(ctx context.Context) (all []newcomer, uncertain []string, err error) {
-	networks, err := networksOf(u.operator.c.StringSlice("address"))
+func (p *purge) recentLogins(ctx context.Context) (all []recentLogin, uncertain []string, err error) {
+	networks, err := parseNetworks(p.operator.c.StringSlice("address"))
 	if err != nil {
 		return nil, nil, err
 	}
-	known, err := u.readLogins(ctx)
+	known, err := p.readLogins(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	lost, uncertain, err := u.lostLogins(ctx, known)
+	lost, uncertain, err := p.lostLogins(ctx, known)
 	if err != nil {
 		return nil, nil, err
 	}
-	byName := map[string]newcomer{}
+	byName := map[string]recentLogin{}
 	for _, n := range lost {
 		if len(networks) == 0 {
 			byName[n.User] = n
@@ -95,19 +95,19 @@ func (u *undoing) newcomers(ctx context.Context) (all []newcomer, uncertain []st
 		}
 	}
 	entries := map[string]accounts.Entry{}
-	for _, e := range u.names.All() {
+	for _, e := range p.names.All() {
 		entries[e.Name] = e
 	}
 	for name, arrivals := range known.byName {
 		e := entries[name]
 		for _, a := range arrivals {
-			if isFrom(a, networks) && a.Time >= max(byName[name].Time, u.since.UnixMilli()) && !e.Keyless && !e.Operator {
-				byName[name] = newcomer{Arrival: a, invitedBy: e.InvitedBy, since: e.Since}
+			if isFrom(a, networks) && a.Time >= max(byName[name].Time, p.since.UnixMilli()) && !e.Keyless && !e.Operator {
+				byName[name] = recentLogin{Arrival: a, invitedBy: e.InvitedBy, since: e.Since}
 			}
 		}
 	}
 	slices.Sort(uncertain)
-	return slices.SortedFunc(maps.Values(byName), func(a, b newcomer) int { return cmp.Compare(a.Time, b.Time) }), uncertain, nil
+	return slices.SortedFunc(maps.Values(byName), func(a, b recentLogin) int { return cmp.Compare(a.Time, b.Time) }), uncertain, nil
 }
 
 // describeUncertain explains why users are missing from the recent logins. It lists every name, so that the operator
@@ -117,7 +117,7 @@ func describeUncertain(names []string) string {
 }
 
 // parseNetworks parses the addresses and networks of --address.
-func networksOf(typed []string) (networks []netip.Prefix, err error) {
+func parseNetworks(typed []string) (networks []netip.Prefix, err error) {
 	for _, text := range typed {
 		if addr, err := netip.ParseAddr(text); err == nil {
 			text = fmt.Sprint(addr, "/", addr.BitLen())
@@ -137,7 +137,7 @@ func isFrom(a comms.Arrival, networks []netip.Prefix) bool {
 }
 
 // loginsAt returns all logins that the router at addr has recorded.
-func (o *operator) arrivalsAt(ctx context.Context, addr string) (all []comms.Arrival, err error) {
+func (o *operator) loginsAt(ctx context.Context, addr string) (all []comms.Arrival, err error) {
 	for {
 		ask := comms.ListArrivals{Limit: comms.MaxPage}
 		if len(all) > 0 {
@@ -155,22 +155,22 @@ func (o *operator) arrivalsAt(ctx context.Context, addr string) (all []comms.Arr
 }
 
 // listLogins runs px people arrivals, which prints recent logins.
-func listArrivals(c *cli.Context) error {
-	return withRooms(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, u *undoing) error {
-		all, uncertain, err := u.newcomers(ctx)
+func listLogins(c *cli.Context) error {
+	return withPurge(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, p *purge) error {
+		all, uncertain, err := p.recentLogins(ctx)
 		if err != nil {
 			return err
 		}
 		if len(uncertain) > 0 {
 			fmt.Fprintf(os.Stderr, "px: not listed: %s\n", describeUncertain(uncertain))
 		}
-		return table(os.Stdout, func(w io.Writer) {
+		return printTable(os.Stdout, func(w io.Writer) {
 			for _, n := range all {
 				var notes []string
 				switch {
 				case !n.Own:
 					notes = append(notes, "guest")
-				case n.isNew(u.since):
+				case n.isNew(p.since):
 					notes = append(notes, "new name")
 				}
 				if n.invitedBy != "" {

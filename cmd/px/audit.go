@@ -30,14 +30,14 @@ func auditCommand() *cli.Command {
 			if c.Args().Present() || c.Int("last") < 1 {
 				return usagef("px audit takes no argument, and --last a number from 1 on")
 			}
-			acts, err := readActs(c, c.Int("last"))
+			acts, err := readAuditLog(c, c.Int("last"))
 			if err != nil {
 				return err
 			}
 			if c.Bool("json") {
-				return printJSON(acts)
+				return printAuditJSON(acts)
 			}
-			return table(os.Stdout, func(w io.Writer) {
+			return printTable(os.Stdout, func(w io.Writer) {
 				for _, act := range acts {
 					by, why := act.By, act.Why
 					if act.Device != "" {
@@ -51,7 +51,7 @@ func auditCommand() *cli.Command {
 }
 
 // printAuditJSON prints one JSON object per audit entry.
-func printJSON(acts []comms.Act) error {
+func printAuditJSON(acts []comms.Act) error {
 	out := json.NewEncoder(os.Stdout)
 	for _, act := range acts {
 		if err := out.Encode(act); err != nil {
@@ -62,7 +62,7 @@ func printJSON(acts []comms.Act) error {
 }
 
 // readAuditLog returns up to last of the newest audit entries, oldest first.
-func readActs(c *cli.Context, last int) (acts []comms.Act, err error) {
+func readAuditLog(c *cli.Context, last int) (acts []comms.Act, err error) {
 	s, operator, err := logIn(c, c.String("user"))
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func readActs(c *cli.Context, last int) (acts []comms.Act, err error) {
 			if len(acts) > 0 {
 				ask.Before = acts[0].Seq
 			}
-			page, err := pageOfActs(ctx, s, operator, ask)
+			page, err := auditPage(ctx, s, operator, ask)
 			if err != nil || len(page) == 0 {
 				return err
 			}
@@ -86,7 +86,7 @@ func readActs(c *cli.Context, last int) (acts []comms.Act, err error) {
 
 // auditPage fetches one page of the audit log. It authenticates with the cluster secret, or as the session's user if
 // operator is nil.
-func pageOfActs(ctx context.Context, s *client.Session, operator *operator, ask comms.ListActs) ([]comms.Act, error) {
+func auditPage(ctx context.Context, s *client.Session, operator *operator, ask comms.ListActs) ([]comms.Act, error) {
 	if operator == nil {
 		return s.Acts(ctx, ask.Before, ask.Limit)
 	}

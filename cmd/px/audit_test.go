@@ -75,7 +75,7 @@ func TestAnOperatorWithAName(t *testing.T) {
 // TestRowsOfATableEndWithTheirText: blanks after it would fill a line of the terminal, and leave the next one empty.
 func TestRowsOfATableEndWithTheirText(t *testing.T) {
 	var got strings.Builder
-	if err := table(&got, func(w io.Writer) { io.WriteString(w, "ada\tbanned eve\t\nbob\tbanned\tspam\n") }); err != nil || got.String() != "ada  banned eve\nbob  banned      spam\n" {
+	if err := printTable(&got, func(w io.Writer) { io.WriteString(w, "ada\tbanned eve\t\nbob\tbanned\tspam\n") }); err != nil || got.String() != "ada  banned eve\nbob  banned      spam\n" {
 		t.Errorf("%q, %v", got.String(), err)
 	}
 }

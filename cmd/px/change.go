@@ -26,7 +26,7 @@ func editCommand() *cli.Command {
 			if c.Args().Len() < 3 || c.String("user") == "" {
 				return usagef("px edit takes --user, a room, the message's number and its new text; px edit --help shows an example")
 			}
-			room, seq, err := messageOf(c)
+			room, seq, err := messageArgs(c)
 			if err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ func deleteCommand() *cli.Command {
 func authorFlag() cli.Flag { return flag("user", "", "`NAME` in which the message is changed") }
 
 // messageArgs parses the first two arguments as a room and a message's sequence number.
-func messageOf(c *cli.Context) (room string, seq uint64, err error) {
+func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
 	if room, err = roomName(c.Args().First()); err != nil {
 		return "", 0, err
 	}
@@ -80,7 +80,7 @@ func runDelete(c *cli.Context) error {
 	var err error
 	switch {
 	case c.Args().Len() == 2 && from == "" && last == 0:
-		room, seq, err = messageOf(c)
+		room, seq, err = messageArgs(c)
 	case c.Args().Len() == 1 && from != "" && last > 0:
 		room, err = roomName(c.Args().First())
 	default:
@@ -184,6 +184,6 @@ func (d *deletion) delete(seqs []uint64) error {
 
 // ask runs one request to the room's shard. Each request has its own timeout, because deleting a flood requires many.
 func (d *deletion) ask(ask func(context.Context) error) error {
-	defer tellWait(d.c, forShard(d.room)).Stop()
-	return askWithin(d.c, d.room, ask)
+	defer startWaitNotice(d.c, shardWaitText(d.room)).Stop()
+	return askWithTimeout(d.c, d.room, ask)
 }

@@ -29,25 +29,25 @@ func checkFlags(c *cli.Context) error {
 
 func checkFlag(c *cli.Context, f cli.Flag) error {
 	name := f.Names()[0]
-	if strings.HasPrefix(name, "nats-") && c.String("log") == "" && typed(c, f) {
+	if strings.HasPrefix(name, "nats-") && c.String("log") == "" && isOnCommandLine(c, f) {
 		return usagef("--%s is about NATS servers: name them with --log nats://host[,host...]", name)
 	}
 	if name == "data" && c.String(name) == "" && !c.IsSet(name) {
-		return findDataFirst(c)
+		return resolveDataDirEarly(c)
 	}
 	if name == "router" {
-		if _, err := readPatience(); err != nil {
+		if _, err := parseRequestTimeout(); err != nil {
 			return err
 		}
 	}
 	switch f.(type) {
 	case *cli.StringFlag:
-		if why := wrongValue(name, c.String(name)); why != "" {
+		if why := valueProblem(name, c.String(name)); why != "" {
 			return usagef("--%s %q: %s", name, c.String(name), why)
 		}
 	case *cli.StringSliceFlag:
 		for _, v := range c.StringSlice(name) {
-			if why := wrongValue(name, v); why != "" {
+			if why := valueProblem(name, v); why != "" {
 				return usagef("--%s %q: %s", name, v, why)
 			}
 		}
@@ -67,16 +67,16 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 
 // isOnCommandLine reports whether a flag is set and none of its environment variables is. Variables do not count,
 // because they may be meant for other processes or for the nats command.
-func typed(c *cli.Context, f cli.Flag) bool {
+func isOnCommandLine(c *cli.Context, f cli.Flag) bool {
 	d, ok := f.(cli.DocGenerationFlag)
 	return ok && c.IsSet(f.Names()[0]) && !slices.ContainsFunc(d.GetEnvVars(), func(v string) bool { return os.Getenv(v) != "" })
 }
 
 // rejectCombination returns a usage error if any of the other flags, which have no effect together with flag, is on
 // the command line.
-func refuseBeside(c *cli.Context, flag string, others ...string) error {
+func rejectCombination(c *cli.Context, flag string, others ...string) error {
 	for _, f := range c.Command.Flags {
-		if name := f.Names()[0]; slices.Contains(others, name) && typed(c, f) {
+		if name := f.Names()[0]; slices.Contains(others, name) && isOnCommandLine(c, f) {
 			return usagef("--%s and --%s do not go together; px %s --help says what each is for", flag, name, c.Command.Name)
 		}
 	}
@@ -85,7 +85,7 @@ func refuseBeside(c *cli.Context, flag string, others ...string) error {
 
 // valueProblem describes what is wrong with a flag's value, or returns "" if it is valid. For most flags, an empty
 // value means unset.
-func wrongValue(name, value string) string {
+func valueProblem(name, value string) string {
 	if name == "data" && value == "" {
 		return "name a directory"
 	}
@@ -115,7 +115,7 @@ func wrongValue(name, value string) string {
 			return "use host:port; port 0 means any free one"
 		}
 	case "advertise":
-		if !reachable(value) {
+		if !isHostOrHostPort(value) {
 			return "use host:port, or a host alone ([::1]:7000, or ::1 alone)"
 		}
 	case "join":
@@ -128,7 +128,7 @@ func wrongValue(name, value string) string {
 }
 
 // isHostOrHostPort reports whether addr is host:port or just a host.
-func reachable(addr string) bool {
+func isHostOrHostPort(addr string) bool {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		host, port = addr, "0"

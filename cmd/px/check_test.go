@@ -13,7 +13,7 @@ func TestRightValuesAreTaken(t *testing.T) {
 		"sync full", "log nats://a,b", "log tls://ada:x@a:4222", "log ", "router whatever",
 	} {
 		name, value, _ := strings.Cut(c, " ")
-		if why := wrongValue(name, value); why != "" {
+		if why := valueProblem(name, value); why != "" {
 			t.Errorf("--%s %q: %s", name, value, why)
 		}
 	}
@@ -26,7 +26,7 @@ func TestWrongValuesAreErrorsOfUsage(t *testing.T) {
 		"log nats://", "log nats://a/b", "log nats://a,,b", "log a,nats://b", "data ",
 	} {
 		name, value, _ := strings.Cut(c, " ")
-		if why := wrongValue(name, value); why == "" {
+		if why := valueProblem(name, value); why == "" {
 			t.Errorf("--%s %q was taken", name, value)
 		}
 	}

@@ -50,7 +50,7 @@ func runClient(c *cli.Context) error {
 		}
 	}
 	config, err := profile.LoadConfig(c.String("config"))
-	wrong := err // The full-screen client prompts about this error; --plain exits with it.
+	configErr := err // The full-screen client prompts about this error; --plain exits with it.
 	if err == nil {
 		err = tui.CheckKeys(config)
 	}
@@ -66,7 +66,7 @@ func runClient(c *cli.Context) error {
 		fmt.Println("the configuration is fine")
 		return nil
 	}
-	opts := tui.Options{Ask: c.Bool("connect"), Command: ownCommand(), Patience: clientPatience()}
+	opts := tui.Options{Ask: c.Bool("connect"), Command: selfCommand(), Patience: clientTimeout()}
 	warn := func(err error) { // The client still starts.
 		opts.Warning = strings.TrimPrefix(opts.Warning+"; "+err.Error(), "; ")
 	}
@@ -75,7 +75,7 @@ func runClient(c *cli.Context) error {
 	}
 	if config, err = config.With(c.String("profile")); err != nil {
 		warn(err)
-		wrong = errors.Join(wrong, err)
+		configErr = errors.Join(configErr, err)
 		opts.Ask = true // The profile would have supplied the user and the router.
 	}
 	config.Room = strings.TrimPrefix(config.Room, "#")
@@ -103,13 +103,13 @@ func runClient(c *cli.Context) error {
 		}
 	}
 	plain := c.Bool("plain")
-	if why := noScreen(); why != "" && !plain {
+	if why := whyNoScreen(); why != "" && !plain {
 		plain = true
 		warn(fmt.Errorf("%s: lines alone, as with --plain", why))
 	}
 	if plain {
-		if wrong != nil {
-			return wrong // Otherwise messages could go to the wrong cluster, or under the wrong name.
+		if configErr != nil {
+			return configErr // Otherwise messages could go to the wrong cluster, or under the wrong name.
 		}
 		if opts.Warning != "" {
 			fmt.Fprintln(os.Stderr, "px:", opts.Warning)
@@ -120,14 +120,14 @@ func runClient(c *cli.Context) error {
 	if opts.TLS, err = clientTLS(c); err != nil {
 		return err
 	}
-	if opts.Trust, err = trusted(c); err != nil {
+	if opts.Trust, err = trustSource(c); err != nil {
 		return err
 	}
-	if opts.Routers, err = routersOf(config.Router); err != nil {
+	if opts.Routers, err = parseRouters(config.Router); err != nil {
 		return err
 	}
 	opts.Config, opts.User, opts.Room = config, config.User, room
-	return ended(c.Context, tui.Run(c.Context, opts))
+	return ignoreCanceled(c.Context, tui.Run(c.Context, opts))
 }
 
 // lastRouters returns the routers that the client last used, and restores that connection's TLS flags unless one is
@@ -151,7 +151,7 @@ func lastRouters(c *cli.Context) (string, error) {
 }
 
 // whyNoScreen returns the reason why the full-screen client cannot run, or "" if it can.
-func noScreen() string {
+func whyNoScreen() string {
 	switch name := os.Getenv("TERM"); {
 	case !term.IsTerminal(int(os.Stdin.Fd())) || !term.IsTerminal(int(os.Stdout.Fd())):
 		return "input or output is no terminal"
@@ -165,9 +165,9 @@ func noScreen() string {
 
 // clientOptions returns the options for the client that px up opens.
 func clientOptions(c *cli.Context, router string) tui.Options {
-	trust, _ := trusted(c) //nolint:errcheck // the members have read the file
+	trust, _ := trustSource(c) //nolint:errcheck // the members have read the file
 	config, err := profile.LoadConfig("")
-	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: ownCommand(), Patience: clientPatience(), NoColor: os.Getenv("NO_COLOR")}
+	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: selfCommand(), Patience: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
 	if opts.User == "" {
 		opts.User = config.User
 	}

@@ -52,23 +52,23 @@ _describe px found
 )
 
 // completionItem is a command or a flag in a completion template.
-type completed struct {
+type completionItem struct {
 	Name, Usage string
 	TakesValue  bool
-	Flags       []completed
+	Flags       []completionItem
 }
 
 // addCompletions adds the completion scripts to files, under the file names that the shells expect.
 func addCompletions(files map[string]string, app *cli.App) error {
-	var commands []completed
+	var commands []completionItem
 	for _, c := range app.Commands {
 		if c.Hidden {
 			continue
 		}
-		command := completed{Name: c.Name, Usage: c.Usage}
+		command := completionItem{Name: c.Name, Usage: c.Usage}
 		for _, f := range c.VisibleFlags() {
 			flag := f.(cli.DocGenerationFlag) // All of the library's flag types implement this.
-			command.Flags = append(command.Flags, completed{
+			command.Flags = append(command.Flags, completionItem{
 				Name: f.Names()[0], Usage: strings.ReplaceAll(flag.GetUsage(), "`", ""), TakesValue: flag.TakesValue(),
 			})
 		}

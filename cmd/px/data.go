@@ -17,7 +17,7 @@ func dataFlag(usage string) cli.Flag { return flag("data", app.DefaultData(), us
 // resolveDataDir sets --data if it is empty, which happens when there is no home directory. It falls back to a
 // directory below the current one, but only if that exists: otherwise every working directory would get its own
 // cluster.
-func findData(c *cli.Context) error {
+func resolveDataDir(c *cli.Context) error {
 	if c.String("data") != "" {
 		return nil
 	}
@@ -34,20 +34,20 @@ func findData(c *cli.Context) error {
 
 // resolveDataDirEarly calls resolveDataDir for commands that always need the data directory. The other commands call
 // resolveDataDir or readSecret when they need it.
-func findDataFirst(c *cli.Context) error {
+func resolveDataDirEarly(c *cli.Context) error {
 	switch c.Command.Name {
 	case "room", "people", "delete", "top", "where":
 		return nil
 	case "drain", "secret":
-		if hasOtherSecret(c) {
+		if hasExplicitSecret(c) {
 			return nil
 		}
 	}
-	return findData(c)
+	return resolveDataDir(c)
 }
 
 // hasExplicitSecret reports whether the cluster secret comes from --secret-file or PX_SECRET instead of the data
 // directory.
-func hasOtherSecret(c *cli.Context) bool {
+func hasExplicitSecret(c *cli.Context) bool {
 	return c.String("secret-file") != "" || os.Getenv("PX_SECRET") != ""
 }

@@ -19,15 +19,15 @@ import (
 
 const (
 	// maxClockSkew is how far the shards' clocks may differ from the local one.
-	clockGap = 2 * time.Minute
+	maxClockSkew = 2 * time.Minute
 	// maxParallel is the number of tasks that runParallel runs concurrently.
-	atOnce = 8
+	maxParallel = 8
 	// blockPropagation is the longest time until all nodes know that a name is blocked.
-	knownWithin = 1500 * time.Millisecond
+	blockPropagation = 1500 * time.Millisecond
 )
 
 // purge holds the state of a command that finds, and usually deletes, user activity since a given time.
-type undoing struct {
+type purge struct {
 	operator *operator
 	session  *client.Session
 	log      roomlog.Log
@@ -37,7 +37,7 @@ type undoing struct {
 
 // withPurge reads the cluster secret, opens storage and an operator session, and calls do. It sets no timeout,
 // because there may be a lot to delete.
-func withRooms(c *cli.Context, since time.Time, do func(context.Context, *undoing) error) error {
+func withPurge(c *cli.Context, since time.Time, do func(context.Context, *purge) error) error {
 	operator, err := newOperator(c)
 	if err != nil {
 		return err
@@ -47,24 +47,24 @@ func withRooms(c *cli.Context, since time.Time, do func(context.Context, *undoin
 		return err
 	}
 	defer log.Close() //nolint:errcheck // only read
-	u := &undoing{operator: operator, log: log, names: accounts.New(), since: since}
-	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), u.names); err != nil {
+	p := &purge{operator: operator, log: log, names: accounts.New(), since: since}
+	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), p.names); err != nil {
 		return err
 	}
-	if u.session, err = operator.connect(); err != nil {
+	if p.session, err = operator.connect(); err != nil {
 		return err
 	}
-	defer u.session.Close() //nolint:errcheck // never fails
-	return do(c.Context, u)
+	defer p.session.Close() //nolint:errcheck // never fails
+	return do(c.Context, p)
 }
 
 // findActivity returns the activity of the named users, with one entry per room.
-func (u *undoing) deeds(ctx context.Context, names map[string]bool) ([]roomlog.Deeds, error) {
-	return u.deedsIn(ctx, names, func(int) bool { return true })
+func (p *purge) findActivity(ctx context.Context, names map[string]bool) ([]roomlog.Deeds, error) {
+	return p.findActivityIn(ctx, names, func(int) bool { return true })
 }
 
 // findActivityIn is like findActivity, but only searches the partitions for which searches returns true.
-func (u *undoing) deedsIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.Deeds, err error) {
+func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.Deeds, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
 	var tasks []func() error
@@ -73,39 +73,39 @@ func (u *undoing) deedsIn(ctx context.Context, names map[string]bool, searches f
 			continue
 		}
 		tasks = append(tasks, func() error {
-			return roomlog.FindDeeds(ctx, u.log, partition, by, u.since.Add(-clockGap), func(d roomlog.Deeds) {
+			return roomlog.FindDeeds(ctx, p.log, partition, by, p.since.Add(-maxClockSkew), func(d roomlog.Deeds) {
 				mu.Lock()
 				defer mu.Unlock()
 				all = append(all, d)
 			})
 		})
 	}
-	err = together(tasks)
+	err = runParallel(tasks)
 	return all, err
 }
 
 // undo reverts the activity of users who have just been blocked, by setting the facts that factsFor returns. It makes
 // a second pass once all nodes know of the block.
-func (u *undoing) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.Deeds) []comms.Fact) error {
-	known := time.Now().Add(knownWithin)
+func (p *purge) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.Deeds) []comms.Fact) error {
+	known := time.Now().Add(blockPropagation)
 	hasReactions := map[int]bool{} // keyed by partition
 	for isLast := false; ; isLast = true {
-		all, err := u.deeds(ctx, names)
+		all, err := p.findActivity(ctx, names)
 		if err != nil {
 			return err
 		}
 		var tasks []func() error
 		for _, d := range all {
-			tasks = append(tasks, func() error { return u.setFacts(ctx, d.Room, factsFor(d)) })
+			tasks = append(tasks, func() error { return p.setFacts(ctx, d.Room, factsFor(d)) })
 			if len(d.ReactionRecords) > 0 {
 				hasReactions[membership.Partition(d.Room)] = true
 			}
 		}
-		if err := together(tasks); err != nil {
+		if err := runParallel(tasks); err != nil {
 			return err
 		}
 		if isLast {
-			return u.deleteReactionRecords(ctx, names, hasReactions)
+			return p.deleteReactionRecords(ctx, names, hasReactions)
 		}
 		select {
 		case <-time.After(time.Until(known)):
@@ -117,15 +117,15 @@ func (u *undoing) undo(ctx context.Context, names map[string]bool, factsFor func
 
 // deleteReactionRecords deletes the records in some partitions that show how the users have reacted. It runs after the
 // reactions were removed from their messages, because each removal is such a record.
-func (u *undoing) deleteReactionRecords(ctx context.Context, names map[string]bool, partitions map[int]bool) error {
-	all, err := u.deedsIn(ctx, names, func(partition int) bool { return partitions[partition] })
+func (p *purge) deleteReactionRecords(ctx context.Context, names map[string]bool, partitions map[int]bool) error {
+	all, err := p.findActivityIn(ctx, names, func(partition int) bool { return partitions[partition] })
 	if err != nil {
 		return err
 	}
 	var tasks []func() error
 	for _, d := range all {
 		tasks = append(tasks, func() error {
-			err := u.setFacts(ctx, d.Room, roomlog.Deletions(d.ReactionRecords))
+			err := p.setFacts(ctx, d.Room, roomlog.Deletions(d.ReactionRecords))
 			if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
 				fmt.Fprintf(os.Stderr, "px: cannot delete the history of reactions in #%s: %s; upgrade all shards and run this command again\n", d.Room, err)
 				return nil
@@ -133,13 +133,13 @@ func (u *undoing) deleteReactionRecords(ctx context.Context, names map[string]bo
 			return err
 		})
 	}
-	return together(tasks)
+	return runParallel(tasks)
 }
 
 // setFacts sets facts of a room, in order.
-func (u *undoing) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
+func (p *purge) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
 	for _, fact := range facts {
-		err := u.operator.setFact(ctx, u.session, room, fact)
+		err := p.operator.setFact(ctx, p.session, room, fact)
 		if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadRange {
 			continue // Retention has removed the message in the meantime.
 		}
@@ -151,10 +151,10 @@ func (u *undoing) setFacts(ctx context.Context, room string, facts []comms.Fact)
 }
 
 // runParallel runs all tasks, maxParallel at a time, and returns the first error.
-func together(tasks []func() error) error {
+func runParallel(tasks []func() error) error {
 	next, errs := make(chan func() error), make(chan error, len(tasks))
 	var wg sync.WaitGroup
-	for range atOnce {
+	for range maxParallel {
 		wg.Go(func() {
 			for task := range next {
 				errs <- task()

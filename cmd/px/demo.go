@@ -39,7 +39,7 @@ func demoCommand() *cli.Command {
 
 // checkDemo returns a usage error if other users could not connect with these options.
 func checkDemo(opts demo.Options) error {
-	if why := wrongValue("listen", opts.SSH); why != "" {
+	if why := valueProblem("listen", opts.SSH); why != "" {
 		return usagef("--ssh %q: %s", opts.SSH, why)
 	}
 	host, _, _ := net.SplitHostPort(opts.Listen) //nolint:errcheck // checkFlags has refused a wrong one
@@ -63,7 +63,7 @@ func runDemo(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	withClient := !c.Bool("no-client") && noScreen() == ""
+	withClient := !c.Bool("no-client") && whyNoScreen() == ""
 	if withClient {
 		neverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {
@@ -73,10 +73,10 @@ func runDemo(c *cli.Context) (err error) {
 	fmt.Fprintln(os.Stderr, "px: starting five shards, a router and simulated people")
 	d, err := demo.Start(c.Context, program, opts)
 	if err != nil {
-		return ended(c.Context, err)
+		return ignoreCanceled(c.Context, err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	hints := demoHints(d, ownCommand())
+	hints := demoHints(d, selfCommand())
 	if !withClient {
 		fmt.Printf("ready demo client=%s data=%s\n%s\n%s\n", d.Router, d.Data, hints.HowIn, hints.HowToWatch)
 		return d.Run(c.Context)
@@ -87,7 +87,7 @@ func runDemo(c *cli.Context) (err error) {
 		done <- d.Run(ctx)
 		cancel()
 	}()
-	err = ended(ctx, runDemoClient(ctx, d, c.String("user"), hints))
+	err = ignoreCanceled(ctx, runDemoClient(ctx, d, c.String("user"), hints))
 	cancel()
 	return errors.Join(err, <-done)
 }
@@ -118,7 +118,7 @@ func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Dem
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
 		Config: config, Routers: []string{d.Router}, Room: demo.Room, Serves: true, Demo: &hints, Public: d.Public, SSH: publicSSH(d.SSH, d.Public),
-		Command: ownCommand(), NoColor: os.Getenv("NO_COLOR"),
+		Command: selfCommand(), NoColor: os.Getenv("NO_COLOR"),
 		User: cmp.Or(user, config.User, profile.LastUser(), loginName()),
 	}
 	if err != nil {

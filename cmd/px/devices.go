@@ -24,7 +24,7 @@ func addDevice(c *cli.Context, name string) error {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	return askWithin(c, "", func(ctx context.Context) error {
+	return askWithTimeout(c, "", func(ctx context.Context) error {
 		code, err := s.NewDeviceCode(ctx)
 		if err == nil {
 			printCode(name, code)
@@ -35,7 +35,7 @@ func addDevice(c *cli.Context, name string) error {
 
 // recoverUser prints a recovery code for a user who has lost all devices. It requires operator access. The account's
 // keys are revoked immediately, because someone else may have found a device.
-func giveCode(c *cli.Context, name string) error {
+func recoverUser(c *cli.Context, name string) error {
 	if err := confirm(c, "Remove them?", "this removes all devices of "+name+", and prints a recovery code"); err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func printCode(name, code string) {
 
 // listDevices prints an account's devices and webhooks.
 func listDevices(c *cli.Context, name string) error {
-	return onName(c, name, func(ctx context.Context, n nameChanger) error {
+	return withAccount(c, name, func(ctx context.Context, n accountAccess) error {
 		devices, err := n.devices(ctx)
 		if err != nil {
 			return err
@@ -68,7 +68,7 @@ func listDevices(c *cli.Context, name string) error {
 // removeDevice revokes the device or webhook named on the command line.
 func removeDevice(c *cli.Context, name string) error {
 	device := c.Args().Get(2)
-	err := onName(c, name, func(ctx context.Context, n nameChanger) error {
+	err := withAccount(c, name, func(ctx context.Context, n accountAccess) error {
 		devices, err := n.devices(ctx)
 		switch {
 		case err != nil:
@@ -85,7 +85,7 @@ func removeDevice(c *cli.Context, name string) error {
 }
 
 // accountAccess lists and changes one account's devices and webhooks, as its owner or as an operator.
-type nameChanger struct {
+type accountAccess struct {
 	session *client.Session // a router session, under any name
 	devices func(context.Context) ([]comms.Device, error)
 	change  func(context.Context, comms.ChangeName) error
@@ -93,8 +93,8 @@ type nameChanger struct {
 
 // actingUser returns the user who acts on the account name. That is the account's owner if this device has its key
 // and --secret-file is not set. Otherwise it is an operator: --user, or "" for the cluster secret.
-func whoChanges(c *cli.Context, name string) (user string, err error) {
-	routers, err := routersOf(c.String("router"))
+func actingUser(c *cli.Context, name string) (user string, err error) {
+	routers, err := parseRouters(c.String("router"))
 	if err != nil {
 		return "", err
 	}
@@ -107,15 +107,15 @@ func whoChanges(c *cli.Context, name string) (user string, err error) {
 
 // withAccount logs in as the actingUser and calls do. An operator without the cluster secret may only change accounts
 // that were created for webhooks.
-func onName(c *cli.Context, name string, do func(context.Context, nameChanger) error) error {
-	user, err := whoChanges(c, name)
+func withAccount(c *cli.Context, name string, do func(context.Context, accountAccess) error) error {
+	user, err := actingUser(c, name)
 	if err != nil {
 		return err
 	}
 	if user != "" {
 		return queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
 			devices := func(ctx context.Context) ([]comms.Device, error) { return s.DevicesOf(ctx, name) }
-			return do(ctx, nameChanger{s, devices, s.ChangeName})
+			return do(ctx, accountAccess{s, devices, s.ChangeName})
 		})
 	}
 	operator, err := newOperator(c)
@@ -129,13 +129,13 @@ func onName(c *cli.Context, name string, do func(context.Context, nameChanger) e
 			return list.Devices, err
 		}
 		change := func(ctx context.Context, change comms.ChangeName) error { return operator.change(ctx, s, change) }
-		return do(ctx, nameChanger{s, devices, change})
+		return do(ctx, accountAccess{s, devices, change})
 	})
 }
 
 // printDevices prints a table of devices and webhooks.
 func printDevices(devices []comms.Device) error {
-	return table(os.Stdout, func(w io.Writer) {
+	return printTable(os.Stdout, func(w io.Writer) {
 		for _, d := range devices {
 			var notes []string
 			place := "#" + d.Room

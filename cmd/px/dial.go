@@ -22,21 +22,21 @@ import (
 
 // requestTimeout returns how long a non-interactive command tries to reach a router, and how long it waits for each
 // response. It is PX_PATIENCE, or 10 seconds by default.
-func patience() time.Duration {
-	d, _ := readPatience() //nolint:errcheck // checkFlag has refused a wrong one
+func requestTimeout() time.Duration {
+	d, _ := parseRequestTimeout() //nolint:errcheck // checkFlag has refused a wrong one
 	return d
 }
 
 // clientTimeout returns PX_PATIENCE, or 0 if that is unset, so that interactive commands use their own, shorter
 // default.
-func clientPatience() time.Duration {
+func clientTimeout() time.Duration {
 	if os.Getenv(env("patience")) == "" {
 		return 0
 	}
-	return patience()
+	return requestTimeout()
 }
 
-func readPatience() (time.Duration, error) {
+func parseRequestTimeout() (time.Duration, error) {
 	name := env("patience")
 	text := cmp.Or(os.Getenv(name), "10s")
 	d, err := time.ParseDuration(text)
@@ -47,24 +47,24 @@ func readPatience() (time.Duration, error) {
 }
 
 // shardTimeoutError returns the error for a request that the room's shard did not answer in time.
-func lateShard(room string) error {
-	return fmt.Errorf("#%s: no shard answered within %s; px status shows who is there", room, patience())
+func shardTimeoutError(room string) error {
+	return fmt.Errorf("#%s: no shard answered within %s; px status shows who is there", room, requestTimeout())
 }
 
 // waitNoticeDelay is how long a command waits before it prints what it is waiting for.
-const silentFor = time.Second
+const waitNoticeDelay = time.Second
 
 // startWaitNotice prints what a command is waiting for, unless the returned timer is stopped within waitNoticeDelay.
-func tellWait(c *cli.Context, what string) *time.Timer {
-	return time.AfterFunc(silentFor, func() { fmt.Fprintln(c.App.ErrWriter, "px:", what) })
+func startWaitNotice(c *cli.Context, what string) *time.Timer {
+	return time.AfterFunc(waitNoticeDelay, func() { fmt.Fprintln(c.App.ErrWriter, "px:", what) })
 }
 
 // shardWaitText returns the notice for a command that is waiting for a room's shard.
-func forShard(room string) string { return "waiting for a shard that serves #" + room }
+func shardWaitText(room string) string { return "waiting for a shard that serves #" + room }
 
 // dial logs in at the first router that responds. It gives up after requestTimeout, or when ctx is cancelled.
 func dial(ctx context.Context, c *cli.Context, router string, opts client.Options) (*client.Session, error) {
-	if v := visitorOf(ctx); v != nil {
+	if v := remoteUserFrom(ctx); v != nil {
 		return v.connect(ctx, c, opts)
 	}
 	return dialWith(ctx, c, router, opts, client.Connect)
@@ -73,7 +73,7 @@ func dial(ctx context.Context, c *cli.Context, router string, opts client.Option
 // dialWith is like dial, but calls connect instead of client.Connect.
 func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Options, connect func(context.Context, client.Options) (*client.Session, error)) (*client.Session, error) {
 	var err error
-	if opts.Routers, err = routersOf(router); err != nil {
+	if opts.Routers, err = parseRouters(router); err != nil {
 		return nil, err
 	}
 	if opts.TLS, err = clientTLS(c); err != nil {
@@ -81,15 +81,15 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	}
 	opts.Device = profile.Device()
 	if opts.Key == nil {
-		if opts.Key, err = keyOf(c, opts.User, opts.Routers); err != nil {
+		if opts.Key, err = loginKey(c, opts.User, opts.Routers); err != nil {
 			return nil, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience())
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
 	defer cancel()
-	silent := tellWait(c, "connecting to "+strings.Join(opts.Routers, ","))
+	notice := startWaitNotice(c, "connecting to "+strings.Join(opts.Routers, ","))
 	s, err := connect(ctx, opts)
-	silent.Stop()
+	notice.Stop()
 	if err != nil && c.Context.Err() != nil {
 		return nil, errInterrupted
 	}
@@ -122,7 +122,7 @@ func routerHint(tried []string) string {
 	case trust == profile.TrustSystem:
 		return hint + "; px client last used --router " + last + " --tls"
 	case trust != "":
-		return hint + "; px client last used --router " + last + " --tls-ca " + quoted(trust)
+		return hint + "; px client last used --router " + last + " --tls-ca " + shellQuote(trust)
 	}
 	return hint + "; px client last used --router " + last
 }
@@ -145,7 +145,7 @@ func keyFlag() cli.Flag {
 }
 
 // loginKey returns the user's private key, or nil for a guest.
-func keyOf(c *cli.Context, user string, routers []string) (ed25519.PrivateKey, error) {
+func loginKey(c *cli.Context, user string, routers []string) (ed25519.PrivateKey, error) {
 	if path := c.String("key"); path != "" {
 		return profile.ReadKey(path)
 	}
@@ -153,7 +153,7 @@ func keyOf(c *cli.Context, user string, routers []string) (ed25519.PrivateKey, e
 }
 
 // parseRouters parses a comma-separated list of routers. Its errors are usage errors.
-func routersOf(list string) ([]string, error) {
+func parseRouters(list string) ([]string, error) {
 	routers, err := client.ParseRouters(list)
 	if err != nil {
 		return nil, usagef("%s", err)
@@ -226,16 +226,16 @@ func askAndClose(c *cli.Context, s *client.Session, room string, ask func(contex
 	defer s.Close() //nolint:errcheck // never fails
 	wait := "waiting for the router's answer"
 	if room != "" {
-		wait = forShard(room)
+		wait = shardWaitText(room)
 	}
-	defer tellWait(c, wait).Stop()
-	return askWithin(c, room, func(ctx context.Context) error { return ask(ctx, s) })
+	defer startWaitNotice(c, wait).Stop()
+	return askWithTimeout(c, room, func(ctx context.Context) error { return ask(ctx, s) })
 }
 
 // askWithTimeout calls ask with a deadline of requestTimeout, and explains a timeout in its error. room is the room
 // whose shard ask contacts, or "" for a router.
-func askWithin(c *cli.Context, room string, ask func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(c.Context, patience())
+func askWithTimeout(c *cli.Context, room string, ask func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(c.Context, requestTimeout())
 	defer cancel()
 	switch err := ask(ctx); {
 	case err != nil && c.Context.Err() != nil:
@@ -243,12 +243,12 @@ func askWithin(c *cli.Context, room string, ask func(context.Context) error) err
 	case errors.Is(err, context.DeadlineExceeded):
 		var refused *client.RefusedError
 		if errors.As(err, &refused) && refused.Code != comms.CodeNoShard { // For CodeNoShard, the message below is clearer.
-			return fmt.Errorf("not done within %s: %w", patience(), refused)
+			return fmt.Errorf("not done within %s: %w", requestTimeout(), refused)
 		}
 		if room == "" {
-			return fmt.Errorf("the router did not answer within %s", patience())
+			return fmt.Errorf("the router did not answer within %s", requestTimeout())
 		}
-		return lateShard(room)
+		return shardTimeoutError(room)
 	default:
 		return err
 	}
@@ -256,7 +256,7 @@ func askWithin(c *cli.Context, room string, ask func(context.Context) error) err
 
 // fatalSessionError returns an error if the event means that the session cannot recover: another cluster answers at
 // the router's address, or the routers reject the user's name. Without this check the command would wait forever.
-func shutOut(e client.Event) error {
+func fatalSessionError(e client.Event) error {
 	link, is := e.(client.RouterLink)
 	var refused *client.RefusedError
 	switch {
@@ -270,7 +270,7 @@ func shutOut(e client.Event) error {
 
 // recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
 // a command without a timeout would wait silently.
-func noteOutage(c *cli.Context, outage *tui.Outage, e client.Event) {
+func recordOutage(c *cli.Context, outage *tui.Outage, e client.Event) {
 	outage.Note(e)
 	if held, is := e.(client.Held); is {
 		printRefusal(c, held.Room, held.Err)

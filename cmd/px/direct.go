@@ -16,7 +16,7 @@ import (
 
 // directTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
 // while it runs. The facts of the user's personal room list these rooms.
-type direct struct {
+type directTail struct {
 	c       *cli.Context
 	session *client.Session
 	user    string
@@ -26,33 +26,33 @@ type direct struct {
 	last    map[string]comms.Position // newest record received from each room
 
 	facts  chan []comms.Fact // receives the facts of the personal room
-	putOut chan string       // receives rooms that cannot be joined because the user has no access
+	denied chan string       // receives rooms that cannot be joined because the user has no access
 	failed chan error        // receives the error that ends the run
 }
 
 // tailDirect runs px tail --direct.
 func tailDirect(c *cli.Context) error {
-	user, err := ownName(c)
+	user, err := accountName(c)
 	if err != nil {
 		return err
 	}
-	s, err := connectOwn(c.Context, c, client.Options{User: user})
+	s, err := connectAccount(c.Context, c, client.Options{User: user})
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
 	ctx, cancel := context.WithCancel(c.Context)
 	defer cancel()
-	d := &direct{
+	d := &directTail{
 		c: c, session: s, user: user, since: time.Now().Add(-comms.ClockSkew), joined: map[string]bool{}, last: map[string]comms.Position{},
-		facts: make(chan []comms.Fact, 1), putOut: make(chan string), failed: make(chan error, 1),
+		facts: make(chan []comms.Fact, 1), denied: make(chan string), failed: make(chan error, 1),
 	}
-	go d.begin(ctx)
+	go d.loadPersonalRoom(ctx)
 	return d.follow(ctx)
 }
 
 // loadPersonalRoom joins the personal room if necessary, and sends its facts to d.facts.
-func (d *direct) begin(ctx context.Context) {
+func (d *directTail) loadPersonalRoom(ctx context.Context) {
 	facts, err := tui.PersonalFacts(ctx, d.session)
 	if err != nil {
 		d.fail(err)
@@ -65,7 +65,7 @@ func (d *direct) begin(ctx context.Context) {
 }
 
 // fail ends the run with err, unless an error is already pending.
-func (d *direct) fail(err error) {
+func (d *directTail) fail(err error) {
 	select {
 	case d.failed <- err:
 	default:
@@ -74,7 +74,7 @@ func (d *direct) fail(err error) {
 
 // joinListedRoom joins the private room that a fact of the personal room refers to, if the user is a member of it or
 // invited.
-func (d *direct) enter(ctx context.Context, fact comms.Fact, after *comms.Position) {
+func (d *directTail) joinListedRoom(ctx context.Context, fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if room == "" || fact.Value == "" || d.joined[room] {
 		return
@@ -88,7 +88,7 @@ func (d *direct) enter(ctx context.Context, fact comms.Fact, after *comms.Positi
 		switch err := d.session.Join(ctx, room, after); {
 		case errors.Is(err, client.ErrNoRoom):
 			select {
-			case d.putOut <- room:
+			case d.denied <- room:
 			case <-ctx.Done():
 			}
 		case err != nil && !errors.As(err, &refused): // Rejections, such as for a closed room, are not fatal.
@@ -99,7 +99,7 @@ func (d *direct) enter(ctx context.Context, fact comms.Fact, after *comms.Positi
 
 // forgetRoom deletes the personal room's facts about a room that the user was removed from. Otherwise the next
 // invitation would change no fact, and would go unnoticed.
-func (d *direct) forgetRoom(ctx context.Context, room string) {
+func (d *directTail) forgetRoom(ctx context.Context, room string) {
 	delete(d.joined, room)
 	if !d.session.Own() {
 		return // While accounts cannot be verified, all private rooms are inaccessible.
@@ -110,7 +110,7 @@ func (d *direct) forgetRoom(ctx context.Context, room string) {
 }
 
 // follow prints messages until --count of them have arrived.
-func (d *direct) follow(ctx context.Context) error {
+func (d *directTail) follow(ctx context.Context) error {
 	var outage tui.Outage
 	var after *comms.Position // nil at first: existing rooms are followed from their newest message
 	for printed := 0; ; {
@@ -121,22 +121,22 @@ func (d *direct) follow(ctx context.Context) error {
 			return err
 		case <-outage.Due:
 			printOutage(d.c, &outage)
-		case room := <-d.putOut:
+		case room := <-d.denied:
 			d.forgetRoom(ctx, room)
 		case facts := <-d.facts:
 			d.st = d.st.WithPersonal(facts)
 			for _, fact := range facts {
-				d.enter(ctx, fact, after)
+				d.joinListedRoom(ctx, fact, after)
 			}
 			after = client.FromStart
 		case e, ok := <-d.session.Events():
 			if !ok {
 				return client.ErrClosed
 			}
-			if err := shutOut(e); err != nil {
+			if err := fatalSessionError(e); err != nil {
 				return err
 			}
-			noteOutage(d.c, &outage, e)
+			recordOutage(d.c, &outage, e)
 			switch e := e.(type) {
 			case client.Left:
 				if comms.IsPersonal(e.Room) {
@@ -147,10 +147,10 @@ func (d *direct) follow(ctx context.Context) error {
 				}
 			case client.Cut:
 				if comms.IsPersonal(e.Room) { // The records of recently set facts may be gone.
-					go d.begin(ctx)
+					go d.loadPersonalRoom(ctx)
 				}
 			case client.Message:
-				if !d.isNews(ctx, e) {
+				if !d.handleRecord(ctx, e) {
 					continue
 				}
 				if err := printRecord(d.c, "#"+comms.RoomTitle(e.Room, d.user)+" ", e.Room, e.Record); err != nil {
@@ -166,11 +166,11 @@ func (d *direct) follow(ctx context.Context) error {
 
 // handleRecord updates the state with a record, and reports whether to print it. Records from before the run are
 // skipped: a resumed conversation is replayed from its start.
-func (d *direct) isNews(ctx context.Context, m client.Message) bool {
+func (d *directTail) handleRecord(ctx context.Context, m client.Message) bool {
 	if comms.IsPersonal(m.Room) {
 		if fact, is := m.Fields.Fact(); is {
 			d.st = d.st.WithFact(fact)
-			d.enter(ctx, fact, client.FromStart)
+			d.joinListedRoom(ctx, fact, client.FromStart)
 		}
 		return false
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // registrationFlags returns the flags of px people door.
-func doorFlags() []cli.Flag {
+func registrationFlags() []cli.Flag {
 	return []cli.Flag{
 		timeFlag("for", 0, "`TIME` after which the door opens again, such as 1h or 2d (default: never)"),
 		timeFlag("young", 24*time.Hour, "`AGE` at which names are not new any more"),
@@ -22,12 +22,12 @@ func doorFlags() []cli.Flag {
 }
 
 // runRegistration runs px people door, which sets or prints the registration policy.
-func changeDoor(c *cli.Context) error {
+func runRegistration(c *cli.Context) error {
 	if c.Args().Len() == 1 {
 		return query(c, nil, "", func(ctx context.Context, s *client.Session) error {
 			report, err := s.Status(ctx)
 			if err == nil {
-				fmt.Println(doorWords(report.Door))
+				fmt.Println(describeRegistration(report.Door))
 			}
 			return err
 		})
@@ -40,14 +40,14 @@ func changeDoor(c *cli.Context) error {
 }
 
 // describeRegistration formats the registration policy in comms.StatusReport.Door for display.
-func doorWords(text string) string {
+func describeRegistration(text string) string {
 	door, known := accounts.ParseDoor(text)
 	if !known {
 		return accounts.DoorOpen
 	}
 	words := door.State
 	if door.State != accounts.DoorShut {
-		words += fmt.Sprintf(" (names are new until they are %s old)", inHours(door.Young))
+		words += fmt.Sprintf(" (names are new until they are %s old)", shortDuration(door.Young))
 	}
 	if !door.Until.IsZero() {
 		words += ", open again " + door.Until.Format("2006-01-02 15:04")
@@ -56,7 +56,7 @@ func doorWords(text string) string {
 }
 
 // createInvitation prints a code with which new users can register while registration is restricted.
-func invite(c *cli.Context) error {
+func createInvitation(c *cli.Context) error {
 	places := c.Int("places")
 	if places < 1 || places > accounts.MaxPlaces {
 		return usagef("--places is 1 to %d", accounts.MaxPlaces)

@@ -23,13 +23,13 @@ func jsonFlag(usage string) *cli.BoolFlag { return boolFlag("json", usage) }
 
 // timeFlag returns a duration flag that also accepts days and weeks, as in 2d. Read it with c.Duration.
 func timeFlag(name string, value time.Duration, usage string) cli.Flag {
-	return &cli.GenericFlag{Name: name, Value: (*typedTime)(&value), Usage: usage}
+	return &cli.GenericFlag{Name: name, Value: (*durationValue)(&value), Usage: usage}
 }
 
 // durationValue is the value of a timeFlag.
-type typedTime time.Duration
+type durationValue time.Duration
 
-func (t *typedTime) Set(typed string) error {
+func (t *durationValue) Set(typed string) error {
 	d, ok := comms.ParseTime(typed)
 	if !ok {
 		var err error
@@ -37,20 +37,20 @@ func (t *typedTime) Set(typed string) error {
 			return errors.New("no time")
 		}
 	}
-	*t = typedTime(d)
+	*t = durationValue(d)
 	return nil
 }
 
 // String returns "" for zero, so that the help shows no default.
-func (t *typedTime) String() string {
+func (t *durationValue) String() string {
 	if t == nil || *t == 0 {
 		return ""
 	}
-	return inHours(time.Duration(*t))
+	return shortDuration(time.Duration(*t))
 }
 
 // shortDuration formats d without trailing zero units: 24h instead of 24h0m0s.
-func inHours(d time.Duration) string {
+func shortDuration(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {
 		text = strings.TrimSuffix(text, "0s")

@@ -9,7 +9,7 @@ import (
 func TestTimesAreTypedAsPeopleDo(t *testing.T) {
 	t.Parallel()
 	for typed, want := range map[string]string{"2d": "48h", "1w": "168h", "10m": "10m", "1h30m": "1h30m", "90s": "1m30s", "100ms": "100ms", "20h0m10s": "20h0m10s", "0s": ""} {
-		var value typedTime
+		var value durationValue
 		if err := value.Set(typed); err != nil || value.String() != want {
 			t.Errorf("%s: got %s, %v; want %s", typed, value.String(), err, want)
 		}

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-const hookHelp = `Whatever is posted to the address appears in ROOM, said by NAME:
+const webhookHelp = `Whatever is posted to the address appears in ROOM, said by NAME:
   px hook alerts ops             once: each call makes another hook
   curl -d "backup done" ADDRESS
 
@@ -26,11 +26,11 @@ of their own, or have the cluster's secret. The address permits posting to ROOM 
 The same port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
 public room. Neither requires a token.`
 
-func hookCommand() *cli.Command {
+func webhookCommand() *cli.Command {
 	return &cli.Command{
 		Name: "hook", Usage: "print an address at which tools such as curl and Alertmanager post into a room",
 		UsageText:   "px hook [OPTIONS] NAME ROOM\nexample: px hook alerts ops",
-		Description: hookHelp,
+		Description: webhookHelp,
 		Flags: slices.Concat([]cli.Flag{
 			routerFlag(),
 			&cli.BoolFlag{Name: "read", Usage: "print a secret with which tools read the room as NAME may, and say nothing"},
@@ -47,14 +47,16 @@ func hookCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return onName(c, name, func(ctx context.Context, n nameChanger) error { return printHook(ctx, n, name, room, c.Bool("read")) })
+			return withAccount(c, name, func(ctx context.Context, n accountAccess) error {
+				return createWebhook(ctx, n, name, room, c.Bool("read"))
+			})
 		},
 	}
 }
 
 // createWebhook creates a webhook and prints its URL, or its token if it is for reading. Instructions go to standard
 // error.
-func printHook(ctx context.Context, n nameChanger, name, room string, reads bool) error {
+func createWebhook(ctx context.Context, n accountAccess, name, room string, reads bool) error {
 	hook, err := n.session.NewHookBy(ctx, n.change, name, room, reads)
 	var refused *client.RefusedError
 	if errors.As(err, &refused) && refused.Code == comms.CodeNoRoom && !comms.IsPrivate(room) {

@@ -19,7 +19,7 @@ import (
 func runInvite(c *cli.Context) error {
 	switch args := c.Args(); {
 	case args.Len() == 1:
-		return invite(c)
+		return createInvitation(c)
 	case args.Len() == 2 && args.Get(1) == "list":
 		return listInvitations(c)
 	case args.Len() == 3 && args.Get(1) == "revoke" && args.Get(2) != "":
@@ -47,7 +47,7 @@ func listInvitations(c *cli.Context) error {
 		}
 		return nil
 	}
-	return table(os.Stdout, func(w io.Writer) {
+	return printTable(os.Stdout, func(w io.Writer) {
 		fmt.Fprintln(w, "ID\tBY\tUSED\tEXPIRES\tSTATE")
 		for _, i := range list {
 			state := "valid"

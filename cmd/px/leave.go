@@ -18,21 +18,21 @@ import (
 )
 
 // deleteLeftovers describes what px people delete does not remove. It is part of the confirmation prompt.
-const whatStays = "what others have said stays, also where it names %[1]s or answers, and so does what is in backups. Nobody gets the name again"
+const deleteLeftovers = "what others have said stays, also where it names %[1]s or answers, and so does what is in backups. Nobody gets the name again"
 
 // deleteUser runs px people delete. The account's owner can only request the deletion; an operator with the cluster
 // secret performs it.
-func deletePerson(c *cli.Context, name string) error {
-	user, err := whoChanges(c, name)
+func deleteUser(c *cli.Context, name string) error {
+	user, err := actingUser(c, name)
 	switch {
 	case err != nil:
 		return err
 	case user == "":
-		return withRooms(c, time.Time{}, func(ctx context.Context, u *undoing) error { return u.deletePerson(ctx, name) })
+		return withPurge(c, time.Time{}, func(ctx context.Context, p *purge) error { return p.deleteUser(ctx, name) })
 	case user != name:
 		return usagef("px people delete takes the cluster's secret for other people's names, and no --user")
 	}
-	effect := fmt.Sprintf("this asks the operators to delete all that %[1]s has said, and all that px knows about %[1]s; "+whatStays, name)
+	effect := fmt.Sprintf("this asks the operators to delete all that %[1]s has said, and all that px knows about %[1]s; "+deleteLeftovers, name)
 	if err := logAndConfirm(c, "Ask for it?", effect); err != nil {
 		return err
 	}
@@ -46,8 +46,8 @@ func deletePerson(c *cli.Context, name string) error {
 }
 
 // undeleteUser withdraws a deletion request.
-func keepPerson(c *cli.Context, name string) error {
-	err := onName(c, name, func(ctx context.Context, n nameChanger) error {
+func undeleteUser(c *cli.Context, name string) error {
+	err := withAccount(c, name, func(ctx context.Context, n accountAccess) error {
 		return n.change(ctx, comms.ChangeName{User: name, Do: comms.StayName})
 	})
 	if err == nil {
@@ -58,33 +58,33 @@ func keepPerson(c *cli.Context, name string) error {
 
 // deleteUser deletes an account and everything stored about its user. If it is interrupted, running it again resumes
 // the work.
-func (u *undoing) deletePerson(ctx context.Context, name string) error {
-	entry, claimed := u.names.Entry(name)
+func (p *purge) deleteUser(ctx context.Context, name string) error {
+	entry, claimed := p.names.Entry(name)
 	if !claimed {
 		return fmt.Errorf("nobody has claimed the name %[1]s; px people out %[1]s deletes what a guest has said", name)
 	}
 	names := map[string]bool{name: true}
-	deeds, err := u.deeds(ctx, names)
+	activity, err := p.findActivity(ctx, names)
 	if err != nil {
 		return err
 	}
-	effects := []string{fmt.Sprintf("this deletes %s for ever, with all computers, hooks and roles, and %s, those of guests under that name, too; "+whatStays, name, sumOf(deeds))}
+	effects := []string{fmt.Sprintf("this deletes %s for ever, with all computers, hooks and roles, and %s, those of guests under that name, too; "+deleteLeftovers, name, describeActivity(activity))}
 	if entry.Leaves == 0 && !entry.Gone {
 		effects = append(effects, name+" has not asked for it")
 	}
-	if err := logAndConfirm(u.operator.c, "Do it?", effects...); err != nil {
+	if err := logAndConfirm(p.operator.c, "Do it?", effects...); err != nil {
 		return err
 	}
-	if err := u.deleteEntry(ctx, name); err != nil {
+	if err := p.deleteAccount(ctx, name); err != nil {
 		return err
 	}
-	if err := u.undo(ctx, names, func(d roomlog.Deeds) []comms.Fact { return append(d.Undoing(), d.Roles...) }); err != nil {
+	if err := p.undo(ctx, names, func(d roomlog.Deeds) []comms.Fact { return append(d.Undoing(), d.Roles...) }); err != nil {
 		return err
 	}
-	if err := u.closePersonal(ctx, name); err != nil {
+	if err := p.closePersonalRoom(ctx, name); err != nil {
 		return err
 	}
-	if data := u.operator.c.String("data"); data != "" { // Earlier versions of px ssh stored drafts there.
+	if data := p.operator.c.String("data"); data != "" { // Earlier versions of px ssh stored drafts there.
 		if err := os.RemoveAll(filepath.Join(data, "visitors", name)); err != nil {
 			return err
 		}
@@ -95,13 +95,13 @@ func (u *undoing) deletePerson(ctx context.Context, name string) error {
 
 // deleteAccount marks the account as deleted and erases its earlier records. Each request erases only a batch, so it
 // repeats until none is left.
-func (u *undoing) deleteEntry(ctx context.Context, name string) error {
-	change := comms.ChangeName{User: name, Do: comms.DeleteName, Why: u.operator.c.String("why")}
+func (p *purge) deleteAccount(ctx context.Context, name string) error {
+	change := comms.ChangeName{User: name, Do: comms.DeleteName, Why: p.operator.c.String("why")}
 	for {
-		if err := u.operator.change(ctx, u.session, change); err != nil {
+		if err := p.operator.change(ctx, p.session, change); err != nil {
 			return err
 		}
-		left, err := roomlog.FormerEntries(ctx, u.log, membership.Partition(accounts.Room), name, 1)
+		left, err := roomlog.FormerEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
 		if err != nil || len(left) == 0 {
 			return err
 		}
@@ -110,14 +110,14 @@ func (u *undoing) deleteEntry(ctx context.Context, name string) error {
 
 // closePersonalRoom closes the room that holds the state shared by the user's clients. Closing makes storage erase
 // all of its facts.
-func (u *undoing) closePersonal(ctx context.Context, name string) error {
+func (p *purge) closePersonalRoom(ctx context.Context, name string) error {
 	room := comms.PersonalRoom(name)
-	_, info, err := u.log.Head(ctx, membership.Partition(room), room)
+	_, info, err := p.log.Head(ctx, membership.Partition(room), room)
 	if errors.Is(err, roomlog.ErrNoRoom) || info.IsClosed() {
 		return nil
 	}
 	if err == nil {
-		err = u.operator.setFact(ctx, u.session, room, comms.Fact{Key: comms.FactClosed, Value: "yes"})
+		err = p.operator.setFact(ctx, p.session, room, comms.Fact{Key: comms.FactClosed, Value: "yes"})
 	}
 	return err
 }

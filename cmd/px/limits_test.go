@@ -17,7 +17,7 @@ import (
 )
 
 // TestSendReadsOnWhileItIsSlowed: the program that feeds it does not wait. More lines are slowed than
-// px send has under way (inFlight) and the pipe between the two takes.
+// px send has under way (maxInFlight) and the pipe between the two takes.
 func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

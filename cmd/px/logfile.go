@@ -36,7 +36,7 @@ func openLogFile(path string, limit int64) (*logFile, error) {
 // Write appends a record, after rotating the file if the record would exceed the limit.
 func (l *logFile) Write(b []byte) (int, error) {
 	if l.limit > 0 && l.size > 0 && l.size+int64(len(b)) > l.limit {
-		if err := l.begin(); err != nil {
+		if err := l.rotate(); err != nil {
 			return 0, err
 		}
 	}
@@ -49,7 +49,7 @@ func (l *logFile) Write(b []byte) (int, error) {
 func (l *logFile) Close() error { return l.File.Close() }
 
 // rotate starts a new file. If the old one cannot be renamed, it is truncated.
-func (l *logFile) begin() error {
+func (l *logFile) rotate() error {
 	l.Close() //nolint:errcheck // what was written is in; some systems rename no open file
 	flags := os.O_CREATE | os.O_APPEND | os.O_WRONLY
 	if os.Rename(l.path, l.path+".1") != nil {

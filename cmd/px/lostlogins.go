@@ -19,24 +19,24 @@ import (
 // lostLogins returns the new accounts and the posting guests whose login no router has recorded. recent are those who
 // count as having logged in during the period. A guest is uncertain unless a router's restart explains the missing login:
 // the guest may have been connected for longer than routers keep logins, or through a router that does not answer.
-func (u *undoing) lostLogins(ctx context.Context, known logins) (recent []newcomer, uncertain []string, err error) {
-	guests, err := u.postingGuests(ctx)
+func (p *purge) lostLogins(ctx context.Context, known routerLogins) (recent []recentLogin, uncertain []string, err error) {
+	guests, err := p.postingGuests(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, e := range u.names.All() {
+	for _, e := range p.names.All() {
 		if e.Claimed || e.Keyless {
 			delete(guests, e.Name)
 		}
-		if _, recorded := known.byName[e.Name]; !recorded && e.Claimed && !e.Tool && !e.Gone && !e.Operator && !e.Keyless && e.Since >= u.since.UnixMilli() {
-			recent = append(recent, newcomer{Arrival: comms.Arrival{User: e.Name, Time: e.Since, Own: true}, invitedBy: e.InvitedBy, since: e.Since, lost: true})
+		if _, recorded := known.byName[e.Name]; !recorded && e.Claimed && !e.Tool && !e.Gone && !e.Operator && !e.Keyless && e.Since >= p.since.UnixMilli() {
+			recent = append(recent, recentLogin{Arrival: comms.Arrival{User: e.Name, Time: e.Since, Own: true}, invitedBy: e.InvitedBy, since: e.Since, lost: true})
 		}
 	}
 	for name, posted := range guests {
 		switch _, recorded := known.byName[name]; {
 		case recorded:
 		case !known.incomplete && time.UnixMilli(posted).Before(known.lastStart):
-			recent = append(recent, newcomer{Arrival: comms.Arrival{User: name, Time: posted}, lost: true})
+			recent = append(recent, recentLogin{Arrival: comms.Arrival{User: name, Time: posted}, lost: true})
 		default:
 			uncertain = append(uncertain, name)
 		}
@@ -46,7 +46,7 @@ func (u *undoing) lostLogins(ctx context.Context, known logins) (recent []newcom
 
 // postingGuests returns the guests who have messages or topics from the period that are not deleted, each with the time of
 // the oldest one in Unix milliseconds.
-func (u *undoing) postingGuests(ctx context.Context) (map[string]int64, error) {
+func (p *purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 	var mu sync.Mutex
 	guests := map[string]int64{}
 	note := func(r *roomlog.Record) {
@@ -61,22 +61,22 @@ func (u *undoing) postingGuests(ctx context.Context) (map[string]int64, error) {
 	}
 	var tasks []func() error
 	for partition := range membership.Partitions {
-		tasks = append(tasks, func() error { return u.eachRecent(ctx, partition, note) })
+		tasks = append(tasks, func() error { return p.eachRecent(ctx, partition, note) })
 	}
-	return guests, together(tasks)
+	return guests, runParallel(tasks)
 }
 
 // eachRecent calls visit for each record from the period in a partition's public rooms. Guests cannot enter private ones.
-func (u *undoing) eachRecent(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
-	for room, err := range roomlog.EachRoom(ctx, u.log, partition, "") {
+func (p *purge) eachRecent(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
+	for room, err := range roomlog.EachRoom(ctx, p.log, partition, "") {
 		if err != nil {
 			return err
 		}
 		if room.IsClosed() || comms.IsPrivate(room.Name) {
 			continue
 		}
-		recent := timeline.Recent[roomlog.Record]{Since: u.since.UnixMilli()}
-		for r, err := range roomlog.EachBack(ctx, u.log, partition, room.Name, comms.MaxSeq) {
+		recent := timeline.Recent[roomlog.Record]{Since: p.since.UnixMilli()}
+		for r, err := range roomlog.EachBack(ctx, p.log, partition, room.Name, comms.MaxSeq) {
 			if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 				return err
 			}

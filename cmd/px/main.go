@@ -26,7 +26,7 @@ var errUsage = errors.New("usage")
 var errInterrupted = errors.New("interrupted")
 
 func main() {
-	useZone()
+	applyTimeZone()
 	ctx, cancel := withSignals(context.Background())
 	defer cancel()
 	app := newApp()
@@ -64,7 +64,7 @@ func newApp() *cli.App {
 		Commands: withTLS([]*cli.Command{
 			upCommand(), demoCommand(), shardCommand(), routerCommand(), sshCommand(), clientCommand(),
 			sendCommand(), tailCommand(), searchCommand(), roomsCommand(), createCommand(), whereCommand(),
-			statusCommand(), topCommand(), drainCommand(), secretCommand(), roomCommand(), peopleCommand(), hookCommand(), auditCommand(), reactCommand(), editCommand(), deleteCommand(), exportCommand(), importCommand(), stressCommand(), versionCommand(), manualCommand(),
+			statusCommand(), topCommand(), drainCommand(), secretCommand(), roomCommand(), userCommand(), webhookCommand(), auditCommand(), reactCommand(), editCommand(), deleteCommand(), exportCommand(), importCommand(), stressCommand(), versionCommand(), manualCommand(),
 		}),
 		ErrWriter:      os.Stderr,
 		HideVersion:    true, // The library's version output is one line and has no --json.
@@ -107,7 +107,7 @@ func withChecks(commands []*cli.Command) []*cli.Command {
 }
 
 func usageError(c *cli.Context, err error, _ bool) error {
-	return fmt.Errorf("%w: %w; px COMMAND --help lists the flags", errUsage, readably(c.Command, err))
+	return fmt.Errorf("%w: %w; px COMMAND --help lists the flags", errUsage, explainFlagError(c.Command, err))
 }
 
 func usagef(format string, args ...any) error {

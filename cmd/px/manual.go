@@ -58,20 +58,20 @@ func manualPages(app *cli.App) map[string]string {
 func manualPage(name, usage, synopsis, description, heading string, items []string) string {
 	var page strings.Builder
 	fmt.Fprintf(&page, ".TH %s 1 \"\" \"Positivity Exchange\"\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n.nf\n%s\n.fi\n",
-		strings.ToUpper(name), name, forMan(usage), forMan(synopsis))
+		strings.ToUpper(name), name, escapeMan(usage), escapeMan(synopsis))
 	if description != "" {
-		fmt.Fprintf(&page, ".SH DESCRIPTION\n%s\n", withTerms(forMan(description)))
+		fmt.Fprintf(&page, ".SH DESCRIPTION\n%s\n", formatManTables(escapeMan(description)))
 	}
 	fmt.Fprintf(&page, ".SH %s\n", heading)
 	for _, item := range items {
 		term, text, _ := strings.Cut(item, "\t")
-		fmt.Fprintf(&page, ".TP\n\\fB%s\\fP\n%s\n", forMan(term), forMan(text))
+		fmt.Fprintf(&page, ".TP\n\\fB%s\\fP\n%s\n", escapeMan(term), escapeMan(text))
 	}
 	return page.String()
 }
 
 // formatManTables converts the tables in a description to tagged paragraphs, which man wraps to the terminal's width.
-func withTerms(description string) string {
+func formatManTables(description string) string {
 	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // end of a table
 	description = regexp.MustCompile(`(?m)^ +(\S.*?) {2,}(\S)`).ReplaceAllString(description, ".TP\n$1\n$2")
 	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // continuation lines of a row
@@ -79,6 +79,6 @@ func withTerms(description string) string {
 }
 
 // escapeMan escapes the characters that man would interpret or replace with typographic ones.
-func forMan(text string) string {
+func escapeMan(text string) string {
 	return strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n.", "\n\\&.").Replace(text)
 }

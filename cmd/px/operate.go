@@ -47,7 +47,7 @@ func roomsCommand() *cli.Command {
 				if c.Bool("json") {
 					return json.NewEncoder(c.App.Writer).Encode(lines)
 				}
-				return table(c.App.Writer, func(w io.Writer) {
+				return printTable(c.App.Writer, func(w io.Writer) {
 					for _, l := range lines {
 						fmt.Fprintf(w, "#%s\t%s\n", l.Name, l.Description)
 					}
@@ -84,7 +84,7 @@ func checkPrefix(prefix string) error {
 
 // printTable aligns tab-separated rows in columns. It sanitizes the text, so that data from servers cannot control
 // the terminal.
-func table(to io.Writer, rows func(io.Writer)) error {
+func printTable(to io.Writer, rows func(io.Writer)) error {
 	var text, trimmed strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	rows(w)
@@ -179,17 +179,17 @@ func statusCommand() *cli.Command {
 					return json.NewEncoder(os.Stdout).Encode(report)
 				}
 				if report.Door != "" {
-					fmt.Printf("door: %s\n", doorWords(report.Door))
+					fmt.Printf("door: %s\n", describeRegistration(report.Door))
 				}
-				return cmp.Or(printMembers(os.Stdout, report), printFaults(os.Stdout, report.Faults))
+				return cmp.Or(printNodes(os.Stdout, report), printFaults(os.Stdout, report.Faults))
 			})
 		},
 	}
 }
 
 // printNodes prints one line per cluster node.
-func printMembers(to io.Writer, report comms.StatusReport) error {
-	return table(to, func(w io.Writer) {
+func printNodes(to io.Writer, report comms.StatusReport) error {
+	return printTable(to, func(w io.Writer) {
 		fmt.Fprintf(w, "cluster %s, table %s\n\nNAME\tROLE\tSTATE\tCLIENT\tOWNED\tROOMS\tSESSIONS\n", report.Cluster, report.Table)
 		for _, m := range report.Members {
 			numbers := fmt.Sprintf("%d\t%d\t%d", m.Owned, m.Rooms, m.Sessions)
@@ -250,8 +250,8 @@ func secretFileFlag() cli.Flag {
 
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.
 func readSecret(c *cli.Context) (membership.Secret, error) {
-	if !hasOtherSecret(c) {
-		if err := findData(c); err != nil {
+	if !hasExplicitSecret(c) {
+		if err := resolveDataDir(c); err != nil {
 			return membership.Secret{}, err
 		}
 	}
@@ -271,14 +271,14 @@ func count(n int, thing string) string {
 }
 
 // drainNoticeDelay is how long a draining shard may be silent before px drain prints a notice.
-const answerSoon = 2 * time.Second
+const drainNoticeDelay = 2 * time.Second
 
 // drain asks the shard named by the argument to hand over all its rooms, and prints the progress.
 func drain(c *cli.Context, report comms.StatusReport) error {
 	name := c.Args().First()
 	secret, err := readSecret(c)
 	if err == nil {
-		err = checkUsesData(c, report)
+		err = checkDataDirCluster(c, report)
 	}
 	if err != nil {
 		return err
@@ -295,18 +295,18 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 			return err
 		}
 	}
-	toShards, err := memberDial(c)
+	toShards, err := nodeDialer(c)
 	if err != nil {
 		return err
 	}
-	silent := time.AfterFunc(answerSoon, func() {
-		fmt.Fprintf(os.Stderr, "px: %s has said nothing for %s; waiting up to %s\n", name, answerSoon, app.DrainSilent)
+	notice := time.AfterFunc(drainNoticeDelay, func() {
+		fmt.Fprintf(os.Stderr, "px: %s has said nothing for %s; waiting up to %s\n", name, drainNoticeDelay, app.DrainSilent)
 	})
-	defer silent.Stop()
+	defer notice.Stop()
 	fate := "may drain all the same"
 	// There is no overall timeout, because the shard reports its progress.
 	err = app.Drain(c.Context, toShards, report.Members[i].Client, name, secret.Present, func(p comms.DrainProgress) {
-		silent.Reset(answerSoon)
+		notice.Reset(drainNoticeDelay)
 		fate = "goes on draining"
 		switch {
 		case p.Left:
@@ -345,13 +345,13 @@ func awaitUnlisted(c *cli.Context, boot string) {
 func explainSecret(c *cli.Context, shard string, err error) error {
 	var refused *comms.Error
 	if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket {
-		return fmt.Errorf("%s has another cluster's secret than %s: name the right --data or --secret-file; if the secret was changed, copy its file anew", secretPlace(c), shard)
+		return fmt.Errorf("%s has another cluster's secret than %s: name the right --data or --secret-file; if the secret was changed, copy its file anew", secretSource(c), shard)
 	}
 	return err
 }
 
 // secretSource returns where readSecret reads the cluster secret from.
-func secretPlace(c *cli.Context) string {
+func secretSource(c *cli.Context) string {
 	switch file := c.String("secret-file"); {
 	case file != "":
 		return file

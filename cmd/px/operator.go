@@ -25,8 +25,8 @@ type operator struct {
 	secret membership.Secret
 	dial   peer.Dial // connects to nodes
 
-	present  atomic.Pointer[[]byte] // copy of secret.Present for the session's goroutines
-	answered atomic.Value           // address (a string) of the shard that responded last; nil if none has
+	present   atomic.Pointer[[]byte] // copy of secret.Present for the session's goroutines
+	lastShard atomic.Value           // address (a string) of the shard that responded last; nil if none has
 }
 
 // operatorFlags returns the flags of operator commands. --user has no environment variable, so that scripts that set
@@ -44,7 +44,7 @@ func newOperator(c *cli.Context) (*operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	toShards, err := memberDial(c)
+	toShards, err := nodeDialer(c)
 	o := &operator{c: c, dial: toShards}
 	o.setSecret(secret)
 	return o, err
@@ -94,7 +94,7 @@ func logIn(c *cli.Context, user string) (*client.Session, *operator, error) {
 
 // attemptTimeout is how long a shard may take to execute a command before another is tried, in case it is frozen. ask
 // doubles the time after each timeout, because all shards may be slow.
-const decidesWithin = 2 * time.Second
+const attemptTimeout = 2 * time.Second
 
 // change is like ask, for commands whose reply is comms.Done.
 func (o *operator) change(ctx context.Context, s *client.Session, command comms.Command) error {
@@ -105,22 +105,22 @@ func (o *operator) change(ctx context.Context, s *client.Session, command comms.
 // ask sends a command to the shard that is responsible for it, and returns the reply. It follows redirects and
 // retries until ctx is done. s is a router session, used to find a shard.
 func (o *operator) ask(ctx context.Context, s *client.Session, command comms.Command) (comms.Event, error) {
-	addr, _ := o.answered.Load().(string)  // the shard to try next
-	why := errors.New("no shard runs yet") // the error to return if no shard responds
-	var refused *comms.Error               // the latest retryable error, which is more informative than a later timeout
-	for within := decidesWithin; ; {
+	addr, _ := o.lastShard.Load().(string)     // the shard to try next
+	lastErr := errors.New("no shard runs yet") // the error to return if no shard responds
+	var refused *comms.Error                   // the latest retryable error, which is more informative than a later timeout
+	for timeout := attemptTimeout; ; {
 		if addr == "" {
 			var err error
 			if addr, err = o.anyShard(ctx, s); err != nil && refused != nil {
-				return nil, why
+				return nil, lastErr
 			} else if err != nil {
 				return nil, err
 			}
 		}
-		attempt, cancel := context.WithTimeout(ctx, within)
+		attempt, cancel := context.WithTimeout(ctx, timeout)
 		answer, err := app.AskAsOperator(attempt, o.dial, addr, o.secret.Present, command)
 		if attempt.Err() != nil {
-			within *= 2
+			timeout *= 2
 		}
 		cancel()
 		if errors.As(err, &refused) && !comms.Retryable(refused.Code) {
@@ -128,19 +128,19 @@ func (o *operator) ask(ctx context.Context, s *client.Session, command comms.Com
 		}
 		switch {
 		case refused != nil:
-			why = fmt.Errorf("not done within %s: %w", patience(), refused)
+			lastErr = fmt.Errorf("not done within %s: %w", requestTimeout(), refused)
 		case err != nil && addr != "":
-			why = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // Not wrapped: the attempt's deadline must not pass for that of ctx.
+			lastErr = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // Not wrapped: the attempt's deadline must not pass for that of ctx.
 		}
-		redirect, elsewhere := answer.(comms.Redirect) // names the responsible shard
-		if answer != nil && !elsewhere {
-			o.answered.Store(addr)
+		redirect, isRedirect := answer.(comms.Redirect) // names the responsible shard
+		if answer != nil && !isRedirect {
+			o.lastShard.Store(addr)
 			return answer, nil
 		}
 		addr = redirect.Addr
 		select {
 		case <-ctx.Done():
-			return nil, why
+			return nil, lastErr
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -157,22 +157,22 @@ func (o *operator) setFact(ctx context.Context, s *client.Session, room string, 
 
 // askAt sends a command to the router at addr, for data that only that router has.
 func (o *operator) askAt(ctx context.Context, addr string, command comms.Command) (comms.Event, error) {
-	ctx, cancel := context.WithTimeout(ctx, decidesWithin)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	return app.AskAsOperator(ctx, o.dial, addr, o.secret.Present, command)
 }
 
 // grantOperator grants the operator role to the session's user.
-func (o *operator) appoint(ctx context.Context, s *client.Session) error {
+func (o *operator) grantOperator(ctx context.Context, s *client.Session) error {
 	return o.change(ctx, s, comms.ChangeName{User: s.User(), Do: comms.AppointName, Why: "runs px up"})
 }
 
 // checkDataDirCluster returns an error if the secret was read from a data directory that is in use by a different
 // running cluster than the reported one. A copy of a data directory has the same secret, so an operator who
 // experiments with a copy and forgets --router would otherwise change the original cluster.
-func checkUsesData(c *cli.Context, report comms.StatusReport) error {
+func checkDataDirCluster(c *cli.Context, report comms.StatusReport) error {
 	entries, err := sqlitelog.ReadRoll(c.String("data"))
-	if err != nil || hasOtherSecret(c) || len(report.Members) == 0 {
+	if err != nil || hasExplicitSecret(c) || len(report.Members) == 0 {
 		return nil
 	}
 	isMember := func(e roomlog.Entry) bool {
@@ -195,7 +195,7 @@ func checkUsesData(c *cli.Context, report comms.StatusReport) error {
 func (o *operator) anyShard(ctx context.Context, s *client.Session) (addr string, err error) {
 	report, err := s.Status(ctx)
 	if err == nil {
-		err = checkUsesData(o.c, report)
+		err = checkDataDirCluster(o.c, report)
 	}
 	for _, m := range report.Members {
 		if m.Role == string(membership.RoleShard) && !m.Unknown {

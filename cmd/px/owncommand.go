@@ -8,7 +8,7 @@ import (
 
 // selfCommand returns the command that a user types to run this program again. It is "px" if PATH resolves that to
 // this executable.
-func ownCommand() string {
+func selfCommand() string {
 	self, err := os.Executable()
 	if err != nil {
 		return "px"

@@ -79,7 +79,7 @@ func TestThePageOfCommandsHasThemAll(t *testing.T) {
 func TestHelpOfPeopleHasItsWords(t *testing.T) {
 	t.Parallel()
 	help := helpOf(t, "people --help")
-	words := slices.Collect(maps.Keys(ofName))
+	words := slices.Collect(maps.Keys(userSubcommands))
 	for _, word := range append(words, "on", "door", "arrivals", "out", "invite", "list") {
 		if !regexp.MustCompile(`(?m)^ {5}(.*, )?` + word + `\b`).MatchString(help) {
 			t.Errorf("%s is not in it", word)

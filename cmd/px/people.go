@@ -21,15 +21,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-func peopleCommand() *cli.Command {
+func userCommand() *cli.Command {
 	return &cli.Command{
 		Name: "people", Usage: "claim a name of your own; for operators: who comes in, and who may use which name",
 		UsageText:   "px people [OPTIONS] WORD [NAME]\nexample: px people claim ada",
-		Description: peopleHelp,
-		Flags:       peopleFlags(),
+		Description: userHelp,
+		Flags:       userFlags(),
 		Action: func(c *cli.Context) error {
 			do := c.Args().First()
-			run, takesName := ofName[do]
+			run, takesName := userSubcommands[do]
 			if !slices.Contains([]string{"out", "delete", "code", "on"}, do) {
 				if err := rejectDryRun(c, "out, delete, code and on"); err != nil {
 					return err
@@ -37,17 +37,17 @@ func peopleCommand() *cli.Command {
 			}
 			switch {
 			case do == "on" && c.Args().Len() == 1:
-				return turnPeopleOn(c)
+				return enableAccounts(c)
 			case do == "door":
-				return changeDoor(c)
+				return runRegistration(c)
 			case do == "arrivals" && c.Args().Len() == 1:
-				return listArrivals(c)
+				return listLogins(c)
 			case do == "out":
-				return putOut(c)
+				return runPurge(c)
 			case do == "invite":
 				return runInvite(c)
 			case do == "list" && c.Args().Len() == 1:
-				return listPeople(c)
+				return listUsers(c)
 			case do == "on" || do == "list" || do == "arrivals":
 				return usagef("px people %s takes no name", do)
 			case !takesName:
@@ -76,20 +76,20 @@ func checkBlockable(name string) error {
 }
 
 // userSubcommands holds the subcommands of px people that act on one username. The caller validates the name.
-var ofName = map[string]func(c *cli.Context, name string) error{
-	"claim": claimName, "unclaim": unclaimName, "device": addDevice, "devices": listDevices, "remove": removeDevice, "code": giveCode, "export": exportPerson, "delete": deletePerson, "undelete": keepPerson,
-	"appoint": changeTo(comms.AppointName), "dismiss": changeTo(comms.DismissName),
-	"keep": changeTo(comms.KeepName), "unkeep": changeTo(comms.UnkeepName), "block": changeTo(comms.BlockName), "unblock": changeTo(comms.UnblockName),
+var userSubcommands = map[string]func(c *cli.Context, name string) error{
+	"claim": registerUser, "unclaim": unregisterUser, "device": addDevice, "devices": listDevices, "remove": removeDevice, "code": recoverUser, "export": exportUser, "delete": deleteUser, "undelete": undeleteUser,
+	"appoint": accountChange(comms.AppointName), "dismiss": accountChange(comms.DismissName),
+	"keep": accountChange(comms.KeepName), "unkeep": accountChange(comms.UnkeepName), "block": accountChange(comms.BlockName), "unblock": accountChange(comms.UnblockName),
 }
 
 // accountChange returns a subcommand that applies the change do to a username, as an operator.
-func changeTo(do string) func(c *cli.Context, name string) error {
+func accountChange(do string) func(c *cli.Context, name string) error {
 	return func(c *cli.Context, name string) error { return changeName(c, comms.ChangeName{User: name, Do: do}) }
 }
 
 // registerUser registers an account or, with a device code, adds this device to one.
-func claimName(c *cli.Context, name string) error {
-	routers, err := routersOf(c.String("router"))
+func registerUser(c *cli.Context, name string) error {
+	routers, err := parseRouters(c.String("router"))
 	if err != nil {
 		return err
 	}
@@ -114,8 +114,8 @@ func claimName(c *cli.Context, name string) error {
 }
 
 // unregisterUser releases an account's name.
-func unclaimName(c *cli.Context, name string) error {
-	routers, err := routersOf(c.String("router"))
+func unregisterUser(c *cli.Context, name string) error {
+	routers, err := parseRouters(c.String("router"))
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func unclaimName(c *cli.Context, name string) error {
 
 // useKnownKey copies the user's key for the address known, so that it is also used for routers.
 func useKnownKey(name string, routers []string, known string) error {
-	from, err := routersOf(known)
+	from, err := parseRouters(known)
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func changeName(c *cli.Context, change comms.ChangeName) error {
 }
 
 // listUsers prints all registered, reserved and blocked names.
-func listPeople(c *cli.Context) error {
+func listUsers(c *cli.Context) error {
 	log, err := openLog(c)
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func listPeople(c *cli.Context) error {
 	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), directory); err != nil {
 		return err
 	}
-	return table(os.Stdout, func(w io.Writer) {
+	return printTable(os.Stdout, func(w io.Writer) {
 		for _, e := range directory.All() {
 			var notes []string
 			if e.Claimed && !e.Tool {
@@ -206,14 +206,14 @@ func listPeople(c *cli.Context) error {
 
 // openLog opens the existing storage that the flags select.
 func openLog(c *cli.Context) (roomlog.Log, error) {
-	if err := findData(c); err != nil {
+	if err := resolveDataDir(c); err != nil {
 		return nil, err
 	}
 	logger, err := loggerTo(c, os.Stderr)
 	if err != nil {
 		return nil, err
 	}
-	cfg := logConfig(c)
+	cfg := storeConfig(c)
 	cfg.AnyCluster, cfg.Logger = true, logger
-	return openStored(cfg)
+	return openExistingLog(cfg)
 }

@@ -16,7 +16,7 @@ import (
 
 // enableAccounts runs px people on. It upgrades storage to the version that supports accounts and room settings
 // (facts).
-func turnPeopleOn(c *cli.Context) error {
+func enableAccounts(c *cli.Context) error {
 	log, err := openLog(c)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func turnPeopleOn(c *cli.Context) error {
 		if err := roomlog.CheckMembers(c.Context, log, roomlog.VersionFacts); err != nil {
 			return err
 		}
-		if err := tellReserved(c, log); err != nil {
+		if err := printReservedAuthors(c, log); err != nil {
 			return err
 		}
 		if err := confirm(c, "Have you made a backup? Go on?", "this enables accounts; the first release cannot open these data afterwards"); err != nil {
@@ -53,11 +53,11 @@ func turnPeopleOn(c *cli.Context) error {
 
 // printReservedAuthors lists the names that have posted messages and that the upgrade reserves. Bots with such a name
 // must be renamed.
-func tellReserved(c *cli.Context, log roomlog.Log) error {
-	defer tellWait(c, "reading who has spoken here, as some names are reserved from now on").Stop()
+func printReservedAuthors(c *cli.Context, log roomlog.Log) error {
+	defer startWaitNotice(c, "reading who has spoken here, as some names are reserved from now on").Stop()
 	where := map[string][]string{} // the rooms in which each name has posted
 	for p := range membership.Partitions {
-		if err := findReserved(c.Context, log, p, where); err != nil {
+		if err := findReservedAuthors(c.Context, log, p, where); err != nil {
 			return err
 		}
 	}
@@ -73,7 +73,7 @@ func tellReserved(c *cli.Context, log roomlog.Log) error {
 }
 
 // findReservedAuthors scans a partition for records by reserved names, and adds their rooms to where, keyed by name.
-func findReserved(ctx context.Context, log roomlog.Log, partition int, where map[string][]string) error {
+func findReservedAuthors(ctx context.Context, log roomlog.Log, partition int, where map[string][]string) error {
 	for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
 		if err != nil {
 			return err

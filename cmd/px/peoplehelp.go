@@ -8,7 +8,7 @@ import (
 )
 
 // userHelp lists the subcommands of px people, grouped by the access that they require.
-const peopleHelp = `Your own name:
+const userHelp = `Your own name:
   claim NAME                  make a free name your own: from then on it takes the key that is kept on this computer
   device NAME                 print a code with which another computer uses the name, too: good once, for 10 minutes
   claim --code CODE NAME      use that code, on the other computer
@@ -52,23 +52,23 @@ With the cluster's data, which have its rooms:
                               Update all members first`
 
 // userFlags returns the flags of px people, grouped by subcommand.
-func peopleFlags() []cli.Flag {
+func userFlags() []cli.Flag {
 	return slices.Concat(
 		[]cli.Flag{routerFlag()},
-		under("For arrivals and out:", raidFlags()...),
-		under("For claim:",
+		flagGroup("For arrivals and out:", loginFilterFlags()...),
+		flagGroup("For claim:",
 			&cli.StringFlag{Name: "code", Usage: "`CODE` that another computer of yours shows, or that of an invitation"},
 			&cli.StringFlag{Name: "same-as", Usage: "`ADDRESS` at which px knows this cluster: the name is yours there. Be sure: a stranger's router could speak in your name"}),
-		under("For code, delete, on and out:", confirmFlags()...),
-		under("For door:", doorFlags()...),
-		under("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}, jsonFlag("with list: print one object per line")),
-		under("For operators:", operatorFlags()...),
-		under("Where the cluster's secret and its rooms are:", append(transferFlags(), secretFileFlag())...),
+		flagGroup("For code, delete, on and out:", confirmFlags()...),
+		flagGroup("For door:", registrationFlags()...),
+		flagGroup("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}, jsonFlag("with list: print one object per line")),
+		flagGroup("For operators:", operatorFlags()...),
+		flagGroup("Where the cluster's secret and its rooms are:", append(transferFlags(), secretFileFlag())...),
 	)
 }
 
 // flagGroup lists flags under a heading in the help. The library sorts headings alphabetically.
-func under(heading string, flags ...cli.Flag) []cli.Flag {
+func flagGroup(heading string, flags ...cli.Flag) []cli.Flag {
 	for _, f := range flags {
 		reflect.ValueOf(f).Elem().FieldByName("Category").SetString(heading)
 	}

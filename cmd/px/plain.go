@@ -19,34 +19,34 @@ import (
 )
 
 func runPlain(c *cli.Context, config profile.Config) (err error) {
-	in, user, person := io.Reader(os.Stdin), config.User, term.IsTerminal(int(os.Stdin.Fd()))
-	if person && user == "" {
+	in, user, interactive := io.Reader(os.Stdin), config.User, term.IsTerminal(int(os.Stdin.Fd()))
+	if interactive && user == "" {
 		user = profile.LastUser()
 	}
-	enter := client.Connect
-	if person && user == "" {
+	connect := client.Connect
+	if interactive && user == "" {
 		lines := bufio.NewReader(os.Stdin)
 		in = lines // The buffer may hold input beyond the name.
 		if user, err = askName(c.Context, lines); err != nil {
 			return err
 		}
 		if user != "" {
-			enter = func(ctx context.Context, opts client.Options) (*client.Session, error) {
-				return claimTyped(ctx, opts, claimCommand(c, config.Router, user))
+			connect = func(ctx context.Context, opts client.Options) (*client.Session, error) {
+				return registerAndConnect(ctx, opts, registerCommandLine(c, config.Router, user))
 			}
 		}
 	}
-	s, err := dialWith(c.Context, c, config.Router, client.Options{User: user}, enter)
+	s, err := dialWith(c.Context, c, config.Router, client.Options{User: user}, connect)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	if person && user != "" {
+	if interactive && user != "" {
 		if err := profile.KeepUser(user, user == config.User); err != nil {
 			fmt.Fprintln(os.Stderr, "px: the name is not kept:", err)
 		}
 	}
-	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, Named: c.String("room") != "", In: in, Out: os.Stdout, Script: !person, Patience: clientPatience(), HowToClaim: claimCommand(c, config.Router, s.User())})
+	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, Named: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, Patience: clientTimeout(), HowToClaim: registerCommandLine(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return errInterrupted
 	}
@@ -54,17 +54,17 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 }
 
 // registerCommandLine returns the command that registers user in the cluster at routers.
-func claimCommand(c *cli.Context, routers, user string) string {
-	trust, err := trusted(c)
+func registerCommandLine(c *cli.Context, routers, user string) string {
+	trust, err := trustSource(c)
 	if err != nil {
 		trust = c.String("tls-ca")
 	}
-	return tui.CommandsAt(ownCommand(), routers, trust, "px people claim "+user)
+	return tui.CommandsAt(selfCommand(), routers, trust, "px people claim "+user)
 }
 
 // registerAndConnect registers the name that the user typed on the first run, and logs in. If the key cannot be saved
 // or the name cannot be registered, it logs in as a guest. claim is the command for trying again later.
-func claimTyped(ctx context.Context, opts client.Options, claim string) (*client.Session, error) {
+func registerAndConnect(ctx context.Context, opts client.Options, claim string) (*client.Session, error) {
 	s, why := profile.Claim(ctx, opts)
 	var unreachable *client.UnreachableError
 	switch {

@@ -19,12 +19,12 @@ import (
 
 // connectAccount is like dial, but fails unless the session is logged in to an account. It repeats the registration,
 // because the router may not yet know an account that was just registered.
-func connectOwn(ctx context.Context, c *cli.Context, opts client.Options) (*client.Session, error) {
+func connectAccount(ctx context.Context, c *cli.Context, opts client.Options) (*client.Session, error) {
 	opts.Claim = true
 	s, err := dial(ctx, c, c.String("router"), opts)
 	if err == nil && !s.Own() {
 		s.Close() //nolint:errcheck // never fails
-		if visitorOf(ctx) != nil {
+		if remoteUserFrom(ctx) != nil {
 			return nil, errGuest
 		}
 		return nil, errors.New(tui.ForOwners("px people claim " + opts.User))
@@ -37,18 +37,18 @@ func connectFor(ctx context.Context, c *cli.Context, room string, opts client.Op
 	if !comms.IsPrivate(room) {
 		return dial(ctx, c, c.String("router"), opts)
 	}
-	user, err := ownName(c)
+	user, err := accountName(c)
 	if err != nil {
 		return nil, err
 	}
 	opts.User = user
-	return connectOwn(ctx, c, opts)
+	return connectAccount(ctx, c, opts)
 }
 
 // accountName returns the account to use in private rooms: the SSH user, else --user, else the last user of px
 // client.
-func ownName(c *cli.Context) (string, error) {
-	if v := visitorOf(c.Context); v != nil && v.user == "" {
+func accountName(c *cli.Context) (string, error) {
+	if v := remoteUserFrom(c.Context); v != nil && v.user == "" {
 		return "", errGuest
 	} else if v != nil {
 		return v.user, nil
@@ -64,17 +64,17 @@ func ownName(c *cli.Context) (string, error) {
 func sendTarget(c *cli.Context) (room, user string, err error) {
 	to := c.String("to")
 	if to == "" {
-		if err := needs(c, "room"); err != nil {
+		if err := requireFlag(c, "room"); err != nil {
 			return "", "", err
 		}
 		room, err = roomName(c.String("room"))
 		return room, c.String("user"), err
 	}
-	if user, err = ownName(c); err == nil {
-		err = refuseBeside(c, "to", "room")
+	if user, err = accountName(c); err == nil {
+		err = rejectCombination(c, "to", "room")
 	}
 	if err == nil {
-		err = checkOwnNames("--to", to)
+		err = checkAccountNames("--to", to)
 	}
 	if room = comms.Conversation(user, to); err == nil && comms.CheckRoomName(room) != nil {
 		err = usagef("--to takes the name of one other person")
@@ -87,7 +87,7 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 
 // createPrivate creates a private room, prints its full name, and invites the users in --invite.
 func createPrivate(c *cli.Context, title string) error {
-	user, err := ownName(c)
+	user, err := accountName(c)
 	if err != nil {
 		return err
 	}
@@ -96,16 +96,16 @@ func createPrivate(c *cli.Context, title string) error {
 		return usagef("%s is too long a name for a private room", title)
 	}
 	invited := strings.FieldsFunc(c.String("invite"), func(r rune) bool { return r == ',' || r == ' ' })
-	if err := checkOwnNames("--invite", invited...); err != nil {
+	if err := checkAccountNames("--invite", invited...); err != nil {
 		return err
 	}
-	s, err := connectOwn(c.Context, c, client.Options{User: user, EventBuffer: -1})
+	s, err := connectAccount(c.Context, c, client.Options{User: user, EventBuffer: -1})
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	defer tellWait(c, forShard(room)).Stop()
-	return askWithin(c, room, func(ctx context.Context) error {
+	defer startWaitNotice(c, shardWaitText(room)).Stop()
+	return askWithTimeout(c, room, func(ctx context.Context) error {
 		if err := s.Create(ctx, room, c.String("description")); err != nil {
 			return err
 		}
@@ -121,7 +121,7 @@ func createPrivate(c *cli.Context, title string) error {
 }
 
 // checkAccountNames returns a usage error if one of a flag's names is not a valid account name.
-func checkOwnNames(flag string, names ...string) error {
+func checkAccountNames(flag string, names ...string) error {
 	for _, name := range names {
 		if err := comms.CheckOwnName(name); err != nil {
 			return usagef("%s: %s", flag, err)

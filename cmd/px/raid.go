@@ -19,11 +19,11 @@ import (
 
 // guestBlockTime is how long a purge blocks a guest's name. It is limited because someone else may want the name
 // later.
-const outFor = 24 * time.Hour
+const guestBlockTime = 24 * time.Hour
 
 // runPurge runs px people out. It blocks recent guests and new accounts, or the users named on the command line, and
 // deletes their activity within --last. If it is interrupted, running it again resumes the work.
-func putOut(c *cli.Context) error {
+func runPurge(c *cli.Context) error {
 	typed := c.Args().Tail()
 	for i, name := range typed {
 		typed[i] = strings.ToLower(name) // Usernames are lower case.
@@ -31,8 +31,8 @@ func putOut(c *cli.Context) error {
 			return usagef("%s", err)
 		}
 	}
-	return withRooms(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, u *undoing) error {
-		names, older, uncertain, err := u.choose(ctx, typed)
+	return withPurge(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, p *purge) error {
+		names, older, uncertain, err := p.selectUsers(ctx, typed)
 		if err != nil {
 			return err
 		}
@@ -43,13 +43,13 @@ func putOut(c *cli.Context) error {
 		if len(names) == 0 {
 			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px people arrivals lists recent logins"))
 		}
-		deeds, err := u.deeds(ctx, names)
+		activity, err := p.findActivity(ctx, names)
 		if err != nil {
 			return err
 		}
-		effects := []string{fmt.Sprintf("this puts out %s (%s), and deletes what they did in the last %s: %s", count(len(names), "name"), some(c, names), comms.InWords(c.Duration("last")), sumOf(deeds)+alone(deeds))}
+		effects := []string{fmt.Sprintf("this puts out %s (%s), and deletes what they did in the last %s: %s", count(len(names), "name"), abbreviateNames(c, names), comms.InWords(c.Duration("last")), describeActivity(activity)+describeClosedRooms(activity))}
 		if len(older) > 0 {
-			effects = append(effects, fmt.Sprintf("%s came, too, with older names, and stay (%s); name them to put them out", count(len(older), "other"), some(c, older)))
+			effects = append(effects, fmt.Sprintf("%s came, too, with older names, and stay (%s); name them to put them out", count(len(older), "other"), abbreviateNames(c, older)))
 		}
 		if skipped != nil {
 			effects = append(effects, describeUncertain(uncertain)+"; they stay")
@@ -60,11 +60,11 @@ func putOut(c *cli.Context) error {
 		if err := logAndConfirm(c, "Do it?", effects...); err != nil {
 			return err
 		}
-		rejected, err := u.block(ctx, names)
+		rejected, err := p.block(ctx, names)
 		if err != nil {
 			return err
 		}
-		if err := u.undo(ctx, names, endRaid); err != nil {
+		if err := p.undo(ctx, names, purgeFacts); err != nil {
 			return err
 		}
 		fmt.Printf("%s put out\n", count(len(names)-len(rejected), "name"))
@@ -75,18 +75,18 @@ func putOut(c *cli.Context) error {
 // selectUsers returns the users to remove: the typed ones, or else all recent guests and new accounts. names maps
 // each to whether it is an account. Older accounts that logged in recently stay, and so do uncertain users (see
 // recentLogins).
-func (u *undoing) choose(ctx context.Context, typed []string) (names, older map[string]bool, uncertain []string, err error) {
+func (p *purge) selectUsers(ctx context.Context, typed []string) (names, older map[string]bool, uncertain []string, err error) {
 	names, older = map[string]bool{}, map[string]bool{}
 	if len(typed) > 0 {
 		for _, name := range typed {
-			names[name] = u.names.Claimed(name)
+			names[name] = p.names.Claimed(name)
 		}
-		_, err := networksOf(u.operator.c.StringSlice("address"))
+		_, err := parseNetworks(p.operator.c.StringSlice("address"))
 		return names, nil, nil, err
 	}
-	all, uncertain, err := u.newcomers(ctx)
+	all, uncertain, err := p.recentLogins(ctx)
 	for _, n := range all {
-		if n.isNew(u.since) {
+		if n.isNew(p.since) {
 			names[n.User] = n.Own
 		} else {
 			older[n.User] = true
@@ -96,7 +96,7 @@ func (u *undoing) choose(ctx context.Context, typed []string) (names, older map[
 }
 
 // abbreviateNames lists the first few names, or all of them in a dry run.
-func some(c *cli.Context, names map[string]bool) string {
+func abbreviateNames(c *cli.Context, names map[string]bool) string {
 	const few = 5
 	sorted := slices.Sorted(maps.Keys(names))
 	if len(sorted) > few && !c.Bool("dry-run") {
@@ -107,16 +107,16 @@ func some(c *cli.Context, names map[string]bool) string {
 
 // block blocks accounts permanently and guests for guestBlockTime. A name that the cluster refuses to block does not
 // stop the others: rejected has an error for each such name.
-func (u *undoing) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
+func (p *purge) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
 	var mu sync.Mutex
 	var tasks []func() error
 	for name, own := range names {
-		change := comms.ChangeName{User: name, Do: comms.BlockName, Why: u.operator.c.String("why")}
+		change := comms.ChangeName{User: name, Do: comms.BlockName, Why: p.operator.c.String("why")}
 		if !own {
-			change.Value = outFor.String()
+			change.Value = guestBlockTime.String()
 		}
 		tasks = append(tasks, func() error {
-			err := u.operator.change(ctx, u.session, change)
+			err := p.operator.change(ctx, p.session, change)
 			var refused *comms.Error
 			if !errors.As(err, &refused) {
 				return err
@@ -130,13 +130,13 @@ func (u *undoing) block(ctx context.Context, names map[string]bool) (rejected []
 			return nil
 		})
 	}
-	err = together(tasks)
+	err = runParallel(tasks)
 	return rejected, err
 }
 
 // purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
 // closed.
-func endRaid(d roomlog.Deeds) []comms.Fact {
+func purgeFacts(d roomlog.Deeds) []comms.Fact {
 	if d.Alone {
 		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	}
@@ -144,9 +144,9 @@ func endRaid(d roomlog.Deeds) []comms.Fact {
 }
 
 // describeClosedRooms returns a clause with the number of rooms that purgeFacts closes.
-func alone(deeds []roomlog.Deeds) string {
+func describeClosedRooms(activity []roomlog.Deeds) string {
 	n := 0
-	for _, d := range deeds {
+	for _, d := range activity {
 		if d.Alone {
 			n++
 		}
@@ -155,19 +155,19 @@ func alone(deeds []roomlog.Deeds) string {
 }
 
 // describeActivity summarizes how much a purge or deletion removes.
-func sumOf(deeds []roomlog.Deeds) string {
-	said, rooms, reactions, invitations, reports := 0, 0, 0, 0, 0
-	for _, d := range deeds {
+func describeActivity(activity []roomlog.Deeds) string {
+	messages, rooms, reactions, invitations, reports := 0, 0, 0, 0, 0
+	for _, d := range activity {
 		if d.Made {
-			said++
+			messages++
 		}
 		if len(d.Said) > 0 || d.Made {
 			rooms++
 		}
-		said, reactions, invitations = said+len(d.Said), reactions+len(d.Reactions), invitations+len(d.Invitations)
+		messages, reactions, invitations = messages+len(d.Said), reactions+len(d.Reactions), invitations+len(d.Invitations)
 		reports += len(d.Reports)
 	}
-	sum := fmt.Sprintf("%s in %s, %s, %s", count(said, "message"), count(rooms, "room"), count(reactions, "reaction"), count(invitations, "invitation"))
+	sum := fmt.Sprintf("%s in %s, %s, %s", count(messages, "message"), count(rooms, "room"), count(reactions, "reaction"), count(invitations, "invitation"))
 	if reports > 0 {
 		sum += ", " + count(reports, "report") + " with copies of their text"
 	}

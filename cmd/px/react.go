@@ -22,7 +22,7 @@ func reactCommand() *cli.Command {
 			if c.Args().Len() != 3 || c.String("user") == "" {
 				return usagef("px react takes --user, a room, the message's number and an emoji; px react --help shows an example")
 			}
-			room, seq, err := messageOf(c)
+			room, seq, err := messageArgs(c)
 			if err != nil {
 				return err
 			}

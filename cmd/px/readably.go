@@ -10,12 +10,12 @@ import (
 )
 
 // badValuePattern matches the library's errors for flag values that it cannot parse. Those errors mention Go types.
-const badValue = `^(?:invalid (?:boolean )?value|could not parse) ("(?:[^"\\]|\\.)*")(?: as .* value from environment variable "([^"]*)")? for (?:flag )?-?([a-z-]+): `
+const badValuePattern = `^(?:invalid (?:boolean )?value|could not parse) ("(?:[^"\\]|\\.)*")(?: as .* value from environment variable "([^"]*)")? for (?:flag )?-?([a-z-]+): `
 
 // explainFlagError replaces an error that matches badValuePattern with one that shows the expected format. It names
 // the environment variable if the value came from one. Other errors are returned unchanged.
-func readably(command *cli.Command, err error) error {
-	m := regexp.MustCompile(badValue).FindStringSubmatch(err.Error())
+func explainFlagError(command *cli.Command, err error) error {
+	m := regexp.MustCompile(badValuePattern).FindStringSubmatch(err.Error())
 	if m == nil || command == nil {
 		return err
 	}

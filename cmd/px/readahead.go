@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	memoryAhead = 4 << 20 // bytes of input buffered in memory
-	fileAhead   = 1 << 30 // further bytes buffered in a temporary file
+	spoolMemoryLimit = 4 << 20 // bytes of input buffered in memory
+	spoolFileLimit   = 1 << 30 // further bytes buffered in a temporary file
 )
 
 // spool reads its input as fast as it arrives, so that the writing program is not blocked while messages are sent
 // slowly. Data that does not fit in memory goes to a temporary file. If the file is full or cannot be written,
 // reading pauses until all buffered data has been consumed.
-type readAhead struct {
+type spool struct {
 	ended chan struct{} // closed once the input has ended
 	limit int64         // maximum file size: spoolFileLimit, or 0 for no file
 
@@ -30,20 +30,20 @@ type readAhead struct {
 
 // newSpool starts reading input. Its goroutine runs until the input ends, because a terminal read cannot be
 // cancelled.
-func newReadAhead(input io.Reader, limit int64) *readAhead {
-	r := &readAhead{ended: make(chan struct{}), limit: limit}
+func newSpool(input io.Reader, limit int64) *spool {
+	r := &spool{ended: make(chan struct{}), limit: limit}
 	r.changed.L = &r.mu
 	go r.run(input)
 	return r
 }
 
-func (r *readAhead) run(input io.Reader) {
+func (r *spool) run(input io.Reader) {
 	defer close(r.ended)
 	piece := make([]byte, 64<<10)
 	for {
 		n, err := input.Read(piece)
-		for !r.keepInMemory(piece[:n]) && !r.keepInFile(piece[:n]) {
-			r.awaitTaken()
+		for !r.bufferInMemory(piece[:n]) && !r.bufferInFile(piece[:n]) {
+			r.awaitDrained()
 		}
 		if err != nil {
 			r.mu.Lock()
@@ -57,13 +57,13 @@ func (r *readAhead) run(input io.Reader) {
 
 // bufferInMemory buffers piece if there is space and the file has no unread data. It reports whether piece was
 // handled.
-func (r *readAhead) keepInMemory(piece []byte) bool {
+func (r *spool) bufferInMemory(piece []byte) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.err != nil { // The spool is closed: discard the data.
 		return true
 	}
-	if r.from < r.to || len(r.memory)+len(piece) > memoryAhead {
+	if r.from < r.to || len(r.memory)+len(piece) > spoolMemoryLimit {
 		return false
 	}
 	r.memory = append(r.memory, piece...)
@@ -72,7 +72,7 @@ func (r *readAhead) keepInMemory(piece []byte) bool {
 }
 
 // bufferInFile appends piece to the temporary file, and reports whether it succeeded.
-func (r *readAhead) keepInFile(piece []byte) bool {
+func (r *spool) bufferInFile(piece []byte) bool {
 	r.mu.Lock()
 	if r.from == r.to {
 		r.from, r.to = 0, 0
@@ -102,7 +102,7 @@ func (r *readAhead) keepInFile(piece []byte) bool {
 }
 
 // awaitDrained waits until all buffered data has been read.
-func (r *readAhead) awaitTaken() {
+func (r *spool) awaitDrained() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for len(r.memory) > 0 || r.from < r.to {
@@ -111,7 +111,7 @@ func (r *readAhead) awaitTaken() {
 }
 
 // Read implements io.Reader. Only one goroutine may call it at a time.
-func (r *readAhead) Read(p []byte) (n int, err error) {
+func (r *spool) Read(p []byte) (n int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for len(r.memory) == 0 && r.from == r.to && r.err == nil {
@@ -140,7 +140,7 @@ func (r *readAhead) Read(p []byte) (n int, err error) {
 
 // close discards the buffered data and removes the temporary file. Further input is read and dropped, because px ssh
 // outlives the command and would otherwise buffer it forever.
-func (r *readAhead) close() {
+func (r *spool) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.memory, r.from, r.to, r.err = nil, 0, 0, io.ErrClosedPipe

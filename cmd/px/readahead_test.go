@@ -13,12 +13,12 @@ import (
 func TestReadAheadChangesNothing(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
-	for _, size := range []int{0, 1, memoryAhead, 3*memoryAhead + 7} {
+	for _, size := range []int{0, 1, spoolMemoryLimit, 3*spoolMemoryLimit + 7} {
 		want := make([]byte, size)
 		for i := range want {
 			want[i] = byte(random.Uint32())
 		}
-		r := newReadAhead(iotest.DataErrReader(bytes.NewReader(want)), fileAhead)
+		r := newSpool(iotest.DataErrReader(bytes.NewReader(want)), spoolFileLimit)
 		first := make([]byte, size/3)
 		if _, err := io.ReadFull(r, first); err != nil {
 			t.Fatal(err)
@@ -35,8 +35,8 @@ func TestReadAheadChangesNothing(t *testing.T) {
 // TestReadAheadWithoutAFile: the writer waits, and nothing is lost.
 func TestReadAheadWithoutAFile(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir()+"/missing")
-	want := bytes.Repeat([]byte("a line\n"), memoryAhead/3)
-	got, err := io.ReadAll(newReadAhead(bytes.NewReader(want), fileAhead))
+	want := bytes.Repeat([]byte("a line\n"), spoolMemoryLimit/3)
+	got, err := io.ReadAll(newSpool(bytes.NewReader(want), spoolFileLimit))
 	if err != nil || !bytes.Equal(got, want) {
 		t.Errorf("%d of %d bytes, or others: %v", len(got), len(want), err)
 	}
@@ -45,8 +45,8 @@ func TestReadAheadWithoutAFile(t *testing.T) {
 // TestReadAheadIsClosed while the input has more than fits: the rest is read all the same, and nothing is kept.
 func TestReadAheadIsClosed(t *testing.T) {
 	t.Parallel()
-	for _, limit := range []int64{0, memoryAhead} {
-		r := newReadAhead(bytes.NewReader(make([]byte, 3*memoryAhead)), limit)
+	for _, limit := range []int64{0, spoolMemoryLimit} {
+		r := newSpool(bytes.NewReader(make([]byte, 3*spoolMemoryLimit)), limit)
 		if _, err := r.Read(make([]byte, 1)); err != nil {
 			t.Fatal(err)
 		}

@@ -122,7 +122,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 			t.Errorf("px %s is not tested with registration closed", command.Name)
 		}
 	}
-	for _, word := range slices.Sorted(maps.Keys(ofName)) {
+	for _, word := range slices.Sorted(maps.Keys(userSubcommands)) {
 		if !tested["people "+word] {
 			t.Errorf("px people %s is not tested with registration closed", word)
 		}

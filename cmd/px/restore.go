@@ -62,7 +62,7 @@ func readBackupSecret(c *cli.Context) (membership.Secret, error) {
 		return former, err
 	}
 	_, err = membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
-	if errors.Is(err, fs.ErrNotExist) && !hasOtherSecret(c) {
+	if errors.Is(err, fs.ErrNotExist) && !hasExplicitSecret(c) {
 		if err = nil; c.String("log") != "" { // A generated secret would not reach the other hosts.
 			err = usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
 		}

@@ -71,7 +71,7 @@ func roomCommand() *cli.Command {
 			}
 			for _, fact := range facts {
 				set := func(fact comms.Fact) error { return changeRoom(c, room, fact) }
-				if err := state.SetWithFallback(fact, set, func() ([]comms.Fact, error) { return factsOf(c, room) }); err != nil {
+				if err := state.SetWithFallback(fact, set, func() ([]comms.Fact, error) { return roomFacts(c, room) }); err != nil {
 					return err
 				}
 			}
@@ -82,7 +82,7 @@ func roomCommand() *cli.Command {
 
 // showRoom prints a room's roles and settings.
 func showRoom(c *cli.Context, room string) error {
-	facts, err := factsOf(c, room)
+	facts, err := roomFacts(c, room)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func showRoom(c *cli.Context, room string) error {
 		}
 		others[f.Key] = f.Value
 	}
-	speak := speakWords(others[comms.FactGuests])
+	speak := describeWhoMayPost(others[comms.FactGuests])
 	if c.Bool("json") {
 		return json.NewEncoder(os.Stdout).Encode(struct {
 			Room    string   `json:"room"`
@@ -142,7 +142,7 @@ func showRoom(c *cli.Context, room string) error {
 	case comms.PageFound:
 		rows = append(rows, [2]string{"on the web", "yes; search engines find it"})
 	}
-	return table(os.Stdout, func(w io.Writer) {
+	return printTable(os.Stdout, func(w io.Writer) {
 		for _, row := range rows {
 			fmt.Fprintf(w, "%s\t%s\n", row[0], row[1])
 		}
@@ -150,7 +150,7 @@ func showRoom(c *cli.Context, room string) error {
 }
 
 // describeWhoMayPost describes who may post in a room besides owners and members, for a value of comms.FactGuests.
-func speakWords(value string) string {
+func describeWhoMayPost(value string) string {
 	age, isAge := comms.SpeaksFrom(value)
 	switch {
 	case isAge:
@@ -165,7 +165,7 @@ func speakWords(value string) string {
 
 // roomFacts returns the settings of a room. For a private room it uses the cluster secret, or --user if there is no
 // secret.
-func factsOf(c *cli.Context, room string) (facts []comms.Fact, err error) {
+func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 	if comms.IsPrivate(room) {
 		operator, err := newOperator(c)
 		if err == nil {
@@ -203,7 +203,7 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 		return rejectDryRun(c, roomDryRuns)
 	}
 	if c.Bool("dry-run") { // A dry run fails like the real one if the room does not exist.
-		if _, err := factsOf(c, room); err != nil {
+		if _, err := roomFacts(c, room); err != nil {
 			return err
 		}
 	}
@@ -217,7 +217,7 @@ func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 			if err := s.SetFactBecause(ctx, room, fact, c.String("why")); err != nil {
 				return err
 			}
-			return printPage(ctx, s, room, fact)
+			return printPageURL(ctx, s, room, fact)
 		})
 	}
 	operator, err := newOperator(c)
@@ -228,12 +228,12 @@ func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 		if err := operator.setFact(ctx, s, room, fact); err != nil {
 			return err
 		}
-		return printPage(ctx, s, room, fact)
+		return printPageURL(ctx, s, room, fact)
 	})
 }
 
 // printPageURL prints the URL of a room's web page if fact has just published the room.
-func printPage(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
+func printPageURL(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
 	if fact.Key != comms.FactPage || fact.Value == comms.PageNone {
 		return nil
 	}

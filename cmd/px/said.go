@@ -14,8 +14,8 @@ import (
 )
 
 // exportUser runs px people export, which prints everything stored about a user.
-func exportPerson(c *cli.Context, name string) error {
-	user, err := whoChanges(c, name)
+func exportUser(c *cli.Context, name string) error {
+	user, err := actingUser(c, name)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func exportPerson(c *cli.Context, name string) error {
 	defer s.Close() //nolint:errcheck // never fails
 	for from := new(comms.Place); from != nil; {
 		var page comms.SaidPage
-		err := askWithin(c, "", func(ctx context.Context) (err error) {
+		err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
 			if operator == nil {
 				page, err = s.Said(ctx, *from)
 				return err
@@ -44,7 +44,7 @@ func exportPerson(c *cli.Context, name string) error {
 			return err
 		})
 		if err == nil {
-			err = printSaid(c, page)
+			err = printUserData(c, page)
 		}
 		if err != nil {
 			return err
@@ -73,7 +73,7 @@ func (o *operator) askRouter(ctx context.Context, s *client.Session, command com
 }
 
 // printUserData prints one JSON object with a room's facts about the user, and one per record.
-func printSaid(c *cli.Context, page comms.SaidPage) error {
+func printUserData(c *cli.Context, page comms.SaidPage) error {
 	out := json.NewEncoder(c.App.Writer)
 	out.SetEscapeHTML(false)
 	if len(page.Facts) > 0 {
@@ -95,7 +95,7 @@ func printSaid(c *cli.Context, page comms.SaidPage) error {
 			Time string `json:"time"`
 			Kind string `json:"kind"`
 			Text string `json:"text"`
-		}{page.Room, r.Seq, timeAtUser(c, r.Time).Format(time.RFC3339), r.Kind, r.Content}); err != nil {
+		}{page.Room, r.Seq, timeInUserZone(c, r.Time).Format(time.RFC3339), r.Kind, r.Content}); err != nil {
 			return err
 		}
 	}

@@ -71,7 +71,7 @@ func runSearch(c *cli.Context) error {
 // searchAll searches the public rooms one after another and prints the matches.
 func searchAll(c *cli.Context, s *client.Session, text string) error {
 	var rooms []comms.Room
-	err := askWithin(c, "", func(ctx context.Context) (err error) {
+	err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
 		rooms, err = listRooms(ctx, s, "")
 		return err
 	})
@@ -102,8 +102,8 @@ func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int)
 	if c.Bool("all") {
 		prefix = "#" + room + " "
 	}
-	silent := tellWait(c, forShard(room))
-	defer silent.Stop()
+	notice := startWaitNotice(c, shardWaitText(room))
+	defer notice.Stop()
 	q := comms.SearchRoom{Room: room, Text: text}
 	for err == nil && q.Before != 1 && (limit == 0 || found < limit) {
 		q.Limit = comms.MaxPage
@@ -111,19 +111,19 @@ func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int)
 			q.Limit = min(q.Limit, limit-found)
 		}
 		var page comms.SearchPage
-		err = askWithin(c, room, func(ctx context.Context) (err error) {
+		err = askWithTimeout(c, room, func(ctx context.Context) (err error) {
 			page, err = s.Search(ctx, q)
 			return err
 		})
-		silent.Stop()
+		notice.Stop()
 		for _, r := range page.Records {
-			if err := printRecord(c, prefix+timeAtUser(c, r.Time).Format("2006-01-02 "), room, r); err != nil {
+			if err := printRecord(c, prefix+timeInUserZone(c, r.Time).Format("2006-01-02 "), room, r); err != nil {
 				return found, 0, back, err
 			}
 		}
 		if err == nil {
 			found += len(page.Records)
-			q.Before, back = page.From, timeAtUser(c, page.Time)
+			q.Before, back = page.From, timeInUserZone(c, page.Time)
 		}
 	}
 	return found, q.Before, back, err

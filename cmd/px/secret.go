@@ -36,7 +36,7 @@ func secretCommand() *cli.Command {
 		Flags:       append(secretFlags(), routerFlag()),
 		Action: func(c *cli.Context) error {
 			word := c.Args().First()
-			step, known := secretSteps[word]
+			step, known := rotationSteps[word]
 			if !known && word != "change" || c.Args().Len() != 1 {
 				return usagef("px secret takes change, new, use or drop; px secret --help says what they do")
 			}
@@ -49,43 +49,43 @@ func secretCommand() *cli.Command {
 				return err
 			}
 			defer s.Close() //nolint:errcheck // never fails
-			change := &secretChange{operator: o, session: s, file: membership.SecretFile(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))}
+			change := &rotation{operator: o, session: s, file: membership.SecretFile(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))}
 			if !known {
-				return change.all()
+				return change.runAll()
 			}
-			return change.take(step)
+			return change.runStep(step)
 		},
 	}
 }
 
 // rotation rotates the cluster secret. The secret file itself records how far the rotation has progressed.
-type secretChange struct {
+type rotation struct {
 	*operator
 	session *client.Session
 	file    string // empty if the secret comes from PX_SECRET
 }
 
 // rotationStep is one idempotent step of a rotation.
-type secretStep struct {
-	take func(*secretChange) error
-	done func(*secretChange) error // returns an error that lists the lagging nodes, or nil
-	said string                    // printed once all nodes have applied the step
+type rotationStep struct {
+	apply   func(*rotation) error
+	await   func(*rotation) error // returns an error that lists the lagging nodes, or nil
+	success string                // printed once all nodes have applied the step
 }
 
-var secretSteps = map[string]secretStep{
-	"new":  {(*secretChange).begin, (*secretChange).acceptNext, "all members accept a new secret beside the present one; px secret use has it take that one's place"},
-	"use":  {(*secretChange).use, (*secretChange).signPresent, "all members use the new secret; px secret drop gives the former one up"},
-	"drop": {(*secretChange).drop, (*secretChange).acceptOne, "the former secret opens nothing any more; px audit shows what was done with it"},
+var rotationSteps = map[string]rotationStep{
+	"new":  {(*rotation).addNext, (*rotation).awaitNextAccepted, "all members accept a new secret beside the present one; px secret use has it take that one's place"},
+	"use":  {(*rotation).useNext, (*rotation).awaitCurrentInUse, "all members use the new secret; px secret drop gives the former one up"},
+	"drop": {(*rotation).dropFormer, (*rotation).awaitFormerDropped, "the former secret opens nothing any more; px audit shows what was done with it"},
 }
 
 // runStep runs one step, and prints which nodes have not applied it yet.
-func (s *secretChange) take(step secretStep) error {
-	if err := step.take(s); err != nil {
+func (s *rotation) runStep(step rotationStep) error {
+	if err := step.apply(s); err != nil {
 		return err
 	}
-	lagging := step.done(s)
+	lagging := step.await(s)
 	if lagging == nil {
-		fmt.Println(step.said)
+		fmt.Println(step.success)
 		return nil
 	}
 	if s.file == "" {
@@ -97,30 +97,30 @@ func (s *secretChange) take(step secretStep) error {
 }
 
 // runAll runs all remaining steps.
-func (s *secretChange) all() error {
+func (s *rotation) runAll() error {
 	if s.file == "" {
 		return usagef("px secret change is for a file that all members read; with PX_SECRET, px secret new comes first")
 	}
 	if s.secret.Former == nil {
-		if err := s.begin(); err != nil {
+		if err := s.addNext(); err != nil {
 			return err
 		}
-		if err := s.use(); err != nil {
+		if err := s.useNext(); err != nil {
 			return err
 		}
 	}
-	err := s.drop()
+	err := s.dropFormer()
 	if err == nil {
-		err = s.acceptOne()
+		err = s.awaitFormerDropped()
 	}
 	if err == nil {
-		fmt.Println(secretSteps["drop"].said)
+		fmt.Println(rotationSteps["drop"].success)
 	}
 	return err
 }
 
 // addNext generates a new secret, which nodes then accept in addition to the current one.
-func (s *secretChange) begin() error {
+func (s *rotation) addNext() error {
 	switch {
 	case s.secret.Former != nil:
 		return errors.New("the secret before the present one is still accepted: px secret drop ends that")
@@ -134,31 +134,31 @@ func (s *secretChange) begin() error {
 }
 
 // useNext makes the new secret the current one. Nodes still accept the former secret.
-func (s *secretChange) use() error {
+func (s *rotation) useNext() error {
 	switch {
 	case s.secret.Former != nil:
 		return nil
 	case s.secret.Next == nil:
 		return errors.New("there is no new secret yet: px secret new makes one")
 	}
-	if err := s.acceptNext(); err != nil {
+	if err := s.awaitNextAccepted(); err != nil {
 		return err
 	}
 	return s.save(comms.SecretUse, membership.Secret{Present: s.secret.Next, Former: s.secret.Present})
 }
 
 // ticketRenewalTime is how long routers may take to send their clients tickets signed with the new secret.
-const ticketsWithin = time.Second
+const ticketRenewalTime = time.Second
 
 // dropFormer makes nodes reject the former secret.
-func (s *secretChange) drop() error {
+func (s *rotation) dropFormer() error {
 	switch {
 	case s.secret.Next != nil:
 		return errors.New("the new secret is not used yet: px secret use comes first")
 	case s.secret.Former == nil:
 		return nil
 	}
-	if err := s.signPresent(); err != nil {
+	if err := s.awaitCurrentInUse(); err != nil {
 		return err
 	}
 	if err := gateway.SealHostKey(s.c.Context, s.askRouter, s.secret); err != nil {
@@ -167,33 +167,33 @@ func (s *secretChange) drop() error {
 	select {
 	case <-s.c.Context.Done():
 		return errInterrupted
-	case <-time.After(ticketsWithin):
+	case <-time.After(ticketRenewalTime):
 	}
 	return s.save(comms.SecretDrop, membership.Secret{Present: s.secret.Present})
 }
 
-func (s *secretChange) acceptNext() error {
-	next := markOf(s.secret.Next)
-	return s.await("accept the new secret", func(marks string) bool { return strings.Contains(marks, next) })
+func (s *rotation) awaitNextAccepted() error {
+	next := secretFingerprint(s.secret.Next)
+	return s.await("accept the new secret", func(fingerprints string) bool { return strings.Contains(fingerprints, next) })
 }
 
-func (s *secretChange) signPresent() error {
-	present := markOf(s.secret.Present)
-	return s.await("use the new secret", func(marks string) bool { return strings.HasPrefix(marks, present) })
+func (s *rotation) awaitCurrentInUse() error {
+	present := secretFingerprint(s.secret.Present)
+	return s.await("use the new secret", func(fingerprints string) bool { return strings.HasPrefix(fingerprints, present) })
 }
 
-func (s *secretChange) acceptOne() error {
-	present := markOf(s.secret.Present)
-	return s.await("have given the former secret up", func(marks string) bool { return marks == present })
+func (s *rotation) awaitFormerDropped() error {
+	present := secretFingerprint(s.secret.Present)
+	return s.await("have given the former secret up", func(fingerprints string) bool { return fingerprints == present })
 }
 
 // secretFingerprint returns the fingerprint by which nodes report a secret (see comms.Keys.Secrets).
-func markOf(secret []byte) string { return comms.NewKeys(secret).Secrets() }
+func secretFingerprint(secret []byte) string { return comms.NewKeys(secret).Secrets() }
 
 // save records a step in the cluster, and then writes the secret file. Nodes only reload the file once the cluster
 // has recorded that a rotation is under way.
-func (s *secretChange) save(step string, secret membership.Secret) error {
-	ctx, cancel := context.WithTimeout(s.c.Context, patience())
+func (s *rotation) save(step string, secret membership.Secret) error {
+	ctx, cancel := context.WithTimeout(s.c.Context, requestTimeout())
 	defer cancel()
 	err := s.operator.change(ctx, s.session, comms.ChangeName{
 		User: comms.OperatorUser, Do: comms.ChangeSecret, Code: comms.NewKeys(s.secret.Present).Cluster(), Value: step + " " + app.KeysOf(secret).Secrets(),
@@ -208,7 +208,7 @@ func (s *secretChange) save(step string, secret membership.Secret) error {
 }
 
 // checkFile returns an error if another operator has changed the secret file in the meantime.
-func (s *secretChange) checkFile() error {
+func (s *rotation) checkFile() error {
 	if s.file == "" {
 		return nil
 	}

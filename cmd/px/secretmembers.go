@@ -13,13 +13,13 @@ import (
 )
 
 // secretReloadTimeout is how long nodes may take to load a new secret. They check twice a second.
-const followWithin = 3 * time.Second
+const secretReloadTimeout = 3 * time.Second
 
 // await waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error lists the
 // lagging nodes; do describes the expected state for that message.
-func (s *secretChange) await(do string, wanted func(marks string) bool) error {
-	for deadline := time.Now().Add(followWithin); ; {
-		members, err := s.members()
+func (s *rotation) await(do string, wanted func(fingerprints string) bool) error {
+	for deadline := time.Now().Add(secretReloadTimeout); ; {
+		members, err := s.nodes()
 		if err == nil {
 			err = s.checkFile()
 		}
@@ -55,8 +55,8 @@ func (s *secretChange) await(do string, wanted func(marks string) bool) error {
 
 // nodes returns the status of all nodes. A router knows the status of all shards but not of other routers, so each
 // router is queried separately.
-func (s *secretChange) members() ([]comms.MemberStatus, error) {
-	ctx, cancel := context.WithTimeout(s.c.Context, patience())
+func (s *rotation) nodes() ([]comms.MemberStatus, error) {
+	ctx, cancel := context.WithTimeout(s.c.Context, requestTimeout())
 	defer cancel()
 	report, err := s.session.Status(ctx)
 	if err != nil {
@@ -68,7 +68,7 @@ func (s *secretChange) members() ([]comms.MemberStatus, error) {
 	if i := slices.IndexFunc(report.Members, isEarlier); i >= 0 {
 		return report.Members[i : i+1], nil // An older router has responded, and it omits the other nodes' fingerprints.
 	}
-	named, err := routersOf(s.c.String("router"))
+	named, err := parseRouters(s.c.String("router"))
 	if err != nil {
 		return nil, err
 	}
@@ -89,8 +89,8 @@ func (s *secretChange) members() ([]comms.MemberStatus, error) {
 }
 
 // askRouter sends a command to the first router in --router that responds.
-func (s *secretChange) askRouter(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
-	named, err := routersOf(s.c.String("router"))
+func (s *rotation) askRouter(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
+	named, err := parseRouters(s.c.String("router"))
 	for _, addr := range named {
 		answer, err = s.askAt(ctx, addr, command)
 		if refused := (*comms.Error)(nil); err == nil || errors.As(err, &refused) {

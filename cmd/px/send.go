@@ -46,7 +46,7 @@ func sendCommand() *cli.Command {
 }
 
 // maxInFlight is the maximum number of unacknowledged messages in px send.
-const inFlight = 256
+const maxInFlight = 256
 
 func runSend(c *cli.Context) error {
 	room, user, err := sendTarget(c)
@@ -66,14 +66,14 @@ func runSend(c *cli.Context) error {
 	}
 	id := c.String("id")
 	if id != "" && !comms.IsPrivate(room) {
-		user = cmp.Or(user, guestOf(id))
+		user = cmp.Or(user, guestNameForID(id))
 	}
 	s, err := connectFor(ctx, c, room, client.Options{User: user})
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	acks, refusals := make(chan client.Message, inFlight), make(chan client.SendFailed, inFlight)
+	acks, refusals := make(chan client.Message, maxInFlight), make(chan client.SendFailed, maxInFlight)
 	go func() {
 		var outage tui.Outage
 		var refused error // why the routers now reject the user
@@ -97,26 +97,26 @@ func runSend(c *cli.Context) error {
 						giveUp(refused)
 					}
 				default:
-					if err := shutOut(e); errors.Is(err, client.ErrAnotherCluster) {
+					if err := fatalSessionError(e); errors.Is(err, client.ErrAnotherCluster) {
 						giveUp(err)
 					} else if err != nil {
 						refused = err
 					}
-					noteOutage(c, &outage, e)
+					recordOutage(c, &outage, e)
 				}
 			}
 		}
 	}()
-	silent := tellWait(c, forShard(room))
+	notice := startWaitNotice(c, shardWaitText(room))
 	err = s.Join(ctx, room, nil)
 	if to := c.String("to"); err == nil && to != "" {
 		err = s.Invite(ctx, to, room)
 	}
 	var to comms.Answer
 	if err == nil {
-		to, err = answered(ctx, s, room, c.Uint64("answer"))
+		to, err = replyTarget(ctx, s, room, c.Uint64("answer"))
 	}
-	silent.Stop()
+	notice.Stop()
 	if err != nil {
 		switch {
 		case c.Context.Err() != nil:
@@ -133,11 +133,11 @@ func runSend(c *cli.Context) error {
 		}
 		return err
 	}
-	return (&sending{c: c, ctx: ctx, session: s, room: room, text: text, id: id, answer: to, posted: map[string]int{}}).run(acks, refusals)
+	return (&sender{c: c, ctx: ctx, session: s, room: room, text: text, id: id, replyTo: to, posted: map[string]int{}}).run(acks, refusals)
 }
 
 // replyTarget returns the reference for a reply to message seq. If seq is 0, it returns the zero value.
-func answered(ctx context.Context, s *client.Session, room string, seq uint64) (to comms.Answer, err error) {
+func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64) (to comms.Answer, err error) {
 	if seq == 0 {
 		return to, nil
 	}
@@ -153,7 +153,7 @@ func answered(ctx context.Context, s *client.Session, room string, seq uint64) (
 
 // guestNameForID derives a guest name from a message ID. IDs are deduplicated per user, so a retry must use the same
 // name.
-func guestOf(id string) string {
+func guestNameForID(id string) string {
 	sum := sha256.Sum256([]byte(id))
 	return strings.ToLower(base32.HexEncoding.EncodeToString(sum[:])[:8])
 }

@@ -19,16 +19,16 @@ import (
 )
 
 // sender holds the state of px send after it has joined the room.
-type sending struct {
+type sender struct {
 	c       *cli.Context
 	ctx     context.Context // cancelled by a signal, by --timeout, or on a fatalSessionError
 	session *client.Session
 	room    string
 	text    string       // empty: send the lines of standard input
 	id      string       // ID of the first message; empty: the session generates IDs
-	answer  comms.Answer // what the first message replies to; zero if it is not a reply
+	replyTo comms.Answer // what the first message replies to; zero if it is not a reply
 
-	input     *readAhead     // standard input; nil if text is given
+	input     *spool         // standard input; nil if text is given
 	readErr   <-chan error   // receives the result of reading the input; nil afterwards
 	linesRead int            // input lines read completely
 	messages  int            // messages posted so far
@@ -41,7 +41,7 @@ type sending struct {
 }
 
 // run sends all lines, and returns once each is acknowledged or rejected.
-func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
+func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
 	lines := make(chan tui.InputLine)
 	if s.text == "" {
 		switch isTyped := isTerminal(s.c.App.Reader); {
@@ -50,20 +50,20 @@ func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFai
 		case isTyped:
 			fmt.Fprintln(s.c.App.ErrWriter, "px: each line that you type is a message; Ctrl-D ends")
 		}
-		ahead := int64(fileAhead)
-		if visitorOf(s.ctx) != nil {
+		ahead := int64(spoolFileLimit)
+		if remoteUserFrom(s.ctx) != nil {
 			ahead = 0 // Many SSH users could fill the gateway's disk.
 		}
-		s.input = newReadAhead(s.c.App.Reader, ahead)
+		s.input = newSpool(s.c.App.Reader, ahead)
 		defer s.input.close()
 		done := make(chan struct{})
 		defer close(done)
-		go s.tellRest(done)
+		go s.printBacklogNotice(done)
 	}
 	s.readErr = s.read(lines)
 	for s.readErr != nil || len(s.posted) > 0 {
 		next := lines
-		if s.readErr == nil || len(s.posted) >= s.mayWait() {
+		if s.readErr == nil || len(s.posted) >= s.window() {
 			next = nil
 		}
 		select {
@@ -72,22 +72,22 @@ func (s *sending) run(acks <-chan client.Message, refusals <-chan client.SendFai
 				s.err = err
 			}
 		case line := <-next:
-			s.line(line)
+			s.postLine(line)
 		case m := <-acks:
-			if err := s.acked(m); err != nil {
+			if err := s.handleAck(m); err != nil {
 				return err
 			}
 		case f := <-refusals:
-			delete(s.posted, s.failed(f))
+			delete(s.posted, s.handleFailure(f))
 		case <-s.ctx.Done():
 			for len(refusals) > 0 {
-				delete(s.posted, s.failed(<-refusals))
+				delete(s.posted, s.handleFailure(<-refusals))
 			}
-			return s.end()
+			return s.abortError()
 		}
 	}
 	if s.err != nil && errors.Is(s.err, s.ctx.Err()) { // The reader noticed the cancellation first.
-		return s.end()
+		return s.abortError()
 	}
 	if s.unsent > 0 {
 		return errors.Join(s.err, fmt.Errorf("not sent: %s of the input", count(s.unsent, "line")))
@@ -103,16 +103,16 @@ func isTerminal(stream any) bool {
 
 // window returns how many messages may be unacknowledged. With --id, the first message is sent alone: the shard
 // searches the room for a duplicate of it, and for later messages only from that position on.
-func (s *sending) mayWait() int {
+func (s *sender) window() int {
 	if s.id != "" && s.newest == 0 {
 		return 1
 	}
-	return inFlight
+	return maxInFlight
 }
 
 // read sends all input lines to lines, and then its result to the returned channel. Its goroutine may run until the
 // process exits, because a terminal read cannot be cancelled.
-func (s *sending) read(lines chan<- tui.InputLine) <-chan error {
+func (s *sender) read(lines chan<- tui.InputLine) <-chan error {
 	ended := make(chan error, 1)
 	go func() {
 		if s.text != "" {
@@ -135,25 +135,25 @@ func (s *sending) read(lines chan<- tui.InputLine) <-chan error {
 
 // printBacklogNotice explains why px send is still running backlogNoticeDelay after its input has ended. Closing done
 // cancels the notice.
-func (s *sending) tellRest(done <-chan struct{}) {
+func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	select {
 	case <-s.input.ended:
 	case <-done:
 		return
 	}
 	select {
-	case <-time.After(restAfter):
+	case <-time.After(backlogNoticeDelay):
 		fmt.Fprintf(s.c.App.ErrWriter, "px: the input has ended, and #%s does not take it so fast: px send ends once all is stored\n", s.room)
 	case <-done:
 	}
 }
 
 // backlogNoticeDelay is how long px send may run after its input has ended before it prints why.
-const restAfter = 3 * time.Second
+const backlogNoticeDelay = 3 * time.Second
 
 // postLine posts a line. Like the client, it skips blank lines. A failure does not stop the reading, because closing
 // the pipe would kill the program that writes the input.
-func (s *sending) line(line tui.InputLine) {
+func (s *sender) postLine(line tui.InputLine) {
 	if !line.More {
 		s.linesRead = line.Number
 	}
@@ -164,21 +164,21 @@ func (s *sending) line(line tui.InputLine) {
 	if s.c.Bool("whole") {
 		s.text = line.Text // From here on, treat the input like text from the arguments.
 	}
-	p := client.Pending{Room: s.room, Content: line.Text, ID: s.nextID(), Seen: s.newest}
-	if s.answer.Seq != 0 && s.messages == 1 {
-		p.Content, p.Answers = s.answer.Content(line.Text), s.answer.Seq
+	p := client.Pending{Room: s.room, Content: line.Text, ID: s.currentID(), Seen: s.newest}
+	if s.replyTo.Seq != 0 && s.messages == 1 {
+		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
 	ids, err := s.session.PostLong(p)
 	for _, id := range ids {
 		s.posted[id] = line.Number
 	}
 	if err != nil {
-		s.notSent(line.Number, err)
+		s.recordUnsent(line.Number, err)
 	}
 }
 
 // currentID returns the ID for the message being posted, or "" if the session generates it.
-func (s *sending) nextID() string {
+func (s *sender) currentID() string {
 	if s.id == "" || s.messages == 1 {
 		return s.id
 	}
@@ -186,7 +186,7 @@ func (s *sending) nextID() string {
 }
 
 // recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
-func (s *sending) notSent(line int, err error) {
+func (s *sender) recordUnsent(line int, err error) {
 	var refused *client.RefusedError
 	if errors.As(err, &refused) && refused.Code == comms.CodeConflict && s.id != "" {
 		err = errors.New("another text was sent with this --id, and stays; a new text takes a new id")
@@ -206,7 +206,7 @@ func (s *sending) notSent(line int, err error) {
 }
 
 // handleAck records that a message is stored, and prints it with --json. It only fails if writing the output fails.
-func (s *sending) acked(m client.Message) error {
+func (s *sender) handleAck(m client.Message) error {
 	delete(s.posted, m.ID)
 	s.newest = max(s.newest, m.Seq)
 	if !s.c.Bool("json") {
@@ -221,21 +221,21 @@ func (s *sending) acked(m client.Message) error {
 }
 
 // handleFailure records that a posted message was rejected, and returns its ID.
-func (s *sending) failed(f client.SendFailed) string {
-	s.notSent(s.posted[f.ID], f.Err)
+func (s *sender) handleFailure(f client.SendFailed) string {
+	s.recordUnsent(s.posted[f.ID], f.Err)
 	return f.ID
 }
 
 // abortError returns the error for a run that ended early. It reports the cause, which lines are stored, which
 // messages are unacknowledged, and any earlier error.
-func (s *sending) end() error {
+func (s *sender) abortError() error {
 	over, stopped := "timed out", s.ctx.Err()
 	if cause := context.Cause(s.ctx); s.c.Context.Err() != nil {
 		over = "interrupted"
 	} else if cause != stopped { // See fatalSessionError.
 		over = cause.Error()
 	}
-	err := fmt.Errorf("%s: %s", over, s.stored())
+	err := fmt.Errorf("%s: %s", over, s.describeStored())
 	if s.err != nil && !errors.Is(s.err, stopped) {
 		err = fmt.Errorf("%w; what stands before it: %w", s.err, err)
 	}
@@ -247,7 +247,7 @@ func (s *sending) end() error {
 }
 
 // describeStored describes which lines are certainly stored, and which messages may be.
-func (s *sending) stored() string {
+func (s *sender) describeStored() string {
 	var ids []string
 	upTo := s.linesRead
 	for _, p := range s.session.Unacknowledged() {

@@ -29,7 +29,7 @@ import (
 
 // storeFlags returns the flags that configure storage. The credential flags also read the environment variables of
 // the nats command.
-func logFlags() []cli.Flag {
+func storeFlags() []cli.Flag {
 	file := func(name, theirs, usage string) cli.Flag {
 		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{env(name), theirs}}
 	}
@@ -53,7 +53,7 @@ func logFlags() []cli.Flag {
 }
 
 // storeConfig returns the configuration that storeFlags select.
-func logConfig(c *cli.Context) app.Config {
+func storeConfig(c *cli.Context) app.Config {
 	return app.Config{
 		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), Starting: c.Context,
 		NATS: app.NATS{
@@ -65,7 +65,7 @@ func logConfig(c *cli.Context) app.Config {
 }
 
 // nodeFlags returns the flags of every command that runs a cluster node.
-func memberFlags() []cli.Flag {
+func nodeFlags() []cli.Flag {
 	return append([]cli.Flag{
 		dataFlag("`DIR` for data; processes that share it find each other"),
 		flag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret, which the first start makes)"),
@@ -79,11 +79,11 @@ func memberFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, as behind a proxy, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{env("shared-address")}},
 		flag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
 		boolFlag("no-fence-kill", "never kill a frozen shard process that keeps another shard from taking over its rooms"),
-	}, logFlags()...)
+	}, storeFlags()...)
 }
 
 // routerAccessFlags returns the flags that configure how users and integrations reach a router.
-func reachFlags() []cli.Flag {
+func routerAccessFlags() []cli.Flag {
 	return []cli.Flag{
 		flag("hooks", "", "`ADDR` at which tools post into rooms and read them by HTTP, or systemd for the port of its socket unit (default: nowhere)"),
 		flag("hooks-url", "", "`URL` at which tools reach that, if it is not this router's host and that port, or if another router has it"),
@@ -94,7 +94,7 @@ func reachFlags() []cli.Flag {
 }
 
 // pushFlags returns the flags that configure push notifications, which shards send.
-func phoneFlags() []cli.Flag {
+func pushFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{env("phones")}},
 		flag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
@@ -102,16 +102,16 @@ func phoneFlags() []cli.Flag {
 	}
 }
 
-func config(c *cli.Context, logTo io.Writer) (app.Config, error) {
+func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	logger, err := loggerTo(c, logTo)
 	if err != nil {
 		return app.Config{}, err
 	}
-	secure, err := memberTLS(c)
+	secure, err := nodeTLS(c)
 	if err != nil {
 		return app.Config{}, err
 	}
-	cfg := logConfig(c)
+	cfg := storeConfig(c)
 	cfg.SecretFile, cfg.Secret = c.String("secret-file"), os.Getenv("PX_SECRET")
 	cfg.Advertise, cfg.Gossip, cfg.Join, cfg.RoomsFile = c.String("advertise"), c.String("gossip"), c.StringSlice("join"), c.String("rooms")
 	if cfg.Public = c.String("public"); cfg.Public != "" {
@@ -130,9 +130,9 @@ func config(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	default:
 		return app.Config{}, usagef("--anonymous-read %q: use on or off", value)
 	}
-	cfg.TalkRate, err = limit(c, "talk-rate")
+	cfg.TalkRate, err = limitFlagValue(c, "talk-rate")
 	if err == nil {
-		cfg.Crowd, err = limit(c, "crowd")
+		cfg.Crowd, err = limitFlagValue(c, "crowd")
 	}
 	if err != nil {
 		return app.Config{}, err
@@ -166,7 +166,7 @@ func config(c *cli.Context, logTo io.Writer) (app.Config, error) {
 
 // limitFlagValue converts a limit flag to the convention of app.Config: 0 if the flag is unset, and negative for no
 // limit.
-func limit(c *cli.Context, name string) (int, error) {
+func limitFlagValue(c *cli.Context, name string) (int, error) {
 	switch n := c.Int(name); {
 	case n < 0:
 		return 0, usagef("--%s %d: it cannot be below 0", name, n)
@@ -233,21 +233,21 @@ func shardCommand() *cli.Command {
 		Flags: append([]cli.Flag{
 			flag("name", "", "`NAME` of the shard; use the same one after a restart"),
 			flag("listen", "127.0.0.1:0", "`ADDR` for clients; port 0 means any free one"),
-		}, append(phoneFlags(), memberFlags()...)...),
+		}, append(pushFlags(), nodeFlags()...)...),
 		Action: func(c *cli.Context) error {
-			if err := cmp.Or(noArgs(c), needs(c, "name")); err != nil {
+			if err := cmp.Or(noArgs(c), requireFlag(c, "name")); err != nil {
 				return err
 			}
 			becomeService(c.Context, func() {})
-			cfg, err := config(c, os.Stderr)
+			cfg, err := nodeConfig(c, os.Stderr)
 			if err != nil {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.Alone = c.String("name"), c.String("listen"), true
-			cfg.Start = startWords(commandLine(c, cfg.Place()))
+			cfg.Start = restartCommand(commandLine(c, cfg.Place()))
 			log, err := app.OpenLog(cfg)
 			if err != nil {
-				return ended(c.Context, err)
+				return ignoreCanceled(c.Context, err)
 			}
 			defer log.Close() //nolint:errcheck // everything acknowledged is in
 			s, err := app.NewShard(cfg, log)
@@ -294,11 +294,11 @@ func serve(ctx context.Context, ready <-chan struct{}, printReady func(), run fu
 	select {
 	case <-ready:
 		printReady()
-		tellSystemd()
+		notifySystemd()
 	case err := <-done:
-		return ended(ctx, err)
+		return ignoreCanceled(ctx, err)
 	}
-	return ended(ctx, <-done)
+	return ignoreCanceled(ctx, <-done)
 }
 
 // returnMemory runs app.ReturnMemory until the returned function is called.
@@ -313,7 +313,7 @@ func returnMemory(ctx context.Context) (stop func()) {
 }
 
 // ignoreCanceled returns nil if err is the result of cancelling ctx, as a signal does. Otherwise it returns err.
-func ended(ctx context.Context, err error) error {
+func ignoreCanceled(ctx context.Context, err error) error {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		return nil
 	}
@@ -328,20 +328,20 @@ func routerCommand() *cli.Command {
 			flag("name", "", "`NAME` of the router (default: a random one)"),
 			flag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
 			flag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
-		}, append(reachFlags(), memberFlags()...)...),
+		}, append(routerAccessFlags(), nodeFlags()...)...),
 		Action: func(c *cli.Context) error {
 			if err := noArgs(c); err != nil {
 				return err
 			}
 			becomeService(c.Context, func() {})
-			cfg, err := config(c, os.Stderr)
+			cfg, err := nodeConfig(c, os.Stderr)
 			if err != nil {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.HTTP = routerName(c.String("name")), c.String("listen"), c.String("http")
 			log, err := app.OpenLog(cfg)
 			if err != nil {
-				return ended(c.Context, err)
+				return ignoreCanceled(c.Context, err)
 			}
 			defer log.Close() //nolint:errcheck // it wrote nothing but its heartbeat
 			r, err := app.NewRouter(cfg, log)

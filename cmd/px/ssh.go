@@ -28,7 +28,7 @@ func sshCommand() *cli.Command {
 			flag("listen", "127.0.0.1:2222", "`ADDR` for ssh"),
 			flag("advertise", "", "`ADDR` (HOST or HOST:PORT) at which people reach that, for the command that invites others (default: where they came in)"),
 			routerFlag(),
-			&cli.IntFlag{Name: "places", Value: sshPlaces, Usage: "let at most `N` people in at a time; each takes 1 to 3 MB", EnvVars: []string{env("places")}},
+			&cli.IntFlag{Name: "places", Value: defaultSSHSessions, Usage: "let at most `N` people in at a time; each takes 1 to 3 MB", EnvVars: []string{env("places")}},
 			flag("host-key", "", "`FILE` with the private host key (default: one that the cluster keeps, the same at every px ssh)"),
 			flag("former-secret", "", "`FILE` with the cluster's secret before the present one, once after a change by hand: the host key stays the same. After px secret it does so by itself"),
 			&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{env("shared-address")}},
@@ -39,18 +39,18 @@ func sshCommand() *cli.Command {
 }
 
 // defaultSSHSessions is the default limit on concurrent SSH sessions, for px ssh and px up.
-const sshPlaces = 200
+const defaultSSHSessions = 200
 
 // sshGCPercent is the garbage collection target of px ssh. Each session's screen holds 1 MB, which the default of 100
 // would double. With a much lower value, typing users would wait for the collector.
-const collectAt = 60
+const sshGCPercent = 60
 
 func runSSH(c *cli.Context) error {
 	if err := noArgs(c); err != nil {
 		return err
 	}
 	becomeService(c.Context, func() {})
-	debug.SetGCPercent(collectAt)
+	debug.SetGCPercent(sshGCPercent)
 	opts := gateway.Options{Places: c.Int("places"), Public: c.String("advertise")}
 	if opts.Places < 1 {
 		return usagef("--places %d: at least one person has to have a place", opts.Places)
@@ -62,16 +62,16 @@ func runSSH(c *cli.Context) error {
 	if opts.Logger, err = loggerTo(c, os.Stderr); err != nil {
 		return err
 	}
-	if opts.Routers, err = routersOf(c.String("router")); err != nil {
+	if opts.Routers, err = parseRouters(c.String("router")); err != nil {
 		return err
 	}
 	server, err := newSSHServer(c, c.String("listen"), opts)
 	if err != nil {
 		return err
 	}
-	return ended(c.Context, server.run(c.Context, func(ready string) {
+	return ignoreCanceled(c.Context, server.run(c.Context, func(ready string) {
 		fmt.Println(ready)
-		tellSystemd()
+		notifySystemd()
 	}))
 }
 
@@ -86,14 +86,14 @@ type sshServer struct {
 // newSSHServer creates a gateway and listens on addr.
 func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer, error) {
 	var err error
-	if err = findData(c); err != nil {
+	if err = resolveDataDir(c); err != nil {
 		return nil, err
 	}
-	if opts.Secret, err = secretNow(c); err != nil {
+	if opts.Secret, err = secretReloader(c); err != nil {
 		return nil, err
 	}
 	if opts.Dial == nil {
-		if opts.Dial, err = memberDial(c); err != nil {
+		if opts.Dial, err = nodeDialer(c); err != nil {
 			return nil, err
 		}
 	}
@@ -113,14 +113,14 @@ func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer
 	if s.listener, err = membership.Listen(addr); err != nil {
 		return nil, fmt.Errorf("%w: name another address, or port 0 for any free one", err)
 	}
-	opts.Command = runScript
+	opts.Command = runRemoteCommand
 	s.Gateway = gateway.New(opts)
 	return s, nil
 }
 
 // secretReloader returns a function that rereads the secret on every call, because px secret may have rotated it. If
 // reading fails, the function returns the last good value.
-func secretNow(c *cli.Context) (now func() membership.Secret, err error) {
+func secretReloader(c *cli.Context) (now func() membership.Secret, err error) {
 	last, err := readSecret(c)
 	var mu sync.Mutex
 	return func() membership.Secret {
@@ -147,35 +147,35 @@ func readHostKey(file string) (ssh.Signer, error) {
 }
 
 // run serves SSH connections until ctx is cancelled. It first passes the ready line to printReady.
-func (s *sshServer) run(ctx context.Context, tell func(ready string)) (err error) {
+func (s *sshServer) run(ctx context.Context, printReady func(ready string)) (err error) {
 	defer s.listener.Close() //nolint:errcheck // Run has closed it
 	if s.host == nil {
 		if s.host, err = s.HostKey(ctx, s.former); err != nil {
 			return err
 		}
 	}
-	tell(fmt.Sprintf("ready ssh=%s host-key=%s", s.listener.Addr(), ssh.FingerprintSHA256(s.host.PublicKey())))
+	printReady(fmt.Sprintf("ready ssh=%s host-key=%s", s.listener.Addr(), ssh.FingerprintSHA256(s.host.PublicKey())))
 	return s.Run(ctx, s.listener, s.host)
 }
 
 // runRemoteCommand runs a command received over SSH.
-func runScript(ctx context.Context, s gateway.Script) (exit int) {
-	v := &visitor{user: s.User, logIn: s.LogIn, in: s.In, out: s.Out, errs: s.Errs, zone: s.Zone}
+func runRemoteCommand(ctx context.Context, s gateway.Script) (exit int) {
+	v := &remoteUser{user: s.User, logIn: s.LogIn, in: s.In, out: s.Out, errs: s.Errs, zone: s.Zone}
 	return v.run(ctx, splitRemoteCommand(s.Line))
 }
 
-// startSSH starts a gateway at the --ssh address of px up. The gateway runs until ctx is cancelled, and wait blocks
+// startGateway starts a gateway at the --ssh address of px up. The gateway runs until ctx is cancelled, and wait blocks
 // until it has stopped. address is where users reach it, and is empty without --ssh.
-func openSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string, tell func(ready string)) (address string, wait func(), err error) {
+func startGateway(ctx context.Context, c *cli.Context, cfg app.Config, router string, printReady func(ready string)) (address string, wait func(), err error) {
 	if c.String("ssh") == "" {
 		return "", func() {}, nil
 	}
-	dial, err := memberDial(c)
+	dial, err := nodeDialer(c)
 	if err != nil {
 		return "", nil, err
 	}
 	server, err := newSSHServer(c, c.String("ssh"), gateway.Options{
-		Routers: []string{router}, Dial: dialHere(dial, cfg.Public, router), Places: sshPlaces, Shared: cfg.Shared, Logger: cfg.Logger,
+		Routers: []string{router}, Dial: dialLocalRouter(dial, cfg.Public, router), Places: defaultSSHSessions, Shared: cfg.Shared, Logger: cfg.Logger,
 	})
 	if err != nil {
 		return "", nil, err
@@ -183,7 +183,7 @@ func openSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string,
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if err := server.run(ctx, tell); err != nil && ctx.Err() == nil {
+		if err := server.run(ctx, printReady); err != nil && ctx.Err() == nil {
 			cfg.Logger.Error("nobody comes in over ssh", "err", err)
 		}
 	}()
@@ -203,7 +203,7 @@ func publicSSH(listening, public string) string {
 
 // dialLocalRouter wraps dial to replace the router's public address with its local one, because the public address
 // may only be reachable from outside.
-func dialHere(dial peer.Dial, public, router string) peer.Dial {
+func dialLocalRouter(dial peer.Dial, public, router string) peer.Dial {
 	return func(ctx context.Context, addr string) (net.Conn, error) {
 		if addr == public {
 			addr = router

@@ -113,7 +113,7 @@ func runStress(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	routers, err := routersOf(c.String("router"))
+	routers, err := parseRouters(c.String("router"))
 	if err != nil {
 		return err
 	}

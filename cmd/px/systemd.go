@@ -7,7 +7,7 @@ import (
 
 // notifySystemd reports readiness to systemd if the unit has Type=notify. A rolling restart then stops the next shard
 // only when this one can take over its rooms.
-func tellSystemd() {
+func notifySystemd() {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {
 		return

@@ -60,12 +60,12 @@ func tailCommand() *cli.Command {
 
 func runTail(c *cli.Context) error {
 	if c.Bool("direct") {
-		if err := cmp.Or(noArgs(c), refuseBeside(c, "direct", "room", "since", "no-follow", "whole")); err != nil {
+		if err := cmp.Or(noArgs(c), rejectCombination(c, "direct", "room", "since", "no-follow", "whole")); err != nil {
 			return err
 		}
 		return tailDirect(c)
 	}
-	if err := cmp.Or(needs(c, "room"), noArgs(c)); err != nil {
+	if err := cmp.Or(requireFlag(c, "room"), noArgs(c)); err != nil {
 		return err
 	}
 	room, err := roomName(c.String("room"))
@@ -84,7 +84,7 @@ func runTail(c *cli.Context) error {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	t := &tailing{c: c, session: s, room: room, after: after, joined: make(chan error, 1), found: make(chan stop, 1)}
+	t := &tailer{c: c, session: s, room: room, after: after, joined: make(chan error, 1), found: make(chan tailEnd, 1)}
 	if after != nil {
 		t.last = after.Seq
 	}
@@ -93,42 +93,42 @@ func runTail(c *cli.Context) error {
 }
 
 // tailer holds the state of one run of px tail.
-type tailing struct {
+type tailer struct {
 	c       *cli.Context
 	session *client.Session
 	room    string
 	after   *comms.Position // start position; nil: new messages only
 
 	joined chan error
-	found  chan stop // receives the stop position, with --no-follow
-	last   uint64    // sequence number of the last message received, initially that of --since
-	cut    bool      // storage has lost or removed messages
+	found  chan tailEnd // receives the stop position, with --no-follow
+	last   uint64       // sequence number of the last message received, initially that of --since
+	cut    bool         // storage has lost or removed messages
 
 	joiner client.Joiner // reassembles long messages for --whole
 }
 
 // tailEnd is the position at which px tail --no-follow stops.
-type stop struct {
+type tailEnd struct {
 	at  uint64 // sequence number of the newest message
 	cut bool   // storage has lost the --since message, so wait for client.Cut first
 }
 
 // join joins the room and, with --no-follow, determines where to stop.
-func (t *tailing) join() {
-	defer tellWait(t.c, forShard(t.room)).Stop()
+func (t *tailer) join() {
+	defer startWaitNotice(t.c, shardWaitText(t.room)).Stop()
 	if !t.c.Bool("no-follow") {
 		t.joined <- t.sinceError(t.session.Join(t.c.Context, t.room, t.after))
 		return
 	}
-	ctx, cancel := context.WithTimeout(t.c.Context, patience())
+	ctx, cancel := context.WithTimeout(t.c.Context, requestTimeout())
 	defer cancel()
 	err := t.sinceError(t.session.Join(ctx, t.room, t.after))
-	var end stop
+	var end tailEnd
 	if err == nil {
-		end, err = t.findStop(ctx)
+		end, err = t.findEnd(ctx)
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = lateShard(t.room)
+		err = shardTimeoutError(t.room)
 	}
 	if err == nil {
 		t.found <- end
@@ -137,7 +137,7 @@ func (t *tailing) join() {
 }
 
 // findEnd finds the newest message or topic. The room may have newer records of other kinds, which are not printed.
-func (t *tailing) findStop(ctx context.Context) (end stop, err error) {
+func (t *tailer) findEnd(ctx context.Context) (end tailEnd, err error) {
 	if t.after.Epoch != 0 {
 		page, err := t.session.History(ctx, comms.History{Room: t.room, From: max(t.after.Seq, 1), Limit: 1})
 		if refused := (*client.RefusedError)(nil); err != nil && !errors.As(err, &refused) {
@@ -160,7 +160,7 @@ func (t *tailing) findStop(ctx context.Context) (end stop, err error) {
 }
 
 // sinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
-func (t *tailing) sinceError(err error) error {
+func (t *tailer) sinceError(err error) error {
 	var refused *client.RefusedError
 	if !errors.As(err, &refused) || refused.Code != comms.CodeBadRange {
 		return err
@@ -177,12 +177,12 @@ func (t *tailing) sinceError(err error) error {
 
 // follow prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
 // are printed.
-func (t *tailing) follow() error {
+func (t *tailer) follow() error {
 	// Unreadable storage would look like a quiet room, so it is reported, but only once: every retry fails at the
 	// same record.
 	reported := false
 	var outage tui.Outage
-	var end *stop
+	var end *tailEnd
 	var silent <-chan time.Time // fires if --no-follow waits too long for an existing message
 	for n := 0; ; {
 		if end != nil && (t.cut || !end.cut) && t.last >= end.at {
@@ -192,7 +192,7 @@ func (t *tailing) follow() error {
 		case <-outage.Due:
 			printOutage(t.c, &outage)
 		case <-silent:
-			return lateShard(t.room)
+			return shardTimeoutError(t.room)
 		case <-t.c.Context.Done():
 			return errInterrupted
 		case err := <-t.joined:
@@ -201,7 +201,7 @@ func (t *tailing) follow() error {
 			}
 			t.joined = nil
 		case found := <-t.found:
-			end, silent = &found, time.After(patience())
+			end, silent = &found, time.After(requestTimeout())
 		case e, ok := <-t.session.Events():
 			if !ok {
 				return client.ErrClosed
@@ -210,12 +210,12 @@ func (t *tailing) follow() error {
 			case client.Left: // px tail never leaves a room on its own.
 				return fmt.Errorf("#%s is followed no more: %w", e.Room, e.Err)
 			case client.Cut:
-				t.tellCut(e)
+				t.printCut(e)
 			}
-			if err := shutOut(e); err != nil {
+			if err := fatalSessionError(e); err != nil {
 				return err
 			}
-			noteOutage(t.c, &outage, e)
+			recordOutage(t.c, &outage, e)
 			if link, is := e.(client.RoomLink); is && !reported {
 				reported = printRefusal(t.c, link.Room, link.Err, comms.CodeUnreadable)
 			}
@@ -228,7 +228,7 @@ func (t *tailing) follow() error {
 				return err
 			}
 			if end != nil {
-				silent = time.After(patience())
+				silent = time.After(requestTimeout())
 			}
 			if printed {
 				n++
@@ -242,7 +242,7 @@ func (t *tailing) follow() error {
 
 // printCut reports messages that were removed, or that storage has lost. The sequence numbers of lost messages are
 // reused.
-func (t *tailing) tellCut(e client.Cut) {
+func (t *tailer) printCut(e client.Cut) {
 	if e.Removed {
 		fmt.Fprintf(t.c.App.ErrWriter, "px: the messages up to #%d are removed\n", e.At)
 		t.last, t.cut = e.At, true
@@ -257,7 +257,7 @@ func (t *tailing) tellCut(e client.Cut) {
 }
 
 // print prints a message. With --whole, it prints nothing until the last part has arrived.
-func (t *tailing) print(m client.Message) (printed bool, err error) {
+func (t *tailer) print(m client.Message) (printed bool, err error) {
 	t.last = m.Seq
 	at, whole := comms.Position{Seq: m.Seq, Epoch: m.Epoch}, true
 	if t.c.Bool("whole") {
@@ -270,7 +270,7 @@ func (t *tailing) print(m client.Message) (printed bool, err error) {
 }
 
 // printUnfinished prints the long messages whose last parts are missing.
-func (t *tailing) printUnfinished() (err error) {
+func (t *tailer) printUnfinished() (err error) {
 	for _, m := range t.joiner.Unfinished() {
 		err = cmp.Or(err, printRecord(t.c, "", m.Room, m.Record))
 	}
@@ -285,7 +285,7 @@ func printRecord(c *cli.Context, prefix, room string, r comms.Record) error {
 // printRecordAt is like printRecord, but reports pos as the position. For a reassembled message, pos is that of the
 // last part.
 func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r comms.Record) (err error) {
-	at, author := timeAtUser(c, r.Time), tui.Clean(r.User)
+	at, author := timeInUserZone(c, r.Time), tui.Clean(r.User)
 	if r.Taken {
 		author += "?"
 	}

@@ -40,7 +40,7 @@ func withTLS(commands []*cli.Command) []*cli.Command {
 }
 
 // nodeTLS returns a node's TLS configuration from its flags.
-func memberTLS(c *cli.Context) (app.TLS, error) {
+func nodeTLS(c *cli.Context) (app.TLS, error) {
 	t := app.TLS{Cert: c.String("tls-cert"), Key: c.String("tls-key"), CA: c.String("tls-ca")}
 	if err := t.Check(); err != nil {
 		return t, usagef("%s", err)
@@ -58,7 +58,7 @@ func clientTLS(c *cli.Context) (*tls.Config, error) {
 }
 
 // trustSource returns the CA certificates that clientTLS uses, in the form that profile.KeepRouters expects.
-func trusted(c *cli.Context) (string, error) {
+func trustSource(c *cli.Context) (string, error) {
 	switch ca := c.String("tls-ca"); {
 	case ca != "":
 		return filepath.Abs(ca)
@@ -70,7 +70,7 @@ func trusted(c *cli.Context) (string, error) {
 
 // nodeDialer returns the function that connects a command to cluster nodes. It also accepts a certificate for the
 // host of a router named on the command line, so that px up --public needs only that one certificate.
-func memberDial(c *cli.Context) (peer.Dial, error) {
+func nodeDialer(c *cli.Context) (peer.Dial, error) {
 	secure, err := clientTLS(c)
 	if err != nil {
 		return nil, err

@@ -48,22 +48,22 @@ func runTop(c *cli.Context) error {
 		}
 		defer s.Close() //nolint:errcheck // never fails
 		opts.Look = func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
-			ctx, cancel := context.WithTimeout(ctx, lookWithin())
+			ctx, cancel := context.WithTimeout(ctx, topTimeout())
 			defer cancel()
-			return withActivity(s.Activity(ctx, focus))
+			return requireActivity(s.Activity(ctx, focus))
 		}
 	} else {
-		routers, err := routersOf(c.String("router"))
+		routers, err := parseRouters(c.String("router"))
 		if err != nil {
 			return err
 		}
-		w := &watcher{c: c, routers: routers}
-		opts.Look, opts.Drain = w.look, w.drain
+		w := &topAdmin{c: c, routers: routers}
+		opts.Look, opts.Drain = w.fetch, w.drain
 	}
 	switch {
 	case c.Bool("json"):
 		return printReports(c, opts)
-	case c.Bool("once") || noScreen() != "":
+	case c.Bool("once") || whyNoScreen() != "":
 		width, _, err := term.GetSize(int(os.Stdout.Fd()))
 		if err != nil || width == 0 {
 			width = 140 // wide enough for all columns
@@ -93,39 +93,39 @@ func printReports(c *cli.Context, opts top.Options) error {
 }
 
 // topTimeout returns how long px top waits for a router's response.
-func lookWithin() time.Duration { return cmp.Or(clientPatience(), 5*time.Second) }
+func topTimeout() time.Duration { return cmp.Or(clientTimeout(), 5*time.Second) }
 
 // requireActivity passes on a router's response, or returns a readable error if the request timed out or the report
 // has no Activity.
-func withActivity(report comms.StatusReport, err error) (comms.StatusReport, error) {
+func requireActivity(report comms.StatusReport, err error) (comms.StatusReport, error) {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		err = fmt.Errorf("no router has answered within %s", lookWithin())
+		err = fmt.Errorf("no router has answered within %s", topTimeout())
 	case err == nil && report.Activity == nil:
-		err = errEarlierRouter
+		err = errOldRouter
 	}
 	return report, err
 }
 
-var errEarlierRouter = errors.New("the router runs an earlier px, which does not tell what goes on: update it, or use px status")
+var errOldRouter = errors.New("the router runs an earlier px, which does not tell what goes on: update it, or use px status")
 
 // topAdmin fetches reports and drains shards for px top with the cluster secret. It rereads the secret for every
 // request, because the secret may be rotated.
-type watcher struct {
+type topAdmin struct {
 	c       *cli.Context
 	routers []string // the router that responded last comes first
 	reached bool     // a router has responded before, so the address is right
 }
 
 // fetch requests a report from the first router that responds.
-func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
 	o, err := newOperator(w.c)
 	if err != nil {
 		return comms.StatusReport{}, err
 	}
 	for range w.routers {
 		addr := w.routers[0]
-		attempt, cancel := context.WithTimeout(ctx, lookWithin())
+		attempt, cancel := context.WithTimeout(ctx, topTimeout())
 		var answer comms.Event
 		answer, err = app.AskAsOperator(attempt, o.dial, addr, o.secret.Present, comms.Status{Focus: &focus})
 		cancel()
@@ -133,11 +133,11 @@ func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusRepo
 		switch report, _ := answer.(comms.StatusReport); {
 		case err == nil:
 			w.reached = true
-			return withActivity(report, nil)
+			return requireActivity(report, nil)
 		case ctx.Err() != nil:
 			return report, ctx.Err()
 		case errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed: // Older routers accept no operator login.
-			err = errEarlierRouter
+			err = errOldRouter
 		case refused != nil:
 			err = explainSecret(w.c, "the router at "+addr, err)
 		case tlsconn.Trouble(err):
@@ -153,10 +153,10 @@ func (w *watcher) look(ctx context.Context, focus comms.Focus) (comms.StatusRepo
 }
 
 // drain drains a shard like px drain, but prints nothing.
-func (w *watcher) drain(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error {
+func (w *topAdmin) drain(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error {
 	o, err := newOperator(w.c)
 	if err == nil {
-		err = checkUsesData(w.c, report)
+		err = checkDataDirCluster(w.c, report)
 	}
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ func TestTopInATerminal(t *testing.T) {
 	if err := ada.Join(patient(t), "general", nil); err != nil {
 		t.Fatal(err)
 	}
-	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", binary, first.addr("client"), second.addr("client"), quoted(dir)))
+	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", binary, first.addr("client"), second.addr("client"), shellQuote(dir)))
 	w.seeText("#general")
 	w.typed("/general")
 	w.keys("Enter")
@@ -172,7 +172,7 @@ func TestStartOfAService(t *testing.T) {
 		"2:cpu:/\n1:name=systemd:/system.slice/a\\x2db.service\n":                 `systemctl start 'a\x2db'`,
 		"0::/user.slice/user-1000.slice/session-3.scope\n":                        "",
 	} {
-		if got := systemdStart(groups); got != want {
+		if got := systemdStartCommand(groups); got != want {
 			t.Errorf("%q: got %q, want %q", groups, got, want)
 		}
 	}
@@ -184,7 +184,7 @@ func TestStartCommandHasNoPasswords(t *testing.T) {
 	var got string
 	app := newApp()
 	app.Command("shard").Before = nil
-	app.Command("shard").Action = func(c *cli.Context) error { got = commandLine(c, logConfig(c).Place()); return nil }
+	app.Command("shard").Action = func(c *cli.Context) error { got = commandLine(c, storeConfig(c).Place()); return nil }
 	args := "px shard --name s1 --data /d --no-fence-kill --join a:1 --join b:1 --log nats://hunter2@n1,u:hunter2@n2 --nats-monitor http://u:hunter2@n1:8222"
 	if err := app.Run(strings.Fields(args)); err != nil {
 		t.Fatal(err)

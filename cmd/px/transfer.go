@@ -21,7 +21,7 @@ func transferFlags() []cli.Flag {
 	return append([]cli.Flag{
 		dataFlag("data `DIR` of the cluster, which has the SQLite files"),
 		flag("log-level", "warn", "debug, info, warn or error; logs go to standard error"),
-	}, logFlags()...)
+	}, storeFlags()...)
 }
 
 func exportCommand() *cli.Command {
@@ -41,8 +41,8 @@ func exportCommand() *cli.Command {
 					return usagef("--leave-out %d: there are partitions 0 to %d", p, membership.Partitions-1)
 				}
 			}
-			return runTransfer(c, "exported", openStored, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
-				if err := hasRooms(ctx, log); err != nil {
+			return runTransfer(c, "exported", openExistingLog, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+				if err := requireRooms(ctx, log); err != nil {
 					return transfer.Summary{}, err
 				}
 				opts.LeaveOut = c.IntSlice("leave-out")
@@ -99,7 +99,7 @@ func endImport(c *cli.Context) error {
 	if err := noArgs(c); err != nil {
 		return err
 	}
-	return runImport(c, "imported, without the rest:", openStored, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+	return runImport(c, "imported, without the rest:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 		return transfer.EndWithoutRest(ctx, log, opts)
 	})
 }
@@ -114,7 +114,7 @@ func openToImport(open func(app.Config) (roomlog.Log, error)) func(app.Config) (
 
 // openExistingLog opens storage without ever creating it, so that a mistyped --data is an error and not an empty
 // cluster.
-func openStored(cfg app.Config) (roomlog.Log, error) {
+func openExistingLog(cfg app.Config) (roomlog.Log, error) {
 	if cfg.Log == "" {
 		_, err := os.Stat(filepath.Join(cfg.Data, "cluster.json"))
 		if errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +130,7 @@ func openStored(cfg app.Config) (roomlog.Log, error) {
 
 // requireRooms returns an error if storage has no rooms, because an empty export could be mistaken for a backup. The
 // built-in rooms are only stored once they are used.
-func hasRooms(ctx context.Context, log roomlog.Log) error {
+func requireRooms(ctx context.Context, log roomlog.Log) error {
 	for p := range membership.Partitions {
 		rooms, err := log.Rooms(ctx, p, "", 1)
 		if errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || len(rooms) > 0 {
@@ -149,7 +149,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 	if err != nil {
 		return err
 	}
-	cfg := logConfig(c)
+	cfg := storeConfig(c)
 	cfg.AnyCluster = true // --data identifies the cluster.
 	cfg.Logger = logger
 	log, err := open(cfg)
@@ -157,7 +157,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 		return err
 	}
 	defer log.Close() //nolint:errcheck // all that was acknowledged is in
-	p := &progress{progressLine: newProgressLine(os.Stderr)}
+	p := &transferProgress{progressLine: newProgressLine(os.Stderr)}
 	sum, err := run(c.Context, log, c.Args().First(), transfer.Options{
 		Partitions: membership.Partitions, Progress: p.show,
 		Note: func(format string, args ...any) { fmt.Fprintf(os.Stderr, "px: "+format+"\n", args...) },
@@ -179,7 +179,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 }
 
 // transferProgress shows the progress of an export or import.
-type progress struct {
+type transferProgress struct {
 	progressLine
 	start time.Time
 	last  time.Time
@@ -191,7 +191,7 @@ const (
 	barWidth  = 24
 )
 
-func (p *progress) show(done, of uint64) {
+func (p *transferProgress) show(done, total uint64) {
 	now := time.Now()
 	if !p.on || now.Sub(p.last) < showEvery {
 		return
@@ -200,14 +200,14 @@ func (p *progress) show(done, of uint64) {
 		p.start, p.first = now, done
 	}
 	p.last = now
-	p.write(transferLine(done, of, done-min(p.first, done), now.Sub(p.start)))
+	p.write(transferLine(done, total, done-min(p.first, done), now.Sub(p.start)))
 }
 
 // transferLine formats the progress bar for done records out of total. recent of them were transferred within
 // elapsed, which gives the rate and the remaining time.
-func transferLine(done, of, lately uint64, took time.Duration) string {
-	of = max(of, done, 1)
-	filled := int(done * barWidth / of)
+func transferLine(done, total, recent uint64, elapsed time.Duration) string {
+	total = max(total, done, 1)
+	filled := int(done * barWidth / total)
 	bar := make([]rune, barWidth)
 	for i := range bar {
 		bar[i] = '░'
@@ -215,9 +215,9 @@ func transferLine(done, of, lately uint64, took time.Duration) string {
 			bar[i] = '█'
 		}
 	}
-	line := fmt.Sprintf("%s %3d %%  %d of %d", string(bar), done*100/of, done, of)
-	if rate := float64(lately) / took.Seconds(); took > time.Second && rate >= 1 {
-		left := time.Duration(float64(of-done) / rate * float64(time.Second))
+	line := fmt.Sprintf("%s %3d %%  %d of %d", string(bar), done*100/total, done, total)
+	if rate := float64(recent) / elapsed.Seconds(); elapsed > time.Second && rate >= 1 {
+		left := time.Duration(float64(total-done) / rate * float64(time.Second))
 		line += fmt.Sprintf("  %.0f/s  %s left", rate, left.Round(time.Second))
 	}
 	return line

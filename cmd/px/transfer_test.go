@@ -103,7 +103,7 @@ func TestTransferLine(t *testing.T) {
 
 func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
 	var b bytes.Buffer
-	p := &progress{progressLine: progressLine{w: &b, on: true}}
+	p := &transferProgress{progressLine: progressLine{w: &b, on: true}}
 	p.show(1, 2)
 	p.last = time.Now().Add(time.Hour) // so that the next one is too soon to be seen, however long it takes until then
 	p.show(2, 2)
@@ -112,7 +112,7 @@ func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	b.Reset()
-	p = &progress{progressLine: progressLine{w: &b}}
+	p = &transferProgress{progressLine: progressLine{w: &b}}
 	p.show(1, 2)
 	p.clear()
 	if b.Len() > 0 {

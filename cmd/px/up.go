@@ -27,7 +27,7 @@ func upCommand() *cli.Command {
 			flag("ssh", "", "`ADDR` at which people come in over ssh, as with px ssh (default: nowhere)"),
 			flag("user", "", "`NAME` to use in the client this once (default: the configuration's, else what the first start asked for)"),
 			boolFlag("no-client", "serve only, even on a terminal"),
-		}, slices.Concat(reachFlags(), phoneFlags(), memberFlags())...),
+		}, slices.Concat(routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: runUp,
 	}
 }
@@ -36,7 +36,7 @@ func runUp(c *cli.Context) error {
 	if err := noArgs(c); err != nil {
 		return err
 	}
-	withClient := !c.Bool("no-client") && noScreen() == ""
+	withClient := !c.Bool("no-client") && whyNoScreen() == ""
 	logTo := io.Writer(os.Stderr)
 	if !withClient {
 		becomeService(c.Context, func() {})
@@ -53,17 +53,17 @@ func runUp(c *cli.Context) error {
 		defer f.Close()
 		logTo = f
 	}
-	cfg, err := config(c, logTo)
+	cfg, err := nodeConfig(c, logTo)
 	if err != nil {
 		return err
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerName(""), c.String("listen"), c.String("http")
 	cfg.Start = "it is a part of px up: end that, and start it again"
-	silent := tellWait(c, "waiting for the rooms on "+cfg.Place()) // The log may go to a file that the user does not see.
-	defer silent.Stop()
+	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.Place()) // The log may go to a file that the user does not see.
+	defer notice.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))
 	if err != nil {
-		return ended(c.Context, err)
+		return ignoreCanceled(c.Context, err)
 	}
 	if !withClient {
 		becomeService(c.Context, up.Reload)
@@ -80,18 +80,18 @@ func runUp(c *cli.Context) error {
 		cancel()
 	}()
 	if err := up.Ready(ctx); err != nil {
-		return ended(c.Context, <-done)
+		return ignoreCanceled(c.Context, <-done)
 	}
-	silent.Stop()
+	notice.Stop()
 	if !withClient {
 		for _, s := range up.Shards {
 			printShard(s)
 		}
 		printRouter(up.Router)
-		tellSystemd()
+		notifySystemd()
 	}
 	opts := clientOptions(c, up.Router.Addr())
-	sshAddress, sshEnded, err := openSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {
+	sshAddress, sshEnded, err := startGateway(ctx, c, cfg, up.Router.Addr(), func(ready string) {
 		if withClient {
 			cfg.Logger.Info(ready)
 			return
@@ -100,7 +100,7 @@ func runUp(c *cli.Context) error {
 	})
 	if err != nil {
 		cancel()
-		return errors.Join(err, ended(ctx, <-done))
+		return errors.Join(err, ignoreCanceled(ctx, <-done))
 	}
 	defer sshEnded()
 	if stopAtOnce() {
@@ -110,7 +110,7 @@ func runUp(c *cli.Context) error {
 		})
 	}
 	if !withClient {
-		return ended(c.Context, <-done)
+		return ignoreCanceled(c.Context, <-done)
 	}
 	opts.Serves, opts.SSH = true, sshAddress
 	opts.BecomeOperator = func(ctx context.Context, s *client.Session) error {
@@ -118,13 +118,13 @@ func runUp(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return self.appoint(ctx, s)
+		return self.grantOperator(ctx, s)
 	}
-	dial, err := memberDial(c)
+	dial, err := nodeDialer(c)
 	if err == nil {
-		opts.Dial = dialHere(dial, cfg.Public, up.Router.Addr())
+		opts.Dial = dialLocalRouter(dial, cfg.Public, up.Router.Addr())
 		err = tui.Run(ctx, opts)
 	}
 	cancel()
-	return errors.Join(ended(ctx, err), ended(ctx, <-done))
+	return errors.Join(ignoreCanceled(ctx, err), ignoreCanceled(ctx, <-done))
 }

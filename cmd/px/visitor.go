@@ -21,9 +21,9 @@ import (
 // remoteUser is an SSH user who runs px send, tail, search or rooms inside the gateway process, as in "ssh
 // chat.example.org send ci". These commands must not use the process's files, environment variables or standard
 // streams.
-type visitor struct {
+type remoteUser struct {
 	user  string                                                         // empty for a guest
-	logIn func(context.Context, client.Options) (*client.Session, error) // same contract as tui.Options.LogIn
+	logIn func(context.Context, client.Options) (*client.Session, error) // as in tui.Options
 
 	in        io.Reader
 	out, errs io.Writer
@@ -31,16 +31,16 @@ type visitor struct {
 }
 
 // remoteUserKey is the context key of the remoteUser who runs a command.
-type visitorKey struct{}
+type remoteUserKey struct{}
 
 // remoteUserFrom returns the SSH user who runs a command, or nil if the command runs locally.
-func visitorOf(ctx context.Context) *visitor {
-	v, _ := ctx.Value(visitorKey{}).(*visitor)
+func remoteUserFrom(ctx context.Context) *remoteUser {
+	v, _ := ctx.Value(remoteUserKey{}).(*remoteUser)
 	return v
 }
 
 // run runs a command and returns its exit code. The first argument of send and tail is the room.
-func (v *visitor) run(ctx context.Context, args []string) (exit int) {
+func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 	const commands = "send ROOM [TEXT], tail ROOM, search ROOM TEXT, search --all TEXT and rooms; --help after one of them says more"
 	app := v.app()
 	name := strings.Join(args[:min(1, len(args))], "")
@@ -58,9 +58,9 @@ func (v *visitor) run(ctx context.Context, args []string) (exit int) {
 	case err != nil:
 	case slices.Equal(args[2:], []string{"--help"}):
 		app.Setup()
-		cli.HelpPrinter(withoutPx{v.out}, cli.CommandHelpTemplate, command)
+		cli.HelpPrinter(remoteWriter{v.out}, cli.CommandHelpTemplate, command)
 	default:
-		ctx = context.WithValue(ctx, visitorKey{}, v)
+		ctx = context.WithValue(ctx, remoteUserKey{}, v)
 		err = app.RunContext(ctx, args)
 	}
 	return exitCode(ctx, err, app.ErrWriter)
@@ -68,7 +68,7 @@ func (v *visitor) run(ctx context.Context, args []string) (exit int) {
 
 // app returns the commands available over SSH. It removes the flags that name a server, a file or another user, and
 // no flag reads the environment.
-func (v *visitor) app() *cli.App {
+func (v *remoteUser) app() *cli.App {
 	commands := []*cli.Command{sendCommand(), tailCommand(), searchCommand(), roomsCommand()}
 	for _, command := range commands {
 		command.Flags = slices.DeleteFunc(command.Flags, func(f cli.Flag) bool { return slices.Contains([]string{"router", "user", "key"}, f.Names()[0]) })
@@ -78,15 +78,15 @@ func (v *visitor) app() *cli.App {
 		command.HideHelp = true // The library shares one --help flag among all commands, and writes to it.
 	}
 	return &cli.App{
-		Name: "px", Commands: withChecks(commands), Reader: v.in, Writer: v.out, ErrWriter: withoutPx{v.errs},
+		Name: "px", Commands: withChecks(commands), Reader: v.in, Writer: v.out, ErrWriter: remoteWriter{v.errs},
 		HideHelp: true, ExitErrHandler: func(*cli.Context, error) {},
 	}
 }
 
 // timeInUserZone converts a timestamp to the time zone of the user who runs the command.
-func timeAtUser(c *cli.Context, unixMilli int64) time.Time {
+func timeInUserZone(c *cli.Context, unixMilli int64) time.Time {
 	at := time.UnixMilli(unixMilli)
-	if v := visitorOf(c.Context); v != nil && v.zone != nil {
+	if v := remoteUserFrom(c.Context); v != nil && v.zone != nil {
 		return at.In(v.zone)
 	}
 	return at
@@ -109,21 +109,21 @@ func withRoom(command *cli.Command, args []string) []string {
 }
 
 // remoteWriter strips "px " from command names in its output, because SSH users type them without it.
-type withoutPx struct{ io.Writer }
+type remoteWriter struct{ io.Writer }
 
 var pxCommand = regexp.MustCompile(`\bpx (send|tail|search|rooms|COMMAND)\b`)
 
-func (w withoutPx) Write(b []byte) (int, error) {
+func (w remoteWriter) Write(b []byte) (int, error) {
 	_, err := w.Writer.Write(pxCommand.ReplaceAll(b, []byte("$1")))
 	return len(b), err
 }
 
 // connect replaces dial for an SSH user.
-func (v *visitor) connect(ctx context.Context, c *cli.Context, opts client.Options) (*client.Session, error) {
+func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Options) (*client.Session, error) {
 	opts.User, opts.Claim = cmp.Or(v.user, opts.User), v.user != ""
-	ctx, cancel := context.WithTimeout(ctx, patience())
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
 	defer cancel()
-	defer tellWait(c, "waiting for a router").Stop()
+	defer startWaitNotice(c, "waiting for a router").Stop()
 	s, err := v.logIn(ctx, opts)
 	var login *client.LoginError
 	if errors.As(err, &login) && opts.Claim { // A name reserved for keyless bots cannot be registered.

@@ -49,7 +49,7 @@ func TestVisitorsRunCommands(t *testing.T) {
 		{"help", "", 0, "send ROOM", ""},
 	} {
 		var out, errs bytes.Buffer
-		v := &visitor{user: "eve", logIn: logIn, in: strings.NewReader(c.in), out: &out, errs: &errs, zone: time.UTC}
+		v := &remoteUser{user: "eve", logIn: logIn, in: strings.NewReader(c.in), out: &out, errs: &errs, zone: time.UTC}
 		if exit := v.run(t.Context(), strings.Fields(c.words)); exit != c.exit || !strings.Contains(out.String(), c.out) || !strings.Contains(errs.String(), c.errs) || c.errs == "" && errs.Len() > 0 {
 			t.Errorf("%s: ended with %d\n%s%s", c.words, exit, &out, &errs)
 		}
@@ -59,7 +59,7 @@ func TestVisitorsRunCommands(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	v := &visitor{logIn: logIn, in: strings.NewReader(""), out: new(bytes.Buffer), errs: new(bytes.Buffer)}
+	v := &remoteUser{logIn: logIn, in: strings.NewReader(""), out: new(bytes.Buffer), errs: new(bytes.Buffer)}
 	if exit := v.run(ctx, []string{"tail", "ci"}); exit != exitInterrupted {
 		t.Errorf("interrupted, it ends with %d", exit)
 	}

@@ -9,7 +9,7 @@ import (
 
 // applyTimeZone applies TZ on systems without zone files. Go only does that itself if nothing uses local time before
 // the embedded zone database is registered, and some packages do during initialization.
-func useZone() {
+func applyTimeZone() {
 	name := strings.TrimPrefix(os.Getenv("TZ"), ":")
 	if zone, err := time.LoadLocation(name); err == nil && name != "" && time.Local.String() == "UTC" {
 		time.Local = zone
