@@ -1,11 +1,14 @@
-// Package top shows operators a cluster as it runs. It does not know how a router is asked or a shard drained: its caller does.
+// Package top implements px top, the operator's live view of a cluster. It does not connect to the cluster itself:
+// the caller supplies functions that fetch a report and drain a shard.
 //
-// A second walked through: Run has Options.Look ask for a report, and picture.take notes how it differs from those before: which
-// rooms have moved, which shards have come and gone. view.page makes sections of the picture, layout gives each its share of
-// the rows, and draw puts them on the screen. A key changes the view. If that opens a shard, a room or a person, the next
-// report is asked for at once.
+// About once a second, Run calls Options.Look, and model.update compares the report with the previous ones to find
+// moved rooms and shards that have joined or left. model.page turns the model into sections, layout divides the rows
+// among them, and draw puts them on the screen. Keys change the view, and opening a shard, room or user requests a
+// new report immediately.
 //
-// The files use one another in this order: words.go writes numbers, lines.go and layout.go arrange text, picture.go has what is
-// known, why.go explains slow rooms, ring.go, tables.go and pages.go say what is shown, view.go takes keys, and run.go has the
-// terminal and the goroutines: one reads keys, one asks, and one for each drain. Run waits for all.
+// Start with run.go, which has the event loop. view.go handles keys and model.go holds the state. pages.go, tables.go
+// and ring.go build the content, diagnosis.go explains slow rooms, and lines.go, layout.go and format.go arrange
+// text.
+//
+// One goroutine reads keys, one fetches reports, and one runs each drain. Run waits for all of them.
 package top

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// roomyHeight is the height from which an empty row stands between sections.
+// minHeightForGaps is the smallest screen height at which sections are separated by an empty row.
 const roomyHeight = 32
 
-// layout arranges sections in at most height rows, and shows the chosen row.
+// layout arranges sections in at most height rows. It scrolls to the selected row and highlights it.
 func layout(sections []section, chosen string, width, height int) (lines []line) {
 	gap := 0
 	if height >= roomyHeight {
@@ -37,8 +37,8 @@ func layout(sections []section, chosen string, width, height int) (lines []line)
 	return lines
 }
 
-// shares returns how many of its rows each section shows. Each gets one, those that come first get what they need of a third of the
-// height, and then all get one after the other.
+// allocateRows returns how many rows each section shows. Every section gets one row, then priority sections grow to
+// at most a third of the height, and the remaining rows are dealt out in turn.
 func shares(sections []section, height, gap int) []int {
 	rows, left := make([]int, len(sections)), height
 	deal := func(until int, to func(section) bool) {
@@ -62,7 +62,7 @@ func shares(sections []section, height, gap int) []int {
 	return rows
 }
 
-// headingOf returns a section's heading, underlined, with the number of rows that are not shown.
+// headingOf returns a section's underlined heading, with the number of hidden rows.
 func headingOf(s section, hidden, width int) (heading line) {
 	var more span
 	if hidden > 0 {
@@ -75,7 +75,7 @@ func headingOf(s section, hidden, width int) (heading line) {
 	return heading
 }
 
-// reversed returns a line as it looks when it is chosen.
+// reversed returns a line in reverse video, padded to width, for the selected row.
 func reversed(l line, width int) (chosen line) {
 	for _, s := range append(slices.Clone(l), blanks(width-l.width())) {
 		chosen = append(chosen, span{s.text, s.style.Dim(false).Reverse(true)})

@@ -13,16 +13,17 @@ import (
 	"positivity-exchange/comms"
 )
 
-// span is text in one style. No style says anything that the words do not.
+// span is text in one style. A style never carries information that the text lacks.
 type span struct {
 	text  string
 	style tcell.Style
 }
 
-// line is what stands in one row of the screen.
+// line is the content of one screen row.
 type line []span
 
-// plain returns text as a span. Servers have written much of it, so it cannot control the terminal or begin a line.
+// plain returns an unstyled span. Much of the text comes from servers, so control characters and newlines are
+// removed.
 func plain(text string) span { return span{text: strings.ReplaceAll(markup.Clean(text), "\n", " ")} }
 
 func dim(text string) span  { return span{plain(text).text, tcell.StyleDefault.Dim(true)} }
@@ -31,7 +32,7 @@ func bad(text string) span {
 	return span{plain(text).text, tcell.StyleDefault.Foreground(tcell.ColorMaroon).Bold(true)}
 }
 
-// badIf is bad or plain.
+// badIf returns text in the error style if is holds, and unstyled otherwise.
 func badIf(is bool, text string) span {
 	if is {
 		return bad(text)
@@ -42,7 +43,7 @@ func badIf(is bool, text string) span {
 func blanks(n int) span { return span{text: strings.Repeat(" ", max(0, n))} }
 
 func (s span) width() int {
-	if utf8.RuneCountInString(s.text) == len(s.text) { // as most are, and the library takes long
+	if utf8.RuneCountInString(s.text) == len(s.text) { // Fast path for ASCII; uniseg is slow.
 		return len(s.text)
 	}
 	return uniseg.StringWidth(s.text)
@@ -63,7 +64,7 @@ func (l line) String() string {
 	return strings.TrimRight(text.String(), " ")
 }
 
-// cut returns as much of the line as fits, with a sign if that is not all.
+// cut truncates the line to width, with an ellipsis if it does not fit.
 func (l line) cut(width int) (part line) {
 	if l.width() <= width {
 		return l
@@ -82,7 +83,7 @@ func (l line) cut(width int) (part line) {
 	return part
 }
 
-// wrapped returns text in as many rows as it takes. Those after the first are indented.
+// wrapped word-wraps a span to width. Continuation rows are indented.
 func wrapped(s span, width int) (rows []row) {
 	next := span{style: s.style}
 	for _, word := range strings.Fields(s.text) {
@@ -100,34 +101,34 @@ func wrapped(s span, width int) (rows []row) {
 // row is a line of a section.
 type row struct {
 	line  line
-	id    string      // the same in each picture, so that a chosen row stays chosen when the order changes; "": it cannot be chosen
-	opens comms.Focus // what Enter shows; zero: nothing
+	id    string      // stable across reports, so that the selection survives reordering; empty: not selectable
+	opens comms.Focus // the page that Enter opens; zero: none
 }
 
 // section is a part of a page.
 type section struct {
-	heading line // nil: it has none
+	heading line // nil: no heading
 	rows    []row
-	first   bool // it gets its rows before the others get theirs
+	first   bool // the section gets rows before the others
 }
 
-// column is one of a table.
+// column describes a table column.
 type column struct {
 	title string
-	right bool // its cells are numbers
-	spare int  // columns with the highest are left out first where not all fit; 0: never
+	right bool // right-aligned, for numbers
+	spare int  // on narrow screens the highest values are dropped first; 0: never dropped
 }
 
-// cells is a row of a table. If it has fewer cells than there are columns, the last one takes the rest of the row.
+// tableRow is a row of a table. If it has fewer cells than there are columns, the last cell spans the rest.
 type cells struct {
 	row
 	cells []span
 }
 
-// minNote is how much of the last column must fit: it has text of any length.
+// minNoteWidth is the width reserved for the last column, whose text may have any length.
 const minNote = 16
 
-// table arranges cells in columns that fit a width.
+// table arranges rows in columns that fit width.
 func table(columns []column, all []cells, width int) section {
 	last := len(columns) - 1
 	titles := make([]span, len(columns))
@@ -174,7 +175,7 @@ func table(columns []column, all []cells, width int) section {
 	}
 	s, before := section{heading: arrange(titles)}, map[string]int{}
 	for _, r := range all {
-		if before[r.id]++; before[r.id] > 1 { // private rooms have one name, and so have two shards for a moment
+		if before[r.id]++; before[r.id] > 1 { // IDs can repeat: private rooms share one name, and two shards briefly can.
 			r.id += fmt.Sprint(" ", before[r.id])
 		}
 		r.line = arrange(r.cells)

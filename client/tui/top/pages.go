@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// page returns the sections that are shown for a focus.
+// page returns the sections to show for a focus.
 func (p *picture) page(focus comms.Focus, width int) []section {
 	switch {
 	case focus.Room != "":
@@ -21,7 +21,7 @@ func (p *picture) page(focus comms.Focus, width int) []section {
 	return []section{p.ring("", width), p.faults(width), p.members("", width), p.rooms("", width), p.readers(focus, width), p.lately()}
 }
 
-// text returns a section of sentences.
+// textSection returns a section of wrapped paragraphs.
 func text(heading string, width int, paragraphs ...span) section {
 	s := section{heading: line{bold(heading)}, first: true}
 	for _, paragraph := range paragraphs {
@@ -30,7 +30,7 @@ func text(heading string, width int, paragraphs ...span) section {
 	return s
 }
 
-// lacking says that the report does not have something, or that it was not asked for it yet.
+// notFound returns words, or a loading indicator if the current report is not for focus yet.
 func (p *picture) lacking(focus comms.Focus, words string) span {
 	if p.focus != focus {
 		return dim("asking…")
@@ -38,7 +38,7 @@ func (p *picture) lacking(focus comms.Focus, words string) span {
 	return plain(words)
 }
 
-// roomPage says why a room is slow, above its shard, the rooms that share that, and its readers.
+// roomPage explains why a room is slow, and lists its shard, that shard's rooms, and the room's readers.
 func (p *picture) roomPage(focus comms.Focus, width int) []section {
 	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
 	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
@@ -57,7 +57,7 @@ func (p *picture) roomPage(focus comms.Focus, width int) []section {
 	return []section{text(heading, width, why...), p.faults(width), p.members(r.Shard, width), p.rooms(r.Shard, width), p.readers(focus, width)}
 }
 
-// personPage lists a person's connections, with a row for each room.
+// userPage lists a user's connections, with a row for each room.
 func (p *picture) personPage(focus comms.Focus, width int) []section {
 	connections, behind := map[string]bool{}, uint64(0)
 	for _, r := range p.report.Activity.Readers {
@@ -76,7 +76,7 @@ func (p *picture) personPage(focus comms.Focus, width int) []section {
 	return []section{text(focus.User, width, about), p.readers(focus, width)}
 }
 
-// shardPage shows a shard's part of the ring, its rooms, and its readers that are behind.
+// shardPage shows a shard's partitions on the ring, its rooms, and its lagging readers.
 func (p *picture) shardPage(focus comms.Focus, width int) []section {
 	name := focus.Shard
 	s := p.shards[name]
@@ -97,7 +97,7 @@ func (p *picture) shardPage(focus comms.Focus, width int) []section {
 	return []section{text(name+" at "+m.Client, width, plain(about)), p.ring(name, width), p.faults(width), p.members(name, width), p.rooms(name, width), p.readers(focus, width)}
 }
 
-// title is the first line of all pages: the whole cluster in numbers.
+// title returns the first line of every page, with the cluster's totals.
 func (p *picture) title(width int) line {
 	shards, rooms := 0, 0
 	var flow comms.Flow

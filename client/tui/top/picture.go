@@ -11,55 +11,56 @@ import (
 const (
 	// maxEvents is how many events are kept.
 	maxEvents = 100
-	// goneShown is for how long a shard is shown that has left. One that is missing is shown until it is back.
+	// goneRetention is how long a shard stays listed after it has left. A missing shard stays until it returns.
 	goneShown = time.Hour
 )
 
-// What has become of a shard that is no member any more.
+// States of a shard that is no longer in the cluster.
 const (
-	stateDrained = "drained" // it has handed its rooms over
-	stateMissing = "missing" // it was killed, or is frozen
-	stateGone    = "gone"    // it is not known which of these
+	stateDrained = "drained" // handed over its rooms
+	stateMissing = "missing" // killed or frozen
+	stateGone    = "gone"    // reason unknown
 )
 
-// picture is what is known of a cluster: the newest report, and how the reports have changed. Its zero value knows nothing.
+// model is the known state of a cluster: the newest report, and the history derived from earlier ones. The zero value
+// is an empty model.
 type picture struct {
-	report comms.StatusReport // has an Activity
-	focus  comms.Focus        // that the report is for
-	at     time.Time          // when it came
+	report comms.StatusReport // always has an Activity
+	focus  comms.Focus        // the focus that the report was requested for
+	at     time.Time          // when the report arrived
 
-	shards  map[string]*shard // all that were seen, by name
-	seen    int               // number of names ever in shards
-	holders []holder          // by partition
-	events  []event           // the newest first
+	shards  map[string]*shard // current and recently departed shards, by name
+	seen    int               // number of entries ever added to shards
+	holders []holder          // indexed by partition
+	events  []event           // newest first
 }
 
-// shard is what is remembered of one.
+// shard is what the model remembers about a shard between reports.
 type shard struct {
-	mark   rune      // stands for it on the ring
-	colour int       // counts up from shard to shard
-	start  string    // as in comms.ShardActivity; "": not known
-	leaves bool      // it was seen draining
-	gone   string    // one of the states above; "": it is a member
-	goneAt time.Time // since when
+	mark   rune      // its symbol on the ring
+	colour int       // palette index, assigned in order of appearance
+	start  string    // restart command from comms.ShardActivity; empty if unknown
+	leaves bool      // it was seen draining or leaving
+	gone   string    // one of the state constants; empty while it is in the cluster
+	goneAt time.Time // when gone was set
 }
 
-// holder is the shard that was last seen to hold a partition.
+// partitionOwner is the shard that was last seen to own a partition.
 type holder struct {
-	name    string // "": none was
-	now     bool   // the newest report says so
-	rooms   int    // open ones
-	from    string // the holder before it
+	name    string // empty if none has been seen
+	now     bool   // confirmed by the newest report
+	rooms   int    // number of loaded rooms
+	from    string // the previous owner
 	movedAt time.Time
 }
 
-// event is something that has happened between two reports.
+// event is a change between two reports.
 type event struct {
 	at   time.Time
 	what span
 }
 
-// take makes a report the newest.
+// update applies a new report.
 func (p *picture) take(report comms.StatusReport, focus comms.Focus, at time.Time) {
 	isFirst := p.shards == nil
 	if isFirst {
@@ -70,16 +71,16 @@ func (p *picture) take(report comms.StatusReport, focus comms.Focus, at time.Tim
 	p.noteShards()
 	p.noteMoves()
 	if isFirst {
-		p.events = nil // nothing of it has happened just now
+		p.events = nil // The first report is a baseline, not a change.
 	}
 }
 
-// note adds an event.
+// addEvent adds an event, and drops the oldest beyond maxEvents.
 func (p *picture) note(what span) {
 	p.events = slices.Insert(p.events[:min(len(p.events), maxEvents-1)], 0, event{p.at, what})
 }
 
-// noteShards notes which shards have come and gone.
+// recordShards records which shards have joined and left.
 func (p *picture) noteShards() {
 	members := map[string]bool{}
 	for _, m := range p.report.Members {
@@ -106,7 +107,8 @@ func (p *picture) noteShards() {
 	}
 }
 
-// noteGone notes what has become of a shard that is no member. The router knows only after some seconds that one is missing.
+// recordGone updates the state of a shard that is not in the cluster. The router only reports a shard as missing
+// after a few seconds.
 func (p *picture) noteGone(name string) {
 	s := p.shards[name]
 	switch missing := slices.Contains(p.report.Activity.Missing, name); {
@@ -125,7 +127,8 @@ func (p *picture) noteGone(name string) {
 	}
 }
 
-// shardNamed returns a shard, and whether it is seen for the first time. Its mark is the end of its name, if that is free.
+// shardNamed returns the named shard, and whether it had to be added. A new shard's mark is the last character of its
+// name, if that is free.
 func (p *picture) shardNamed(name string) (s *shard, isNew bool) {
 	if s = p.shards[name]; s != nil {
 		return s, false
@@ -143,7 +146,7 @@ func (p *picture) shardNamed(name string) (s *shard, isNew bool) {
 	return s, true
 }
 
-// noteMoves notes who holds each partition, and which rooms have moved.
+// recordMoves records each partition's owner, and adds an event if rooms have moved.
 func (p *picture) noteMoves() {
 	claims := make([]holder, len(p.report.Activity.Table))
 	if len(p.holders) != len(claims) {
@@ -152,7 +155,8 @@ func (p *picture) noteMoves() {
 	for _, m := range p.report.Members {
 		if a := p.activityOf(m); a != nil {
 			for _, held := range a.Held {
-				// Shards do not answer at the same moment, so that two may name a partition. The one that should have it is the later.
+				// Shards respond at different times, so two may report the same partition. The one that the table
+				// assigns is the newer owner.
 				if i := held.Partition; i < len(claims) && (!claims[i].now || m.Name == p.report.Activity.Table[i]) {
 					claims[i] = holder{name: m.Name, now: true, rooms: held.Rooms}
 				}
@@ -169,7 +173,7 @@ func (p *picture) noteMoves() {
 		if h.name != "" && h.name != claim.name {
 			h.from, h.movedAt = h.name, p.at
 			from, to = append(from, h.name), append(to, claim.name)
-			rooms += max(h.rooms, claim.rooms) // their people may not have come back yet
+			rooms += max(h.rooms, claim.rooms) // Users may not have reconnected to the new owner yet.
 		}
 		h.name, h.rooms = claim.name, claim.rooms
 	}
@@ -178,7 +182,7 @@ func (p *picture) noteMoves() {
 	}
 }
 
-// moveWords says what has moved since the report before. from and to have a shard for each partition.
+// describeMoves describes the moves since the previous report. from and to have one shard name per moved partition.
 func (p *picture) moveWords(from, to []string, rooms int) string {
 	shards := func(names []string) string {
 		return some(slices.Compact(slices.SortedFunc(slices.Values(names), compareNames)), 4)
@@ -196,7 +200,7 @@ func (p *picture) moveWords(from, to []string, rooms int) string {
 	return words
 }
 
-// holderOf returns the holder of a partition that a server has named.
+// ownerOf returns a partition's owner. The number comes from a server, so it may be too large.
 func (p *picture) holderOf(partition int) holder {
 	if partition >= len(p.holders) {
 		return holder{}
@@ -204,7 +208,7 @@ func (p *picture) holderOf(partition int) holder {
 	return p.holders[partition]
 }
 
-// activityOf returns what goes on at a member; nil: it has not said that.
+// activityOf returns a node's activity, or nil if it has not reported any.
 func (p *picture) activityOf(m comms.MemberStatus) *comms.ShardActivity {
 	shards := p.report.Activity.Shards
 	for i := range shards {
@@ -215,7 +219,8 @@ func (p *picture) activityOf(m comms.MemberStatus) *comms.ShardActivity {
 	return nil
 }
 
-// member returns the shard of a name that is a member. Of two, it is the one that has started later.
+// member returns the status of the named shard, if it is in the cluster. If two have the name, it returns the one
+// that started later.
 func (p *picture) member(name string) (found comms.MemberStatus, ok bool) {
 	for _, m := range p.report.Members {
 		if isShard(m) && m.Name == name && m.Boot >= found.Boot {

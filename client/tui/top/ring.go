@@ -6,19 +6,20 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// moveShown is for how long a partition stands out on the ring after it has moved.
+// moveHighlightTime is how long a partition is highlighted after it has moved.
 const moveShown = 3 * time.Second
 
-// maxRingRows is how many rows the ring may take. A narrower screen needs them for the lists, and has none.
+// maxRingRows is the ring's maximum height. On a screen too narrow for that, the ring is omitted to leave space for
+// the lists.
 const maxRingRows = 4
 
-// style returns the style of a shard's mark. Its colours can be read on black and on white.
+// style returns the style of a shard's mark. The colours are readable on black and on white.
 func (s *shard) style() tcell.Style {
 	colours := [...]int{32, 166, 28, 133, 30, 136, 63, 162, 64, 95}
 	return tcell.StyleDefault.Foreground(tcell.PaletteColor(colours[s.colour%len(colours)]))
 }
 
-// ring draws all partitions, in rows of the same length. If only names a shard, those of others are faint.
+// ring draws all partitions, in rows of equal length. If only names a shard, other shards' partitions are dimmed.
 func (p *picture) ring(only string, width int) section {
 	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, first: true}
 	rows := max(1, (len(p.holders)+width-1)/width)
@@ -40,7 +41,8 @@ func (p *picture) ring(only string, width int) section {
 	return s
 }
 
-// cell draws one partition, and returns whose it is. It is reversed while it moves and shortly after.
+// cell draws one partition, and returns the name of its shard. The cell is in reverse video during a move and shortly
+// after.
 func (p *picture) cell(partition int) (cell span, of string) {
 	h, should := p.holders[partition], p.report.Activity.Table[partition]
 	if h.now {

@@ -14,20 +14,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Options say how the cluster is reached, and what is shown first.
+// Options configures access to the cluster, and the first page.
 type Options struct {
-	// Look returns a report with an Activity. It is called by one goroutine at a time.
+	// Look fetches a report, which must have an Activity. It is never called concurrently.
 	Look func(context.Context, comms.Focus) (comms.StatusReport, error)
-	// Drain returns once a shard of a report has left. nil: the operator may not drain.
+	// Drain drains a shard from report, and returns once it has left. It is nil if the operator may not drain.
 	Drain func(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error
 
 	// NewScreen opens the terminal. Only Run calls it.
 	NewScreen func() (tcell.Screen, error)
 
-	Open string // room, shard or @person; "": the whole cluster
+	Open string // first page: a room, shard or @user; empty: the whole cluster
 }
 
-// First returns the first report, and the focus that Open stands for.
+// First fetches the first report, and returns it with the focus that opts.Open selects.
 func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, error) {
 	report, err := opts.Look(ctx, *limited(comms.Focus{}))
 	if err != nil || opts.Open == "" {
@@ -42,12 +42,14 @@ func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, 
 	return report, focus, err
 }
 
-// Pause is the time between two reports of a cluster. Each asks all shards, so it is longer where there are many.
+// Pause returns the interval between two reports. Each report queries all shards, so the interval grows with the
+// cluster.
 func Pause(report comms.StatusReport) time.Duration {
 	return max(time.Second, time.Duration(len(report.Members))*time.Second/30)
 }
 
-// Follow calls take with the first report, and with one after each Pause, until it returns an error or ctx ends.
+// Follow calls take with the first report, and with a new report or error after each Pause. It stops when take
+// returns an error or ctx is cancelled.
 func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, error) error) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {
@@ -66,7 +68,7 @@ func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, err
 	return ctx.Err()
 }
 
-// Print writes the page once, whole, as text of a width.
+// Print writes the whole page once, as plain text of the given width.
 func Print(ctx context.Context, opts Options, to io.Writer, width int) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {
@@ -87,7 +89,8 @@ func Print(ctx context.Context, opts Options, to io.Writer, width int) error {
 	return err
 }
 
-// Run shows the cluster on the terminal until the operator quits or ctx ends. It fails at once if there is no first report.
+// Run shows the cluster on the terminal until the operator quits or ctx is cancelled. It fails immediately if the
+// first report cannot be fetched.
 func Run(ctx context.Context, opts Options) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {
@@ -107,19 +110,20 @@ func Run(ctx context.Context, opts Options) error {
 	return s.run(ctx)
 }
 
-// shell has the terminal and the goroutines around a view. Only run's goroutine uses the view.
+// eventLoop connects a view to the terminal and to background requests. Only the goroutine that calls run uses the
+// view.
 type shell struct {
 	opts    Options
 	screen  tcell.Screen
 	view    view
-	changes chan func() // to the view, from other goroutines
+	changes chan func() // view updates from other goroutines
 	wg      sync.WaitGroup
 
-	asking bool        // a report is asked for
-	due    *time.Timer // says when the next one is
+	asking bool        // a report request is in flight
+	due    *time.Timer // fires when the next report is due
 }
 
-// run draws, and waits for what changes the view.
+// run redraws the screen after every key, report and timer event.
 func (s *shell) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer s.wg.Wait()
@@ -151,7 +155,7 @@ func (s *shell) run(ctx context.Context) error {
 	}
 }
 
-// key gives a key to the view, and does what that asks for.
+// handleKey passes a key to the view, and performs the resulting action.
 func (s *shell) key(ctx context.Context, e *tcell.EventKey) (quit bool) {
 	open := s.view.open
 	wish := s.view.key(e)
@@ -164,7 +168,7 @@ func (s *shell) key(ctx context.Context, e *tcell.EventKey) (quit bool) {
 	return wish.quit
 }
 
-// aside has a goroutine do work that waits, and then run's goroutine make the change that it returns.
+// async runs blocking work in a goroutine. The event loop then applies the change that work returns.
 func (s *shell) aside(ctx context.Context, work func() (change func())) {
 	s.wg.Go(func() {
 		select {
@@ -174,7 +178,7 @@ func (s *shell) aside(ctx context.Context, work func() (change func())) {
 	})
 }
 
-// ask asks for a report for the open page, unless one is on its way.
+// refresh requests a report for the open page, unless a request is in flight.
 func (s *shell) ask(ctx context.Context) {
 	if s.asking {
 		return
@@ -195,7 +199,7 @@ func (s *shell) ask(ctx context.Context) {
 	})
 }
 
-// drain has a shard drained. The shard goes on with that if the operator quits.
+// drain starts draining a shard. The drain continues if the operator quits.
 func (s *shell) drain(ctx context.Context, name string) {
 	v := &s.view
 	m, isMember := v.member(name)
@@ -214,7 +218,7 @@ func (s *shell) drain(ctx context.Context, name string) {
 	})
 }
 
-// draw puts lines on the screen. The library sends only what has changed.
+// draw puts lines on the screen. tcell only sends the cells that have changed.
 func draw(screen tcell.Screen, lines []line) {
 	width, _ := screen.Size()
 	for y, l := range lines {

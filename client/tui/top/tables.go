@@ -10,18 +10,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// lowDisk is the part of a disk below which its free bytes stand out.
+// lowDisk is the fraction of free disk space below which the figure is highlighted.
 const lowDisk = 0.1
 
 func number[N int | uint64](n N) span { return plain(fmt.Sprint(n)) }
 
-// flowCells are the columns MSG/S, IN/S, OUT/S and P99.
+// flowCells returns the cells for the columns MSG/S, IN/S, OUT/S and P99.
 func flowCells(f comms.Flow) []span {
 	return []span{plain(perSecond(f.Messages)), plain(size(f.BytesIn / 60)), plain(size(f.BytesOut / 60)), badIf(f.P99 > comms.SlowStore, delay(f.P99))}
 }
 
-// members lists the shards, and then the routers. Shards that are gone or not as usual come first, since not all may fit. If only
-// names a shard, it lists that alone.
+// members lists the shards, and then the routers. Departed and unhealthy shards come first, because not all rows may
+// fit. If only names a shard, no other node is listed.
 func (p *picture) members(only string, width int) section {
 	var unusual, usual, routers []cells
 	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
@@ -46,15 +46,15 @@ func (p *picture) members(only string, width int) section {
 	}, slices.Concat(unusual, usual, routers), width)
 }
 
-// shardRow is the row that opens a shard.
+// shardRow returns the row that opens a shard's page.
 func shardRow(name string) row { return row{id: "shard " + name, opens: comms.Focus{Shard: name}} }
 
-// startOf says how a shard is started again.
+// restartCommand returns the instructions for restarting a shard.
 func (p *picture) startOf(name string) string {
 	return cmp.Or(p.shards[name].start, "px shard --name "+name+", with the flags that it had")
 }
 
-// shardCells has the columns of members for a shard.
+// shardCells returns a shard's row in the node table.
 func (p *picture) shardCells(m comms.MemberStatus) cells {
 	s := p.shards[m.Name]
 	all := []span{{string(s.mark), s.style()}, plain(m.Name), plain(m.State)}
@@ -69,7 +69,7 @@ func (p *picture) shardCells(m comms.MemberStatus) cells {
 	all = append(all, number(m.Owned), number(m.Rooms), number(m.Sessions))
 	if a := p.activityOf(m); a != nil {
 		all = append(all, flowCells(a.Flow)...)
-	} else { // of an earlier version
+	} else { // Older shards report no activity.
 		all = append(all, slices.Repeat([]span{plain("-")}, 4)...)
 	}
 	free := plain("-")
@@ -79,7 +79,7 @@ func (p *picture) shardCells(m comms.MemberStatus) cells {
 	return cells{shardRow(m.Name), append(all, memory(m), free, plain(m.Client))}
 }
 
-// routerCells has the columns of members for a router. Only the one that is asked tells its numbers.
+// routerCells returns a router's row in the node table. Only the router that was queried reports figures.
 func routerCells(m comms.MemberStatus) cells {
 	none, sessions := plain(""), number(m.Sessions)
 	if m.Unknown {
@@ -116,7 +116,7 @@ func (p *picture) rooms(only string, width int) section {
 	}, all, width)
 }
 
-// readers lists the connections that a focus is about. Enter opens the person, or on a person's page the room.
+// readers lists the connections that match a focus. Enter opens the user's page or, on that page, the room's.
 func (p *picture) readers(focus comms.Focus, width int) section {
 	var all []cells
 	for _, r := range p.report.Activity.Readers {
@@ -139,7 +139,7 @@ func (p *picture) readers(focus comms.Focus, width int) section {
 	return table([]column{{title: "READER"}, {title: "ROOM"}, {"BEHIND", true, 0}, {"AT", false, 1}, {title: "FROM"}}, all, width)
 }
 
-// faults lists what does not work, with what to do about it.
+// faults lists the cluster's faults and their remedies.
 func (p *picture) faults(width int) section {
 	s := section{heading: line{bad("WHAT DOES NOT WORK")}, first: true}
 	for i, f := range p.report.Faults {
@@ -155,14 +155,14 @@ func (p *picture) faults(width int) section {
 			rows = append(rows, wrapped(plain("→ "+f.Remedy), width)...)
 		}
 		for j := range rows {
-			rows[j].id = fmt.Sprint("fault ", i, " ", j) // so that keys reach those that do not fit
+			rows[j].id = fmt.Sprint("fault ", i, " ", j) // Selectable rows can be scrolled into view.
 		}
 		s.rows = append(s.rows, rows...)
 	}
 	return s
 }
 
-// lately lists the events.
+// recentEvents lists the events, newest first.
 func (p *picture) lately() section {
 	s := section{heading: line{bold("LATELY")}}
 	for _, e := range p.events {

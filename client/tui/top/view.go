@@ -11,32 +11,32 @@ import (
 	"positivity-exchange/comms"
 )
 
-// view is what an operator looks at, and what keys do to that. It does nothing itself.
+// view holds the state of the user interface and handles keys. It performs no I/O.
 type view struct {
 	picture
 	width, height int
 	mayDrain      bool
 
 	place
-	before []place // to which Esc goes back, the last one first
+	before []place // the stack of pages to which Esc returns
 
-	finding  bool   // a name is typed
-	typed    string // of that name
-	question string // name of the shard that y drains; "": nothing is asked
-	notice   span   // stands in the last row until the next key
-	outage   error  // why the newest attempt has brought no report
+	finding  bool   // the user is typing a name to search for
+	typed    string // the name typed so far
+	question string // shard whose drain awaits confirmation; empty: no prompt
+	notice   span   // shown in the last row until the next key
+	outage   error  // why the latest request failed; nil if it succeeded
 }
 
-// place is a page, and the row that is chosen there.
+// location is a page and its selected row.
 type place struct {
-	open   comms.Focus // without a Limit
-	chosen string      // a row's id
+	open   comms.Focus // Limit is not set
+	chosen string      // ID of the selected row
 }
 
-// wish is what a key asks of the caller.
+// action is what the event loop must do after a key.
 type wish struct {
 	quit  bool
-	drain string // name of a shard
+	drain string // name of the shard to drain
 }
 
 // lines returns the whole screen.
@@ -49,7 +49,7 @@ func (v *view) lines() []line {
 	return append(append(lines, make([]line, max(0, v.height-1-len(lines)))...), v.lastLine().cut(v.width))
 }
 
-// lastLine has the question, what is typed, a notice, or else the keys.
+// lastLine returns the bottom row: a prompt, the search input, a notice, or else the key hints.
 func (v *view) lastLine() line {
 	switch {
 	case v.question != "" && v.isLast(v.question):
@@ -72,12 +72,11 @@ func (v *view) lastLine() line {
 	return append(keys, bold("q"), dim(" quit  "), bold("Tab"), dim(" next list"))
 }
 
-// isLast reports whether no other shard is active.
+// isLast reports whether no shard other than name is active.
 func (v *view) isLast(name string) bool {
 	return !slices.ContainsFunc(v.report.Members, func(m comms.MemberStatus) bool { return isShard(m) && m.Name != name && m.State == "active" })
 }
 
-// key takes a key.
 func (v *view) key(e *tcell.EventKey) wish {
 	key, letter := e.Key(), rune(0)
 	if key == tcell.KeyRune && unicode.IsPrint(e.Rune()) {
@@ -120,7 +119,7 @@ func (v *view) key(e *tcell.EventKey) wish {
 	return wish{}
 }
 
-// findKey takes a key while a name is typed.
+// handleSearchKey handles a key while the user is typing a name.
 func (v *view) findKey(key tcell.Key, letter rune) {
 	switch letters := []rune(v.typed); {
 	case letter != 0 && len(letters) <= comms.MaxRoomName:
@@ -140,7 +139,8 @@ func (v *view) findKey(key tcell.Key, letter rune) {
 	}
 }
 
-// meaning returns what a name stands for: a shard if one has it, a person if it begins with @, and else a room.
+// parseFocus interprets a typed name: as a shard if one has that name, as a user if it begins with @, and otherwise
+// as a room.
 func (p *picture) meaning(typed string) (focus comms.Focus, err error) {
 	typed = strings.TrimSpace(typed)
 	switch name := strings.ToLower(typed); {
@@ -161,7 +161,7 @@ func (v *view) enter(focus comms.Focus) {
 	}
 }
 
-// back goes to the page before; from the first one, to that of the whole cluster.
+// back returns to the previous page, or to the cluster page if there is none.
 func (v *view) back() {
 	v.place = place{}
 	if last := len(v.before) - 1; last >= 0 {
@@ -169,7 +169,7 @@ func (v *view) back() {
 	}
 }
 
-// lists returns the rows of the page that can be chosen, by section.
+// lists returns the page's selectable rows, grouped by section.
 func (v *view) lists() (lists [][]row) {
 	for _, s := range v.page(v.open, v.width) {
 		if rows := slices.DeleteFunc(s.rows, func(r row) bool { return r.id == "" }); len(rows) > 0 {
@@ -181,7 +181,7 @@ func (v *view) lists() (lists [][]row) {
 
 func (v *view) isChosen(r row) bool { return r.id == v.chosen }
 
-// chosenRow returns the chosen row; zero: there is none.
+// selectedRow returns the selected row, or the zero row if there is none.
 func (v *view) chosenRow() row {
 	rows := slices.Concat(v.lists()...)
 	if i := slices.IndexFunc(rows, v.isChosen); i >= 0 {
@@ -190,14 +190,14 @@ func (v *view) chosenRow() row {
 	return row{}
 }
 
-// choose chooses a row further down, or up.
+// moveSelection moves the selection down by the given number of rows, or up if that is negative.
 func (v *view) choose(by int) {
 	if rows := slices.Concat(v.lists()...); len(rows) > 0 {
 		v.chosen = rows[max(0, min(slices.IndexFunc(rows, v.isChosen)+by, len(rows)-1))].id
 	}
 }
 
-// chooseNextList chooses the first row of the next section.
+// selectNextList selects the first row of the next section.
 func (v *view) chooseNextList() {
 	if lists := v.lists(); len(lists) > 0 {
 		at := slices.IndexFunc(lists, func(rows []row) bool { return slices.ContainsFunc(rows, v.isChosen) })
@@ -205,7 +205,7 @@ func (v *view) chooseNextList() {
 	}
 }
 
-// shardAtHand returns the member whose page is open, or whose row is chosen; "": there is none.
+// selectedShard returns the running shard whose page is open or whose row is selected, or "" if there is none.
 func (v *view) shardAtHand() string {
 	name := v.open.Shard
 	if name == "" {
@@ -215,7 +215,7 @@ func (v *view) shardAtHand() string {
 	return m.Name
 }
 
-// askToDrain asks whether the shard at hand is to be drained.
+// askToDrain prompts for confirmation to drain the selected shard.
 func (v *view) askToDrain() {
 	switch name := v.shardAtHand(); {
 	case name == "":
@@ -227,16 +227,17 @@ func (v *view) askToDrain() {
 	}
 }
 
-// listed is how many rooms and readers are asked for.
+// listLimit is the number of rooms and readers to request.
 const listed = 100
 
-// limited returns a focus as a router takes it.
+// withLimit returns focus with its Limit set, as routers require.
 func limited(focus comms.Focus) *comms.Focus {
 	focus.Limit = listed
 	return &focus
 }
 
-// drained says how a drain has ended. No report may have shown it, since a shard with few rooms leaves within a second.
+// drained shows the result of a drain. A shard with few rooms leaves within a second, so possibly no report has shown
+// it draining.
 func (v *view) drained(name string, err error) {
 	s := v.shards[name]
 	if err != nil || s == nil {

@@ -7,16 +7,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// moveExplains is for how long a move may be why a room was slow.
+// recentMoveTime is how long after a move it counts as a possible cause of a slow room.
 const moveExplains = 30 * time.Second
 
-// reason is one why somebody in a room has to wait.
+// reason is one cause of delays in a room.
 type reason struct {
-	short string // for a column
-	long  string // in sentences, with what to do
+	short string // for a table column
+	long  string // full sentences, with advice
 }
 
-// reasons returns why a room is slow, the gravest first.
+// reasons returns why a room is slow, most serious first.
 func (p *picture) reasons(r comms.RoomActivity) (all []reason) {
 	add := func(short, format string, args ...any) {
 		all = append(all, reason{short, fmt.Sprintf(format, args...)})
@@ -45,13 +45,13 @@ func (p *picture) reasons(r comms.RoomActivity) (all []reason) {
 	return all
 }
 
-// blame says where to look if a room's messages take long to be stored.
+// slowStoreAdvice suggests where to look if storing a room's messages is slow.
 func (p *picture) blame(r comms.RoomActivity) string {
 	if h := p.holderOf(r.Partition); p.at.Sub(h.movedAt) < moveExplains && r.Waited <= comms.SlowStore {
 		return "The room has just moved from " + h.from + ": that passes."
 	}
 	var own comms.Flow
-	slow, quick := 0, 0 // other shards
+	slow, quick := 0, 0 // counts of other shards
 	for _, m := range p.report.Members {
 		switch a := p.activityOf(m); {
 		case a == nil:
@@ -63,7 +63,7 @@ func (p *picture) blame(r comms.RoomActivity) string {
 			quick++
 		}
 	}
-	const busy = 1000 * 60 // messages a minute, below which no room keeps a shard from anything
+	const busy = 1000 * 60 // messages per minute below which a room cannot overload a shard
 	for _, other := range p.report.Activity.Rooms {
 		if other.Shard == r.Shard && other.Flow.Messages >= busy && 2*other.Flow.Messages > own.Messages {
 			return fmt.Sprintf("%s keeps %s busy, with %s messages a second.", roomName(other.Room), r.Shard, perSecond(other.Flow.Messages))
@@ -75,7 +75,7 @@ func (p *picture) blame(r comms.RoomActivity) string {
 	return "Look at the disk that has the rooms, or at the NATS servers."
 }
 
-// wellWords says of a room without a reason that it is not slow.
+// describeHealthy describes a room for which there is no reason to be slow.
 func (p *picture) wellWords(r comms.RoomActivity) string {
 	m, _ := p.member(r.Shard)
 	switch h := p.holderOf(r.Partition); {

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// count writes a number of things: "1 room", "2 rooms".
+// count formats a number with a noun: "1 room", "2 rooms".
 func count[N int | uint64](n N, thing string) string {
 	if n == 1 {
 		return "1 " + thing
@@ -17,7 +17,7 @@ func count[N int | uint64](n N, thing string) string {
 	return fmt.Sprint(n, " ", thing, "s")
 }
 
-// some writes the first of several names, and how many more there are.
+// abbreviateNames joins at most most names, and adds how many more there are.
 func some(names []string, most int) string {
 	if len(names) > most {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
@@ -25,7 +25,7 @@ func some(names []string, most int) string {
 	return strings.Join(names, ", ")
 }
 
-// perSecond writes a number of comms.Flow for each second.
+// perSecond formats a per-minute count from comms.Flow as a rate per second.
 func perSecond(perMinute uint64) string {
 	if perMinute > 0 && perMinute < 600 {
 		return fmt.Sprintf("%.1f", max(0.1, float64(perMinute)/60))
@@ -33,7 +33,7 @@ func perSecond(perMinute uint64) string {
 	return fmt.Sprint((perMinute + 30) / 60)
 }
 
-// size writes bytes in at most four columns, with the units of df -h.
+// size formats a byte count in at most four columns, with the units of df -h.
 func size(bytes uint64) string {
 	value, unit := float64(bytes), 0
 	for ; value >= 999.5; unit++ {
@@ -48,7 +48,7 @@ func size(bytes uint64) string {
 	return fmt.Sprintf("%.0f%c", value, " KMGTPE"[unit])
 }
 
-// duration writes a time, as exactly as people care.
+// duration formats d, rounded to a precision that suits its size.
 func duration(d time.Duration) string {
 	switch {
 	case d < time.Millisecond:
@@ -59,7 +59,7 @@ func duration(d time.Duration) string {
 	return d.Round(100 * time.Millisecond).String()
 }
 
-// delay writes a comms.Flow's P99, which is the limit of a class.
+// delay formats comms.Flow.P99, which is the upper limit of a histogram bucket.
 func delay(limit time.Duration) string {
 	switch longest := comms.DelayLimit(len(comms.Delays{}.Counts) - 2); {
 	case limit == 0:
@@ -70,7 +70,7 @@ func delay(limit time.Duration) string {
 	return "<" + duration(limit)
 }
 
-// roomName writes a room's name, as a comms.Activity has it.
+// roomName formats a room name from comms.Activity, in which private rooms have an empty name.
 func roomName(room string) string {
 	if room == "" {
 		return "(private)"
@@ -78,7 +78,7 @@ func roomName(room string) string {
 	return "#" + room
 }
 
-// compareNames sorts names so that s9 comes before s10.
+// compareNames orders names so that s9 comes before s10.
 func compareNames(a, b string) int {
 	const digits = "0123456789"
 	return cmp.Or(strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), strings.Compare(a, b))

@@ -22,107 +22,109 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// Config configures a member of a cluster. The zero value of a field means its
-// default.
+// Config configures a cluster node. The zero value of a field selects its default.
 type Config struct {
-	Name            string   // stable name; needed
+	Name            string   // stable node name; required
 	Cluster         string   // gossip label; empty: membership.DefaultCluster
-	Data            string   // shared data directory; needed
-	SecretFile      string   // file with the cluster's secret; empty: Secret, then Data/secret
+	Data            string   // shared data directory; required
+	SecretFile      string   // file with the cluster secret; empty: Secret, then Data/secret
 	Secret          string   // hexadecimal or base64 of 32 bytes (PX_SECRET)
 	Listen          string   // host:port for clients
-	HTTP            string   // host:port for health and status; empty: nowhere; routers only
-	Hooks           string   // host:port for tools that post and read by HTTP, or systemd; empty: nowhere; routers only
-	HooksURL        string   // where tools reach Hooks, or those of another router; empty: at the router's host
+	HTTP            string   // router only: host:port for health and status; empty: disabled
+	Hooks           string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
+	HooksURL        string   // public URL of Hooks, or of another router's; empty: derived from this router's host
 	NoAnonymousRead bool     // reading a room at Hooks requires a token
-	Advertise       string   // host or host:port where others reach us, if not Listen
-	Public          string   // of a router: host:port where people reach it who reach no shard; empty: they reach the shards
-	BehindProxy     bool     // of a router: a proxy ends its clients' TLS
-	Gossip          string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free
-	Join            []string // gossip addresses of members to start from
-	Start           string   // of a shard: how operators start it again, in words
+	Advertise       string   // host or host:port at which others reach this node, if not Listen
+	Public          string   // router only: public host:port for relayed clients; empty: clients connect to shards directly
+	BehindProxy     bool     // router only: a proxy terminates the clients' TLS
+	Gossip          string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free port
+	Join            []string // gossip addresses of seed nodes
+	Start           string   // shard only: restart instructions shown to operators
 	RoomsFile       string   // rooms file; empty: the embedded one
 
-	Log  string // where rooms are stored: empty for SQLite below Data, or nats://host[,host...]
-	NATS NATS   // for a Log on NATS
-	// AnyCluster reads and fills SQLite files of any cluster, and does not claim
-	// them for one. Export and import need that; members must not set it.
+	Log  string // storage: empty for SQLite below Data, or nats://host[,host...]
+	NATS NATS   // used if Log is a NATS URL
+	// AnyCluster opens SQLite files regardless of the cluster that they belong to, and does not assign them to one.
+	// Export and import need that; nodes must not set it.
 	AnyCluster bool
-	LocalDisk  bool // Data is on a disk of this machine, whatever its file system is called
-	Imports    bool // rooms are imported: a new Log is marked as unfinished, and one with this mark is opened
-	TLS        TLS  // of clients and of members that ask each other; zero: plain
+	LocalDisk  bool // Data is on a local disk, even if its file system type suggests otherwise
+	Imports    bool // for imports: mark new storage as unfinished, and accept storage with that mark
+	TLS        TLS  // for clients and between nodes; zero: plaintext
 
-	// TalkRate is how many messages a second one person may say in a room, after TalkBurst
-	// times as many at once; below 0: there is no limit. 0 is 50, and no limit in a cluster of the first release.
+	// TalkRate is the rate limit, in messages per second per user and room, with a burst of TalkBurst seconds. A
+	// negative value disables it. 0 selects the default, or no limit in a cluster created by the first release.
 	TalkRate int
-	// Crowd is how many people are in a room whose members do not get all names any more; below 0: they always
-	// get them. 0 is 1000, and always in a cluster of the first release.
+	// Crowd is the presence limit: the number of users in a room from which clients no longer receive the full list
+	// of names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
+	// release.
 	Crowd int
-	// History is for how long rooms keep what is said whose owners have set nothing; 0: for ever. Private rooms keep all.
+	// History is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
+	// apply to private rooms.
 	History time.Duration
-	// Shared are the addresses behind which many people are, as behind a proxy, so that there
-	// are no limits for one of them; nil: those of this machine.
+	// Shared lists the networks that are exempt from per-address limits because many users share them, as behind a
+	// proxy. nil means the loopback networks.
 	Shared []netip.Prefix
 
-	Phones     phone.Hosts   // to which shards post what people's phones hear
-	PhonePause time.Duration // for which a message waits to be seen before a phone hears of it; 0: PhonePause
+	Phones     phone.Hosts   // hosts to which shards may send push notifications
+	PhonePause time.Duration // how long a message stays unread before it is pushed; 0: PhonePause
 
 	Sync        string // empty: roomlog.SyncNormal
-	NoFenceKill bool   // never end a frozen process by force
-	Alone       bool   // this process runs shards and nothing else
+	NoFenceKill bool   // never kill a frozen shard process
+	Alone       bool   // this process runs only shards
 	Logger      *slog.Logger
-	Network     Network         // nil: this machine's
-	Starting    context.Context // its end ends the wait for the servers of Log; nil: nothing does
+	Network     Network         // nil: the real network
+	Starting    context.Context // cancels the wait for the storage servers; may be nil
 
-	places *limits.Places // of a process with several members; nil: the member has its own
-	names  *names         // the same
+	places *limits.Places // connection limits shared by the nodes of a process; nil: the node creates its own
+	names  *names         // shared like the connection limits
 }
 
 const (
-	// TalkRate is the default of Config.TalkRate, and Crowd that of Config.Crowd.
+	// TalkRate and Crowd are the defaults of the rate limit Config.TalkRate and the presence limit Config.Crowd.
 	TalkRate, Crowd = 50, 1000
-	// TalkBurst is how many seconds' talk somebody may say at once.
+	// TalkBurst is the burst size of the rate limit, in seconds' worth of messages.
 	TalkBurst = 100
 )
 
-// PhonePause is the default of Config.PhonePause.
+// PhonePause is the default of Config.PhonePause, the delay before a push notification.
 const PhonePause = time.Minute
 
-// limits returns the limits of rooms.
+// limits returns the room limits, with defaults applied.
 func (c Config) limits() room.Limits {
 	limits := limitsOf(cmp.Or(c.TalkRate, TalkRate), cmp.Or(c.Crowd, Crowd))
 	limits.Keeps = c.History
 	return limits
 }
 
-// limitsOf returns the limits of rooms for a Config.TalkRate and a Config.Crowd. At 0, as below it, there is none.
+// roomLimits converts a Config.TalkRate and a Config.Crowd to room limits. It applies no defaults: zero, like a
+// negative value, means no limit.
 func limitsOf(talkRate, crowd int) room.Limits {
 	return room.Limits{Talk: ratelimit.PerSecond(talkRate, TalkBurst*talkRate), Crowd: max(crowd, 0)}
 }
 
 // NATS configures the connection to the NATS servers of Config.Log.
 type NATS struct {
-	Creds, NKey   string   // files of credentials
-	CA, Cert, Key string   // files for TLS
-	Replicas      int      // of each stream; 0: 3 with three hosts or more, else 1
+	Creds, NKey   string   // credential files
+	CA, Cert, Key string   // TLS files
+	Replicas      int      // per stream; 0: 3 with three or more hosts, else 1
 	Monitor       []string // monitoring URLs, for roomlog.SyncFull
-	Existing      bool     // make no room log where there is none
+	Existing      bool     // fail instead of creating storage
 
 	TLSFirst    bool   // begin with the TLS handshake
-	InboxPrefix string // of the subjects of replies; empty: _INBOX
+	InboxPrefix string // prefix of reply subjects; empty: _INBOX
 	Domain      string // JetStream domain; empty: that of the servers
-	StreamSize  string // limit of each stream that is made; empty: none
+	StreamSize  string // size limit of each new stream; empty: none
 }
 
-// Network connects members. Tests have one in memory.
+// Network connects nodes. Tests use an in-memory implementation.
 type Network interface {
 	Listen(addr string) (net.Listener, error)
 	Dial(ctx context.Context, addr string) (net.Conn, error)
 	Gossip() (membership.Transport, error)
 }
 
-// DefaultData is the data directory used when none is named: one per user, so
-// that processes of one person find each other. It is empty if the user has no home.
+// DefaultData returns the default data directory. There is one per system user, so that a user's processes find each
+// other. It returns "" if the user has no home directory.
 func DefaultData() string {
 	if dir := profile.Home("XDG_DATA_HOME", ".local/share"); filepath.IsAbs(dir) {
 		return dir
@@ -130,14 +132,12 @@ func DefaultData() string {
 	return ""
 }
 
-// DataWithoutHome is where data may lie that were made without a home, below the directory in
-// which px was started.
+// DataWithoutHome returns the relative path at which data may have been created when there was no home directory.
 func DataWithoutHome() string {
-	return filepath.Join(os.Getenv("HOME"), ".local/share/positivity-exchange") // HOME is empty, or no whole path
+	return filepath.Join(os.Getenv("HOME"), ".local/share/positivity-exchange") // HOME is empty or relative.
 }
 
-// rooms reads the rooms file, or the embedded one. Only rooms that a command
-// could create are taken.
+// rooms reads the rooms file, or the embedded one. It rejects rooms that a client could not create.
 func (c Config) rooms() ([]comms.Room, error) {
 	list, err := resources.Rooms()
 	if c.RoomsFile != "" {
@@ -159,10 +159,10 @@ func (c Config) rooms() ([]comms.Room, error) {
 	return rooms, nil
 }
 
-// bind listens on addr for health and status.
+// listenHTTP listens on addr for health and status requests.
 func (c Config) bind(addr string) (net.Listener, error) { return c.listenOn("--http", addr) }
 
-// listenOn listens on the address that a flag names.
+// listenOn listens on addr. flag is the name of its flag, for the error message.
 func (c Config) listenOn(flag, addr string) (net.Listener, error) {
 	listen := membership.Listen
 	if c.Network != nil {
@@ -170,7 +170,7 @@ func (c Config) listenOn(flag, addr string) (net.Listener, error) {
 	}
 	ln, err := listen(addr)
 	var call *os.SyscallError
-	if errors.As(err, &call) { // the address stands beside it
+	if errors.As(err, &call) { // The message below already has the address.
 		err = call.Err
 	}
 	if err != nil {
@@ -179,7 +179,7 @@ func (c Config) listenOn(flag, addr string) (net.Listener, error) {
 	return ln, nil
 }
 
-// listen binds addr for clients and returns the address to tell others.
+// listen listens on addr for clients, and returns the address to advertise.
 func (c Config) listen(addr string) (net.Listener, string, error) {
 	ln, err := c.listenOn("--listen", addr)
 	if err != nil {
@@ -187,7 +187,7 @@ func (c Config) listen(addr string) (net.Listener, string, error) {
 	}
 	advertise := c.Advertise
 	if host, _, err := net.SplitHostPort(ln.Addr().String()); err == nil && isUnspecified(host) && c.Public != "" && advertise == "" {
-		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // people come to Public, and other members reach this one where it gossips
+		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // Users connect to Public, and other nodes to the gossip host.
 	}
 	public, err := publicAddr(addr, ln.Addr().String(), advertise)
 	if err != nil {
@@ -196,14 +196,14 @@ func (c Config) listen(addr string) (net.Listener, string, error) {
 	return ln, public, nil
 }
 
-// isUnspecified reports whether a host stands for all addresses of this machine.
+// isUnspecified reports whether host is a wildcard address such as 0.0.0.0.
 func isUnspecified(host string) bool {
 	ip := net.ParseIP(host)
 	return ip != nil && ip.IsUnspecified()
 }
 
-// publicAddr is the address at which others reach a listener. addr is the configured
-// one, bound the one that the listener got.
+// publicAddr returns the address at which others reach a listener. addr is the configured address, and bound the
+// actual one.
 func publicAddr(addr, bound, advertise string) (string, error) {
 	host, port, err := net.SplitHostPort(bound)
 	if err != nil {
@@ -229,7 +229,7 @@ func publicAddr(addr, bound, advertise string) (string, error) {
 	return public, nil
 }
 
-// advertiseHost is the host part of an advertised address.
+// advertiseHost returns the host part of an advertised address.
 func advertiseHost(advertise string) string {
 	if h, _, err := net.SplitHostPort(advertise); err == nil {
 		return h

@@ -1,14 +1,12 @@
-// Package app builds a shard, a router, or both in one process from the module's
-// packages, and runs them. Commands and tests of whole clusters share it. Flags
-// reach it as the fields of Config; signals are the command's job.
+// Package app assembles and runs a shard, a router, or both in one process. It is shared by the px commands and by
+// whole-cluster tests, and also has the operator's low-level requests to nodes. It does not parse flags or handle
+// signals: callers pass a Config and a context.
 //
-// A start walked through: NewShard or NewRouter binds all addresses, so that a
-// taken port is an error before anything runs. Run accepts connections from the
-// start, joins the gossip cluster, enrolls in the roll (the room log's list of
-// running processes) and then takes rooms. When its context ends, a shard hands
-// its partitions over, leaves the cluster, strikes its entry off the roll and
-// closes, in this order.
+// Start with shard.go, then node.go. NewShard and NewRouter bind all addresses, so that a port conflict is reported
+// before anything runs. Run joins the gossip cluster and registers the process in the heartbeat registry, the list of
+// running processes in storage. A shard accepts connections from the start, and acquires rooms once it is registered.
+// When its context is cancelled, a shard hands over its partitions, leaves the cluster, deregisters and closes, in
+// that order.
 //
-// Goroutines belong to a group: the first that fails ends the others, and Run
-// returns after the last.
+// A node's goroutines belong to a group: the first failure stops the others, and Run returns after all have ended.
 package app

@@ -12,16 +12,16 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// DrainSilent is how long a draining shard may send nothing. A shard that works
-// pings a connection after comms.PingAfter without a command.
+// DrainSilent is how long Drain waits for any data from a draining shard. A healthy shard pings an idle connection
+// after comms.PingAfter.
 const DrainSilent = 5 * comms.PingAfter / 2
 
-// leftWithin bounds the time from a shard's last progress report to the end of its
-// connection. Meanwhile it leaves the cluster and strikes its entry off the roll.
+// leaveTimeout limits the time from a shard's last progress report until it closes the connection. In that time it
+// leaves the cluster and the heartbeat registry.
 const leftWithin = 10 * time.Second
 
-// Drain tells the shard at addr to hand over all its partitions, and returns once
-// the shard has left. The last progress report says so.
+// Drain asks the shard at addr to hand over all its partitions, and returns once the shard has left the cluster. The
+// last call to progress has Left set.
 func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte, progress func(comms.DrainProgress)) error {
 	conn, stop, err := dialAsOperator(ctx, dial, addr, secret, comms.Drain{Name: name})
 	if tlsconn.Trouble(err) {
@@ -53,7 +53,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 	}
 }
 
-// awaitLeft waits for the end of the connection: the last thing that a shard does.
+// awaitLeft waits until the shard closes the connection, which is the last thing that it does, and then reports last.
 func awaitLeft(ctx context.Context, conn *comms.Conn, last comms.DrainProgress, progress func(comms.DrainProgress)) error {
 	late := time.AfterFunc(leftWithin, func() { conn.Close() }) //nolint:errcheck // ends the reads below
 	var err error

@@ -7,8 +7,7 @@ import (
 	"sync"
 )
 
-// group owns named tasks: the first that ends with an error is the cause of
-// failure, stop ends them all, wait returns after the last.
+// group runs named tasks. The first task that returns an error cancels the others and becomes the group's cause.
 type group struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -22,7 +21,7 @@ func newGroup() *group {
 	return &group{ctx: ctx, cancel: cancel, errs: make(chan struct{})}
 }
 
-// Go runs task until the group stops. An error other than the stop itself fails the group.
+// Go runs task until the group stops. Any error other than cancellation fails the group.
 func (g *group) Go(name string, task func(context.Context) error) {
 	g.wg.Go(func() {
 		if err := task(g.ctx); err != nil && !errors.Is(err, context.Canceled) {
@@ -38,10 +37,10 @@ func (g *group) fail(err error) {
 	})
 }
 
-// failed is closed when a task failed.
+// failed returns a channel that is closed when a task has failed.
 func (g *group) failed() <-chan struct{} { return g.errs }
 
-// cause is the first failure, nil if none.
+// cause returns the first failure, or nil.
 func (g *group) cause() error {
 	select {
 	case <-g.errs:
@@ -51,7 +50,7 @@ func (g *group) cause() error {
 	}
 }
 
-// stop ends all tasks and waits for them.
+// stop cancels all tasks and waits for them.
 func (g *group) stop() {
 	g.cancel(context.Canceled)
 	g.wg.Wait()

@@ -7,11 +7,11 @@ import (
 	"strconv"
 )
 
-// bySystemd is the value of --hooks for a port that systemd holds.
+// socketActivation is the value of --hooks that selects a socket passed by systemd.
 const bySystemd = "systemd"
 
-// listenHooks listens for tools, and returns the URL at which they reach this router. addr is where the
-// router's clients reach it.
+// listenWebhooks opens the listener for webhooks and the HTTP API, and returns its public URL. addr is the router's
+// client address.
 func (c Config) listenHooks(addr string) (ln net.Listener, url string, err error) {
 	if c.Hooks == bySystemd {
 		ln, err = inherited()
@@ -39,8 +39,8 @@ func (c Config) listenHooks(addr string) (ln net.Listener, url string, err error
 	return ln, scheme + net.JoinHostPort(host, port), nil
 }
 
-// inherited returns the socket that systemd has opened for this process, as sd_listen_fds(3) describes. What
-// comes while px restarts waits there.
+// systemdListener returns the socket that systemd has opened for this process, as described in sd_listen_fds(3).
+// Connections queue there while px restarts.
 func inherited() (net.Listener, error) {
 	const remedy = "start px by a socket unit of systemd, or name an address"
 	if pid, err := strconv.Atoi(os.Getenv("LISTEN_PID")); err != nil || pid != os.Getpid() {
@@ -50,7 +50,7 @@ func inherited() (net.Listener, error) {
 		return nil, fmt.Errorf("--hooks systemd: systemd has given this process %s sockets, and px takes one: leave one ListenStream in the socket unit", n)
 	}
 	f := os.NewFile(3, "socket of systemd")
-	defer f.Close() // the listener has its own descriptor
+	defer f.Close() // The listener has its own descriptor.
 	ln, err := net.FileListener(f)
 	if err != nil {
 		return nil, fmt.Errorf("--hooks systemd: %w: %s", err, remedy)

@@ -13,14 +13,14 @@ import (
 	"positivity-exchange/membership"
 )
 
-// linker opens the connections that membership keeps between members.
+// linker opens the long-lived connections between nodes for package membership.
 type linker struct {
 	pool   *peer.Pool
 	logger *slog.Logger
 	reach  reach
 
 	mu     sync.Mutex
-	logged map[string]string // last trouble logged for an address
+	logged map[string]string // last problem logged for each address
 }
 
 func newLinker(pool *peer.Pool, logger *slog.Logger) *linker {
@@ -41,20 +41,20 @@ func (l *linker) Link(ctx context.Context, addr, boot string) (membership.Link, 
 	return conn, nil
 }
 
-// troubleOf says what keeps two members apart until somebody changes a file, a flag or a
-// clock, and what to do; "" for errors that may pass.
+// configProblem describes a connection error that persists until an operator changes a file, a flag or a clock, and
+// returns the fix. Both results are "" for errors that may be transient.
 func troubleOf(err error) (trouble, advice string) {
 	var refused *comms.Error
 	switch {
 	case tlsconn.Trouble(err):
 		return err.Error(), "give all of them --tls-cert, --tls-key and --tls-ca"
 	case errors.As(err, &refused) && refused.Code == comms.CodeExpired:
-		return refused.Code, "set the clocks of their machines" // by how much they differ changes
+		return refused.Code, "set the clocks of their machines" // Omit the clock difference, which varies between attempts.
 	}
 	return "", ""
 }
 
-// report logs such trouble once.
+// report logs a configProblem, once per address until it changes.
 func (l *linker) report(addr string, err error) {
 	trouble, advice := troubleOf(err)
 	l.mu.Lock()

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// Place names where the rooms are, for people's eyes.
+// Place returns the storage location for display: the data directory, or the NATS URL without credentials.
 func (c Config) Place() string {
 	if c.Log == "" {
 		return c.Data
@@ -17,8 +17,7 @@ func (c Config) Place() string {
 	return jetstreamlog.Redacted(c.Log)
 }
 
-// OpenLog opens the room log that cfg.Log names; the embedded one below
-// cfg.Data if it names none.
+// OpenLog opens the storage that cfg.Log names, or the SQLite files below cfg.Data if that is empty.
 func OpenLog(cfg Config) (roomlog.Log, error) {
 	cluster := cmp.Or(cfg.Cluster, membership.DefaultCluster)
 	if cfg.Log == "" {

@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// member is what shards and routers have in common: a place in the cluster, an
-// entry on the roll, and connections to the shards.
+// node is the part that shards and routers have in common: gossip membership, an entry in the heartbeat registry, and
+// connections to the shards.
 type member struct {
 	cfg     Config
 	boot    string
@@ -26,18 +26,17 @@ type member struct {
 	cluster *membership.Cluster
 	census  *ownership.Census
 	log     roomlog.Log
-	names   *names // shared by the members of the process
+	names   *names // shared by the nodes of the process
 	linker  *linker
 	health  *health.Board
 	logger  *slog.Logger
 
-	// Only enter and then watchNames use these, once the member runs.
+	// Once the node runs, these fields are only used by join and then by watchAccounts.
 	secret        membership.Secret
-	secretChecked time.Time // see checkSecret
+	secretChecked time.Time // last run of checkSecret
 }
 
-// Version is that of the module from which this program was built; "(devel)" where Go knows
-// none.
+// Version returns the module version of this program, or "(devel)" if it is unknown.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok || info.Main.Version == "" {
@@ -46,7 +45,7 @@ func Version() string {
 	return info.Main.Version
 }
 
-// newMember binds the gossip sockets; nothing runs yet.
+// newNode creates a node and binds its gossip sockets. It starts nothing.
 func newMember(cfg Config, role membership.Role, client string, log roomlog.Log) (*member, error) {
 	logger := cfg.Logger
 	if logger == nil {
@@ -78,7 +77,7 @@ func newMember(cfg Config, role membership.Role, client string, log roomlog.Log)
 	cfg.places.LimitWhile(m.names.Given)
 	m.peers = peer.NewPool(m.keys, cfg.Name, m.boot, m.secure.dial)
 	m.linker = newLinker(m.peers, logger)
-	others := client // where other machines reach this one
+	others := client // the client address to advertise
 	public := role == membership.RoleRouter && cfg.Public != ""
 	if public {
 		others = cfg.Public
@@ -97,14 +96,14 @@ func newMember(cfg Config, role membership.Role, client string, log roomlog.Log)
 	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.Alone, Version: roomlog.NewestVersion}
 	census := ownership.CensusOptions{Logger: logger, Alive: m.cluster.Alive}
 	if role == membership.RoleShard {
-		census.Uneasy = m.cluster.Uneasy // a router holds nothing that others may want
+		census.Uneasy = m.cluster.Uneasy // Routers own no partitions that others could want.
 	}
 	m.census = ownership.NewCensus(log, process, census)
 	return m, nil
 }
 
-// enter joins the cluster and takes the name on the roll. The tasks it starts
-// in g end when g's context does.
+// join joins the cluster and registers the node's name in the heartbeat registry. The tasks that it starts run until
+// g stops.
 func (m *member) enter(ctx context.Context, g *group) error {
 	g.Go("gossip", m.cluster.Run)
 	select {
@@ -130,7 +129,7 @@ func (m *member) enter(ctx context.Context, g *group) error {
 	return nil
 }
 
-// leave tells the cluster and strikes the entry off the roll, each bounded.
+// leave announces the node's departure and removes it from the heartbeat registry. Both steps have a time limit.
 func (m *member) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
@@ -140,7 +139,7 @@ func (m *member) leave() {
 	}
 }
 
-// Reload reads the certificates and authorities again.
+// Reload rereads the TLS certificate and the CA certificates.
 func (m *member) Reload() {
 	if m.secure.authorities == nil {
 		m.logger.Info("there are no TLS files to read again")

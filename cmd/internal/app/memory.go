@@ -9,16 +9,16 @@ import (
 
 const (
 	lookEvery   = time.Second
-	quietAllocs = 1 << 20 // a quiet process allocates at most so many bytes between two looks
-	worthwhile  = 4 << 20 // fewer free bytes are not returned
-	stackSize   = 4 << 10 // of a goroutine that has done something
+	quietAllocs = 1 << 20 // most bytes that an idle process allocates between two checks
+	worthwhile  = 4 << 20 // smaller amounts are not returned
+	stackSize   = 4 << 10 // typical size of a goroutine's stack, in bytes
 )
 
-// ReturnMemory returns free memory to the operating system each time the process
-// has become quiet, until ctx ends. Many sessions that join at once need much
-// memory for a moment. The runtime alone collects a quiet process every two
-// minutes and keeps most of the free memory. A collection also frees the stacks of
-// goroutines that have ended, such as those of sessions that became silent.
+// ReturnMemory returns free memory to the operating system whenever the process becomes idle, until ctx is cancelled.
+//
+// Many sessions that join at once briefly need a lot of memory. On its own, the runtime collects an idle process only
+// every two minutes, and keeps most of the free memory. A collection also frees the stacks of finished goroutines,
+// such as those of sessions that have become idle.
 func ReturnMemory(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -33,12 +33,12 @@ func ReturnMemory(ctx context.Context) {
 	}
 }
 
-// memory is the state of the last look at the process.
+// memoryMonitor holds the memory statistics from the previous check.
 type memory struct {
 	samples    []metrics.Sample
-	allocated  uint64 // bytes, since the process started
+	allocated  uint64 // bytes allocated since the process started
 	returned   uint64 // value of allocated when memory was last returned
-	goroutines uint64 // highest number seen since then
+	goroutines uint64 // peak count since memory was last returned
 }
 
 func newMemory() *memory {
@@ -49,7 +49,7 @@ func newMemory() *memory {
 	return m
 }
 
-// look returns memory if the process was quiet since the last look and has enough
+// check returns memory to the operating system if the process has been idle since the previous check and has enough
 // free memory. It reports whether it did.
 func (m *memory) look() bool {
 	metrics.Read(m.samples)
@@ -59,7 +59,7 @@ func (m *memory) look() bool {
 	garbage := objects - min(objects, live)
 	goroutines := m.samples[4].Value.Uint64()
 	m.goroutines = max(m.goroutines, goroutines)
-	stacks := (m.goroutines - goroutines) * stackSize // of those that have ended
+	stacks := (m.goroutines - goroutines) * stackSize // stacks of finished goroutines
 	if since > quietAllocs || free+garbage+stacks < worthwhile || allocs-m.returned+stacks < worthwhile {
 		return false
 	}

@@ -14,29 +14,30 @@ import (
 )
 
 const (
-	// namesEvery is how often a process reads whose names have changed hands. Whoever is blocked, or no operator any
-	// more, is that everywhere within twice this time.
+	// accountsInterval is how often a process polls for account changes. A block or a revoked operator role takes
+	// effect everywhere within twice this time.
 	namesEvery = time.Second / 2
-	// saveAfter is how many changes of names are read before what is known is saved: a start reads no more
-	// than that from the room log.
+	// snapshotAfter is the number of account changes between two snapshots. It limits how many a starting node must
+	// read from storage.
 	saveAfter = 1000
 )
 
-// names knows whose names are whose. Its members share it, so that one of them reads for all.
+// accountCache is a process's copy of the account directory. The nodes of a process share it, so that only one of
+// them reads storage.
 type names struct {
 	*accounts.Directory
 	log  roomlog.Log
-	file string // in the data directory: has what was known when it was last saved; "": nothing is saved
+	file string // snapshot file in the data directory; empty: no snapshots
 
 	mu       sync.Mutex
-	readAt   time.Time // end of the last reading
-	readErr  error     // its outcome
-	savedSeq uint64    // newest record that the file takes into account
-	gone     int       // how many people were deleted as it was saved: there is nothing more of them in it
+	readAt   time.Time // when the last read finished
+	readErr  error     // result of the last read
+	savedSeq uint64    // newest record included in the snapshot
+	gone     int       // deleted accounts at the last snapshot; a change forces a new one, to erase their data
 }
 
-// newNames returns what was saved of the names in log. They count once refresh has found out that the log
-// still has them.
+// newAccountCache returns a cache loaded from the snapshot file. The snapshot is not trusted until refresh has
+// checked it against log.
 func newNames(cfg Config, log roomlog.Log) *names {
 	n := &names{Directory: accounts.Unread(), log: log}
 	if cfg.Data == "" {
@@ -49,18 +50,18 @@ func newNames(cfg Config, log roomlog.Log) *names {
 	return n
 }
 
-// read reads which names have changed hands since it was last called.
+// read applies the account changes stored since the last call.
 func (n *names) read(ctx context.Context) error {
 	return roomlog.ReadNames(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
 }
 
-// readActs returns what operators have done: see roomlog.ReadActs.
+// readAudit returns audit entries; see roomlog.ReadActs.
 func (n *names) readActs(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	return roomlog.ReadActs(ctx, n.log, membership.Partition(accounts.Room), before, limit)
 }
 
-// refresh is read, unless another member of the process has just done it: then its outcome is the same. It
-// saves what is known if there is much that is new.
+// refresh calls read, or returns the previous result if another node of the process has just done so. It writes a
+// snapshot if enough has changed.
 func (n *names) refresh(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -68,7 +69,7 @@ func (n *names) refresh(ctx context.Context) error {
 		return n.readErr
 	}
 	err := n.read(ctx)
-	if ctx.Err() != nil { // this member ends, and the others go on
+	if ctx.Err() != nil { // Do not cache this node's cancellation for the other nodes.
 		return err
 	}
 	n.readAt, n.readErr = time.Now(), err
@@ -80,7 +81,7 @@ func (n *names) refresh(ctx context.Context) error {
 	return err
 }
 
-// changeName has the owner of the names' room decide about a change.
+// changeName sends an account change to the shard that owns accounts.Room, which decides on it.
 func (m *member) changeName(ctx context.Context, change comms.ChangeName) error {
 	return m.peers.ChangeName(ctx, m.ownerOf(accounts.Room), change)
 }
@@ -90,12 +91,13 @@ func (m *member) reinvite(ctx context.Context, invitation comms.SetFact) error {
 	return m.peers.SetFact(ctx, m.ownerOf(invitation.Room), invitation)
 }
 
-// call tells the owner of a person's own room of a message.
+// call notifies the shard that owns a user's personal room of a message for that user, for push notifications.
 func (m *member) call(ctx context.Context, call comms.Call) error {
 	return m.peers.Tell(ctx, m.ownerOf(comms.PersonalRoom(call.User)), call)
 }
 
-// ownerOf returns a function that says at which address the shard is likely to be that serves a room.
+// ownerOf returns a function that returns the address of the room's probable owner, according to the current
+// partition table.
 func (m *member) ownerOf(room string) func() string {
 	return func() string {
 		owner, _ := m.cluster.Table().Owner(membership.Partition(room))
@@ -103,7 +105,8 @@ func (m *member) ownerOf(room string) func() string {
 	}
 }
 
-// watchNames keeps the names up to date until ctx ends, and the cluster's secret, which they tell of.
+// watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations, which are
+// recorded with the accounts.
 func (m *member) watchNames(ctx context.Context) error {
 	outage := roomlog.NewOutage(m.logger, "the names cannot be read; the log is asked again", "the names are read again")
 	for {
@@ -123,7 +126,7 @@ func (m *member) watchNames(ctx context.Context) error {
 	}
 }
 
-// namesFault says what follows if the names cannot be read; nil: they can.
+// accountsFault returns the fault for an error in reading the accounts, or nil if err is nil.
 func (m *member) namesFault(err error) []comms.Fault {
 	what := "changes of names are not known"
 	switch {

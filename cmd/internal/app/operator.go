@@ -14,9 +14,8 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// dialAsOperator connects to the shard at addr and gives it a command. secret is the
-// cluster's: whoever has it is an operator. A nil dial means TCP without TLS. The end of ctx
-// closes the connection, until the caller calls stop.
+// dialAsOperator connects to the node at addr, authenticates with the cluster secret, and sends a command. A nil dial
+// means TCP without TLS. Until the caller calls stop, cancelling ctx closes the connection.
 func dialAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []byte, command comms.Command) (conn *comms.Conn, stop func() bool, err error) {
 	if dial == nil {
 		dial = func(ctx context.Context, addr string) (net.Conn, error) { return tlsconn.Dial(ctx, addr, nil) }
@@ -42,9 +41,10 @@ func OperatorHello(secret []byte) comms.Hello {
 	return comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: thisAccount()}
 }
 
-// thisAccount tells apart who uses the cluster's secret: comms.Act has it as Device.
+// systemAccount identifies the system user and host that use the cluster secret. Audit entries record it in
+// comms.Act.Device.
 func thisAccount() string {
-	host, _ := os.Hostname() // "" names the account alone
+	host, _ := os.Hostname() // Without a host name, the user alone is recorded.
 	account := ""
 	if who, err := user.Current(); err == nil {
 		account = strings.ReplaceAll(who.Username, ".", "-") + "-"
@@ -52,8 +52,8 @@ func thisAccount() string {
 	return comms.DeviceName(account + host)
 }
 
-// AskAsOperator gives a command to the shard or router at addr and returns the answer. A refusal is a
-// *comms.Error.
+// AskAsOperator sends a command to the shard or router at addr, authenticated with the cluster secret, and returns
+// the reply. If the node rejects the command, the error is a *comms.Error.
 func AskAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []byte, command comms.Command) (comms.Event, error) {
 	conn, stop, err := dialAsOperator(ctx, dial, addr, secret, command)
 	if err != nil {
@@ -67,9 +67,9 @@ func AskAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []by
 			return nil, err
 		case comms.Error:
 			return nil, &e
-		case comms.Goodbye: // the shard ends, or has too many connections: it has not carried out the command
+		case comms.Goodbye: // The shard is stopping or full, and has not executed the command.
 			return nil, fmt.Errorf("it has ended the connection: %s", e.Reason)
-		case comms.LoginSuccessful, comms.Welcome, comms.PingEvent: // a router greets first
+		case comms.LoginSuccessful, comms.Welcome, comms.PingEvent: // Skip greetings and pings.
 		default:
 			return e, nil
 		}

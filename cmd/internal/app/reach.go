@@ -17,33 +17,33 @@ import (
 )
 
 const (
-	reachEvery = time.Second     // between two reports of which members cannot be reached
-	tryRouters = 5 * time.Second // between two attempts to connect to the routers
-	tryFor     = time.Second     // for one attempt
-	// deadFor is how long an address may fail before that is a fault: of a killed member,
-	// gossip knows by then that it is gone.
+	reachEvery = time.Second     // between two updates of the reachability faults
+	tryRouters = 5 * time.Second // between two probes of the routers
+	tryFor     = time.Second     // for one probe
+	// unreachableAfter is how long connections to an address must fail before that is a fault. By then, gossip has
+	// removed a node that was killed.
 	deadFor = 3 * time.Second
 )
 
-// reach knows at which client addresses of other members this member gets no connection.
-// Gossip has addresses of its own, so it does not notice.
+// reachability tracks the client addresses of other nodes to which this node cannot connect. Gossip uses separate
+// addresses, so it does not detect this.
 type reach struct {
 	mu     sync.Mutex
-	failed map[string]failure // by address
+	failed map[string]failure // keyed by address
 }
 
-// failure is what became of the attempts to connect to one address.
+// failure describes consecutive failed attempts to connect to one address.
 type failure struct {
-	since       time.Time // of the first in a row
-	why, advice string    // of the latest
+	since       time.Time // time of the first attempt
+	why, advice string    // from the latest attempt
 }
 
-// note follows each attempt to connect to an address.
+// record stores the result of an attempt to connect to addr.
 func (r *reach) note(addr string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case errors.Is(err, context.Canceled): // the member left, or this one does
+	case errors.Is(err, context.Canceled): // The other node has left, or this one is leaving.
 	case err == nil:
 		delete(r.failed, addr)
 	default:
@@ -55,7 +55,7 @@ func (r *reach) note(addr string, err error) {
 	}
 }
 
-// causeOf is what is wrong, without the addresses and ports that differ each time.
+// causeOf describes a connection error without the addresses and ports, which differ between attempts.
 func causeOf(err error) string {
 	var call *os.SyscallError
 	var lookup *net.DNSError
@@ -72,7 +72,7 @@ func causeOf(err error) string {
 	return err.Error()
 }
 
-// faults lists which of these members cannot be reached. It forgets the addresses of others.
+// faults returns a fault for each of members that is unreachable. It forgets all other addresses.
 func (r *reach) faults(members []membership.Member) (faults []comms.Fault) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -95,8 +95,8 @@ func (r *reach) faults(members []membership.Member) (faults []comms.Fault) {
 	return faults
 }
 
-// watchReach reports which members this one cannot reach. The links to shards are there in any
-// case; routers are tried here.
+// watchReachability reports the nodes that this one cannot reach. Shards are covered by the linker's connections, but
+// routers must be probed.
 func (m *member) watchReach(ctx context.Context) error {
 	tick := time.NewTicker(reachEvery)
 	defer tick.Stop()
@@ -116,7 +116,7 @@ func (m *member) watchReach(ctx context.Context) error {
 	}
 }
 
-// tryRouters connects to the client address of each router, and closes the connection.
+// probeRouters opens and closes a connection to the client address of each router.
 func (m *member) tryRouters(ctx context.Context, members []membership.Member) {
 	ctx, cancel := context.WithTimeout(ctx, tryFor)
 	defer cancel()
@@ -136,9 +136,8 @@ func (m *member) tryRouters(ctx context.Context, members []membership.Member) {
 	}
 }
 
-// isForOutside reports whether members need not reach a router at its address. Its --public one may lead
-// there from outside alone. Or it listens on its own machine alone, though its cluster may have others:
-// people reach it through a proxy.
+// isExternalOnly reports whether other nodes need not reach a router at its client address. A --public address may
+// only be reachable from outside. A router that listens on loopback in a multi-host cluster is behind a proxy.
 func isForOutside(router membership.Member) bool {
 	return router.Public || isLoopback(router.Client) && !isLoopback(router.Gossip)
 }

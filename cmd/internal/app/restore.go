@@ -73,7 +73,7 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 	return done, appendNames(context.WithoutCancel(ctx), log, records)
 }
 
-// appendNames stores records of accounts.Room in one transaction, and creates the room if necessary.
+// appendAccountRecords stores records of accounts.Room in one transaction, and creates the room if necessary.
 func appendNames(ctx context.Context, log roomlog.Log, records []roomlog.Record) error {
 	if len(records) == 0 {
 		return nil

@@ -10,11 +10,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Router is one router member.
+// Router is a router node.
 type Router struct {
 	*member
-	listener, http, hooks net.Listener // http and hooks are nil if there are none
-	addr                  string       // at which this machine and its neighbours reach the router
+	listener, http, hooks net.Listener // http and hooks are nil if disabled
+	addr                  string       // client address within the cluster's network
 	router                *router.Router
 	ready                 chan struct{}
 }
@@ -30,7 +30,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 		return nil, err
 	}
 	var web net.Listener
-	if cfg.HTTP != "" { // else the kernel would choose a port, on every interface
+	if cfg.HTTP != "" { // An empty address would bind a random port on every interface.
 		if web, err = cfg.bind(cfg.HTTP); err != nil {
 			ln.Close()
 			return nil, err
@@ -44,7 +44,7 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 		}
 	}
 	if cfg.places == nil {
-		cfg.places = limits.NewPlaces(0) // a router has no store
+		cfg.places = limits.NewPlaces(0) // A router needs no file descriptors for storage.
 	}
 	m, err := newMember(cfg, membership.RoleRouter, addr, log)
 	if err != nil {
@@ -60,17 +60,17 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	return r, nil
 }
 
-// Ready is closed once the router serves: it is a member, greets and answers.
+// Ready returns a channel that is closed once the router has joined the cluster and serves clients.
 func (r *Router) Ready() <-chan struct{} { return r.ready }
 
-// Self is the member as gossip has it.
+// Self returns this node's gossip entry.
 func (r *Router) Self() membership.Member { return r.cluster.Self() }
 
-// Addr is where clients on this machine and its neighbours reach the router. From further away, those
-// may reach it at another address alone: see Config.Public.
+// Addr returns the router's client address within the cluster's network. Clients outside it may need Config.Public
+// instead.
 func (r *Router) Addr() string { return r.addr }
 
-// HTTPAddr is where health and status are answered, "" if nowhere.
+// HTTPAddr returns the address of the health and status endpoints, or "" if they are disabled.
 func (r *Router) HTTPAddr() string {
 	if r.http == nil {
 		return ""
@@ -78,9 +78,9 @@ func (r *Router) HTTPAddr() string {
 	return r.http.Addr().String()
 }
 
-// HooksURL is where tools post and read at this router, "" if nowhere.
+// HooksURL returns the URL of this router's webhook listener, or "" if it has none.
 func (r *Router) HooksURL() string {
-	if r.hooks == nil { // Config.HooksURL is that of another router, of which this one tells people
+	if r.hooks == nil { // Config.HooksURL then refers to another router, and is only passed on to clients.
 		return ""
 	}
 	return r.cfg.HooksURL
@@ -94,8 +94,7 @@ func closeAll(listeners ...net.Listener) {
 	}
 }
 
-// Run serves until ctx ends, then leaves the cluster and returns after
-// everything has ended.
+// Run serves until ctx is cancelled, then leaves the cluster. It returns after all its goroutines have ended.
 func (r *Router) Run(ctx context.Context) error {
 	g := newGroup()
 	defer r.close()

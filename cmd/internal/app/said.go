@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// readSaid returns a page of what is stored of a person: see comms.ListSaid.
+// readUserData returns a page of the data stored about a user; see comms.ListSaid.
 func (n *names) readSaid(ctx context.Context, user string, from comms.Place) (page comms.SaidPage, err error) {
 	found, err := roomlog.FindSaid(ctx, n.log, membership.Partitions, user, from)
 	if err != nil {

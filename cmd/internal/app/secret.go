@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// loadSecret reads the cluster's secret, or makes it, and warns of what is dangerous about it.
+// loadSecret reads or generates the cluster secret, and warns about unsafe setups.
 func (m *member) loadSecret() error {
 	secret, created, err := membership.LoadSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret)
 	if err != nil {
@@ -24,7 +24,7 @@ func (m *member) loadSecret() error {
 	if created {
 		m.logger.Info("made the cluster's secret", "dir", m.cfg.Data)
 	}
-	// No refusal: with rooms in NATS the directory may hold what an earlier cluster left.
+	// This is only a warning: with NATS storage, the directory may hold an earlier cluster's secret.
 	if membership.OtherSecret(m.cfg.Data, secret) {
 		m.logger.Warn("the secret given is not the one in the data directory: members that use that one are a cluster of their own", "dir", m.cfg.Data)
 	}
@@ -33,31 +33,31 @@ func (m *member) loadSecret() error {
 	return nil
 }
 
-// warnIfExposed warns if others than px's own user can read the secret's file.
+// warnIfExposed warns if other system users can read the secret file.
 func (m *member) warnIfExposed() {
 	if file := membership.ExposedSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret); file != "" {
 		m.logger.Warn("other users can read the cluster's secret, and whoever has it is an operator: make it yours alone with chmod 600", "file", file)
 	}
 }
 
-// KeysOf returns the keys of a secret, which accept all that the secret has.
+// KeysOf returns keys that sign with the current secret, and also accept the next or former one during a rotation.
 func KeysOf(secret membership.Secret) comms.Keys {
 	keys := comms.NewKeys(secret.Present)
 	keys.Replace(secret.Present, secret.Others()...)
 	return keys
 }
 
-// followSecret reads the secret's file again, and goes on with what px secret has written there. It returns an error if the
-// member has missed a change. PX_SECRET stays as it is.
+// followSecret rereads the secret file, and applies what px secret has written there. It returns an error if the node
+// has missed a rotation. A secret from PX_SECRET never changes.
 func (m *member) followSecret(ctx context.Context) error {
 	secret, err := membership.ReadSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret)
 	var faults []comms.Fault
 	switch {
-	case errors.Is(err, fs.ErrNotExist): // the next start tells it
+	case errors.Is(err, fs.ErrNotExist): // The next start reports the missing file.
 	case err != nil:
 		faults = append(faults, comms.Fault{What: "changes of the secret are not known: " + err.Error(), Remedy: "copy the file from a machine whose px reads it, and make it px's own"})
 	case secret.Equal(m.secret):
-	case !m.knowsChange(ctx, KeysOf(secret).Secrets()): // clients would take this for another cluster
+	case !m.knowsChange(ctx, KeysOf(secret).Secrets()): // Clients would see a different cluster.
 		faults = append(faults, comms.Fault{What: "the secret was changed by hand, and the former one is used until px is started again", Remedy: "put the file of another member in its place; px secret changes it"})
 	default:
 		if err := m.cluster.SetSecret(secret); err != nil {
@@ -66,7 +66,7 @@ func (m *member) followSecret(ctx context.Context) error {
 		m.keys.Replace(secret.Present, secret.Others()...)
 		m.secret = secret
 		m.logger.Info("read the cluster's secret again", "accepted", 1+len(secret.Others()))
-		m.warnIfExposed() // a copy may have another mode
+		m.warnIfExposed() // A copied file may have different permissions.
 	}
 	m.health.Set("secret", faults...)
 	if m.names.HasMissedSecret(m.keys.Secrets()) {
@@ -75,8 +75,8 @@ func (m *member) followSecret(ctx context.Context) error {
 	return nil
 }
 
-// knowsChange reports whether px secret has told the cluster of these secrets, which it does before it writes their file. An
-// earlier file that somebody has copied back lacks the one that signs.
+// isRotationRecorded reports whether px secret has recorded these secrets in the cluster, which it does before it
+// writes the file. It returns false for an older file that was copied back, because that lacks the signing secret.
 func (m *member) knowsChange(ctx context.Context, secrets string) bool {
 	knows := func() bool { return m.names.Cluster(secrets) != "" && !m.names.HasMissedSecret(secrets) }
 	if !knows() {
@@ -85,12 +85,12 @@ func (m *member) knowsChange(ctx context.Context, secrets string) bool {
 	return knows()
 }
 
-// checkSecretEvery is the time between two checks of a secret that the cluster does not know. It has one for good if a
-// backup was loaded with another secret.
+// checkSecretInterval is the time between two checks of a secret that the cluster has not recorded. That state is
+// permanent if a backup was restored with a different secret.
 const checkSecretEvery = 5 * time.Second
 
-// checkSecret returns an error if a shard that uses the same rooms refuses this member's secret, or signs with one that this
-// member does not know: until px secret drop, shards accept the former one, too.
+// checkSecret returns an error if a shard on the same storage rejects this node's secret, or signs with one that this
+// node lacks. The second test is needed because shards accept the former secret until px secret drop.
 func (m *member) checkSecret(ctx context.Context) error {
 	if time.Since(m.secretChecked) < checkSecretEvery {
 		return nil
@@ -98,14 +98,14 @@ func (m *member) checkSecret(ctx context.Context) error {
 	m.secretChecked = time.Now()
 	entries, err := m.log.Entries(ctx)
 	if err != nil {
-		return nil // the names tell that the log does not answer
+		return nil // watchAccounts reports storage errors.
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	refusals := make([]error, len(entries))
 	var asking sync.WaitGroup
 	for i, e := range entries {
-		if e.Boot == m.boot || e.Role != string(membership.RoleShard) || m.cluster.Alive(e.Boot) { // gossip takes a common secret
+		if e.Boot == m.boot || e.Role != string(membership.RoleShard) || m.cluster.Alive(e.Boot) { // Working gossip proves a shared secret.
 			continue
 		}
 		asking.Go(func() {
@@ -121,7 +121,8 @@ func (m *member) checkSecret(ctx context.Context) error {
 	return cmp.Or(refusals...)
 }
 
-// signsUnknown reports whether the shard that gives this answer to comms.Status signs with a secret that this member lacks.
+// signsWithUnknownSecret reports whether a shard's reply to comms.Status shows that it signs with a secret that this
+// node lacks.
 func (m *member) signsUnknown(answer comms.Event) bool {
 	report, _ := answer.(comms.StatusReport)
 	return len(report.Members) == 1 && report.Members[0].Secrets != "" &&

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Shard is one shard member.
+// Shard is a shard node.
 type Shard struct {
 	*member
 	server  *shard.Server
@@ -20,8 +20,8 @@ type Shard struct {
 	ready   chan struct{}
 }
 
-// NewShard binds a shard's addresses. Nothing is served before Run. The log
-// may be shared by several members of one process and stays the caller's.
+// NewShard binds a shard's addresses. Nothing is served before Run. The nodes of a process may share log, and the
+// caller must close it.
 func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 	if c, ok := log.(roomlog.Checker); ok {
 		if err := c.CheckWritable(context.Background()); err != nil {
@@ -54,20 +54,19 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 	return s, nil
 }
 
-// Ready is closed once the shard serves.
+// Ready returns a channel that is closed once the shard serves clients.
 func (s *Shard) Ready() <-chan struct{} { return s.ready }
 
-// Self is the member as gossip has it.
+// Self returns this node's gossip entry.
 func (s *Shard) Self() membership.Member { return s.cluster.Self() }
 
-// Run serves until ctx ends or an operator drained the shard, then gives its
-// partitions up, leaves the cluster and returns after everything has ended.
+// Run serves until ctx is cancelled or an operator drains the shard. It then hands over the partitions, leaves the
+// cluster, and returns after all its goroutines have ended.
 func (s *Shard) Run(ctx context.Context) error {
 	g := newGroup()
 	defer s.close()
 	defer g.stop()
-	// The listener answers members from the first moment: a peer's refused
-	// connection would mean that this boot is dead.
+	// Accept connections before joining: peers treat a refused connection as proof that this process is dead.
 	g.Go("serve", s.server.Run)
 	if err := s.enter(ctx, g); err != nil {
 		return err
@@ -76,7 +75,7 @@ func (s *Shard) Run(ctx context.Context) error {
 	close(s.ready)
 	select {
 	case <-g.failed():
-		// The name or the cluster is lost, or a part broke: nothing to hand over in order.
+		// The node has lost its name or its cluster, or a task has failed, so an orderly handover is impossible.
 		return g.cause()
 	case <-s.drained:
 	case <-ctx.Done():

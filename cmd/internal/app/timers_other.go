@@ -2,5 +2,5 @@
 
 package app
 
-// RelaxTimers does nothing: timers have no slack to set here.
+// RelaxTimers does nothing, because only Linux has a configurable timer slack.
 func RelaxTimers() {}

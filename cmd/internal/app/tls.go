@@ -14,13 +14,13 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TLS names the files, in PEM, of a member that listens and dials with TLS.
+// TLS names the PEM files with which a node listens and dials.
 type TLS struct {
-	Cert, Key string // what clients and members are shown; both or neither
-	CA        string // authorities trusted when dialling members; empty: the system's
+	Cert, Key string // presented to clients and nodes; set both or neither
+	CA        string // CAs trusted when dialling nodes; empty: the system's
 }
 
-// Check tells why the files cannot go together, nil if they can.
+// Check returns an error if only one of Cert and Key is set.
 func (t TLS) Check() error {
 	if (t.Cert == "") != (t.Key == "") {
 		return errors.New("a certificate and its key belong together: give --tls-cert and --tls-key")
@@ -28,8 +28,8 @@ func (t TLS) Check() error {
 	return nil
 }
 
-// publicHosts returns the host of Public, if there is one. The shards beside such a router may have
-// their certificate for it instead of for their own addresses, at which only members reach them.
+// publicHosts returns the host of Public, if it is set. Shards behind such a router may have a certificate for that
+// host instead of their own addresses, which only other nodes use.
 func (c Config) publicHosts() []string {
 	host, _, err := net.SplitHostPort(c.Public)
 	if err != nil {
@@ -38,16 +38,15 @@ func (c Config) publicHosts() []string {
 	return []string{host}
 }
 
-// security is how a member speaks with others. It may dial with TLS and listen without: a
-// router behind a proxy.
+// security holds a node's TLS state. A router behind a proxy may dial with TLS but listen without it.
 type security struct {
-	listener    *tls.Config          // of the client listener; nil: plain
-	dial        peer.Dial            // to shards
-	certificate *tlsconn.Certificate // that the listener shows; nil: it is plain
-	authorities *tlsconn.Authorities // that are trusted when dialling; nil: that is plain
+	listener    *tls.Config          // for the client listener; nil: plaintext
+	dial        peer.Dial            // connects to shards
+	certificate *tlsconn.Certificate // presented by the listener; nil: plaintext
+	authorities *tlsconn.Authorities // trusted when dialling; nil: plaintext
 }
 
-// dial connects to another member without TLS.
+// dial connects to another node without TLS.
 func (c Config) dial(ctx context.Context, addr string) (net.Conn, error) {
 	if c.Network != nil {
 		return c.Network.Dial(ctx, addr)
@@ -55,7 +54,7 @@ func (c Config) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return tlsconn.Dial(ctx, addr, nil)
 }
 
-// secure returns how a member speaks with others, who reach it at public.
+// loadSecurity loads the TLS files of a node that others reach at public.
 func (c Config) secure(role membership.Role, public string) (security, error) {
 	t := c.TLS
 	if err := t.Check(); err != nil {
@@ -89,9 +88,9 @@ func (c Config) secure(role membership.Role, public string) (security, error) {
 	return s, c.checkCertificate(s, role, public)
 }
 
-// checkCertificate finds out whether others will refuse the member's certificate. For a shard that is an error
-// here, at the start, and not at every member and client in turn. Of a router, faults tells it: its clients may
-// trust authorities that no member knows.
+// checkCertificate checks whether others will reject the node's certificate. For a shard that is a startup error,
+// instead of a failure at every node and client. For a router it is only a fault, because its clients may trust CAs
+// that no node knows.
 func (c Config) checkCertificate(s security, role membership.Role, public string) error {
 	trusted := []*tlsconn.Authorities{s.authorities}
 	if role == membership.RoleRouter {
@@ -101,7 +100,7 @@ func (c Config) checkCertificate(s security, role membership.Role, public string
 		}
 		hosts := c.publicHosts()
 		if c.BehindProxy {
-			hosts = nil // of which the proxy has a certificate
+			hosts = nil // The proxy has the certificate for the public host.
 		}
 		s.certificate.Check(append(trusted, system), hosts...) //nolint:errcheck // faults has the answer
 		return nil
@@ -116,7 +115,7 @@ func (c Config) checkCertificate(s security, role membership.Role, public string
 	return nil
 }
 
-// reload reads the files again. After an error, what was read before stays.
+// reload rereads the files. After an error, the previous content stays in use.
 func (s security) reload() error {
 	err := s.authorities.Reload()
 	if s.certificate != nil {
@@ -125,7 +124,7 @@ func (s security) reload() error {
 	return err
 }
 
-// certificateEnds is when others begin to refuse the member's certificate; zero: it has none.
+// certificateExpiry returns when the node's certificate expires, or the zero time if it has none.
 func (s security) certificateEnds() time.Time {
 	if s.certificate == nil {
 		return time.Time{}
@@ -133,7 +132,7 @@ func (s security) certificateEnds() time.Time {
 	return s.certificate.Ends()
 }
 
-// faults lists what is wrong with the files, and what follows for others.
+// faults lists the problems with the TLS files, and their consequences.
 func (s security) faults() (found []comms.Fault) {
 	if s.authorities == nil {
 		return nil

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	lookAtRoll  = 2 * time.Second  // longest wait for a name at the start
-	usualRouter = "127.0.0.1:8080" // where px client looks without --router
+	lookAtRoll  = 2 * time.Second  // longest wait at startup for the shard names to become free
+	usualRouter = "127.0.0.1:8080" // the default of px client --router
 )
 
 // Up is a router and several shards in one process.
@@ -26,8 +26,8 @@ type Up struct {
 	log    roomlog.Log
 }
 
-// NewUp binds the addresses of a router and n shards named s1, s2 ... on a
-// room log that Run closes at its end. cfg.Listen and cfg.HTTP are the router's.
+// NewUp opens storage, which Run closes, and binds the addresses of a router and n shards named s1, s2 and so on.
+// cfg.Listen and cfg.HTTP apply to the router.
 func NewUp(cfg Config, n int) (up *Up, err error) {
 	log, err := OpenLog(cfg)
 	if err != nil {
@@ -65,17 +65,16 @@ func NewUp(cfg Config, n int) (up *Up, err error) {
 
 func shardOfUp(i int) string { return fmt.Sprintf("s%d", i+1) }
 
-// awaitNames returns an error if a running process of this machine has one of the
-// shards' names, most likely another px up: this process would only wait for the
-// name. A process that is leaving gets some time for that. A stopped process does
-// not count, since its successor may depose it.
+// awaitShardNames returns an error if a running process on this machine, most likely another px up, uses one of the
+// shard names. Otherwise this process would wait for the name indefinitely. A process that is shutting down gets some
+// time to finish. A suspended process does not count, because its successor may fence it.
 func (c Config) awaitNames(log roomlog.Log, n int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), lookAtRoll)
 	defer cancel()
 	for taken := error(nil); ; {
 		roll, err := log.Entries(ctx)
 		if err != nil {
-			return taken // the last answer counts; without one Enroll waits for the log, or says why it fails
+			return taken // Keep the last result. If there is none, Enroll waits for storage or reports the error.
 		}
 		if taken = c.nameTaken(roll, n); taken == nil {
 			return nil
@@ -88,8 +87,8 @@ func (c Config) awaitNames(log roomlog.Log, n int) error {
 	}
 }
 
-// nameTaken returns an error if, by the roll, a running process of this machine has one of the
-// shards' names.
+// checkShardNames returns an error if the heartbeat registry shows that a running process on this machine uses one of
+// the shard names.
 func (c Config) nameTaken(roll []roomlog.Entry, n int) error {
 	find := func(fits func(roomlog.Entry) bool) *roomlog.Entry {
 		if i := slices.IndexFunc(roll, fits); i >= 0 {
@@ -115,7 +114,7 @@ func (c Config) nameTaken(roll []roomlog.Entry, n int) error {
 	return nil
 }
 
-// runs reports whether a process is known to live, and is not stopped.
+// isRunning reports whether a process is known to be alive and not suspended.
 func runs(p roomlog.OSProcess) bool {
 	known, gone := roomlog.ProcessGone(p)
 	if !known || gone {
@@ -125,8 +124,7 @@ func runs(p roomlog.OSProcess) bool {
 	return err == nil && state != 'T'
 }
 
-// shardsOfUp is the configuration of the shards beside a router: the router's
-// host, and any free ports.
+// upShardConfig derives the configuration of px up's shards from the router's: the same host, with any free ports.
 func (c Config) shardsOfUp() (Config, error) {
 	anyPort := func(addr string) (string, error) {
 		host, _, err := net.SplitHostPort(addr)
@@ -161,7 +159,8 @@ func (u *Up) abandon() error {
 	return u.log.Close()
 }
 
-// Run serves until ctx ends: tools get their answers, shards drain, and then the router leaves.
+// Run serves until ctx is cancelled. It then finishes in-flight webhook requests, drains the shards, and stops the
+// router, in that order.
 func (u *Up) Run(ctx context.Context) error {
 	routerCtx, stopRouter := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopRouter()
@@ -169,7 +168,7 @@ func (u *Up) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(stopping, func() {
-		u.Router.router.FinishTools() // while there are shards that store what tools say
+		u.Router.router.FinishTools() // The shards must still be running to store these posts.
 		cancel()
 	})()
 	var shards, rest sync.WaitGroup
@@ -198,7 +197,7 @@ func (u *Up) Run(ctx context.Context) error {
 	return errors.Join(append(errs, u.log.Close())...)
 }
 
-// Reload reads the certificates and authorities again.
+// Reload rereads the TLS certificates and CA certificates of all nodes.
 func (u *Up) Reload() {
 	u.Router.Reload()
 	for _, s := range u.Shards {
@@ -206,7 +205,7 @@ func (u *Up) Reload() {
 	}
 }
 
-// Ready waits until the router and all shards serve.
+// Ready waits until the router and all shards serve clients.
 func (u *Up) Ready(ctx context.Context) error {
 	waits := []<-chan struct{}{u.Router.Ready()}
 	for _, s := range u.Shards {

@@ -2,7 +2,8 @@ package app
 
 import "context"
 
-// witness tells a member's cluster who uses the same room log. The census reads the log's roll.
+// storeCheck tells package membership which processes use the same storage as this node, according to the heartbeat
+// registry.
 type witness struct{ m *member }
 
 // Uses implements membership.Witness.
@@ -10,8 +11,8 @@ func (w witness) Uses(ctx context.Context, boot string) (uses, known bool) {
 	return w.m.census.Uses(ctx, boot)
 }
 
-// awaitWitness returns once it is known which members use this one's log. Without the others of
-// its cluster, a shard would take all rooms for its own.
+// awaitStoreCheck waits until it is known which nodes share this node's storage. A shard that did not yet count the
+// other shards would try to acquire all rooms.
 func (m *member) awaitWitness(ctx context.Context, g *group) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

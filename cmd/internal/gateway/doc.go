@@ -1,17 +1,21 @@
-// Package gateway lets people in over ssh who have nothing of px installed: they see the terminal client, which runs in
-// this process, and their scripts can give some of px's commands. There is no shell here, and nothing is forwarded.
+// Package gateway is the SSH gateway, for users who have not installed px. It runs the terminal client in this
+// process for interactive sessions, and a few px commands for scripts. It provides no shell, file transfer or
+// forwarding.
 //
-// Somebody walked through: ssh says a name and offers keys. The gateway asks a router which keys log in under the name,
-// and takes one of those, or the first one if the name is free. Once ssh has proven that the person has the private key,
-// the gateway vouches for it at every login to the cluster (comms.Keys.Vouch). The routers decide whose the name is, as
-// for everybody else, so what the gateway has heard before only chooses between keys.
+// An SSH client sends a username and offers public keys. The gateway asks a router for the account's keys and accepts
+// one of those, or the first key if the name is unregistered. Once the client has proven that it has the private key,
+// the gateway vouches for that key at every login to the cluster (comms.Keys.Vouch). The routers still decide who
+// owns the name, as for any other client; the gateway's lookup only selects among the offered keys.
 //
-// # The files
+// # Files
 //
-//   - person.go: who somebody is. These are the rules, without connections.
-//   - login.go: asks them of ssh and of a router.
-//   - hostkey.go: how people know the gateway again, whichever of the cluster's it is.
-//   - session.go: what ssh may ask for once somebody is in.
-//   - lineterminal.go: echo and line editing for terminals that get line mode.
-//   - gateway.go: connections, their limits, and the end of everything.
+// Start with gateway.go.
+//
+//   - gateway.go: accepts connections and shuts down.
+//   - identity.go: the authentication rules, without I/O.
+//   - login.go: applies those rules to an SSH handshake.
+//   - session.go: handles SSH requests after authentication.
+//   - sessionlimit.go: limits concurrent sessions.
+//   - hostkey.go: the host key that all gateways of a cluster share.
+//   - lineterminal.go: echo and line editing for terminals in line mode.
 package gateway

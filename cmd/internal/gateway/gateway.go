@@ -22,46 +22,46 @@ import (
 )
 
 const (
-	loginWithin   = 2 * time.Minute  // somebody may look for a device code
-	keepaliveIdle = 30 * time.Second // between two questions whether the other end is still there
-	keepaliveWait = 15 * time.Second // for the answer
+	loginWithin   = 2 * time.Minute  // long enough to look up a device code
+	keepaliveIdle = 30 * time.Second // between two keep-alive requests
+	keepaliveWait = 15 * time.Second // for the reply to a keep-alive request
 	stopWithin    = 5 * time.Second  // for sessions to end when the gateway stops
-	laterWithin   = 10 * time.Minute // for what somebody leaves behind to be stored
-	hangUpWithin  = 2 * time.Second  // for ssh to end the connection then
-	maxSessions   = 10               // of one connection at a time, as ssh shares it with ControlMaster
+	laterWithin   = 10 * time.Minute // for saving a user's state after the session has ended
+	hangUpWithin  = 2 * time.Second  // for the client to disconnect during shutdown
+	maxSessions   = 10               // per connection, which ssh may share with ControlMaster
 	acceptPause   = time.Second      // after an error, such as too many open files
 )
 
-// Options configures a Gateway. All but Public, Shared and Logger are needed.
+// Options configures a Gateway. All fields except Public, Shared and Logger are required.
 type Options struct {
-	Routers []string                 // addresses
-	Secret  func() membership.Secret // returns the cluster's as it is now
-	Dial    peer.Dial                // connects to the cluster's members
-	Places  int                      // how many people can be in at once
-	Public  string                   // host, or host:port, at which people reach the gateway; empty: where they have reached it
+	Routers []string                 // router addresses
+	Secret  func() membership.Secret // returns the current cluster secret
+	Dial    peer.Dial                // connects to cluster nodes
+	Places  int                      // maximum number of concurrent sessions
+	Public  string                   // public host or host:port of the gateway; empty: each connection's local address
 	Command func(ctx context.Context, s Script) (exit int)
 
-	Shared []netip.Prefix // addresses behind which many people are, so that there are no limits for one; nil: this machine's
-	Logger *slog.Logger   // nil: none
+	Shared []netip.Prefix // networks exempt from per-address limits; nil: loopback
+	Logger *slog.Logger   // nil: no logging
 }
 
-// Gateway lets people in over ssh.
+// Gateway is an SSH server for chat users.
 type Gateway struct {
 	opts      Options
 	logger    *slog.Logger
 	terminals *tui.Terminals
 	visits    visits
-	places    *limits.Places // for connections
-	lobby     *limits.Lobby  // those without a login
-	wg        sync.WaitGroup // connections
+	places    *limits.Places // connection limits
+	lobby     *limits.Lobby  // connections that have not authenticated yet
+	wg        sync.WaitGroup // connections and background work
 }
 
-// New returns a gateway. It changes the process's environment: see tui.ServeTerminals.
+// New returns a gateway. It modifies the process's environment; see tui.ServeTerminals.
 func New(opts Options) *Gateway {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	// Each connection takes others to the cluster, for which descriptors are kept as if for a store.
+	// Each SSH connection opens further connections to the cluster, so reserve file descriptors as if for storage.
 	places := limits.NewPlaces(math.MaxInt32)
 	if opts.Shared != nil {
 		places.Share(opts.Shared)
@@ -72,7 +72,8 @@ func New(opts Options) *Gateway {
 	}
 }
 
-// Run lets people in until ctx ends. Then it tells them, and returns once all have gone. It closes the listener.
+// Run serves connections until ctx is cancelled. It then notifies the users, and returns once all connections have
+// ended. It closes the listener.
 func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) error {
 	defer g.wg.Wait()
 	defer context.AfterFunc(ctx, func() { ln.Close() })() //nolint:errcheck // ends Accept
@@ -97,7 +98,7 @@ func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) err
 	}
 }
 
-// serve is there for one connection. stopping ends with the gateway.
+// serve handles one connection. stopping is cancelled when the gateway stops.
 func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) {
 	defer g.places.Free(nc.RemoteAddr())
 	defer nc.Close() //nolint:errcheck // it is over either way
@@ -117,7 +118,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	var parts sync.WaitGroup
 	defer parts.Wait()
 	defer conn.Close()                                 //nolint:errcheck // the same
-	parts.Go(func() { ssh.DiscardRequests(requests) }) // refuses to forward ports
+	parts.Go(func() { ssh.DiscardRequests(requests) }) // This rejects port forwarding.
 	parts.Go(func() { keepAlive(ctx, conn) })
 	var sessions sync.WaitGroup
 	var open atomic.Int32
@@ -126,7 +127,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	for {
 		select {
 		case offered, ok := <-channels:
-			if !ok { // the person has gone
+			if !ok { // The client has disconnected.
 				hangUp()
 				return
 			}
@@ -161,13 +162,13 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 					offered.Reject(ssh.ConnectionFailed, "the chat is being stopped") //nolint:errcheck // the same
 				}
 			})
-			awaitEnd(conn) // else ssh would lose the exit status
+			awaitEnd(conn) // Otherwise ssh would lose the exit status.
 			return
 		}
 	}
 }
 
-// letIn has somebody log in.
+// handshake runs the SSH handshake, including authentication.
 func (g *Gateway) letIn(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
 	defer g.lobby.Enter(g.places.Source(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
@@ -181,7 +182,7 @@ func (g *Gateway) letIn(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh
 	return ssh.NewServerConn(nc, l.config(host))
 }
 
-// keepAlive closes the connection once nobody answers at its other end, until ctx ends.
+// keepAlive closes the connection if the client stops responding. It runs until ctx is cancelled.
 func keepAlive(ctx context.Context, conn ssh.Conn) {
 	for {
 		select {
@@ -198,7 +199,7 @@ func keepAlive(ctx context.Context, conn ssh.Conn) {
 	}
 }
 
-// awaitEnd waits a moment for the other end to close the connection.
+// awaitClose briefly waits for the client to close the connection.
 func awaitEnd(conn ssh.Conn) {
 	late := time.AfterFunc(hangUpWithin, func() { conn.Close() })
 	defer late.Stop()

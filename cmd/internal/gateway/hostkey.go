@@ -18,17 +18,19 @@ import (
 	"positivity-exchange/membership"
 )
 
-// retryHostKey is the time between two attempts to get the host key while no router answers.
+// hostKeyRetryDelay is the time between two attempts to fetch the host key while no router responds.
 const retryHostKey = time.Second
 
 var errSealed = errors.New("the host key of this cluster was kept with another secret: name that one with --former-secret, or another host key with --host-key")
 
-// asker asks a router something that takes the cluster's secret.
+// routerRequest sends a command to a router, authenticated with the cluster secret.
 type asker func(context.Context, comms.Command) (comms.Event, error)
 
-// HostKey returns the host key that all gateways of the cluster show. The first one makes it. It is kept among the names,
-// sealed with the cluster's secret, since exports and backups have them. If that was changed by hand, former is the one
-// before, with which the key is sealed anew. While no router answers, HostKey waits.
+// HostKey returns the host key that all gateways of the cluster share; the first gateway generates it. The key is
+// stored with the accounts, and is encrypted with the cluster secret because exports and backups include it.
+//
+// If the secret was replaced manually, pass the previous one as former, and the key is re-encrypted. HostKey retries
+// while no router responds.
 func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error) {
 	for told := false; ; {
 		var host ssh.Signer
@@ -41,7 +43,7 @@ func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error
 		switch errors.As(err, &refused); {
 		case err == nil || errors.Is(err, errSealed):
 			return host, err
-		case refused != nil && refused.Code == comms.CodeNameTaken: // another gateway has made one at the same moment
+		case refused != nil && refused.Code == comms.CodeNameTaken: // Another gateway generated a key at the same time.
 		case refused != nil && !comms.Retryable(refused.Code):
 			return nil, err
 		case !told:
@@ -56,8 +58,9 @@ func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error
 	}
 }
 
-// SealHostKey seals the host key with the present secret, if there is one and the former secret has sealed it. Else people
-// who come over ssh would be warned of an attack once the former one is gone. ask is as AskAsOperator for some router.
+// SealHostKey re-encrypts the stored host key with the current secret, if it is encrypted with the former one.
+// Otherwise the key would be lost with the former secret, and SSH clients would warn of an attack. ask must behave
+// like app.AskAsOperator for some router.
 func SealHostKey(ctx context.Context, ask func(context.Context, comms.Command) (comms.Event, error), secret membership.Secret) error {
 	list, err := asker(ask).keysOf(ctx, comms.OperatorUser)
 	if err == nil && list.Host != "" {
@@ -66,7 +69,8 @@ func SealHostKey(ctx context.Context, ask func(context.Context, comms.Command) (
 	return err
 }
 
-// openHostKey opens what the cluster has kept, and keeps it anew if that is needed.
+// openHostKey decrypts the stored host key. It generates a key if none is stored, and stores the key again if it was
+// encrypted with a former secret.
 func (ask asker) openHostKey(ctx context.Context, kept string, secret membership.Secret, former []byte) (ssh.Signer, error) {
 	for _, present := range [][]byte{secret.Present, secret.Next} {
 		if seed, err := unseal(present, kept); err == nil {
@@ -90,19 +94,19 @@ func (ask asker) openHostKey(ctx context.Context, kept string, secret membership
 	return ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(seed))
 }
 
-// sealer returns what seals the host key with the cluster's secret.
+// hostKeyCipher derives the cipher for the host key from the cluster secret.
 func sealer(secret []byte) cipher.AEAD {
 	key, err := hkdf.Key(sha256.New, secret, nil, "positivity-exchange ssh host key v1", 32)
 	if err != nil {
-		panic(err) // only for a length beyond what the hash can give
+		panic(err) // only if the length is too large for the hash
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		panic(err) // only for another length of the key
+		panic(err) // only for an invalid key length
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		panic(err) // only for another cipher
+		panic(err) // only for a cipher other than AES
 	}
 	return aead
 }
@@ -111,7 +115,7 @@ func seal(secret, seed []byte) string {
 	return base64.RawURLEncoding.EncodeToString(sealer(secret).Seal(nil, nil, seed, nil))
 }
 
-// unseal returns what seal was given with that secret. Without a secret it opens nothing.
+// unseal decrypts the output of seal. It fails if secret is nil.
 func unseal(secret []byte, sealed string) (seed []byte, err error) {
 	if secret == nil {
 		return nil, errSealed

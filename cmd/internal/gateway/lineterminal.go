@@ -40,7 +40,7 @@ type lineTerminal struct {
 
 	mu   sync.Mutex
 	out  io.Writer
-	line []rune // being edited
+	line []rune // the line being edited
 }
 
 func newLineTerminal(conn io.ReadWriter, echo bool, interrupt func()) *lineTerminal {

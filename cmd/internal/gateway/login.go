@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// maxKeys is how many keys somebody may offer. An agent can have many, and the right one may come last.
+	// maxKeys is how many keys a client may offer. An agent can hold many, and the right one may come last.
 	maxKeys = 20
-	// askWithin is how long a router may take for an answer.
+	// requestTimeout is how long a router may take to respond.
 	askWithin = 5 * time.Second
 )
 
-// ask asks a router something that takes the cluster's secret. If one cannot be reached, the next is asked.
+// ask sends a command, authenticated with the cluster secret, to the first reachable router.
 func (g *Gateway) ask(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
 	for _, router := range g.opts.Routers {
 		asking, cancel := context.WithTimeout(ctx, askWithin)
@@ -42,7 +42,7 @@ func (g *Gateway) ask(ctx context.Context, command comms.Command) (answer comms.
 	return nil, err
 }
 
-// keysOf asks what the cluster knows of a name.
+// listKeys fetches whether a name is registered, and its keys.
 func (ask asker) keysOf(ctx context.Context, name string) (comms.KeyList, error) {
 	answer, err := ask(ctx, comms.ListKeys{User: name})
 	list, ok := answer.(comms.KeyList)
@@ -52,22 +52,22 @@ func (ask asker) keysOf(ctx context.Context, name string) (comms.KeyList, error)
 	return list, err
 }
 
-// login is one connection's way in. The ssh library calls its methods one after another.
+// login holds the authentication state of one connection. The ssh library calls its methods sequentially.
 type login struct {
 	gateway   *Gateway
 	ctx       context.Context
 	from      string
-	local     net.Addr   // at which the connection has arrived
-	applicant *applicant // nil until the first key, or the first answer
+	local     net.Addr   // the connection's local address
+	applicant *applicant // nil until the first authentication attempt
 	offered   bool       // the client has tried public key authentication
 }
 
-// config returns how ssh finds out who somebody is.
+// config returns the server configuration with this connection's authentication callbacks.
 func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 	config := &ssh.ServerConfig{
 		ServerVersion: "SSH-2.0-px", MaxAuthTries: maxKeys,
 		PublicKeyCallback: l.offer, KeyboardInteractiveCallback: l.question,
-		AuthLogCallback: func(_ ssh.ConnMetadata, method string, _ error) { // also sees keys that never reach offer
+		AuthLogCallback: func(_ ssh.ConnMetadata, method string, _ error) { // This also sees keys that never reach checkPublicKey.
 			l.offered = l.offered || method == "publickey"
 		},
 	}
@@ -75,7 +75,7 @@ func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 	return config
 }
 
-// whoKey is the key of a *person in ssh.Permissions.
+// identityKey is the key of the *identity in ssh.Permissions.
 type whoKey struct{}
 
 func permissions(p person) *ssh.Permissions {
@@ -87,10 +87,11 @@ func permissions(p person) *ssh.Permissions {
 	}
 }
 
-// errOtherName is why a second name is not looked up: each connection would tell of many whether they are taken.
+// errOtherName rejects a second username on one connection, which would otherwise be a cheap way to enumerate
+// accounts.
 var errOtherName = errors.New("another name takes another connection")
 
-// about returns what is known of who asks for a name.
+// lookup returns the authentication state for name. It queries a router on the first call.
 func (l *login) about(name string) (*applicant, error) {
 	switch {
 	case l.applicant != nil && l.applicant.name != name:
@@ -110,7 +111,7 @@ func (l *login) about(name string) (*applicant, error) {
 	return a, nil
 }
 
-// person returns somebody who came for the applicant's name.
+// identity returns an identity for the requested name, without a key.
 func (l *login) person() person {
 	p := person{name: l.applicant.name, from: l.from}
 	if err := comms.CheckUserName(p.name); err != nil {
@@ -119,8 +120,8 @@ func (l *login) person() person {
 	return p
 }
 
-// offer answers whether a key may let somebody in. Whoever offers it need not have it: the library returns these
-// permissions from NewServerConn only once that is proven.
+// checkPublicKey decides whether an offered key is acceptable. At this point the client has not proven that it has
+// the private key; NewServerConn only returns these permissions after that proof.
 func (l *login) offer(conn ssh.ConnMetadata, offered ssh.PublicKey) (*ssh.Permissions, error) {
 	l.offered = true
 	key, err := newKey(offered)
@@ -139,7 +140,7 @@ func (l *login) offer(conn ssh.ConnMetadata, offered ssh.PublicKey) (*ssh.Permis
 	return permissions(p), nil
 }
 
-// question lets somebody in whose keys were refused, or who has none: as a guest, or with a device code.
+// keyboardInteractive authenticates a client that has no accepted key, either as a guest or with a device code.
 func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChallenge) (*ssh.Permissions, error) {
 	a, err := l.about(conn.User())
 	if err != nil {
@@ -173,8 +174,9 @@ func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChall
 	}
 	// /device in px client prints the name before the code.
 	code[0] = strings.TrimPrefix(strings.TrimSpace(code[0]), a.name+" ")
-	// The answer to this alone lets the key in. A login with the key would also work without the code, if the key has
-	// become the name's since it was offered: somebody could offer the owner's next key, and wait here.
+	// Only the reply to this request may admit the key. A login with the key would succeed without a code if the key
+	// was added to the account after it was offered, so an attacker could offer the owner's future public key and
+	// wait at this prompt.
 	_, err = l.gateway.ask(l.ctx, comms.ChangeName{User: a.name, Do: comms.AdmitKey, Key: p.key.id, Device: p.key.device, Code: comms.HashDeviceCode(a.name, code[0])})
 	if err != nil {
 		a.why = comms.AsError(err).Message
@@ -184,10 +186,10 @@ func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChall
 	return permissions(p), nil
 }
 
-// errNoKey is why a guest cannot have a name.
+// errNoKey is returned when a user without an SSH key tries to register or add a device.
 var errNoKey = errors.New("that takes an ssh key; make one with ssh-keygen, and come again")
 
-// logIn returns client.Connect for somebody, for whom the gateway vouches.
+// logIn returns a replacement for client.Connect that vouches for the user's key and address.
 func (g *Gateway) logIn(p *person) func(context.Context, client.Options) (*client.Session, error) {
 	return func(ctx context.Context, opts client.Options) (*client.Session, error) {
 		key := p.keyFor(opts.User)

@@ -14,13 +14,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// person is who somebody is, as far as ssh has shown.
+// identity is what SSH authentication has established about a user.
 type person struct {
-	name   string // that they came for; empty: nobody can be called so
-	key    sshKey // zero: they are a guest
-	proven bool   // they have the private key. Else a device code has let the key in, for this name alone
+	name   string // requested username; empty if it is invalid or belongs to someone else
+	key    sshKey // zero for a guest
+	proven bool   // the client proved that it has the private key; otherwise a device code admitted the key, for this name only
 	from   string // IP address
-	news   string // what they are told first
+	news   string // shown to the user at the start
 
 	keyRejected bool   // the user is a guest because none of the offered keys was accepted
 	wanted      string // the account that a guest asked for; empty if the name is not registered
@@ -46,8 +46,8 @@ func (p *person) refusal(command string) string {
 	return ""
 }
 
-// keyFor returns the key with which the person logs in under a name, which may be another one than they came for. A
-// key that was not proven may be anybody's, and so counts only for the name whose owner has let it in.
+// keyFor returns the key with which the user logs in as name, which may differ from the SSH username. An unproven key
+// could be anyone's, so it only counts for the account whose device code admitted it.
 func (p *person) keyFor(name string) string {
 	if p.proven || name == p.name {
 		return p.key.id
@@ -55,18 +55,18 @@ func (p *person) keyFor(name string) string {
 	return ""
 }
 
-// sshKey is somebody's public key.
+// sshKey describes a user's public key.
 type sshKey struct {
-	id     string // stands for it among the keys of a name, as comms.Hello has them
-	device string // how it is called there
+	id     string // identifies the key among an account's keys, as in comms.Hello.Key
+	device string // device name of the key
 	print  string // type and fingerprint, as ssh-add -l shows them
 }
 
-// keyPrefix begins what is hashed of a key, so that none is like a key of px's own clients.
+// keyPrefix is hashed together with an SSH key, so that its ID cannot equal a key of a native px client.
 const keyPrefix = "positivity-exchange ssh key v1\n"
 
-// newKey returns a key that ssh offers, or an error for one of a kind that is not taken. Certificates are not: their
-// conditions would have to be kept, and ssh also offers the key itself.
+// newKey converts an offered key, or returns an error if its type is unsupported. Certificates are rejected: their
+// restrictions would have to be enforced, and ssh also offers the plain key.
 func newKey(key ssh.PublicKey) (sshKey, error) {
 	kind := ""
 	switch key.Type() {
@@ -87,18 +87,18 @@ func newKey(key ssh.PublicKey) (sshKey, error) {
 	return sshKey{base64.RawURLEncoding.EncodeToString(id[:]), comms.DeviceName("ssh-" + kind + "-" + letters[:4]), kind + " " + print}, nil
 }
 
-// applicant is somebody who has not shown yet who they are.
+// authAttempt is the state of a client that has not authenticated yet.
 type applicant struct {
 	name    string
-	known   comms.KeyList // what the cluster knows of the name
-	refused []sshKey      // keys that were offered, and are not the name's. Nobody has proven them
-	why     string        // why the last code was not taken
+	known   comms.KeyList // the cluster's information about the name
+	refused []sshKey      // offered keys that are not the account's; none is proven
+	why     string        // why the last code was rejected
 }
 
 var errOtherKey = errors.New("the name belongs to somebody who has other keys")
 
-// offer returns nil for a key with which the person can come in, once it is proven: one of the name's, or any if the name
-// belongs to nobody.
+// offer returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
+// unregistered. It records rejected keys.
 func (a *applicant) offer(key sshKey) error {
 	if !a.known.Claimed || slices.Contains(a.known.Keys, key.id) {
 		return nil
@@ -109,10 +109,10 @@ func (a *applicant) offer(key sshKey) error {
 	return errOtherKey
 }
 
-// mayHaveCode reports whether the person may be the name's owner at a new computer, whose key a device code lets in.
+// mayHaveCode reports whether the user may be the account's owner on a new device, whose key a device code can admit.
 func (a *applicant) mayHaveCode() bool { return a.known.Claimed && len(a.refused) > 0 }
 
-// codeQuestion asks for the code. ssh -q shows no text but the question itself.
+// codePrompt returns the prompt for a device code. ssh -q hides text, so errors go into the question.
 func (a *applicant) codeQuestion() (text, question string) {
 	text = fmt.Sprintf("%s belongs to somebody, and not to your ssh key. If you are %s, type /device where you are logged in already.", a.name, a.name)
 	question = "Code of /device, or Enter to come as a guest: "
@@ -122,7 +122,7 @@ func (a *applicant) codeQuestion() (text, question string) {
 	return text, question
 }
 
-// keyQuestion asks which key a code is to let in.
+// keyPrompt returns the prompt that asks which key the code should admit.
 func (a *applicant) keyQuestion() string {
 	var list strings.Builder
 	for i, key := range a.refused {
@@ -131,7 +131,7 @@ func (a *applicant) keyQuestion() string {
 	return fmt.Sprintf("Your keys: %swhich one is to be %s's? Its number: ", list.String(), a.name)
 }
 
-// chosenKey returns the key that an answer to keyQuestion names.
+// chosenKey returns the key that an answer to keyPrompt selects.
 func (a *applicant) chosenKey(answer string) (sshKey, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(answer))
 	if err != nil || n < 1 || n > len(a.refused) {

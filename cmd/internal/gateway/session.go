@@ -15,35 +15,35 @@ import (
 	"positivity-exchange/client/tui"
 )
 
-// Script is a command that somebody gives without a terminal, as in ssh chat.example.org send ci.
+// Script is a command that a user runs without a terminal, as in "ssh chat.example.org send ci".
 type Script struct {
 	Line  string // the command exactly as the SSH client sent it
-	User  string // empty: a guest's
+	User  string // empty for a guest
 	LogIn func(context.Context, client.Options) (*client.Session, error)
 
 	In        io.Reader
 	Out, Errs io.Writer
-	Zone      *time.Location // nil: the process's
+	Zone      *time.Location // nil: the process's time zone
 }
 
-// session is one use of a connection: the client at a terminal, or a command.
+// session is one SSH session channel. It runs either the interactive client or a command.
 type session struct {
 	gateway  *Gateway
 	person   *person
-	stopping context.Context // ends with the gateway
+	stopping context.Context // cancelled when the gateway stops
 	channel  ssh.Channel
-	local    net.Addr // at which the person has reached the gateway
+	local    net.Addr // the connection's local address
 
-	vars          map[string]string // of the person's environment
+	vars          map[string]string // accepted environment variables of the client
 	columns, rows int
 	hasPTY, echo  bool          // the client has requested a terminal; that terminal expects keys to be echoed
 	terminal      *tui.Terminal // nil until the client is shown
 }
 
-// maxVariable is how long the value of an environment variable may be.
+// maxVariable is the maximum length of an environment variable's value.
 const maxVariable = 64
 
-// run answers what ssh asks for, and returns once the session has ended.
+// run handles the channel's requests, and returns once the session has ended.
 func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 	defer s.channel.Close() //nolint:errcheck // it is over either way
 	ctx, cancel := context.WithCancel(ctx)
@@ -53,7 +53,7 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 	for {
 		select {
 		case r, ok := <-requests:
-			if !ok { // the person has gone
+			if !ok { // The client has disconnected.
 				if cancel(); begun != nil {
 					<-ended
 				}
@@ -76,7 +76,8 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 	}
 }
 
-// answer returns what a request begins, if it does, and whether it is granted.
+// handleRequest reports whether a request is granted. If the request starts the session's program, it also returns
+// that program, whose result is the exit status.
 func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Context) int, granted bool) {
 	switch r.Type {
 	case "pty-req":
@@ -120,7 +121,7 @@ func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Contex
 		if !begun && ssh.Unmarshal(r.Payload, &e) == nil {
 			return func(ctx context.Context) int { return s.command(ctx, e.Command) }, true
 		}
-	case "subsystem": // sftp. It would end at a refusal before it shows why
+	case "subsystem": // Accept sftp only to print an error: after a rejection, its client would exit without showing the reason.
 		if !begun {
 			return func(context.Context) int { return s.fail("this is a chat: it takes and gives no files") }, true
 		}
@@ -128,16 +129,16 @@ func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Contex
 	return nil, false
 }
 
-// size returns a number of columns or rows that a terminal can have.
+// clampSize limits a requested number of columns or rows.
 func size(n uint32) int { return int(min(n, 1<<15)) }
 
-// fail says why the session ends, and returns its exit status.
+// fail prints an error to the client, and returns exit status 1.
 func (s *session) fail(format string, args ...any) int {
 	fmt.Fprintf(s.channel.Stderr(), "px: %s\r\n", fmt.Sprintf(format, args...)) //nolint:errcheck // the person may have gone
 	return 1
 }
 
-// command carries out a command for a script.
+// command runs a non-interactive command.
 func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
 		return s.fail("commands need no terminal here: leave out -t")
@@ -155,7 +156,8 @@ func (s *session) command(ctx context.Context, line string) int {
 	return s.gateway.opts.Command(ctx, script)
 }
 
-// chat returns what shows the client. The terminal is opened at once, as requests change its size.
+// chat returns the program that runs the interactive client. It opens the terminal immediately, because later
+// requests may resize it.
 func (s *session) chat() func(context.Context) int {
 	if !s.hasPTY {
 		return func(context.Context) int {
@@ -192,7 +194,7 @@ func (s *session) lineMode(ctx context.Context) int {
 	}))
 }
 
-// exitStatus reports why the client has ended, if that was not the user's wish, and returns the exit status.
+// exitStatus prints why the client ended, unless the user quit, and returns the exit status.
 func (s *session) exitStatus(err error) int {
 	switch {
 	case s.stopping.Err() != nil:
@@ -210,7 +212,8 @@ func (s *session) ping() error {
 	return err
 }
 
-// later has work done for a client that may have ended: within a while, or until the gateway has stopped.
+// later runs work in the background, possibly beyond the end of the session. Its context ends after
+// backgroundTimeout, or stopTimeout after the gateway begins to stop.
 func (s *session) later(work func(ctx context.Context)) {
 	s.gateway.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.stopping), laterWithin)

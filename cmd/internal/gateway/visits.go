@@ -6,17 +6,17 @@ import (
 	"sync"
 )
 
-// visits are the sessions: the clients and commands that run in this process, or may begin.
+// sessionLimiter limits the number of open SSH sessions, in total and per address.
 type visits struct {
-	places int // how many there may be
+	places int // maximum number of sessions
 
 	mu     sync.Mutex
 	all    int
-	byAddr map[netip.Addr]int // those from each address that has limits
+	byAddr map[netip.Addr]int // open sessions per address
 }
 
-// enter takes a place for somebody from an address, or returns why there is none. One address gets half of them at most.
-// The zero Addr has no limit of its own.
+// acquire reserves a session for an address, or returns an error if a limit is reached. One address may use at most
+// half of all sessions. The zero Addr is exempt from that limit.
 func (v *visits) enter(from netip.Addr) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -31,7 +31,7 @@ func (v *visits) enter(from netip.Addr) error {
 	return nil
 }
 
-// leave gives the place back.
+// release frees a session that acquire has reserved.
 func (v *visits) leave(from netip.Addr) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
