@@ -164,9 +164,9 @@ func runRemoteCommand(ctx context.Context, s gateway.Script) (exit int) {
 	return v.run(ctx, splitRemoteCommand(s.Line))
 }
 
-// startGateway starts a gateway at the --ssh address of px up. The gateway runs until ctx is cancelled, and wait blocks
+// startEmbeddedSSH starts a gateway at the --ssh address of px up. The gateway runs until ctx is cancelled, and wait blocks
 // until it has stopped. address is where users reach it, and is empty without --ssh.
-func startGateway(ctx context.Context, c *cli.Context, cfg app.Config, router string, printReady func(ready string)) (address string, wait func(), err error) {
+func startEmbeddedSSH(ctx context.Context, c *cli.Context, cfg app.Config, router string, printReady func(ready string)) (address string, wait func(), err error) {
 	if c.String("ssh") == "" {
 		return "", func() {}, nil
 	}

@@ -91,7 +91,7 @@ func runUp(c *cli.Context) error {
 		notifySystemd()
 	}
 	opts := clientOptions(c, up.Router.Addr())
-	sshAddress, sshEnded, err := startGateway(ctx, c, cfg, up.Router.Addr(), func(ready string) {
+	sshAddress, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {
 		if withClient {
 			cfg.Logger.Info(ready)
 			return

@@ -6,15 +6,15 @@ import (
 )
 
 // minHeightForGaps is the smallest screen height at which sections are separated by an empty row.
-const roomyHeight = 32
+const minHeightForGaps = 32
 
 // layout arranges sections in at most height rows. It scrolls to the selected row and highlights it.
-func layout(sections []section, chosen string, width, height int) (lines []line) {
+func layout(sections []section, selected string, width, height int) (lines []line) {
 	gap := 0
-	if height >= roomyHeight {
+	if height >= minHeightForGaps {
 		gap = 1
 	}
-	for i, share := range shares(sections, height, gap) {
+	for i, share := range allocateRows(sections, height, gap) {
 		s := sections[i]
 		if share == 0 {
 			continue
@@ -22,7 +22,7 @@ func layout(sections []section, chosen string, width, height int) (lines []line)
 		if gap > 0 {
 			lines = append(lines, nil)
 		}
-		at := slices.IndexFunc(s.rows, func(r row) bool { return r.id != "" && r.id == chosen })
+		at := slices.IndexFunc(s.rows, func(r row) bool { return r.id != "" && r.id == selected })
 		from := max(0, min(at-share/2, len(s.rows)-share))
 		if s.heading != nil {
 			lines = append(lines, headingOf(s, len(s.rows)-share, width))
@@ -39,7 +39,7 @@ func layout(sections []section, chosen string, width, height int) (lines []line)
 
 // allocateRows returns how many rows each section shows. Every section gets one row, then priority sections grow to
 // at most a third of the height, and the remaining rows are dealt out in turn.
-func shares(sections []section, height, gap int) []int {
+func allocateRows(sections []section, height, gap int) []int {
 	rows, left := make([]int, len(sections)), height
 	deal := func(until int, to func(section) bool) {
 		for dealt := true; dealt; {
@@ -57,7 +57,7 @@ func shares(sections []section, height, gap int) []int {
 	}
 	all := func(section) bool { return true }
 	deal(1, all)
-	deal(height/3, func(s section) bool { return s.first })
+	deal(height/3, func(s section) bool { return s.priority })
 	deal(height, all)
 	return rows
 }
@@ -76,9 +76,9 @@ func headingOf(s section, hidden, width int) (heading line) {
 }
 
 // reversed returns a line in reverse video, padded to width, for the selected row.
-func reversed(l line, width int) (chosen line) {
+func reversed(l line, width int) (selected line) {
 	for _, s := range append(slices.Clone(l), blanks(width-l.width())) {
-		chosen = append(chosen, span{s.text, s.style.Dim(false).Reverse(true)})
+		selected = append(selected, span{s.text, s.style.Dim(false).Reverse(true)})
 	}
-	return chosen
+	return selected
 }

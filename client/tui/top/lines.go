@@ -107,29 +107,29 @@ type row struct {
 
 // section is a part of a page.
 type section struct {
-	heading line // nil: no heading
-	rows    []row
-	first   bool // the section gets rows before the others
+	heading  line // nil: no heading
+	rows     []row
+	priority bool // the section gets rows before the others
 }
 
 // column describes a table column.
 type column struct {
-	title string
-	right bool // right-aligned, for numbers
-	spare int  // on narrow screens the highest values are dropped first; 0: never dropped
+	title     string
+	right     bool // right-aligned, for numbers
+	dropOrder int  // on narrow screens the highest values are dropped first; 0: never dropped
 }
 
 // tableRow is a row of a table. If it has fewer cells than there are columns, the last cell spans the rest.
-type cells struct {
+type tableRow struct {
 	row
 	cells []span
 }
 
 // minNoteWidth is the width reserved for the last column, whose text may have any length.
-const minNote = 16
+const minNoteWidth = 16
 
 // table arranges rows in columns that fit width.
-func table(columns []column, all []cells, width int) section {
+func table(columns []column, all []tableRow, width int) section {
 	last := len(columns) - 1
 	titles := make([]span, len(columns))
 	widths := make([]int, len(columns))
@@ -142,14 +142,14 @@ func table(columns []column, all []cells, width int) section {
 			}
 		}
 	}
-	widths[last] = min(widths[last], minNote)
+	widths[last] = min(widths[last], minNoteWidth)
 	total := len(columns) - 1
 	for _, w := range widths {
 		total += w
 	}
-	for spare := slices.MaxFunc(columns, func(a, b column) int { return a.spare - b.spare }).spare; spare > 0 && total > width; spare-- {
+	for spare := slices.MaxFunc(columns, func(a, b column) int { return a.dropOrder - b.dropOrder }).dropOrder; spare > 0 && total > width; spare-- {
 		for i, c := range columns {
-			if c.spare == spare {
+			if c.dropOrder == spare {
 				total, widths[i] = total-widths[i]-1, 0
 			}
 		}

@@ -9,21 +9,21 @@ import (
 )
 
 // page returns the sections to show for a focus.
-func (p *picture) page(focus comms.Focus, width int) []section {
+func (p *model) page(focus comms.Focus, width int) []section {
 	switch {
 	case focus.Room != "":
 		return p.roomPage(focus, width)
 	case focus.User != "":
-		return p.personPage(focus, width)
+		return p.userPage(focus, width)
 	case focus.Shard != "":
 		return p.shardPage(focus, width)
 	}
-	return []section{p.ring("", width), p.faults(width), p.members("", width), p.rooms("", width), p.readers(focus, width), p.lately()}
+	return []section{p.ring("", width), p.faults(width), p.members("", width), p.rooms("", width), p.readers(focus, width), p.recentEvents()}
 }
 
 // textSection returns a section of wrapped paragraphs.
-func text(heading string, width int, paragraphs ...span) section {
-	s := section{heading: line{bold(heading)}, first: true}
+func textSection(heading string, width int, paragraphs ...span) section {
+	s := section{heading: line{bold(heading)}, priority: true}
 	for _, paragraph := range paragraphs {
 		s.rows = append(s.rows, wrapped(paragraph, width)...)
 	}
@@ -31,7 +31,7 @@ func text(heading string, width int, paragraphs ...span) section {
 }
 
 // notFound returns words, or a loading indicator if the current report is not for focus yet.
-func (p *picture) lacking(focus comms.Focus, words string) span {
+func (p *model) notFound(focus comms.Focus, words string) span {
 	if p.focus != focus {
 		return dim("asking…")
 	}
@@ -39,11 +39,11 @@ func (p *picture) lacking(focus comms.Focus, words string) span {
 }
 
 // roomPage explains why a room is slow, and lists its shard, that shard's rooms, and the room's readers.
-func (p *picture) roomPage(focus comms.Focus, width int) []section {
+func (p *model) roomPage(focus comms.Focus, width int) []section {
 	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
 	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
 	if i < 0 {
-		return []section{text(name, width, p.lacking(focus, "There is no such room. A person is found as @"+focus.Room+".")), p.faults(width)}
+		return []section{textSection(name, width, p.notFound(focus, "There is no such room. A person is found as @"+focus.Room+".")), p.faults(width)}
 	}
 	r := rooms[i]
 	var why []span
@@ -51,14 +51,14 @@ func (p *picture) roomPage(focus comms.Focus, width int) []section {
 		why = append(why, bad(reason.long))
 	}
 	if why == nil {
-		why = []span{plain(p.wellWords(r))}
+		why = []span{plain(p.describeHealthy(r))}
 	}
 	heading := fmt.Sprintf("%s, partition %d", name, r.Partition)
-	return []section{text(heading, width, why...), p.faults(width), p.members(r.Shard, width), p.rooms(r.Shard, width), p.readers(focus, width)}
+	return []section{textSection(heading, width, why...), p.faults(width), p.members(r.Shard, width), p.rooms(r.Shard, width), p.readers(focus, width)}
 }
 
 // userPage lists a user's connections, with a row for each room.
-func (p *picture) personPage(focus comms.Focus, width int) []section {
+func (p *model) userPage(focus comms.Focus, width int) []section {
 	connections, behind := map[string]bool{}, uint64(0)
 	for _, r := range p.report.Activity.Readers {
 		if focus.Lists(&r) {
@@ -69,23 +69,23 @@ func (p *picture) personPage(focus comms.Focus, width int) []section {
 	about := plain(count(len(connections), "connection") + ", with all that was said.")
 	switch {
 	case len(connections) == 0 || p.focus != focus:
-		about = p.lacking(focus, "Nobody of this name is in a room.")
+		about = p.notFound(focus, "Nobody of this name is in a room.")
 	case behind > 0:
 		about = bad(count(len(connections), "connection") + ", " + count(behind, "record") + " behind: the network or the program does not take what is sent.")
 	}
-	return []section{text(focus.User, width, about), p.readers(focus, width)}
+	return []section{textSection(focus.User, width, about), p.readers(focus, width)}
 }
 
 // shardPage shows a shard's partitions on the ring, its rooms, and its lagging readers.
-func (p *picture) shardPage(focus comms.Focus, width int) []section {
+func (p *model) shardPage(focus comms.Focus, width int) []section {
 	name := focus.Shard
 	s := p.shards[name]
 	if s == nil {
-		return []section{text(name, width, plain("No shard has this name."))}
+		return []section{textSection(name, width, plain("No shard has this name."))}
 	}
 	m, isMember := p.member(name)
 	if !isMember {
-		return []section{text(name+" is "+s.gone, width, plain("To start it:"), bold(p.startOf(name))), p.lately()}
+		return []section{textSection(name+" is "+s.gone, width, plain("To start it:"), bold(p.restartCommand(name))), p.recentEvents()}
 	}
 	about := "It does not answer."
 	if !m.Unknown {
@@ -94,11 +94,11 @@ func (p *picture) shardPage(focus comms.Focus, width int) []section {
 	if m.Version != "" {
 		about += " It runs px " + m.Version + "."
 	}
-	return []section{text(name+" at "+m.Client, width, plain(about)), p.ring(name, width), p.faults(width), p.members(name, width), p.rooms(name, width), p.readers(focus, width)}
+	return []section{textSection(name+" at "+m.Client, width, plain(about)), p.ring(name, width), p.faults(width), p.members(name, width), p.rooms(name, width), p.readers(focus, width)}
 }
 
 // title returns the first line of every page, with the cluster's totals.
-func (p *picture) title(width int) line {
+func (p *model) title(width int) line {
 	shards, rooms := 0, 0
 	var flow comms.Flow
 	for _, m := range p.report.Members {

@@ -12,7 +12,7 @@ const (
 	// maxEvents is how many events are kept.
 	maxEvents = 100
 	// goneRetention is how long a shard stays listed after it has left. A missing shard stays until it returns.
-	goneShown = time.Hour
+	goneRetention = time.Hour
 )
 
 // States of a shard that is no longer in the cluster.
@@ -24,31 +24,31 @@ const (
 
 // model is the known state of a cluster: the newest report, and the history derived from earlier ones. The zero value
 // is an empty model.
-type picture struct {
+type model struct {
 	report comms.StatusReport // always has an Activity
 	focus  comms.Focus        // the focus that the report was requested for
 	at     time.Time          // when the report arrived
 
-	shards  map[string]*shard // current and recently departed shards, by name
-	seen    int               // number of entries ever added to shards
-	holders []holder          // indexed by partition
-	events  []event           // newest first
+	shards map[string]*shard // current and recently departed shards, by name
+	seen   int               // number of entries ever added to shards
+	owners []partitionOwner  // indexed by partition
+	events []event           // newest first
 }
 
 // shard is what the model remembers about a shard between reports.
 type shard struct {
-	mark   rune      // its symbol on the ring
-	colour int       // palette index, assigned in order of appearance
-	start  string    // restart command from comms.ShardActivity; empty if unknown
-	leaves bool      // it was seen draining or leaving
-	gone   string    // one of the state constants; empty while it is in the cluster
-	goneAt time.Time // when gone was set
+	mark    rune      // its symbol on the ring
+	colour  int       // palette index, assigned in order of appearance
+	start   string    // restart command from comms.ShardActivity; empty if unknown
+	leaving bool      // it was seen draining or leaving
+	gone    string    // one of the state constants; empty while it is in the cluster
+	goneAt  time.Time // when gone was set
 }
 
 // partitionOwner is the shard that was last seen to own a partition.
-type holder struct {
+type partitionOwner struct {
 	name    string // empty if none has been seen
-	now     bool   // confirmed by the newest report
+	current bool   // confirmed by the newest report
 	rooms   int    // number of loaded rooms
 	from    string // the previous owner
 	movedAt time.Time
@@ -61,27 +61,27 @@ type event struct {
 }
 
 // update applies a new report.
-func (p *picture) take(report comms.StatusReport, focus comms.Focus, at time.Time) {
+func (p *model) update(report comms.StatusReport, focus comms.Focus, at time.Time) {
 	isFirst := p.shards == nil
 	if isFirst {
 		p.shards = map[string]*shard{}
 	}
 	p.report, p.focus, p.at = report, focus, at
 	p.report.Members = slices.SortedStableFunc(slices.Values(report.Members), func(a, b comms.MemberStatus) int { return compareNames(a.Name, b.Name) })
-	p.noteShards()
-	p.noteMoves()
+	p.recordShards()
+	p.recordMoves()
 	if isFirst {
 		p.events = nil // The first report is a baseline, not a change.
 	}
 }
 
 // addEvent adds an event, and drops the oldest beyond maxEvents.
-func (p *picture) note(what span) {
+func (p *model) addEvent(what span) {
 	p.events = slices.Insert(p.events[:min(len(p.events), maxEvents-1)], 0, event{p.at, what})
 }
 
 // recordShards records which shards have joined and left.
-func (p *picture) noteShards() {
+func (p *model) recordShards() {
 	members := map[string]bool{}
 	for _, m := range p.report.Members {
 		if !isShard(m) {
@@ -90,9 +90,9 @@ func (p *picture) noteShards() {
 		members[m.Name] = true
 		s, isNew := p.shardNamed(m.Name)
 		if isNew || s.gone != "" {
-			p.note(plain(m.Name + " has joined"))
+			p.addEvent(plain(m.Name + " has joined"))
 		}
-		s.gone, s.leaves = "", m.State == "draining" || m.State == "leaving"
+		s.gone, s.leaving = "", m.State == "draining" || m.State == "leaving"
 		if a := p.activityOf(m); a != nil {
 			s.start = a.Start
 		}
@@ -102,34 +102,34 @@ func (p *picture) noteShards() {
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
 		if !members[name] {
-			p.noteGone(name)
+			p.recordGone(name)
 		}
 	}
 }
 
 // recordGone updates the state of a shard that is not in the cluster. The router only reports a shard as missing
 // after a few seconds.
-func (p *picture) noteGone(name string) {
+func (p *model) recordGone(name string) {
 	s := p.shards[name]
 	switch missing := slices.Contains(p.report.Activity.Missing, name); {
 	case missing && s.gone != stateMissing:
 		s.gone, s.goneAt = stateMissing, p.at
-		p.note(bad(name + " was killed, or is frozen"))
+		p.addEvent(bad(name + " was killed, or is frozen"))
 	case missing:
-	case s.gone == "" && s.leaves:
+	case s.gone == "" && s.leaving:
 		s.gone, s.goneAt = stateDrained, p.at
-		p.note(plain(name + " was drained"))
+		p.addEvent(plain(name + " was drained"))
 	case s.gone == "":
 		s.gone, s.goneAt = stateGone, p.at
-		p.note(bad(name + " is gone"))
-	case p.at.Sub(s.goneAt) > goneShown:
+		p.addEvent(bad(name + " is gone"))
+	case p.at.Sub(s.goneAt) > goneRetention:
 		delete(p.shards, name)
 	}
 }
 
 // shardNamed returns the named shard, and whether it had to be added. A new shard's mark is the last character of its
 // name, if that is free.
-func (p *picture) shardNamed(name string) (s *shard, isNew bool) {
+func (p *model) shardNamed(name string) (s *shard, isNew bool) {
 	if s = p.shards[name]; s != nil {
 		return s, false
 	}
@@ -147,18 +147,18 @@ func (p *picture) shardNamed(name string) (s *shard, isNew bool) {
 }
 
 // recordMoves records each partition's owner, and adds an event if rooms have moved.
-func (p *picture) noteMoves() {
-	claims := make([]holder, len(p.report.Activity.Table))
-	if len(p.holders) != len(claims) {
-		p.holders = slices.Clone(claims)
+func (p *model) recordMoves() {
+	claims := make([]partitionOwner, len(p.report.Activity.Table))
+	if len(p.owners) != len(claims) {
+		p.owners = slices.Clone(claims)
 	}
 	for _, m := range p.report.Members {
 		if a := p.activityOf(m); a != nil {
 			for _, held := range a.Held {
 				// Shards respond at different times, so two may report the same partition. The one that the table
 				// assigns is the newer owner.
-				if i := held.Partition; i < len(claims) && (!claims[i].now || m.Name == p.report.Activity.Table[i]) {
-					claims[i] = holder{name: m.Name, now: true, rooms: held.Rooms}
+				if i := held.Partition; i < len(claims) && (!claims[i].current || m.Name == p.report.Activity.Table[i]) {
+					claims[i] = partitionOwner{name: m.Name, current: true, rooms: held.Rooms}
 				}
 			}
 		}
@@ -166,8 +166,8 @@ func (p *picture) noteMoves() {
 	var from, to []string
 	rooms := 0
 	for i, claim := range claims {
-		h := &p.holders[i]
-		if h.now = claim.now; !h.now {
+		h := &p.owners[i]
+		if h.current = claim.current; !h.current {
 			continue
 		}
 		if h.name != "" && h.name != claim.name {
@@ -178,14 +178,14 @@ func (p *picture) noteMoves() {
 		h.name, h.rooms = claim.name, claim.rooms
 	}
 	if len(from) > 0 {
-		p.note(plain(p.moveWords(from, to, rooms)))
+		p.addEvent(plain(p.describeMoves(from, to, rooms)))
 	}
 }
 
 // describeMoves describes the moves since the previous report. from and to have one shard name per moved partition.
-func (p *picture) moveWords(from, to []string, rooms int) string {
+func (p *model) describeMoves(from, to []string, rooms int) string {
 	shards := func(names []string) string {
-		return some(slices.Compact(slices.SortedFunc(slices.Values(names), compareNames)), 4)
+		return abbreviateNames(slices.Compact(slices.SortedFunc(slices.Values(names), compareNames)), 4)
 	}
 	what := count(rooms, "room")
 	if rooms == 0 {
@@ -193,7 +193,7 @@ func (p *picture) moveWords(from, to []string, rooms int) string {
 	}
 	words, before := what+" moved from "+shards(from)+" to "+shards(to), ": "
 	for _, r := range p.report.Activity.Rooms {
-		if r.Room != "" && p.holderOf(r.Partition).movedAt.Equal(p.at) {
+		if r.Room != "" && p.ownerOf(r.Partition).movedAt.Equal(p.at) {
 			words, before = words+before+roomName(r.Room), " "
 		}
 	}
@@ -201,15 +201,15 @@ func (p *picture) moveWords(from, to []string, rooms int) string {
 }
 
 // ownerOf returns a partition's owner. The number comes from a server, so it may be too large.
-func (p *picture) holderOf(partition int) holder {
-	if partition >= len(p.holders) {
-		return holder{}
+func (p *model) ownerOf(partition int) partitionOwner {
+	if partition >= len(p.owners) {
+		return partitionOwner{}
 	}
-	return p.holders[partition]
+	return p.owners[partition]
 }
 
 // activityOf returns a node's activity, or nil if it has not reported any.
-func (p *picture) activityOf(m comms.MemberStatus) *comms.ShardActivity {
+func (p *model) activityOf(m comms.MemberStatus) *comms.ShardActivity {
 	shards := p.report.Activity.Shards
 	for i := range shards {
 		if shards[i].Boot == m.Boot {
@@ -221,7 +221,7 @@ func (p *picture) activityOf(m comms.MemberStatus) *comms.ShardActivity {
 
 // member returns the status of the named shard, if it is in the cluster. If two have the name, it returns the one
 // that started later.
-func (p *picture) member(name string) (found comms.MemberStatus, ok bool) {
+func (p *model) member(name string) (found comms.MemberStatus, ok bool) {
 	for _, m := range p.report.Members {
 		if isShard(m) && m.Name == name && m.Boot >= found.Boot {
 			found, ok = m, true

@@ -67,7 +67,7 @@ func TestWhyARoomIsSlow(t *testing.T) {
 		"It is slow for 2 readers":        func(r report) { general(r).Behind = 2 },
 		"There is no such room":           func(r report) { r.Activity.Rooms = nil },
 	} {
-		v, s := &view{place: place{open: comms.Focus{Room: "general"}}}, newScene(3)
+		v, s := &view{location: location{open: comms.Focus{Room: "general"}}}, newScene(3)
 		s.change = change
 		s.show(v)
 		if got := v.page(v.open, 300)[0].rows[0].line.String(); !strings.Contains(got, want) {

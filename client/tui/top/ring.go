@@ -7,7 +7,7 @@ import (
 )
 
 // moveHighlightTime is how long a partition is highlighted after it has moved.
-const moveShown = 3 * time.Second
+const moveHighlightTime = 3 * time.Second
 
 // maxRingRows is the ring's maximum height. On a screen too narrow for that, the ring is omitted to leave space for
 // the lists.
@@ -20,14 +20,14 @@ func (s *shard) style() tcell.Style {
 }
 
 // ring draws all partitions, in rows of equal length. If only names a shard, other shards' partitions are dimmed.
-func (p *picture) ring(only string, width int) section {
-	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, first: true}
-	rows := max(1, (len(p.holders)+width-1)/width)
+func (p *model) ring(only string, width int) section {
+	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, priority: true}
+	rows := max(1, (len(p.owners)+width-1)/width)
 	if rows > maxRingRows {
 		return s
 	}
-	length := (len(p.holders) + rows - 1) / rows
-	for i := range p.holders {
+	length := (len(p.owners) + rows - 1) / rows
+	for i := range p.owners {
 		if i%length == 0 {
 			s.rows = append(s.rows, row{})
 		}
@@ -43,11 +43,11 @@ func (p *picture) ring(only string, width int) section {
 
 // cell draws one partition, and returns the name of its shard. The cell is in reverse video during a move and shortly
 // after.
-func (p *picture) cell(partition int) (cell span, of string) {
-	h, should := p.holders[partition], p.report.Activity.Table[partition]
-	if h.now {
+func (p *model) cell(partition int) (cell span, of string) {
+	h, should := p.owners[partition], p.report.Activity.Table[partition]
+	if h.current {
 		s := p.shards[h.name]
-		return span{string(s.mark), s.style().Reverse(h.name != should || p.at.Sub(h.movedAt) < moveShown)}, h.name
+		return span{string(s.mark), s.style().Reverse(h.name != should || p.at.Sub(h.movedAt) < moveHighlightTime)}, h.name
 	}
 	if m, ok := p.member(h.name); ok && m.Unknown {
 		return bad("?"), h.name

@@ -29,15 +29,15 @@ type Options struct {
 
 // First fetches the first report, and returns it with the focus that opts.Open selects.
 func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, error) {
-	report, err := opts.Look(ctx, *limited(comms.Focus{}))
+	report, err := opts.Look(ctx, *withLimit(comms.Focus{}))
 	if err != nil || opts.Open == "" {
 		return report, comms.Focus{}, err
 	}
-	var p picture
-	p.take(report, comms.Focus{}, time.Now())
-	focus, err := p.meaning(opts.Open)
+	var p model
+	p.update(report, comms.Focus{}, time.Now())
+	focus, err := p.parseFocus(opts.Open)
 	if err == nil {
-		report, err = opts.Look(ctx, *limited(focus))
+		report, err = opts.Look(ctx, *withLimit(focus))
 	}
 	return report, focus, err
 }
@@ -62,7 +62,7 @@ func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, err
 		select {
 		case <-ctx.Done():
 		case <-time.After(Pause(report)):
-			report, err = opts.Look(ctx, *limited(focus))
+			report, err = opts.Look(ctx, *withLimit(focus))
 		}
 	}
 	return ctx.Err()
@@ -74,8 +74,8 @@ func Print(ctx context.Context, opts Options, to io.Writer, width int) error {
 	if err != nil {
 		return err
 	}
-	var p picture
-	p.take(report, focus, time.Now())
+	var p model
+	p.update(report, focus, time.Now())
 	text := p.title(width).String() + "\n"
 	for _, s := range p.page(focus, width) {
 		if len(s.rows) > 0 {
@@ -104,27 +104,27 @@ func Run(ctx context.Context, opts Options) error {
 		return fmt.Errorf("terminal: %w", err)
 	}
 	defer screen.Fini()
-	s := shell{opts: opts, screen: screen, changes: make(chan func())}
+	s := eventLoop{opts: opts, screen: screen, changes: make(chan func())}
 	s.view.mayDrain, s.view.open = opts.Drain != nil, focus
-	s.view.take(report, focus, time.Now())
+	s.view.update(report, focus, time.Now())
 	return s.run(ctx)
 }
 
 // eventLoop connects a view to the terminal and to background requests. Only the goroutine that calls run uses the
 // view.
-type shell struct {
+type eventLoop struct {
 	opts    Options
 	screen  tcell.Screen
 	view    view
 	changes chan func() // view updates from other goroutines
 	wg      sync.WaitGroup
 
-	asking bool        // a report request is in flight
-	due    *time.Timer // fires when the next report is due
+	fetching bool        // a report request is in flight
+	due      *time.Timer // fires when the next report is due
 }
 
 // run redraws the screen after every key, report and timer event.
-func (s *shell) run(ctx context.Context) error {
+func (s *eventLoop) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer s.wg.Wait()
 	defer cancel()
@@ -139,13 +139,13 @@ func (s *shell) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-s.due.C:
-			s.ask(ctx)
+			s.refresh(ctx)
 		case change := <-s.changes:
 			change()
 		case e := <-events:
 			switch e := e.(type) {
 			case *tcell.EventKey:
-				if quit := s.key(ctx, e); quit {
+				if quit := s.handleKey(ctx, e); quit {
 					return nil
 				}
 			case *tcell.EventError:
@@ -156,20 +156,20 @@ func (s *shell) run(ctx context.Context) error {
 }
 
 // handleKey passes a key to the view, and performs the resulting action.
-func (s *shell) key(ctx context.Context, e *tcell.EventKey) (quit bool) {
+func (s *eventLoop) handleKey(ctx context.Context, e *tcell.EventKey) (quit bool) {
 	open := s.view.open
-	wish := s.view.key(e)
-	if wish.drain != "" {
-		s.drain(ctx, wish.drain)
+	act := s.view.handleKey(e)
+	if act.drain != "" {
+		s.drain(ctx, act.drain)
 	}
 	if s.view.open != open {
-		s.ask(ctx)
+		s.refresh(ctx)
 	}
-	return wish.quit
+	return act.quit
 }
 
 // async runs blocking work in a goroutine. The event loop then applies the change that work returns.
-func (s *shell) aside(ctx context.Context, work func() (change func())) {
+func (s *eventLoop) async(ctx context.Context, work func() (change func())) {
 	s.wg.Go(func() {
 		select {
 		case s.changes <- work():
@@ -179,28 +179,28 @@ func (s *shell) aside(ctx context.Context, work func() (change func())) {
 }
 
 // refresh requests a report for the open page, unless a request is in flight.
-func (s *shell) ask(ctx context.Context) {
-	if s.asking {
+func (s *eventLoop) refresh(ctx context.Context) {
+	if s.fetching {
 		return
 	}
-	s.asking = true
+	s.fetching = true
 	v, focus, began := &s.view, s.view.open, time.Now()
-	s.aside(ctx, func() func() {
-		report, err := s.opts.Look(ctx, *limited(focus))
+	s.async(ctx, func() func() {
+		report, err := s.opts.Look(ctx, *withLimit(focus))
 		return func() {
-			if s.asking, v.outage = false, err; err == nil {
-				v.take(report, focus, time.Now())
+			if s.fetching, v.outage = false, err; err == nil {
+				v.update(report, focus, time.Now())
 			}
 			s.due.Reset(Pause(v.report) - time.Since(began))
 			if v.open != focus {
-				s.ask(ctx)
+				s.refresh(ctx)
 			}
 		}
 	})
 }
 
 // drain starts draining a shard. The drain continues if the operator quits.
-func (s *shell) drain(ctx context.Context, name string) {
+func (s *eventLoop) drain(ctx context.Context, name string) {
 	v := &s.view
 	m, isMember := v.member(name)
 	if !isMember {
@@ -209,11 +209,11 @@ func (s *shell) drain(ctx context.Context, name string) {
 	}
 	report := v.report
 	v.notice = plain("Draining " + name + "…")
-	s.aside(ctx, func() func() {
+	s.async(ctx, func() func() {
 		err := s.opts.Drain(ctx, report, m)
 		return func() {
 			v.drained(name, err)
-			s.ask(ctx)
+			s.refresh(ctx)
 		}
 	})
 }

@@ -93,8 +93,8 @@ func (s *scene) show(v *view) {
 	if v.at.IsZero() {
 		at = noon
 	}
-	report.Activity.Trim(*limited(v.open))
-	v.take(report, v.open, at)
+	report.Activity.Trim(*withLimit(v.open))
+	v.update(report, v.open, at)
 }
 
 // badDay returns a view of 20 shards, of which one was killed and one drained, with a full disk and slow rooms.
@@ -125,18 +125,18 @@ func badDay(width, height int) (*view, *scene) {
 }
 
 // press gives a view keys: those that tcell has names for, and else the letters of each word. It returns the last one's wish.
-func press(v *view, keys string) (last wish) {
+func press(v *view, keys string) (last action) {
 	for _, word := range strings.Fields(keys) {
 		named := map[string]tcell.Key{
 			"Enter": tcell.KeyEnter, "Esc": tcell.KeyEscape, "Up": tcell.KeyUp, "Down": tcell.KeyDown, "Tab": tcell.KeyTab,
 			"Backspace": tcell.KeyBackspace2, "PgDn": tcell.KeyPgDn, "PgUp": tcell.KeyPgUp, "Ctrl-C": tcell.KeyCtrlC,
 		}
 		if key, ok := named[word]; ok {
-			last = v.key(tcell.NewEventKey(key, 0, 0))
+			last = v.handleKey(tcell.NewEventKey(key, 0, 0))
 			continue
 		}
 		for _, letter := range word {
-			last = v.key(tcell.NewEventKey(tcell.KeyRune, letter, 0))
+			last = v.handleKey(tcell.NewEventKey(tcell.KeyRune, letter, 0))
 		}
 	}
 	return last

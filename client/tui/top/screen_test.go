@@ -98,8 +98,8 @@ func TestEachScreenFits(t *testing.T) {
 			isWhole := func(l line) bool {
 				return len(l) > 0 && !slices.ContainsFunc(l, func(s span) bool { return s.style != s.style.Reverse(true) })
 			}
-			if v.height >= 24 && v.chosenRow().id != "" && !slices.ContainsFunc(lines, isWhole) {
-				t.Fatalf("seed %d: %s is not on\n%s", seed, v.chosen, screenOf(t, v))
+			if v.height >= 24 && v.selectedRow().id != "" && !slices.ContainsFunc(lines, isWhole) {
+				t.Fatalf("seed %d: %s is not on\n%s", seed, v.selected, screenOf(t, v))
 			}
 		}
 	}

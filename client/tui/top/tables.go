@@ -22,11 +22,11 @@ func flowCells(f comms.Flow) []span {
 
 // members lists the shards, and then the routers. Departed and unhealthy shards come first, because not all rows may
 // fit. If only names a shard, no other node is listed.
-func (p *picture) members(only string, width int) section {
-	var unusual, usual, routers []cells
+func (p *model) members(only string, width int) section {
+	var unusual, usual, routers []tableRow
 	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
 		if s := p.shards[name]; s.gone != "" && only == "" {
-			unusual = append(unusual, cells{shardRow(name), []span{plain(""), plain(name), badIf(s.gone != stateDrained, s.gone), plain("to start it: " + p.startOf(name))}})
+			unusual = append(unusual, tableRow{shardRow(name), []span{plain(""), plain(name), badIf(s.gone != stateDrained, s.gone), plain("to start it: " + p.restartCommand(name))}})
 		}
 	}
 	for _, m := range p.report.Members {
@@ -50,17 +50,17 @@ func (p *picture) members(only string, width int) section {
 func shardRow(name string) row { return row{id: "shard " + name, opens: comms.Focus{Shard: name}} }
 
 // restartCommand returns the instructions for restarting a shard.
-func (p *picture) startOf(name string) string {
+func (p *model) restartCommand(name string) string {
 	return cmp.Or(p.shards[name].start, "px shard --name "+name+", with the flags that it had")
 }
 
 // shardCells returns a shard's row in the node table.
-func (p *picture) shardCells(m comms.MemberStatus) cells {
+func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	s := p.shards[m.Name]
 	all := []span{{string(s.mark), s.style()}, plain(m.Name), plain(m.State)}
 	switch {
 	case m.Unknown:
-		return cells{shardRow(m.Name), append(all, bad("does not answer at "+m.Client))}
+		return tableRow{shardRow(m.Name), append(all, bad("does not answer at "+m.Client))}
 	case m.Cut:
 		all[2] = bad("cut off")
 	case m.Stuck:
@@ -76,16 +76,16 @@ func (p *picture) shardCells(m comms.MemberStatus) cells {
 	if m.DiskSize > 0 {
 		free = badIf(float64(m.DiskFree) < lowDisk*float64(m.DiskSize), size(m.DiskFree))
 	}
-	return cells{shardRow(m.Name), append(all, memory(m), free, plain(m.Client))}
+	return tableRow{shardRow(m.Name), append(all, memory(m), free, plain(m.Client))}
 }
 
 // routerCells returns a router's row in the node table. Only the router that was queried reports figures.
-func routerCells(m comms.MemberStatus) cells {
+func routerCells(m comms.MemberStatus) tableRow {
 	none, sessions := plain(""), number(m.Sessions)
 	if m.Unknown {
 		sessions = plain("-")
 	}
-	return cells{row{id: "router " + m.Boot}, []span{none, plain(m.Name), plain("router"), none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client)}}
+	return tableRow{row{id: "router " + m.Boot}, []span{none, plain(m.Name), plain("router"), none, none, sessions, none, none, none, none, memory(m), none, plain(m.Client)}}
 }
 
 func memory(m comms.MemberStatus) span {
@@ -96,8 +96,8 @@ func memory(m comms.MemberStatus) span {
 }
 
 // rooms lists the rooms of all shards, or of one.
-func (p *picture) rooms(only string, width int) section {
-	var all []cells
+func (p *model) rooms(only string, width int) section {
+	var all []tableRow
 	for _, r := range p.report.Activity.Rooms {
 		if only != "" && r.Shard != only {
 			continue
@@ -106,10 +106,10 @@ func (p *picture) rooms(only string, width int) section {
 		why := plain("")
 		if reasons := p.reasons(r); len(reasons) > 0 {
 			why = bad(reasons[0].short)
-		} else if h := p.holderOf(r.Partition); p.at.Sub(h.movedAt) < moveShown {
+		} else if h := p.ownerOf(r.Partition); p.at.Sub(h.movedAt) < moveHighlightTime {
 			why = bold("moved from " + h.from)
 		}
-		all = append(all, cells{name, slices.Concat([]span{plain(roomName(r.Room)), plain(r.Shard), number(r.People)}, flowCells(r.Flow), []span{why})})
+		all = append(all, tableRow{name, slices.Concat([]span{plain(roomName(r.Room)), plain(r.Shard), number(r.People)}, flowCells(r.Flow), []span{why})})
 	}
 	return table([]column{
 		{title: "ROOM"}, {title: "SHARD"}, {"PEOPLE", true, 1}, {"MSG/S", true, 0}, {"IN/S", true, 3}, {"OUT/S", true, 2}, {"   P99", true, 1}, {title: "NOTE"},
@@ -117,8 +117,8 @@ func (p *picture) rooms(only string, width int) section {
 }
 
 // readers lists the connections that match a focus. Enter opens the user's page or, on that page, the room's.
-func (p *picture) readers(focus comms.Focus, width int) section {
-	var all []cells
+func (p *model) readers(focus comms.Focus, width int) section {
+	var all []tableRow
 	for _, r := range p.report.Activity.Readers {
 		if !focus.Lists(&r) {
 			continue
@@ -134,18 +134,18 @@ func (p *picture) readers(focus comms.Focus, width int) section {
 		if focus.User != "" {
 			name.opens = comms.Focus{Room: r.Room}
 		}
-		all = append(all, cells{name, []span{plain(r.User), plain(roomName(r.Room)), badIf(r.Behind > 0, fmt.Sprint(r.Behind)), plain(r.Member), plain(from)}})
+		all = append(all, tableRow{name, []span{plain(r.User), plain(roomName(r.Room)), badIf(r.Behind > 0, fmt.Sprint(r.Behind)), plain(r.Member), plain(from)}})
 	}
 	return table([]column{{title: "READER"}, {title: "ROOM"}, {"BEHIND", true, 0}, {"AT", false, 1}, {title: "FROM"}}, all, width)
 }
 
 // faults lists the cluster's faults and their remedies.
-func (p *picture) faults(width int) section {
-	s := section{heading: line{bad("WHAT DOES NOT WORK")}, first: true}
+func (p *model) faults(width int) section {
+	s := section{heading: line{bad("WHAT DOES NOT WORK")}, priority: true}
 	for i, f := range p.report.Faults {
 		what := f.What
 		if len(f.Members) > 0 {
-			what = some(f.Members, 3) + ": " + what
+			what = abbreviateNames(f.Members, 3) + ": " + what
 		}
 		if f.Since != 0 {
 			what += ", for " + max(time.Second, p.at.Sub(time.UnixMilli(f.Since))).Round(time.Second).String()
@@ -163,7 +163,7 @@ func (p *picture) faults(width int) section {
 }
 
 // recentEvents lists the events, newest first.
-func (p *picture) lately() section {
+func (p *model) recentEvents() section {
 	s := section{heading: line{bold("LATELY")}}
 	for _, e := range p.events {
 		s.rows = append(s.rows, row{line: line{dim(e.at.Format("15:04:05  ")), e.what}, id: fmt.Sprint("event ", e.at.UnixNano(), e.what.text)})

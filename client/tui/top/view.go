@@ -13,28 +13,28 @@ import (
 
 // view holds the state of the user interface and handles keys. It performs no I/O.
 type view struct {
-	picture
+	model
 	width, height int
 	mayDrain      bool
 
-	place
-	before []place // the stack of pages to which Esc returns
+	location
+	history []location // the stack of pages to which Esc returns
 
-	finding  bool   // the user is typing a name to search for
-	typed    string // the name typed so far
-	question string // shard whose drain awaits confirmation; empty: no prompt
-	notice   span   // shown in the last row until the next key
-	outage   error  // why the latest request failed; nil if it succeeded
+	searching    bool   // the user is typing a name to search for
+	typed        string // the name typed so far
+	confirmDrain string // shard whose drain awaits confirmation; empty: no prompt
+	notice       span   // shown in the last row until the next key
+	outage       error  // why the latest request failed; nil if it succeeded
 }
 
 // location is a page and its selected row.
-type place struct {
-	open   comms.Focus // Limit is not set
-	chosen string      // ID of the selected row
+type location struct {
+	open     comms.Focus // Limit is not set
+	selected string      // ID of the selected row
 }
 
 // action is what the event loop must do after a key.
-type wish struct {
+type action struct {
 	quit  bool
 	drain string // name of the shard to drain
 }
@@ -45,19 +45,19 @@ func (v *view) lines() []line {
 	if v.outage != nil {
 		title = line{bad("As at " + v.at.Format("15:04:05: ") + v.outage.Error())}
 	}
-	lines := append([]line{title.cut(v.width)}, layout(v.page(v.open, v.width), v.chosen, v.width, v.height-2)...)
+	lines := append([]line{title.cut(v.width)}, layout(v.page(v.open, v.width), v.selected, v.width, v.height-2)...)
 	return append(append(lines, make([]line, max(0, v.height-1-len(lines)))...), v.lastLine().cut(v.width))
 }
 
 // lastLine returns the bottom row: a prompt, the search input, a notice, or else the key hints.
 func (v *view) lastLine() line {
 	switch {
-	case v.question != "" && v.isLast(v.question):
-		return line{bad("Drain " + v.question + " (y/N)? No other shard is active: nobody can talk until one comes.")}
-	case v.question != "":
-		m, _ := v.member(v.question)
-		return line{bold("Drain " + v.question + " (y/N)?"), plain(" It hands " + count(m.Rooms, "open room") + " to the other shards, and ends.")}
-	case v.finding:
+	case v.confirmDrain != "" && v.isLast(v.confirmDrain):
+		return line{bad("Drain " + v.confirmDrain + " (y/N)? No other shard is active: nobody can talk until one comes.")}
+	case v.confirmDrain != "":
+		m, _ := v.member(v.confirmDrain)
+		return line{bold("Drain " + v.confirmDrain + " (y/N)?"), plain(" It hands " + count(m.Rooms, "open room") + " to the other shards, and ends.")}
+	case v.searching:
 		return line{bold("room, shard or @person: "), plain(v.typed), reversed(nil, 1)[0]}
 	case v.notice.text != "":
 		return line{v.notice}
@@ -66,7 +66,7 @@ func (v *view) lastLine() line {
 	if v.open != (comms.Focus{}) {
 		keys = append(keys, bold("Esc"), dim(" back  "))
 	}
-	if v.shardAtHand() != "" {
+	if v.selectedShard() != "" {
 		keys = append(keys, bold("d"), dim(" drain  "))
 	}
 	return append(keys, bold("q"), dim(" quit  "), bold("Tab"), dim(" next list"))
@@ -77,60 +77,60 @@ func (v *view) isLast(name string) bool {
 	return !slices.ContainsFunc(v.report.Members, func(m comms.MemberStatus) bool { return isShard(m) && m.Name != name && m.State == "active" })
 }
 
-func (v *view) key(e *tcell.EventKey) wish {
+func (v *view) handleKey(e *tcell.EventKey) action {
 	key, letter := e.Key(), rune(0)
 	if key == tcell.KeyRune && unicode.IsPrint(e.Rune()) {
 		letter = e.Rune()
 	}
-	asked := v.question
-	v.notice, v.question = span{}, ""
+	asked := v.confirmDrain
+	v.notice, v.confirmDrain = span{}, ""
 	switch {
 	case key == tcell.KeyCtrlC:
-		return wish{quit: true}
+		return action{quit: true}
 	case asked != "" && unicode.ToLower(letter) == 'y':
-		return wish{drain: asked}
+		return action{drain: asked}
 	case asked != "":
 		v.notice = plain("Nothing was done.")
-	case v.finding:
-		v.findKey(key, letter)
+	case v.searching:
+		v.handleSearchKey(key, letter)
 	case letter == 'q':
-		return wish{quit: true}
+		return action{quit: true}
 	case letter == '/':
-		v.finding, v.typed = true, ""
+		v.searching, v.typed = true, ""
 	case letter == '#', letter == '@':
-		v.finding, v.typed = true, string(letter)
+		v.searching, v.typed = true, string(letter)
 	case letter == 'd':
 		v.askToDrain()
 	case key == tcell.KeyEnter, key == tcell.KeyRight, letter == 'l':
-		v.enter(v.chosenRow().opens)
+		v.enter(v.selectedRow().opens)
 	case key == tcell.KeyEscape, key == tcell.KeyLeft, key == tcell.KeyBackspace, letter == 'h':
 		v.back()
 	case key == tcell.KeyDown, letter == 'j':
-		v.choose(1)
+		v.moveSelection(1)
 	case key == tcell.KeyUp, letter == 'k':
-		v.choose(-1)
+		v.moveSelection(-1)
 	case key == tcell.KeyPgDn:
-		v.choose(v.height / 2)
+		v.moveSelection(v.height / 2)
 	case key == tcell.KeyPgUp:
-		v.choose(-v.height / 2)
+		v.moveSelection(-v.height / 2)
 	case key == tcell.KeyTab:
-		v.chooseNextList()
+		v.selectNextList()
 	}
-	return wish{}
+	return action{}
 }
 
 // handleSearchKey handles a key while the user is typing a name.
-func (v *view) findKey(key tcell.Key, letter rune) {
+func (v *view) handleSearchKey(key tcell.Key, letter rune) {
 	switch letters := []rune(v.typed); {
 	case letter != 0 && len(letters) <= comms.MaxRoomName:
 		v.typed += string(letter)
 	case key == tcell.KeyBackspace && len(letters) > 0:
 		v.typed = string(letters[:len(letters)-1])
 	case key == tcell.KeyEscape:
-		v.finding = false
+		v.searching = false
 	case key == tcell.KeyEnter:
-		v.finding = false
-		focus, err := v.meaning(v.typed)
+		v.searching = false
+		focus, err := v.parseFocus(v.typed)
 		if err != nil {
 			v.notice = bad(comms.AsError(err).Message)
 			return
@@ -141,7 +141,7 @@ func (v *view) findKey(key tcell.Key, letter rune) {
 
 // parseFocus interprets a typed name: as a shard if one has that name, as a user if it begins with @, and otherwise
 // as a room.
-func (p *picture) meaning(typed string) (focus comms.Focus, err error) {
+func (p *model) parseFocus(typed string) (focus comms.Focus, err error) {
 	typed = strings.TrimSpace(typed)
 	switch name := strings.ToLower(typed); {
 	case p.shards[typed] != nil:
@@ -151,21 +151,21 @@ func (p *picture) meaning(typed string) (focus comms.Focus, err error) {
 	default:
 		focus.Room = strings.TrimPrefix(name, "#")
 	}
-	return focus, comms.CheckCommand(comms.Status{Focus: limited(focus)})
+	return focus, comms.CheckCommand(comms.Status{Focus: withLimit(focus)})
 }
 
 // enter opens a page.
 func (v *view) enter(focus comms.Focus) {
 	if focus != (comms.Focus{}) && focus != v.open {
-		v.before, v.place = append(v.before, v.place), place{open: focus}
+		v.history, v.location = append(v.history, v.location), location{open: focus}
 	}
 }
 
 // back returns to the previous page, or to the cluster page if there is none.
 func (v *view) back() {
-	v.place = place{}
-	if last := len(v.before) - 1; last >= 0 {
-		v.before, v.place = v.before[:last], v.before[last]
+	v.location = location{}
+	if last := len(v.history) - 1; last >= 0 {
+		v.history, v.location = v.history[:last], v.history[last]
 	}
 }
 
@@ -179,37 +179,37 @@ func (v *view) lists() (lists [][]row) {
 	return lists
 }
 
-func (v *view) isChosen(r row) bool { return r.id == v.chosen }
+func (v *view) isSelected(r row) bool { return r.id == v.selected }
 
 // selectedRow returns the selected row, or the zero row if there is none.
-func (v *view) chosenRow() row {
+func (v *view) selectedRow() row {
 	rows := slices.Concat(v.lists()...)
-	if i := slices.IndexFunc(rows, v.isChosen); i >= 0 {
+	if i := slices.IndexFunc(rows, v.isSelected); i >= 0 {
 		return rows[i]
 	}
 	return row{}
 }
 
 // moveSelection moves the selection down by the given number of rows, or up if that is negative.
-func (v *view) choose(by int) {
+func (v *view) moveSelection(by int) {
 	if rows := slices.Concat(v.lists()...); len(rows) > 0 {
-		v.chosen = rows[max(0, min(slices.IndexFunc(rows, v.isChosen)+by, len(rows)-1))].id
+		v.selected = rows[max(0, min(slices.IndexFunc(rows, v.isSelected)+by, len(rows)-1))].id
 	}
 }
 
 // selectNextList selects the first row of the next section.
-func (v *view) chooseNextList() {
+func (v *view) selectNextList() {
 	if lists := v.lists(); len(lists) > 0 {
-		at := slices.IndexFunc(lists, func(rows []row) bool { return slices.ContainsFunc(rows, v.isChosen) })
-		v.chosen = lists[(at+1)%len(lists)][0].id
+		at := slices.IndexFunc(lists, func(rows []row) bool { return slices.ContainsFunc(rows, v.isSelected) })
+		v.selected = lists[(at+1)%len(lists)][0].id
 	}
 }
 
 // selectedShard returns the running shard whose page is open or whose row is selected, or "" if there is none.
-func (v *view) shardAtHand() string {
+func (v *view) selectedShard() string {
 	name := v.open.Shard
 	if name == "" {
-		name, _ = strings.CutPrefix(v.chosen, shardRow("").id)
+		name, _ = strings.CutPrefix(v.selected, shardRow("").id)
 	}
 	m, _ := v.member(name)
 	return m.Name
@@ -217,22 +217,22 @@ func (v *view) shardAtHand() string {
 
 // askToDrain prompts for confirmation to drain the selected shard.
 func (v *view) askToDrain() {
-	switch name := v.shardAtHand(); {
+	switch name := v.selectedShard(); {
 	case name == "":
 		v.notice = plain("Choose a shard that runs first, with the arrow keys.")
 	case !v.mayDrain:
 		v.notice = bad("A drain takes the cluster's secret: start px top without --user.")
 	default:
-		v.question = name
+		v.confirmDrain = name
 	}
 }
 
 // listLimit is the number of rooms and readers to request.
-const listed = 100
+const listLimit = 100
 
 // withLimit returns focus with its Limit set, as routers require.
-func limited(focus comms.Focus) *comms.Focus {
-	focus.Limit = listed
+func withLimit(focus comms.Focus) *comms.Focus {
+	focus.Limit = listLimit
 	return &focus
 }
 
@@ -244,8 +244,8 @@ func (v *view) drained(name string, err error) {
 		v.notice = bad(fmt.Sprint("drain ", name, ": ", err))
 		return
 	}
-	if s.leaves = true; s.gone == stateGone {
+	if s.leaving = true; s.gone == stateGone {
 		s.gone = stateDrained
 	}
-	v.notice = plain(name + " has left. To start it: " + v.startOf(name))
+	v.notice = plain(name + " has left. To start it: " + v.restartCommand(name))
 }

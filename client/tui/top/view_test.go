@@ -11,7 +11,7 @@ func TestKeys(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys string
 		open comms.Focus
-		wish wish
+		wish action
 		last string // begins the last line
 	}{
 		"Enter opens a shard":                 {keys: "Tab Tab Down Down Down Enter", open: comms.Focus{Shard: "s2"}},
@@ -25,13 +25,13 @@ func TestKeys(t *testing.T) {
 		"a typed q does not quit":             {keys: "/q Backspace s1 Enter", open: comms.Focus{Shard: "s1"}},
 		"a private room is refused":           {keys: "#a+b Enter", last: "private rooms are not shown"},
 		"d asks":                              {keys: "Tab Tab Down Down d", last: "Drain s1 (y/N)?"},
-		"y drains":                            {keys: "Tab Tab Down Down d y", wish: wish{drain: "s1"}},
+		"y drains":                            {keys: "Tab Tab Down Down d y", wish: action{drain: "s1"}},
 		"Enter does not":                      {keys: "Tab Tab Down Down d Enter", last: "Nothing was done."},
 		"y alone does not":                    {keys: "Tab Tab Down Down y"},
 		"d needs a shard":                     {keys: "d", last: "Choose a shard"},
 		"d needs one that runs":               {keys: "Tab Tab d", last: "Choose a shard"},
-		"q quits":                             {keys: "q", wish: wish{quit: true}},
-		"Ctrl-C quits while a name is typed":  {keys: "/a Ctrl-C", wish: wish{quit: true}},
+		"q quits":                             {keys: "q", wish: action{quit: true}},
+		"Ctrl-C quits while a name is typed":  {keys: "/a Ctrl-C", wish: action{quit: true}},
 	} {
 		v, _ := badDay(80, 24)
 		if got := press(v, c.keys); got != c.wish || v.open != c.open || !strings.HasPrefix(v.lastLine().String(), c.last) {

@@ -8,7 +8,7 @@ import (
 )
 
 // recentMoveTime is how long after a move it counts as a possible cause of a slow room.
-const moveExplains = 30 * time.Second
+const recentMoveTime = 30 * time.Second
 
 // reason is one cause of delays in a room.
 type reason struct {
@@ -17,7 +17,7 @@ type reason struct {
 }
 
 // reasons returns why a room is slow, most serious first.
-func (p *picture) reasons(r comms.RoomActivity) (all []reason) {
+func (p *model) reasons(r comms.RoomActivity) (all []reason) {
 	add := func(short, format string, args ...any) {
 		all = append(all, reason{short, fmt.Sprintf(format, args...)})
 	}
@@ -31,12 +31,12 @@ func (p *picture) reasons(r comms.RoomActivity) (all []reason) {
 		add("the store refuses", "The store does not take what %s writes. Clients keep their messages, and repeat them until it does.", m.Name)
 	}
 	if r.Waited > comms.SlowStore {
-		add("waits for the store", "The store has not answered for %s, with %s waiting. %s", duration(r.Waited), count(r.Waiting, "message"), p.blame(r))
+		add("waits for the store", "The store has not answered for %s, with %s waiting. %s", duration(r.Waited), count(r.Waiting, "message"), p.slowStoreAdvice(r))
 	} else if r.Flow.P99 > comms.SlowStore {
-		add("the store is slow", "Storing is slow: 99 of 100 messages take %s. %s", delay(r.Flow.P99), p.blame(r))
+		add("the store is slow", "Storing is slow: 99 of 100 messages take %s. %s", delay(r.Flow.P99), p.slowStoreAdvice(r))
 	}
 	if len(r.Slowed) > 0 {
-		names := some(r.Slowed, len(r.Slowed))
+		names := abbreviateNames(r.Slowed, len(r.Slowed))
 		add("too fast: "+names, "Messages of %s come faster than the room allows, and are stored later. Nobody else waits. px room %s shows a pause that its owners have set; else it is --talk-rate.", names, r.Room)
 	}
 	if r.Behind > 0 {
@@ -46,8 +46,8 @@ func (p *picture) reasons(r comms.RoomActivity) (all []reason) {
 }
 
 // slowStoreAdvice suggests where to look if storing a room's messages is slow.
-func (p *picture) blame(r comms.RoomActivity) string {
-	if h := p.holderOf(r.Partition); p.at.Sub(h.movedAt) < moveExplains && r.Waited <= comms.SlowStore {
+func (p *model) slowStoreAdvice(r comms.RoomActivity) string {
+	if h := p.ownerOf(r.Partition); p.at.Sub(h.movedAt) < recentMoveTime && r.Waited <= comms.SlowStore {
 		return "The room has just moved from " + h.from + ": that passes."
 	}
 	var own comms.Flow
@@ -76,14 +76,14 @@ func (p *picture) blame(r comms.RoomActivity) string {
 }
 
 // describeHealthy describes a room for which there is no reason to be slow.
-func (p *picture) wellWords(r comms.RoomActivity) string {
+func (p *model) describeHealthy(r comms.RoomActivity) string {
 	m, _ := p.member(r.Shard)
-	switch h := p.holderOf(r.Partition); {
+	switch h := p.ownerOf(r.Partition); {
 	case p.activityOf(m) == nil:
 		return "Its shard " + r.Shard + " runs an earlier px, which does not tell how its rooms are."
 	case r.Closed:
 		return "Nobody is in it. " + r.Shard + " opens it for the first who comes."
-	case p.at.Sub(h.movedAt) < moveExplains:
+	case p.at.Sub(h.movedAt) < recentMoveTime:
 		return "Nothing is slow now. It has moved from " + h.from + " at " + h.movedAt.Format(time.TimeOnly) + ", which people may have noticed."
 	case r.Flow.P99 == 0:
 		return "Nothing is slow: nothing waits, and all readers have all that was said."

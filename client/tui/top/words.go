@@ -18,7 +18,7 @@ func count[N int | uint64](n N, thing string) string {
 }
 
 // abbreviateNames joins at most most names, and adds how many more there are.
-func some(names []string, most int) string {
+func abbreviateNames(names []string, most int) string {
 	if len(names) > most {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 	}

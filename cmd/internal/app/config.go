@@ -75,8 +75,8 @@ type Config struct {
 	Network     Network         // nil: the real network
 	Starting    context.Context // cancels the wait for the storage servers; may be nil
 
-	places *limits.Places // connection limits shared by the nodes of a process; nil: the node creates its own
-	names  *names         // shared like the connection limits
+	connLimits *limits.Places // connection limits shared by the nodes of a process; nil: the node creates its own
+	accounts   *accountCache  // shared like the connection limits
 }
 
 const (
@@ -91,14 +91,14 @@ const PhonePause = time.Minute
 
 // limits returns the room limits, with defaults applied.
 func (c Config) limits() room.Limits {
-	limits := limitsOf(cmp.Or(c.TalkRate, TalkRate), cmp.Or(c.Crowd, Crowd))
+	limits := roomLimits(cmp.Or(c.TalkRate, TalkRate), cmp.Or(c.Crowd, Crowd))
 	limits.Keeps = c.History
 	return limits
 }
 
 // roomLimits converts a Config.TalkRate and a Config.Crowd to room limits. It applies no defaults: zero, like a
 // negative value, means no limit.
-func limitsOf(talkRate, crowd int) room.Limits {
+func roomLimits(talkRate, crowd int) room.Limits {
 	return room.Limits{Talk: ratelimit.PerSecond(talkRate, TalkBurst*talkRate), Crowd: max(crowd, 0)}
 }
 
@@ -160,7 +160,7 @@ func (c Config) rooms() ([]comms.Room, error) {
 }
 
 // listenHTTP listens on addr for health and status requests.
-func (c Config) bind(addr string) (net.Listener, error) { return c.listenOn("--http", addr) }
+func (c Config) listenHTTP(addr string) (net.Listener, error) { return c.listenOn("--http", addr) }
 
 // listenOn listens on addr. flag is the name of its flag, for the error message.
 func (c Config) listenOn(flag, addr string) (net.Listener, error) {

@@ -18,7 +18,7 @@ const DrainSilent = 5 * comms.PingAfter / 2
 
 // leaveTimeout limits the time from a shard's last progress report until it closes the connection. In that time it
 // leaves the cluster and the heartbeat registry.
-const leftWithin = 10 * time.Second
+const leaveTimeout = 10 * time.Second
 
 // Drain asks the shard at addr to hand over all its partitions, and returns once the shard has left the cluster. The
 // last call to progress has Left set.
@@ -55,7 +55,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 
 // awaitLeft waits until the shard closes the connection, which is the last thing that it does, and then reports last.
 func awaitLeft(ctx context.Context, conn *comms.Conn, last comms.DrainProgress, progress func(comms.DrainProgress)) error {
-	late := time.AfterFunc(leftWithin, func() { conn.Close() }) //nolint:errcheck // ends the reads below
+	late := time.AfterFunc(leaveTimeout, func() { conn.Close() }) //nolint:errcheck // ends the reads below
 	var err error
 	for err == nil {
 		_, err = conn.ReadEvent()
@@ -64,7 +64,7 @@ func awaitLeft(ctx context.Context, conn *comms.Conn, last comms.DrainProgress, 
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case !late.Stop():
-		return fmt.Errorf("shard %s holds nothing, but has not ended within %s", last.Name, leftWithin)
+		return fmt.Errorf("shard %s holds nothing, but has not ended within %s", last.Name, leaveTimeout)
 	}
 	progress(last)
 	return nil

@@ -8,13 +8,13 @@ import (
 )
 
 // socketActivation is the value of --hooks that selects a socket passed by systemd.
-const bySystemd = "systemd"
+const socketActivation = "systemd"
 
 // listenWebhooks opens the listener for webhooks and the HTTP API, and returns its public URL. addr is the router's
 // client address.
-func (c Config) listenHooks(addr string) (ln net.Listener, url string, err error) {
-	if c.Hooks == bySystemd {
-		ln, err = inherited()
+func (c Config) listenWebhooks(addr string) (ln net.Listener, url string, err error) {
+	if c.Hooks == socketActivation {
+		ln, err = systemdListener()
 	} else {
 		ln, err = c.listenOn("--hooks", c.Hooks)
 	}
@@ -41,7 +41,7 @@ func (c Config) listenHooks(addr string) (ln net.Listener, url string, err error
 
 // systemdListener returns the socket that systemd has opened for this process, as described in sd_listen_fds(3).
 // Connections queue there while px restarts.
-func inherited() (net.Listener, error) {
+func systemdListener() (net.Listener, error) {
 	const remedy = "start px by a socket unit of systemd, or name an address"
 	if pid, err := strconv.Atoi(os.Getenv("LISTEN_PID")); err != nil || pid != os.Getpid() {
 		return nil, fmt.Errorf("--hooks systemd: systemd has given this process no socket: %s", remedy)

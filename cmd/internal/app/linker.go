@@ -17,7 +17,7 @@ import (
 type linker struct {
 	pool   *peer.Pool
 	logger *slog.Logger
-	reach  reach
+	reach  reachability
 
 	mu     sync.Mutex
 	logged map[string]string // last problem logged for each address
@@ -30,7 +30,7 @@ func newLinker(pool *peer.Pool, logger *slog.Logger) *linker {
 // Link implements membership.Linker.
 func (l *linker) Link(ctx context.Context, addr, boot string) (membership.Link, error) {
 	conn, err := l.pool.Link(ctx, addr, boot)
-	l.reach.note(addr, err)
+	l.reach.record(addr, err)
 	l.report(addr, err)
 	if errors.Is(err, peer.ErrOtherBoot) {
 		return nil, fmt.Errorf("%w: %w", membership.ErrOtherBoot, err)
@@ -43,7 +43,7 @@ func (l *linker) Link(ctx context.Context, addr, boot string) (membership.Link, 
 
 // configProblem describes a connection error that persists until an operator changes a file, a flag or a clock, and
 // returns the fix. Both results are "" for errors that may be transient.
-func troubleOf(err error) (trouble, advice string) {
+func configProblem(err error) (problem, advice string) {
 	var refused *comms.Error
 	switch {
 	case tlsconn.Trouble(err):
@@ -56,14 +56,14 @@ func troubleOf(err error) (trouble, advice string) {
 
 // report logs a configProblem, once per address until it changes.
 func (l *linker) report(addr string, err error) {
-	trouble, advice := troubleOf(err)
+	problem, advice := configProblem(err)
 	l.mu.Lock()
 	before := l.logged[addr]
-	if delete(l.logged, addr); trouble != "" {
-		l.logged[addr] = trouble
+	if delete(l.logged, addr); problem != "" {
+		l.logged[addr] = problem
 	}
 	l.mu.Unlock()
-	if trouble != "" && trouble != before {
+	if problem != "" && problem != before {
 		l.logger.Error("members do not reach each other: "+advice, "err", err)
 	}
 }

@@ -17,19 +17,19 @@ import (
 
 // node is the part that shards and routers have in common: gossip membership, an entry in the heartbeat registry, and
 // connections to the shards.
-type member struct {
-	cfg     Config
-	boot    string
-	keys    comms.Keys
-	secure  security
-	peers   *peer.Pool
-	cluster *membership.Cluster
-	census  *ownership.Census
-	log     roomlog.Log
-	names   *names // shared by the nodes of the process
-	linker  *linker
-	health  *health.Board
-	logger  *slog.Logger
+type node struct {
+	cfg      Config
+	boot     string
+	keys     comms.Keys
+	secure   security
+	peers    *peer.Pool
+	cluster  *membership.Cluster
+	liveness *ownership.Census
+	log      roomlog.Log
+	accounts *accountCache // shared by the nodes of the process
+	linker   *linker
+	health   *health.Board
+	logger   *slog.Logger
 
 	// Once the node runs, these fields are only used by join and then by watchAccounts.
 	secret        membership.Secret
@@ -46,21 +46,21 @@ func Version() string {
 }
 
 // newNode creates a node and binds its gossip sockets. It starts nothing.
-func newMember(cfg Config, role membership.Role, client string, log roomlog.Log) (*member, error) {
+func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (*node, error) {
 	logger := cfg.Logger
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
 	logger = logger.With("member", cfg.Name)
-	m := &member{cfg: cfg, boot: membership.NewBoot(), log: log, names: cfg.names, logger: logger}
+	m := &node{cfg: cfg, boot: membership.NewBoot(), log: log, accounts: cfg.accounts, logger: logger}
 	err := m.loadSecret()
 	if err != nil {
 		return nil, err
 	}
-	if m.names == nil {
-		m.names = newNames(cfg, log)
+	if m.accounts == nil {
+		m.accounts = newAccountCache(cfg, log)
 	}
-	if m.secure, err = cfg.secure(role, client); err != nil {
+	if m.secure, err = cfg.loadSecurity(role, client); err != nil {
 		return nil, err
 	}
 	var gossip membership.Transport
@@ -69,12 +69,12 @@ func newMember(cfg Config, role membership.Role, client string, log roomlog.Log)
 			return nil, err
 		}
 	}
-	m.health = &health.Board{Version: Version(), CertificateEnds: m.secure.certificateEnds, TLS: m.secure.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
+	m.health = &health.Board{Version: Version(), CertificateEnds: m.secure.certificateExpiry, TLS: m.secure.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
 	if cfg.Shared != nil {
-		cfg.places.Share(cfg.Shared)
+		cfg.connLimits.Share(cfg.Shared)
 	}
-	cfg.places.Tell(m.health, logger)
-	cfg.places.LimitWhile(m.names.Given)
+	cfg.connLimits.Tell(m.health, logger)
+	cfg.connLimits.LimitWhile(m.accounts.Given)
 	m.peers = peer.NewPool(m.keys, cfg.Name, m.boot, m.secure.dial)
 	m.linker = newLinker(m.peers, logger)
 	others := client // the client address to advertise
@@ -85,7 +85,7 @@ func newMember(cfg Config, role membership.Role, client string, log roomlog.Log)
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: others, Public: public, Boot: m.boot,
 		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
-		Secret: m.secret.Present, LogID: log.Identity(), Witness: witness{m}, Linker: m.linker, Transport: gossip, Logger: logger,
+		Secret: m.secret.Present, LogID: log.Identity(), Witness: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
 	if err == nil {
 		err = m.cluster.SetSecret(m.secret)
@@ -94,17 +94,17 @@ func newMember(cfg Config, role membership.Role, client string, log roomlog.Log)
 		return nil, errors.Join(err, m.peers.Close())
 	}
 	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.Alone, Version: roomlog.NewestVersion}
-	census := ownership.CensusOptions{Logger: logger, Alive: m.cluster.Alive}
+	livenessOpts := ownership.CensusOptions{Logger: logger, Alive: m.cluster.Alive}
 	if role == membership.RoleShard {
-		census.Uneasy = m.cluster.Uneasy // Routers own no partitions that others could want.
+		livenessOpts.Uneasy = m.cluster.Uneasy // Routers own no partitions that others could want.
 	}
-	m.census = ownership.NewCensus(log, process, census)
+	m.liveness = ownership.NewCensus(log, process, livenessOpts)
 	return m, nil
 }
 
 // join joins the cluster and registers the node's name in the heartbeat registry. The tasks that it starts run until
 // g stops.
-func (m *member) enter(ctx context.Context, g *group) error {
+func (m *node) join(ctx context.Context, g *group) error {
 	g.Go("gossip", m.cluster.Run)
 	select {
 	case <-m.cluster.Ready():
@@ -113,34 +113,34 @@ func (m *member) enter(ctx context.Context, g *group) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := m.census.Enroll(ctx); err != nil {
+	if err := m.liveness.Enroll(ctx); err != nil {
 		return err
 	}
-	g.Go("roll", m.census.Run)
-	if err := m.awaitWitness(ctx, g); err != nil {
+	g.Go("roll", m.liveness.Run)
+	if err := m.awaitStoreCheck(ctx, g); err != nil {
 		return err
 	}
-	m.names.refresh(ctx) //nolint:errcheck // watchNames logs it. Until it succeeds, nobody is let in under a name
+	m.accounts.refresh(ctx) //nolint:errcheck // watchAccounts logs it. Until it succeeds, nobody is let in under a name
 	if err := m.followSecret(ctx); err != nil {
 		return err
 	}
-	g.Go("names", m.watchNames)
-	g.Go("reach", m.watchReach)
+	g.Go("names", m.watchAccounts)
+	g.Go("reach", m.watchReachability)
 	return nil
 }
 
 // leave announces the node's departure and removes it from the heartbeat registry. Both steps have a time limit.
-func (m *member) leave() {
+func (m *node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	m.cluster.Leave()
-	if err := m.census.Strike(ctx); err != nil {
+	if err := m.liveness.Strike(ctx); err != nil {
 		m.logger.Warn("strike the entry off the roll", "err", err)
 	}
 }
 
 // Reload rereads the TLS certificate and the CA certificates.
-func (m *member) Reload() {
+func (m *node) Reload() {
 	if m.secure.authorities == nil {
 		m.logger.Info("there are no TLS files to read again")
 	} else if err := m.secure.reload(); err != nil {
@@ -150,7 +150,7 @@ func (m *member) Reload() {
 	}
 }
 
-func (m *member) close() {
+func (m *node) close() {
 	if err := m.peers.Close(); err != nil {
 		m.logger.Debug("close member connections", "err", err)
 	}

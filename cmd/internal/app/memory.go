@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	lookEvery   = time.Second
-	quietAllocs = 1 << 20 // most bytes that an idle process allocates between two checks
-	worthwhile  = 4 << 20 // smaller amounts are not returned
-	stackSize   = 4 << 10 // typical size of a goroutine's stack, in bytes
+	memoryCheckInterval = time.Second
+	idleAllocBytes      = 1 << 20 // most bytes that an idle process allocates between two checks
+	minReturnBytes      = 4 << 20 // smaller amounts are not returned
+	stackSize           = 4 << 10 // typical size of a goroutine's stack, in bytes
 )
 
 // ReturnMemory returns free memory to the operating system whenever the process becomes idle, until ctx is cancelled.
@@ -20,29 +20,29 @@ const (
 // every two minutes, and keeps most of the free memory. A collection also frees the stacks of finished goroutines,
 // such as those of sessions that have become idle.
 func ReturnMemory(ctx context.Context) {
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(memoryCheckInterval)
 	defer tick.Stop()
-	m := newMemory()
+	m := newMemoryMonitor()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			m.look()
+			m.check()
 		}
 	}
 }
 
 // memoryMonitor holds the memory statistics from the previous check.
-type memory struct {
+type memoryMonitor struct {
 	samples    []metrics.Sample
 	allocated  uint64 // bytes allocated since the process started
 	returned   uint64 // value of allocated when memory was last returned
 	goroutines uint64 // peak count since memory was last returned
 }
 
-func newMemory() *memory {
-	m := &memory{}
+func newMemoryMonitor() *memoryMonitor {
+	m := &memoryMonitor{}
 	for _, name := range []string{"/gc/heap/allocs:bytes", "/memory/classes/heap/free:bytes", "/memory/classes/heap/objects:bytes", "/gc/heap/live:bytes", "/sched/goroutines:goroutines"} {
 		m.samples = append(m.samples, metrics.Sample{Name: name})
 	}
@@ -51,7 +51,7 @@ func newMemory() *memory {
 
 // check returns memory to the operating system if the process has been idle since the previous check and has enough
 // free memory. It reports whether it did.
-func (m *memory) look() bool {
+func (m *memoryMonitor) check() bool {
 	metrics.Read(m.samples)
 	allocs, free, objects, live := m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64(), m.samples[2].Value.Uint64(), m.samples[3].Value.Uint64()
 	since := allocs - m.allocated
@@ -60,7 +60,7 @@ func (m *memory) look() bool {
 	goroutines := m.samples[4].Value.Uint64()
 	m.goroutines = max(m.goroutines, goroutines)
 	stacks := (m.goroutines - goroutines) * stackSize // stacks of finished goroutines
-	if since > quietAllocs || free+garbage+stacks < worthwhile || allocs-m.returned+stacks < worthwhile {
+	if since > idleAllocBytes || free+garbage+stacks < minReturnBytes || allocs-m.returned+stacks < minReturnBytes {
 		return false
 	}
 	debug.FreeOSMemory()

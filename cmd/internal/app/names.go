@@ -16,15 +16,15 @@ import (
 const (
 	// accountsInterval is how often a process polls for account changes. A block or a revoked operator role takes
 	// effect everywhere within twice this time.
-	namesEvery = time.Second / 2
+	accountsInterval = time.Second / 2
 	// snapshotAfter is the number of account changes between two snapshots. It limits how many a starting node must
 	// read from storage.
-	saveAfter = 1000
+	snapshotAfter = 1000
 )
 
 // accountCache is a process's copy of the account directory. The nodes of a process share it, so that only one of
 // them reads storage.
-type names struct {
+type accountCache struct {
 	*accounts.Directory
 	log  roomlog.Log
 	file string // snapshot file in the data directory; empty: no snapshots
@@ -33,39 +33,39 @@ type names struct {
 	readAt   time.Time // when the last read finished
 	readErr  error     // result of the last read
 	savedSeq uint64    // newest record included in the snapshot
-	gone     int       // deleted accounts at the last snapshot; a change forces a new one, to erase their data
+	deleted  int       // deleted accounts at the last snapshot; a change forces a new one, to erase their data
 }
 
 // newAccountCache returns a cache loaded from the snapshot file. The snapshot is not trusted until refresh has
 // checked it against log.
-func newNames(cfg Config, log roomlog.Log) *names {
-	n := &names{Directory: accounts.Unread(), log: log}
+func newAccountCache(cfg Config, log roomlog.Log) *accountCache {
+	n := &accountCache{Directory: accounts.Unread(), log: log}
 	if cfg.Data == "" {
 		return n
 	}
 	n.file = filepath.Join(cfg.Data, "names")
 	if saved, err := os.ReadFile(n.file); err == nil && n.Load(saved, log.Identity()) {
-		n.savedSeq, n.gone = n.UpTo().Seq, n.Gone()
+		n.savedSeq, n.deleted = n.UpTo().Seq, n.Gone()
 	}
 	return n
 }
 
 // read applies the account changes stored since the last call.
-func (n *names) read(ctx context.Context) error {
+func (n *accountCache) read(ctx context.Context) error {
 	return roomlog.ReadNames(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
 }
 
 // readAudit returns audit entries; see roomlog.ReadActs.
-func (n *names) readActs(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
+func (n *accountCache) readAudit(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	return roomlog.ReadActs(ctx, n.log, membership.Partition(accounts.Room), before, limit)
 }
 
 // refresh calls read, or returns the previous result if another node of the process has just done so. It writes a
 // snapshot if enough has changed.
-func (n *names) refresh(ctx context.Context) error {
+func (n *accountCache) refresh(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if time.Since(n.readAt) < namesEvery/2 {
+	if time.Since(n.readAt) < accountsInterval/2 {
 		return n.readErr
 	}
 	err := n.read(ctx)
@@ -74,31 +74,31 @@ func (n *names) refresh(ctx context.Context) error {
 	}
 	n.readAt, n.readErr = time.Now(), err
 	seq, gone := n.UpTo().Seq, n.Gone()
-	if err == nil && n.file != "" && (seq < n.savedSeq || seq >= n.savedSeq+saveAfter || gone != n.gone) {
-		n.savedSeq, n.gone = seq, gone
+	if err == nil && n.file != "" && (seq < n.savedSeq || seq >= n.savedSeq+snapshotAfter || gone != n.deleted) {
+		n.savedSeq, n.deleted = seq, gone
 		os.WriteFile(n.file, n.Save(n.log.Identity()), 0o600) //nolint:errcheck // the file only saves time, and Load refuses half of one
 	}
 	return err
 }
 
 // changeName sends an account change to the shard that owns accounts.Room, which decides on it.
-func (m *member) changeName(ctx context.Context, change comms.ChangeName) error {
+func (m *node) changeName(ctx context.Context, change comms.ChangeName) error {
 	return m.peers.ChangeName(ctx, m.ownerOf(accounts.Room), change)
 }
 
 // reinvite sends an invitation to the shard that serves a user's personal room.
-func (m *member) reinvite(ctx context.Context, invitation comms.SetFact) error {
+func (m *node) reinvite(ctx context.Context, invitation comms.SetFact) error {
 	return m.peers.SetFact(ctx, m.ownerOf(invitation.Room), invitation)
 }
 
 // call notifies the shard that owns a user's personal room of a message for that user, for push notifications.
-func (m *member) call(ctx context.Context, call comms.Call) error {
+func (m *node) call(ctx context.Context, call comms.Call) error {
 	return m.peers.Tell(ctx, m.ownerOf(comms.PersonalRoom(call.User)), call)
 }
 
 // ownerOf returns a function that returns the address of the room's probable owner, according to the current
 // partition table.
-func (m *member) ownerOf(room string) func() string {
+func (m *node) ownerOf(room string) func() string {
 	return func() string {
 		owner, _ := m.cluster.Table().Owner(membership.Partition(room))
 		return owner.Client
@@ -107,13 +107,13 @@ func (m *member) ownerOf(room string) func() string {
 
 // watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations, which are
 // recorded with the accounts.
-func (m *member) watchNames(ctx context.Context) error {
+func (m *node) watchAccounts(ctx context.Context) error {
 	outage := roomlog.NewOutage(m.logger, "the names cannot be read; the log is asked again", "the names are read again")
 	for {
-		err := m.names.refresh(ctx)
+		err := m.accounts.refresh(ctx)
 		if ctx.Err() == nil {
 			outage.Note(err)
-			m.health.Set("names", m.namesFault(err)...)
+			m.health.Set("names", m.accountsFault(err)...)
 			if err := m.followSecret(ctx); err != nil {
 				return err
 			}
@@ -121,18 +121,18 @@ func (m *member) watchNames(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(namesEvery):
+		case <-time.After(accountsInterval):
 		}
 	}
 }
 
 // accountsFault returns the fault for an error in reading the accounts, or nil if err is nil.
-func (m *member) namesFault(err error) []comms.Fault {
+func (m *node) accountsFault(err error) []comms.Fault {
 	what := "changes of names are not known"
 	switch {
 	case err == nil:
 		return nil
-	case !m.names.WasRead():
+	case !m.accounts.WasRead():
 		what = "nobody can use a name"
 	}
 	return []comms.Fault{{What: what + ", since the names cannot be read: " + err.Error(), Remedy: "mend the store; px goes on by itself then"}}

@@ -51,21 +51,21 @@ func TestNamesAreReadOnce(t *testing.T) {
 		if err := log.Append(t.Context(), partition, own.Epoch, records); err != nil {
 			t.Fatal(err)
 		}
-		change(5 * saveAfter / 2)
+		change(5 * snapshotAfter / 2)
 		cfg := Config{Data: t.TempDir()}
-		var n *names
-		start := func() { n = newNames(cfg, log) }
+		var n *accountCache
+		start := func() { n = newAccountCache(cfg, log) }
 		for i, step := range []struct {
 			about  string
 			before func()
 			most   int // records read
 		}{
-			{"the first start", start, 3 * saveAfter},
+			{"the first start", start, 3 * snapshotAfter},
 			{"another member of the process", func() {}, 0},
-			{"a second later", func() { time.Sleep(namesEvery) }, 1},
+			{"a second later", func() { time.Sleep(accountsInterval) }, 1},
 			{"the next start", func() { change(7); start() }, 10},
-			{"another data directory", func() { cfg.Data = t.TempDir(); start() }, 3 * saveAfter},
-			{"none", func() { cfg.Data = ""; start() }, 3 * saveAfter},
+			{"another data directory", func() { cfg.Data = t.TempDir(); start() }, 3 * snapshotAfter},
+			{"none", func() { cfg.Data = ""; start() }, 3 * snapshotAfter},
 		} {
 			step.before()
 			log.records = 0
@@ -87,7 +87,7 @@ func TestNamesAreReadOnce(t *testing.T) {
 				if err := log.Append(t.Context(), partition, own.Epoch, []roomlog.Record{gone}); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(namesEvery)
+				time.Sleep(accountsInterval)
 			}
 			if err := n.refresh(t.Context()); err != nil {
 				t.Fatal(err)

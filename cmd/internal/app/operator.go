@@ -38,12 +38,12 @@ func dialAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []b
 // OperatorHello returns the hello that authenticates with the cluster secret at a router or shard.
 func OperatorHello(secret []byte) comms.Hello {
 	ticket, _ := comms.NewKeys(secret).Issue(comms.AsOperator, comms.OperatorUser, time.Now())
-	return comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: thisAccount()}
+	return comms.Hello{Version: comms.Version, User: comms.OperatorUser, Ticket: ticket, As: comms.AsOperator, Device: systemAccount()}
 }
 
 // systemAccount identifies the system user and host that use the cluster secret. Audit entries record it in
 // comms.Act.Device.
-func thisAccount() string {
+func systemAccount() string {
 	host, _ := os.Hostname() // Without a host name, the user alone is recorded.
 	account := ""
 	if who, err := user.Current(); err == nil {

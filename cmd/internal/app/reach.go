@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	reachEvery = time.Second     // between two updates of the reachability faults
-	tryRouters = 5 * time.Second // between two probes of the routers
-	tryFor     = time.Second     // for one probe
+	reachabilityInterval = time.Second     // between two updates of the reachability faults
+	probeInterval        = 5 * time.Second // between two probes of the routers
+	probeTimeout         = time.Second     // for one probe
 	// unreachableAfter is how long connections to an address must fail before that is a fault. By then, gossip has
 	// removed a node that was killed.
-	deadFor = 3 * time.Second
+	unreachableAfter = 3 * time.Second
 )
 
 // reachability tracks the client addresses of other nodes to which this node cannot connect. Gossip uses separate
 // addresses, so it does not detect this.
-type reach struct {
+type reachability struct {
 	mu     sync.Mutex
 	failed map[string]failure // keyed by address
 }
@@ -39,7 +39,7 @@ type failure struct {
 }
 
 // record stores the result of an attempt to connect to addr.
-func (r *reach) note(addr string, err error) {
+func (r *reachability) record(addr string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
@@ -50,7 +50,7 @@ func (r *reach) note(addr string, err error) {
 		if r.failed == nil {
 			r.failed = map[string]failure{}
 		}
-		why, advice := troubleOf(err)
+		why, advice := configProblem(err)
 		r.failed[addr] = failure{since: cmp.Or(r.failed[addr].since, time.Now()), why: cmp.Or(why, causeOf(err)), advice: advice}
 	}
 }
@@ -73,7 +73,7 @@ func causeOf(err error) string {
 }
 
 // faults returns a fault for each of members that is unreachable. It forgets all other addresses.
-func (r *reach) faults(members []membership.Member) (faults []comms.Fault) {
+func (r *reachability) faults(members []membership.Member) (faults []comms.Fault) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for addr := range r.failed {
@@ -83,7 +83,7 @@ func (r *reach) faults(members []membership.Member) (faults []comms.Fault) {
 	}
 	for _, m := range members {
 		f, failed := r.failed[m.Client]
-		if !failed || time.Since(f.since) < deadFor || m.State == membership.StateLeaving {
+		if !failed || time.Since(f.since) < unreachableAfter || m.State == membership.StateLeaving {
 			continue
 		}
 		faults = append(faults, comms.Fault{
@@ -97,15 +97,15 @@ func (r *reach) faults(members []membership.Member) (faults []comms.Fault) {
 
 // watchReachability reports the nodes that this one cannot reach. Shards are covered by the linker's connections, but
 // routers must be probed.
-func (m *member) watchReach(ctx context.Context) error {
-	tick := time.NewTicker(reachEvery)
+func (m *node) watchReachability(ctx context.Context) error {
+	tick := time.NewTicker(reachabilityInterval)
 	defer tick.Stop()
 	var tried time.Time
 	for {
 		others := slices.DeleteFunc(m.cluster.Members(), func(other membership.Member) bool { return other.Boot == m.boot })
-		if time.Since(tried) >= tryRouters {
+		if time.Since(tried) >= probeInterval {
 			tried = time.Now()
-			m.tryRouters(ctx, others)
+			m.probeRouters(ctx, others)
 		}
 		m.health.Set("reach", m.linker.reach.faults(others)...)
 		select {
@@ -117,13 +117,13 @@ func (m *member) watchReach(ctx context.Context) error {
 }
 
 // probeRouters opens and closes a connection to the client address of each router.
-func (m *member) tryRouters(ctx context.Context, members []membership.Member) {
-	ctx, cancel := context.WithTimeout(ctx, tryFor)
+func (m *node) probeRouters(ctx context.Context, members []membership.Member) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, other := range members {
-		if other.Role != membership.RoleRouter || isForOutside(other) {
+		if other.Role != membership.RoleRouter || isExternalOnly(other) {
 			continue
 		}
 		wg.Go(func() {
@@ -131,14 +131,14 @@ func (m *member) tryRouters(ctx context.Context, members []membership.Member) {
 			if err == nil {
 				nc.Close() //nolint:errcheck // nothing was said
 			}
-			m.linker.reach.note(other.Client, err)
+			m.linker.reach.record(other.Client, err)
 		})
 	}
 }
 
 // isExternalOnly reports whether other nodes need not reach a router at its client address. A --public address may
 // only be reachable from outside. A router that listens on loopback in a multi-host cluster is behind a proxy.
-func isForOutside(router membership.Member) bool {
+func isExternalOnly(router membership.Member) bool {
 	return router.Public || isLoopback(router.Client) && !isLoopback(router.Gossip)
 }
 

@@ -18,9 +18,9 @@ func TestReach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s1 := membership.Member{Name: "s1", Role: membership.RoleShard, Client: "10.0.0.1:7000"}
 		refused := fmt.Errorf("link: %w", &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)})
-		var r reach
+		var r reachability
 		began := time.Now()
-		note := func(err error) { r.note(s1.Client, err) }
+		note := func(err error) { r.record(s1.Client, err) }
 		expect := func(when string, want int) {
 			t.Helper()
 			if found := r.faults([]membership.Member{s1}); len(found) != want {
@@ -29,7 +29,7 @@ func TestReach(t *testing.T) {
 		}
 		note(refused)
 		expect("of a member that may be dying", 0)
-		time.Sleep(deadFor)
+		time.Sleep(unreachableAfter)
 		note(context.Canceled) // the attempt was given up
 		expect("of one that is alive", 1)
 		found := r.faults([]membership.Member{s1})[0]
@@ -40,7 +40,7 @@ func TestReach(t *testing.T) {
 		expect("after a connection", 0)
 
 		note(refused)
-		time.Sleep(deadFor)
+		time.Sleep(unreachableAfter)
 		r.faults(nil) // it left
 		expect("of another at the same address", 0)
 	})
@@ -59,7 +59,7 @@ func TestRoutersForOutsideAreNotTried(t *testing.T) {
 		{"chat.example.org:8080", "10.0.0.1:7946", false, false},
 		{"chat.example.org:8080", "10.0.0.1:7946", true, true},
 	} {
-		if got := isForOutside(membership.Member{Client: c.client, Gossip: c.gossip, Public: c.public}); got != c.outside {
+		if got := isExternalOnly(membership.Member{Client: c.client, Gossip: c.gossip, Public: c.public}); got != c.outside {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}

@@ -42,7 +42,7 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 		if err == nil && fact.Key != "" {
 			records = append(records, roomlog.Record{
 				Room: accounts.Room, Seq: names.UpTo().Seq + uint64(len(records)) + 1, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(), Time: now.UnixMilli(),
-				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: thisAccount(), Did: did, Why: "restore from a backup"}),
+				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: systemAccount(), Did: did, Why: "restore from a backup"}),
 			})
 		}
 		return err
@@ -70,11 +70,11 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 	if err != nil {
 		return done, err
 	}
-	return done, appendNames(context.WithoutCancel(ctx), log, records)
+	return done, appendAccountRecords(context.WithoutCancel(ctx), log, records)
 }
 
 // appendAccountRecords stores records of accounts.Room in one transaction, and creates the room if necessary.
-func appendNames(ctx context.Context, log roomlog.Log, records []roomlog.Record) error {
+func appendAccountRecords(ctx context.Context, log roomlog.Log, records []roomlog.Record) error {
 	if len(records) == 0 {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 
 // Router is a router node.
 type Router struct {
-	*member
+	*node
 	listener, http, hooks net.Listener // http and hooks are nil if disabled
 	addr                  string       // client address within the cluster's network
 	router                *router.Router
@@ -31,31 +31,31 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	}
 	var web net.Listener
 	if cfg.HTTP != "" { // An empty address would bind a random port on every interface.
-		if web, err = cfg.bind(cfg.HTTP); err != nil {
+		if web, err = cfg.listenHTTP(cfg.HTTP); err != nil {
 			ln.Close()
 			return nil, err
 		}
 	}
 	var hooks net.Listener
 	if cfg.Hooks != "" {
-		if hooks, cfg.HooksURL, err = cfg.listenHooks(addr); err != nil {
+		if hooks, cfg.HooksURL, err = cfg.listenWebhooks(addr); err != nil {
 			closeAll(ln, web)
 			return nil, err
 		}
 	}
-	if cfg.places == nil {
-		cfg.places = limits.NewPlaces(0) // A router needs no file descriptors for storage.
+	if cfg.connLimits == nil {
+		cfg.connLimits = limits.NewPlaces(0) // A router needs no file descriptors for storage.
 	}
-	m, err := newMember(cfg, membership.RoleRouter, addr, log)
+	m, err := newNode(cfg, membership.RoleRouter, addr, log)
 	if err != nil {
 		closeAll(ln, web, hooks)
 		return nil, err
 	}
-	r := &Router{member: m, listener: ln, http: web, hooks: hooks, addr: addr, ready: make(chan struct{})}
+	r := &Router{node: m, listener: ln, http: web, hooks: hooks, addr: addr, ready: make(chan struct{})}
 	r.router = router.New(router.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Listener: ln, TLS: m.secure.listener, HTTP: web, Hooks: hooks, HooksURL: cfg.HooksURL, Gossip: m.cluster,
-		Gone: m.census.Gone, Peers: m.peers, Dial: m.secure.dial, Keys: m.keys, Names: m.names.Directory, ReadNames: m.names.read, ReadActs: m.names.readActs, ReadSaid: m.names.readSaid, Places: cfg.places, Rooms: rooms, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
-		NoAnonymousRead: cfg.NoAnonymousRead, Health: m.health, Missing: m.census.SilentShards,
+		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.secure.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadActs: m.accounts.readAudit, ReadSaid: m.accounts.readUserData, Places: cfg.connLimits, Rooms: rooms, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
+		NoAnonymousRead: cfg.NoAnonymousRead, Health: m.health, Missing: m.liveness.SilentShards,
 	})
 	return r, nil
 }
@@ -99,7 +99,7 @@ func (r *Router) Run(ctx context.Context) error {
 	g := newGroup()
 	defer r.close()
 	defer g.stop()
-	if err := r.enter(ctx, g); err != nil {
+	if err := r.join(ctx, g); err != nil {
 		closeAll(r.listener, r.http, r.hooks)
 		return err
 	}

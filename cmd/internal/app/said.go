@@ -11,7 +11,7 @@ import (
 )
 
 // readUserData returns a page of the data stored about a user; see comms.ListSaid.
-func (n *names) readSaid(ctx context.Context, user string, from comms.Place) (page comms.SaidPage, err error) {
+func (n *accountCache) readUserData(ctx context.Context, user string, from comms.Place) (page comms.SaidPage, err error) {
 	found, err := roomlog.FindSaid(ctx, n.log, membership.Partitions, user, from)
 	if err != nil {
 		return page, err

@@ -16,7 +16,7 @@ import (
 )
 
 // loadSecret reads or generates the cluster secret, and warns about unsafe setups.
-func (m *member) loadSecret() error {
+func (m *node) loadSecret() error {
 	secret, created, err := membership.LoadSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func (m *member) loadSecret() error {
 }
 
 // warnIfExposed warns if other system users can read the secret file.
-func (m *member) warnIfExposed() {
+func (m *node) warnIfExposed() {
 	if file := membership.ExposedSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret); file != "" {
 		m.logger.Warn("other users can read the cluster's secret, and whoever has it is an operator: make it yours alone with chmod 600", "file", file)
 	}
@@ -49,7 +49,7 @@ func KeysOf(secret membership.Secret) comms.Keys {
 
 // followSecret rereads the secret file, and applies what px secret has written there. It returns an error if the node
 // has missed a rotation. A secret from PX_SECRET never changes.
-func (m *member) followSecret(ctx context.Context) error {
+func (m *node) followSecret(ctx context.Context) error {
 	secret, err := membership.ReadSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret)
 	var faults []comms.Fault
 	switch {
@@ -57,7 +57,7 @@ func (m *member) followSecret(ctx context.Context) error {
 	case err != nil:
 		faults = append(faults, comms.Fault{What: "changes of the secret are not known: " + err.Error(), Remedy: "copy the file from a machine whose px reads it, and make it px's own"})
 	case secret.Equal(m.secret):
-	case !m.knowsChange(ctx, KeysOf(secret).Secrets()): // Clients would see a different cluster.
+	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // Clients would see a different cluster.
 		faults = append(faults, comms.Fault{What: "the secret was changed by hand, and the former one is used until px is started again", Remedy: "put the file of another member in its place; px secret changes it"})
 	default:
 		if err := m.cluster.SetSecret(secret); err != nil {
@@ -69,7 +69,7 @@ func (m *member) followSecret(ctx context.Context) error {
 		m.warnIfExposed() // A copied file may have different permissions.
 	}
 	m.health.Set("secret", faults...)
-	if m.names.HasMissedSecret(m.keys.Secrets()) {
+	if m.accounts.HasMissedSecret(m.keys.Secrets()) {
 		return m.checkSecret(ctx)
 	}
 	return nil
@@ -77,22 +77,22 @@ func (m *member) followSecret(ctx context.Context) error {
 
 // isRotationRecorded reports whether px secret has recorded these secrets in the cluster, which it does before it
 // writes the file. It returns false for an older file that was copied back, because that lacks the signing secret.
-func (m *member) knowsChange(ctx context.Context, secrets string) bool {
-	knows := func() bool { return m.names.Cluster(secrets) != "" && !m.names.HasMissedSecret(secrets) }
+func (m *node) isRotationRecorded(ctx context.Context, secrets string) bool {
+	knows := func() bool { return m.accounts.Cluster(secrets) != "" && !m.accounts.HasMissedSecret(secrets) }
 	if !knows() {
-		m.names.read(ctx) //nolint:errcheck // watchNames logs it
+		m.accounts.read(ctx) //nolint:errcheck // watchAccounts logs it
 	}
 	return knows()
 }
 
 // checkSecretInterval is the time between two checks of a secret that the cluster has not recorded. That state is
 // permanent if a backup was restored with a different secret.
-const checkSecretEvery = 5 * time.Second
+const checkSecretInterval = 5 * time.Second
 
 // checkSecret returns an error if a shard on the same storage rejects this node's secret, or signs with one that this
 // node lacks. The second test is needed because shards accept the former secret until px secret drop.
-func (m *member) checkSecret(ctx context.Context) error {
-	if time.Since(m.secretChecked) < checkSecretEvery {
+func (m *node) checkSecret(ctx context.Context) error {
+	if time.Since(m.secretChecked) < checkSecretInterval {
 		return nil
 	}
 	m.secretChecked = time.Now()
@@ -111,7 +111,7 @@ func (m *member) checkSecret(ctx context.Context) error {
 		asking.Go(func() {
 			answer, err := m.peers.Call(ctx, e.Client, comms.Status{})
 			refused := (*comms.Error)(nil)
-			if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket || m.signsUnknown(answer) {
+			if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket || m.signsWithUnknownSecret(answer) {
 				place := cmp.Or(membership.SecretFile(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret), "PX_SECRET")
 				refusals[i] = fmt.Errorf("the cluster has a new secret, and %s does not use the one in %s: copy it from a machine where px runs, and start px again", e.Name, place)
 			}
@@ -123,7 +123,7 @@ func (m *member) checkSecret(ctx context.Context) error {
 
 // signsWithUnknownSecret reports whether a shard's reply to comms.Status shows that it signs with a secret that this
 // node lacks.
-func (m *member) signsUnknown(answer comms.Event) bool {
+func (m *node) signsWithUnknownSecret(answer comms.Event) bool {
 	report, _ := answer.(comms.StatusReport)
 	return len(report.Members) == 1 && report.Members[0].Secrets != "" &&
 		!slices.Contains(strings.Fields(m.keys.Secrets()), strings.Fields(report.Members[0].Secrets)[0])

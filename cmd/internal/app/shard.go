@@ -14,7 +14,7 @@ import (
 
 // Shard is a shard node.
 type Shard struct {
-	*member
+	*node
 	server  *shard.Server
 	drained chan struct{} // closed when an operator's drain is done
 	ready   chan struct{}
@@ -36,18 +36,18 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.places == nil {
-		cfg.places = shard.PlacesBeside(log)
+	if cfg.connLimits == nil {
+		cfg.connLimits = shard.PlacesBeside(log)
 	}
-	m, err := newMember(cfg, membership.RoleShard, public, log)
+	m, err := newNode(cfg, membership.RoleShard, public, log)
 	if err != nil {
 		ln.Close()
 		return nil, err
 	}
-	s := &Shard{member: m, drained: make(chan struct{}), ready: make(chan struct{})}
+	s := &Shard{node: m, drained: make(chan struct{}), ready: make(chan struct{})}
 	s.server = shard.New(shard.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Start: cfg.Start, Listener: ln, TLS: m.secure.listener, Log: log, Gossip: m.cluster,
-		Census: m.census, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Names: m.names.Directory, ChangeName: m.changeName, Reinvite: m.reinvite, Call: m.call, Phones: phone.NewPoster(cfg.Phones), PhonePause: cmp.Or(cfg.PhonePause, PhonePause), Places: cfg.places, Rooms: rooms, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ChosenLimits: limitsOf(cfg.TalkRate, cfg.Crowd),
+		Census: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Names: m.accounts.Directory, ChangeName: m.changeName, Reinvite: m.reinvite, Call: m.call, Phones: phone.NewPoster(cfg.Phones), PhonePause: cmp.Or(cfg.PhonePause, PhonePause), Places: cfg.connLimits, Rooms: rooms, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ChosenLimits: roomLimits(cfg.TalkRate, cfg.Crowd),
 		Keeper:    ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
 		OnDrained: sync.OnceFunc(func() { close(s.drained) }),
 	})
@@ -68,7 +68,7 @@ func (s *Shard) Run(ctx context.Context) error {
 	defer g.stop()
 	// Accept connections before joining: peers treat a refused connection as proof that this process is dead.
 	g.Go("serve", s.server.Run)
-	if err := s.enter(ctx, g); err != nil {
+	if err := s.join(ctx, g); err != nil {
 		return err
 	}
 	s.cluster.SetState(membership.StateActive)

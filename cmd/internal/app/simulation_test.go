@@ -36,7 +36,7 @@ type cluster struct {
 
 // simulated is one member process.
 type simulated struct {
-	*member
+	*node
 	host   *membershiptest.Host
 	log    *memlog.Log
 	client string // address
@@ -96,13 +96,13 @@ func (c *cluster) launch(name string) *simulated {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		m.member, m.ready, run = s.member, s.Ready(), s.Run
+		m.node, m.ready, run = s.node, s.Ready(), s.Run
 	} else {
 		r, err := NewRouter(cfg, log)
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		m.member, m.ready, run = r.member, r.Ready(), r.Run
+		m.node, m.ready, run = r.node, r.Ready(), r.Run
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel

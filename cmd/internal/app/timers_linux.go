@@ -15,7 +15,7 @@ import (
 const TimerSlack = 1_000_000
 
 // reexecVariable is the environment variable that shows that RelaxTimers has re-executed the program.
-const startedAgain = "PX_TIMERS_RELAXED"
+const reexecVariable = "PX_TIMERS_RELAXED"
 
 // RelaxTimers re-executes the program so that all its threads have a timer slack of TimerSlack. Call it before
 // anything is opened.
@@ -26,8 +26,8 @@ const startedAgain = "PX_TIMERS_RELAXED"
 // The monitor thread starts before main, and a thread inherits the slack of its creator (prctl(2)), so only a re-exec
 // can change it. RelaxTimers does nothing if a supervisor has already set the slack (systemd: TimerSlackNSec).
 func RelaxTimers() {
-	again := os.Getenv(startedAgain) != ""
-	os.Unsetenv(startedAgain) //nolint:errcheck // it is a valid name
+	again := os.Getenv(reexecVariable) != ""
+	os.Unsetenv(reexecVariable) //nolint:errcheck // it is a valid name
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	before, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0)
@@ -35,19 +35,19 @@ func RelaxTimers() {
 		return
 	}
 	program, err := exec.LookPath(os.Args[0])
-	if err != nil || !isThis(program) {
+	if err != nil || !isRunningExecutable(program) {
 		return
 	}
 	// For real-time threads this call has no effect and returns no error.
 	unix.Prctl(unix.PR_SET_TIMERSLACK, TimerSlack, 0, 0, 0) //nolint:errcheck // it is read again
 	if now, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); err == nil && now >= TimerSlack {
-		syscall.Exec(program, os.Args, append(os.Environ(), startedAgain+"=1")) //nolint:errcheck // if it fails, this program goes on as it is
+		syscall.Exec(program, os.Args, append(os.Environ(), reexecVariable+"=1")) //nolint:errcheck // if it fails, this program goes on as it is
 	}
 	unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(before), 0, 0, 0) //nolint:errcheck // as above
 }
 
 // isRunningExecutable reports whether file is the running program.
-func isThis(file string) bool {
+func isRunningExecutable(file string) bool {
 	a, err := os.Stat(file)
 	if err != nil {
 		return false

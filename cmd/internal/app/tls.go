@@ -55,7 +55,7 @@ func (c Config) dial(ctx context.Context, addr string) (net.Conn, error) {
 }
 
 // loadSecurity loads the TLS files of a node that others reach at public.
-func (c Config) secure(role membership.Role, public string) (security, error) {
+func (c Config) loadSecurity(role membership.Role, public string) (security, error) {
 	t := c.TLS
 	if err := t.Check(); err != nil {
 		return security{}, err
@@ -125,7 +125,7 @@ func (s security) reload() error {
 }
 
 // certificateExpiry returns when the node's certificate expires, or the zero time if it has none.
-func (s security) certificateEnds() time.Time {
+func (s security) certificateExpiry() time.Time {
 	if s.certificate == nil {
 		return time.Time{}
 	}

@@ -30,11 +30,11 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 		return f
 	}
 	shard, router := files(), files()
-	server, err := Config{TLS: TLS{Cert: shard.Cert, Key: shard.Key, CA: shard.CA}}.secure(membership.RoleShard, "127.0.0.1:7000")
+	server, err := Config{TLS: TLS{Cert: shard.Cert, Key: shard.Key, CA: shard.CA}}.loadSecurity(membership.RoleShard, "127.0.0.1:7000")
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := Config{TLS: TLS{CA: router.CA}}.secure(membership.RoleRouter, "127.0.0.1:8080")
+	client, err := Config{TLS: TLS{CA: router.CA}}.loadSecurity(membership.RoleRouter, "127.0.0.1:8080")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestWhatIsWrongWithTLSFiles(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.secure(c.role, "127.0.0.1:7000")
+			s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(c.role, "127.0.0.1:7000")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -155,7 +155,7 @@ func TestRouterWhoseCertificateNobodyKnows(t *testing.T) {
 	if err := os.WriteFile(files.Cert, bytes.TrimSuffix(full, chain), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.secure(membership.RoleRouter, "127.0.0.1:8080")
+	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(membership.RoleRouter, "127.0.0.1:8080")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func TestCertificateThatHasExpired(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.secure(membership.RoleShard, "127.0.0.1:7000")
+	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(membership.RoleShard, "127.0.0.1:7000")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func TestCertificateThatHasExpired(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 		found = s.faults()
 	}
-	if ends := s.certificateEnds(); time.Now().Before(ends) || !strings.Contains(found[0].What, "the TLS certificate has expired") || found[0].Since != ends.UnixMilli() {
+	if ends := s.certificateExpiry(); time.Now().Before(ends) || !strings.Contains(found[0].What, "the TLS certificate has expired") || found[0].Since != ends.UnixMilli() {
 		t.Errorf("got %+v", found)
 	}
 }

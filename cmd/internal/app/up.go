@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	lookAtRoll  = 2 * time.Second  // longest wait at startup for the shard names to become free
-	usualRouter = "127.0.0.1:8080" // the default of px client --router
+	shardNamesTimeout = 2 * time.Second  // longest wait at startup for the shard names to become free
+	defaultRouterAddr = "127.0.0.1:8080" // the default of px client --router
 )
 
 // Up is a router and several shards in one process.
@@ -40,20 +40,20 @@ func NewUp(cfg Config, n int) (up *Up, err error) {
 			up = nil
 		}
 	}()
-	if err := cfg.awaitNames(log, n); err != nil {
+	if err := cfg.awaitShardNames(log, n); err != nil {
 		return up, err
 	}
-	cfg.places, cfg.names = shard.PlacesBeside(log), newNames(cfg, log)
+	cfg.connLimits, cfg.accounts = shard.PlacesBeside(log), newAccountCache(cfg, log)
 	up.Router, err = NewRouter(cfg, log)
 	if err != nil {
 		return up, err
 	}
-	shardConfig, err := cfg.shardsOfUp()
+	shardConfig, err := cfg.upShardConfig()
 	if err != nil {
 		return up, err
 	}
 	for i := range n {
-		shardConfig.Name = shardOfUp(i)
+		shardConfig.Name = upShardName(i)
 		s, err := NewShard(shardConfig, log)
 		if err != nil {
 			return up, err
@@ -63,20 +63,20 @@ func NewUp(cfg Config, n int) (up *Up, err error) {
 	return up, nil
 }
 
-func shardOfUp(i int) string { return fmt.Sprintf("s%d", i+1) }
+func upShardName(i int) string { return fmt.Sprintf("s%d", i+1) }
 
 // awaitShardNames returns an error if a running process on this machine, most likely another px up, uses one of the
 // shard names. Otherwise this process would wait for the name indefinitely. A process that is shutting down gets some
 // time to finish. A suspended process does not count, because its successor may fence it.
-func (c Config) awaitNames(log roomlog.Log, n int) error {
-	ctx, cancel := context.WithTimeout(context.Background(), lookAtRoll)
+func (c Config) awaitShardNames(log roomlog.Log, n int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), shardNamesTimeout)
 	defer cancel()
 	for taken := error(nil); ; {
-		roll, err := log.Entries(ctx)
+		entries, err := log.Entries(ctx)
 		if err != nil {
 			return taken // Keep the last result. If there is none, Enroll waits for storage or reports the error.
 		}
-		if taken = c.nameTaken(roll, n); taken == nil {
+		if taken = c.checkShardNames(entries, n); taken == nil {
 			return nil
 		}
 		select {
@@ -89,23 +89,23 @@ func (c Config) awaitNames(log roomlog.Log, n int) error {
 
 // checkShardNames returns an error if the heartbeat registry shows that a running process on this machine uses one of
 // the shard names.
-func (c Config) nameTaken(roll []roomlog.Entry, n int) error {
+func (c Config) checkShardNames(entries []roomlog.Entry, n int) error {
 	find := func(fits func(roomlog.Entry) bool) *roomlog.Entry {
-		if i := slices.IndexFunc(roll, fits); i >= 0 {
-			return &roll[i]
+		if i := slices.IndexFunc(entries, fits); i >= 0 {
+			return &entries[i]
 		}
 		return nil
 	}
 	me := roomlog.ThisProcess()
 	for i := range n {
-		shard := find(func(e roomlog.Entry) bool { return e.Name == shardOfUp(i) && e.OS != me && runs(e.OS) })
+		shard := find(func(e roomlog.Entry) bool { return e.Name == upShardName(i) && e.OS != me && isRunning(e.OS) })
 		if shard == nil {
 			continue
 		}
 		what, join := "shard "+shard.Name, "px client"
 		if router := find(func(e roomlog.Entry) bool { return e.OS == shard.OS && e.Role == string(membership.RoleRouter) }); router != nil {
 			what = "px up"
-			if router.Client != usualRouter {
+			if router.Client != defaultRouterAddr {
 				join += " --router " + router.Client
 			}
 		}
@@ -115,7 +115,7 @@ func (c Config) nameTaken(roll []roomlog.Entry, n int) error {
 }
 
 // isRunning reports whether a process is known to be alive and not suspended.
-func runs(p roomlog.OSProcess) bool {
+func isRunning(p roomlog.OSProcess) bool {
 	known, gone := roomlog.ProcessGone(p)
 	if !known || gone {
 		return false
@@ -125,7 +125,7 @@ func runs(p roomlog.OSProcess) bool {
 }
 
 // upShardConfig derives the configuration of px up's shards from the router's: the same host, with any free ports.
-func (c Config) shardsOfUp() (Config, error) {
+func (c Config) upShardConfig() (Config, error) {
 	anyPort := func(addr string) (string, error) {
 		host, _, err := net.SplitHostPort(addr)
 		if err != nil {

@@ -37,7 +37,7 @@ func TestASlowLogHidesNoOtherUp(t *testing.T) {
 		{Process: roomlog.Process{Name: "s1", Role: string(membership.RoleShard), OS: other}},
 		{Process: roomlog.Process{Name: "router-1", Role: string(membership.RoleRouter), OS: other, Client: "10.0.0.7:8080"}},
 	}}
-	if err := (Config{Data: "/data"}).awaitNames(log, 1); err == nil || !strings.Contains(err.Error(), "a px up runs on /data already") {
+	if err := (Config{Data: "/data"}).awaitShardNames(log, 1); err == nil || !strings.Contains(err.Error(), "a px up runs on /data already") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -4,16 +4,16 @@ import "context"
 
 // storeCheck tells package membership which processes use the same storage as this node, according to the heartbeat
 // registry.
-type witness struct{ m *member }
+type storeCheck struct{ m *node }
 
 // Uses implements membership.Witness.
-func (w witness) Uses(ctx context.Context, boot string) (uses, known bool) {
-	return w.m.census.Uses(ctx, boot)
+func (w storeCheck) Uses(ctx context.Context, boot string) (uses, known bool) {
+	return w.m.liveness.Uses(ctx, boot)
 }
 
 // awaitStoreCheck waits until it is known which nodes share this node's storage. A shard that did not yet count the
 // other shards would try to acquire all rooms.
-func (m *member) awaitWitness(ctx context.Context, g *group) error {
+func (m *node) awaitStoreCheck(ctx context.Context, g *group) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)

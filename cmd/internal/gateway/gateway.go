@@ -22,14 +22,14 @@ import (
 )
 
 const (
-	loginWithin   = 2 * time.Minute  // long enough to look up a device code
-	keepaliveIdle = 30 * time.Second // between two keep-alive requests
-	keepaliveWait = 15 * time.Second // for the reply to a keep-alive request
-	stopWithin    = 5 * time.Second  // for sessions to end when the gateway stops
-	laterWithin   = 10 * time.Minute // for saving a user's state after the session has ended
-	hangUpWithin  = 2 * time.Second  // for the client to disconnect during shutdown
-	maxSessions   = 10               // per connection, which ssh may share with ControlMaster
-	acceptPause   = time.Second      // after an error, such as too many open files
+	loginTimeout      = 2 * time.Minute  // long enough to look up a device code
+	keepaliveIdle     = 30 * time.Second // between two keep-alive requests
+	keepaliveWait     = 15 * time.Second // for the reply to a keep-alive request
+	stopTimeout       = 5 * time.Second  // for sessions to end when the gateway stops
+	backgroundTimeout = 10 * time.Minute // for saving a user's state after the session has ended
+	disconnectTimeout = 2 * time.Second  // for the client to disconnect during shutdown
+	maxSessions       = 10               // per connection, which ssh may share with ControlMaster
+	acceptPause       = time.Second      // after an error, such as too many open files
 )
 
 // Options configures a Gateway. All fields except Public, Shared and Logger are required.
@@ -47,13 +47,13 @@ type Options struct {
 
 // Gateway is an SSH server for chat users.
 type Gateway struct {
-	opts      Options
-	logger    *slog.Logger
-	terminals *tui.Terminals
-	visits    visits
-	places    *limits.Places // connection limits
-	lobby     *limits.Lobby  // connections that have not authenticated yet
-	wg        sync.WaitGroup // connections and background work
+	opts       Options
+	logger     *slog.Logger
+	terminals  *tui.Terminals
+	sessions   sessionLimiter
+	connLimits *limits.Places // connection limits
+	preLogin   *limits.Lobby  // connections that have not authenticated yet
+	wg         sync.WaitGroup // connections and background work
 }
 
 // New returns a gateway. It modifies the process's environment; see tui.ServeTerminals.
@@ -67,8 +67,8 @@ func New(opts Options) *Gateway {
 		places.Share(opts.Shared)
 	}
 	return &Gateway{
-		opts: opts, logger: opts.Logger, terminals: tui.ServeTerminals(), places: places, lobby: limits.New(0),
-		visits: visits{places: opts.Places, byAddr: map[netip.Addr]int{}},
+		opts: opts, logger: opts.Logger, terminals: tui.ServeTerminals(), connLimits: places, preLogin: limits.New(0),
+		sessions: sessionLimiter{limit: opts.Places, byAddr: map[netip.Addr]int{}},
 	}
 }
 
@@ -81,7 +81,7 @@ func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) err
 		nc, err := ln.Accept()
 		switch {
 		case err == nil:
-			if g.places.Accept(nc, g.lobby, true, g.logger) {
+			if g.connLimits.Accept(nc, g.preLogin, true, g.logger) {
 				g.wg.Go(func() { g.serve(ctx, nc, host) })
 			}
 		case ctx.Err() != nil:
@@ -100,18 +100,18 @@ func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) err
 
 // serve handles one connection. stopping is cancelled when the gateway stops.
 func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) {
-	defer g.places.Free(nc.RemoteAddr())
+	defer g.connLimits.Free(nc.RemoteAddr())
 	defer nc.Close() //nolint:errcheck // it is over either way
-	conn, channels, requests, err := g.letIn(stopping, nc, host)
+	conn, channels, requests, err := g.handshake(stopping, nc, host)
 	if err != nil {
 		g.logger.Debug("SSH login failed", redact.Error(err))
 		return
 	}
-	who := conn.Permissions.ExtraData[whoKey{}].(*person)
+	user := conn.Permissions.ExtraData[identityKey{}].(*identity)
 	began := time.Now()
-	g.logger.Info("came", "user", who.name, "guest", who.key.id == "")
+	g.logger.Info("came", "user", user.name, "guest", user.key.id == "")
 	defer func() {
-		g.logger.Info("went", "user", who.name, "took", time.Since(began).Round(time.Second))
+		g.logger.Info("went", "user", user.name, "took", time.Since(began).Round(time.Second))
 	}()
 	ctx, hangUp := context.WithCancel(stopping)
 	defer hangUp()
@@ -122,7 +122,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	parts.Go(func() { keepAlive(ctx, conn) })
 	var sessions sync.WaitGroup
 	var open atomic.Int32
-	from := g.places.Source(nc.RemoteAddr())
+	from := g.connLimits.Source(nc.RemoteAddr())
 	defer sessions.Wait()
 	for {
 		select {
@@ -139,41 +139,41 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 				offered.Reject(ssh.ResourceShortage, "there are too many sessions over this connection") //nolint:errcheck // the same
 				continue
 			}
-			if err := g.visits.enter(from); err != nil {
+			if err := g.sessions.acquire(from); err != nil {
 				offered.Reject(ssh.ResourceShortage, err.Error()) //nolint:errcheck // the same
 				continue
 			}
 			if channel, requests, err := offered.Accept(); err != nil {
-				g.visits.leave(from)
+				g.sessions.release(from)
 			} else {
 				open.Add(1)
-				s := &session{gateway: g, person: who, stopping: stopping, channel: channel, local: nc.LocalAddr(), vars: map[string]string{}}
+				s := &session{gateway: g, user: user, stopping: stopping, channel: channel, local: nc.LocalAddr(), vars: map[string]string{}}
 				sessions.Go(func() {
 					defer open.Add(-1)
-					defer g.visits.leave(from)
+					defer g.sessions.release(from)
 					s.run(ctx, requests)
 				})
 			}
 		case <-stopping.Done():
-			defer time.AfterFunc(stopWithin, func() { conn.Close() }).Stop()
+			defer time.AfterFunc(stopTimeout, func() { conn.Close() }).Stop()
 			sessions.Wait()
 			parts.Go(func() {
 				for offered := range channels {
 					offered.Reject(ssh.ConnectionFailed, "the chat is being stopped") //nolint:errcheck // the same
 				}
 			})
-			awaitEnd(conn) // Otherwise ssh would lose the exit status.
+			awaitClose(conn) // Otherwise ssh would lose the exit status.
 			return
 		}
 	}
 }
 
 // handshake runs the SSH handshake, including authentication.
-func (g *Gateway) letIn(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
-	defer g.lobby.Enter(g.places.Source(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
+func (g *Gateway) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
+	defer g.preLogin.Enter(g.connLimits.Source(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
-	nc.SetDeadline(time.Now().Add(loginWithin)) //nolint:errcheck // a connection that is closed says so when it is read
-	defer nc.SetDeadline(time.Time{})           //nolint:errcheck // the same
+	nc.SetDeadline(time.Now().Add(loginTimeout)) //nolint:errcheck // a connection that is closed says so when it is read
+	defer nc.SetDeadline(time.Time{})            //nolint:errcheck // the same
 	from, err := netip.ParseAddrPort(nc.RemoteAddr().String())
 	if err != nil {
 		return nil, nil, nil, err
@@ -200,8 +200,8 @@ func keepAlive(ctx context.Context, conn ssh.Conn) {
 }
 
 // awaitClose briefly waits for the client to close the connection.
-func awaitEnd(conn ssh.Conn) {
-	late := time.AfterFunc(hangUpWithin, func() { conn.Close() })
+func awaitClose(conn ssh.Conn) {
+	late := time.AfterFunc(disconnectTimeout, func() { conn.Close() })
 	defer late.Stop()
 	conn.Wait() //nolint:errcheck // the error only says who has closed it
 }

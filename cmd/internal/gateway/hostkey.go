@@ -19,12 +19,12 @@ import (
 )
 
 // hostKeyRetryDelay is the time between two attempts to fetch the host key while no router responds.
-const retryHostKey = time.Second
+const hostKeyRetryDelay = time.Second
 
-var errSealed = errors.New("the host key of this cluster was kept with another secret: name that one with --former-secret, or another host key with --host-key")
+var errWrongSecret = errors.New("the host key of this cluster was kept with another secret: name that one with --former-secret, or another host key with --host-key")
 
 // routerRequest sends a command to a router, authenticated with the cluster secret.
-type asker func(context.Context, comms.Command) (comms.Event, error)
+type routerRequest func(context.Context, comms.Command) (comms.Event, error)
 
 // HostKey returns the host key that all gateways of the cluster share; the first gateway generates it. The key is
 // stored with the accounts, and is encrypted with the cluster secret because exports and backups include it.
@@ -32,26 +32,26 @@ type asker func(context.Context, comms.Command) (comms.Event, error)
 // If the secret was replaced manually, pass the previous one as former, and the key is re-encrypted. HostKey retries
 // while no router responds.
 func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error) {
-	for told := false; ; {
+	for warned := false; ; {
 		var host ssh.Signer
 		secret := g.opts.Secret()
-		list, err := asker(g.ask).keysOf(ctx, comms.OperatorUser)
+		list, err := routerRequest(g.ask).listKeys(ctx, comms.OperatorUser)
 		if err == nil {
-			host, err = asker(g.ask).openHostKey(ctx, list.Host, secret, former)
+			host, err = routerRequest(g.ask).openHostKey(ctx, list.Host, secret, former)
 		}
 		var refused *comms.Error
 		switch errors.As(err, &refused); {
-		case err == nil || errors.Is(err, errSealed):
+		case err == nil || errors.Is(err, errWrongSecret):
 			return host, err
 		case refused != nil && refused.Code == comms.CodeNameTaken: // Another gateway generated a key at the same time.
 		case refused != nil && !comms.Retryable(refused.Code):
 			return nil, err
-		case !told:
+		case !warned:
 			g.logger.Warn("waiting for a router", "err", err)
-			told = true
+			warned = true
 		}
 		select {
-		case <-time.After(retryHostKey):
+		case <-time.After(hostKeyRetryDelay):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -62,32 +62,32 @@ func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error
 // Otherwise the key would be lost with the former secret, and SSH clients would warn of an attack. ask must behave
 // like app.AskAsOperator for some router.
 func SealHostKey(ctx context.Context, ask func(context.Context, comms.Command) (comms.Event, error), secret membership.Secret) error {
-	list, err := asker(ask).keysOf(ctx, comms.OperatorUser)
+	list, err := routerRequest(ask).listKeys(ctx, comms.OperatorUser)
 	if err == nil && list.Host != "" {
-		_, err = asker(ask).openHostKey(ctx, list.Host, secret, nil)
+		_, err = routerRequest(ask).openHostKey(ctx, list.Host, secret, nil)
 	}
 	return err
 }
 
 // openHostKey decrypts the stored host key. It generates a key if none is stored, and stores the key again if it was
 // encrypted with a former secret.
-func (ask asker) openHostKey(ctx context.Context, kept string, secret membership.Secret, former []byte) (ssh.Signer, error) {
+func (ask routerRequest) openHostKey(ctx context.Context, stored string, secret membership.Secret, former []byte) (ssh.Signer, error) {
 	for _, present := range [][]byte{secret.Present, secret.Next} {
-		if seed, err := unseal(present, kept); err == nil {
+		if seed, err := unseal(present, stored); err == nil {
 			return ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(seed))
 		}
 	}
-	seed, err := unseal(secret.Former, kept)
+	seed, err := unseal(secret.Former, stored)
 	if err != nil {
-		seed, err = unseal(former, kept)
+		seed, err = unseal(former, stored)
 	}
-	if kept == "" {
+	if stored == "" {
 		seed = make([]byte, ed25519.SeedSize)
 		rand.Read(seed) //nolint:errcheck // never fails
 	} else if err != nil {
-		return nil, errSealed
+		return nil, errWrongSecret
 	}
-	change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetHostKey, Value: seal(secret.Present, seed), Code: comms.HashHostKey(kept)}
+	change := comms.ChangeName{User: comms.OperatorUser, Do: comms.SetHostKey, Value: seal(secret.Present, seed), Code: comms.HashHostKey(stored)}
 	if _, err := ask(ctx, change); err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (ask asker) openHostKey(ctx context.Context, kept string, secret membership
 }
 
 // hostKeyCipher derives the cipher for the host key from the cluster secret.
-func sealer(secret []byte) cipher.AEAD {
+func hostKeyCipher(secret []byte) cipher.AEAD {
 	key, err := hkdf.Key(sha256.New, secret, nil, "positivity-exchange ssh host key v1", 32)
 	if err != nil {
 		panic(err) // only if the length is too large for the hash
@@ -112,19 +112,19 @@ func sealer(secret []byte) cipher.AEAD {
 }
 
 func seal(secret, seed []byte) string {
-	return base64.RawURLEncoding.EncodeToString(sealer(secret).Seal(nil, nil, seed, nil))
+	return base64.RawURLEncoding.EncodeToString(hostKeyCipher(secret).Seal(nil, nil, seed, nil))
 }
 
 // unseal decrypts the output of seal. It fails if secret is nil.
 func unseal(secret []byte, sealed string) (seed []byte, err error) {
 	if secret == nil {
-		return nil, errSealed
+		return nil, errWrongSecret
 	}
 	b, err := base64.RawURLEncoding.DecodeString(sealed)
 	if err != nil {
 		return nil, err
 	}
-	seed, err = sealer(secret).Open(nil, nil, b, nil)
+	seed, err = hostKeyCipher(secret).Open(nil, nil, b, nil)
 	if err == nil && len(seed) != ed25519.SeedSize {
 		err = errors.New("it is no host key")
 	}

@@ -20,13 +20,13 @@ const (
 	// maxKeys is how many keys a client may offer. An agent can hold many, and the right one may come last.
 	maxKeys = 20
 	// requestTimeout is how long a router may take to respond.
-	askWithin = 5 * time.Second
+	requestTimeout = 5 * time.Second
 )
 
 // ask sends a command, authenticated with the cluster secret, to the first reachable router.
 func (g *Gateway) ask(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
 	for _, router := range g.opts.Routers {
-		asking, cancel := context.WithTimeout(ctx, askWithin)
+		asking, cancel := context.WithTimeout(ctx, requestTimeout)
 		answer, err = app.AskAsOperator(asking, g.opts.Dial, router, g.opts.Secret().Present, command)
 		cancel()
 		var refused *comms.Error
@@ -43,7 +43,7 @@ func (g *Gateway) ask(ctx context.Context, command comms.Command) (answer comms.
 }
 
 // listKeys fetches whether a name is registered, and its keys.
-func (ask asker) keysOf(ctx context.Context, name string) (comms.KeyList, error) {
+func (ask routerRequest) listKeys(ctx context.Context, name string) (comms.KeyList, error) {
 	answer, err := ask(ctx, comms.ListKeys{User: name})
 	list, ok := answer.(comms.KeyList)
 	if err == nil && !ok {
@@ -54,19 +54,19 @@ func (ask asker) keysOf(ctx context.Context, name string) (comms.KeyList, error)
 
 // login holds the authentication state of one connection. The ssh library calls its methods sequentially.
 type login struct {
-	gateway   *Gateway
-	ctx       context.Context
-	from      string
-	local     net.Addr   // the connection's local address
-	applicant *applicant // nil until the first authentication attempt
-	offered   bool       // the client has tried public key authentication
+	gateway *Gateway
+	ctx     context.Context
+	from    string
+	local   net.Addr     // the connection's local address
+	attempt *authAttempt // nil until the first authentication attempt
+	offered bool         // the client has tried public key authentication
 }
 
 // config returns the server configuration with this connection's authentication callbacks.
 func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 	config := &ssh.ServerConfig{
 		ServerVersion: "SSH-2.0-px", MaxAuthTries: maxKeys,
-		PublicKeyCallback: l.offer, KeyboardInteractiveCallback: l.question,
+		PublicKeyCallback: l.checkPublicKey, KeyboardInteractiveCallback: l.keyboardInteractive,
 		AuthLogCallback: func(_ ssh.ConnMetadata, method string, _ error) { // This also sees keys that never reach checkPublicKey.
 			l.offered = l.offered || method == "publickey"
 		},
@@ -76,11 +76,11 @@ func (l *login) config(host ssh.Signer) *ssh.ServerConfig {
 }
 
 // identityKey is the key of the *identity in ssh.Permissions.
-type whoKey struct{}
+type identityKey struct{}
 
-func permissions(p person) *ssh.Permissions {
+func permissions(p identity) *ssh.Permissions {
 	return &ssh.Permissions{
-		ExtraData: map[any]any{whoKey{}: &p},
+		ExtraData: map[any]any{identityKey{}: &p},
 		// A FIDO public key does not show whether it was created with no-touch-required. Without this extension the
 		// library drops the connection at the first signature made without a touch.
 		Extensions: map[string]string{"no-touch-required": ""},
@@ -92,83 +92,83 @@ func permissions(p person) *ssh.Permissions {
 var errOtherName = errors.New("another name takes another connection")
 
 // lookup returns the authentication state for name. It queries a router on the first call.
-func (l *login) about(name string) (*applicant, error) {
+func (l *login) lookup(name string) (*authAttempt, error) {
 	switch {
-	case l.applicant != nil && l.applicant.name != name:
+	case l.attempt != nil && l.attempt.name != name:
 		return nil, errOtherName
-	case l.applicant != nil:
-		return l.applicant, nil
+	case l.attempt != nil:
+		return l.attempt, nil
 	}
-	a := &applicant{name: name}
+	a := &authAttempt{name: name}
 	if comms.CheckUserName(name) == nil {
 		var err error
-		if a.known, err = asker(l.gateway.ask).keysOf(l.ctx, name); err != nil {
+		if a.known, err = routerRequest(l.gateway.ask).listKeys(l.ctx, name); err != nil {
 			l.gateway.logger.Warn("nobody can log in", "err", err)
 			return nil, &ssh.BannerError{Err: err, Message: "px: the chat does not answer; try again in a moment\n"}
 		}
 	}
-	l.applicant = a
+	l.attempt = a
 	return a, nil
 }
 
 // identity returns an identity for the requested name, without a key.
-func (l *login) person() person {
-	p := person{name: l.applicant.name, from: l.from}
+func (l *login) identity() identity {
+	p := identity{name: l.attempt.name, from: l.from}
 	if err := comms.CheckUserName(p.name); err != nil {
-		p.name, p.news = "", err.Error()+", as in "+tui.SSHCommand(l.gateway.address(l.local), "ada")
+		p.name, p.notice = "", err.Error()+", as in "+tui.SSHCommand(l.gateway.address(l.local), "ada")
 	}
 	return p
 }
 
 // checkPublicKey decides whether an offered key is acceptable. At this point the client has not proven that it has
 // the private key; NewServerConn only returns these permissions after that proof.
-func (l *login) offer(conn ssh.ConnMetadata, offered ssh.PublicKey) (*ssh.Permissions, error) {
+func (l *login) checkPublicKey(conn ssh.ConnMetadata, offered ssh.PublicKey) (*ssh.Permissions, error) {
 	l.offered = true
 	key, err := newKey(offered)
 	if err != nil {
 		return nil, err
 	}
-	a, err := l.about(conn.User())
+	a, err := l.lookup(conn.User())
 	if err == nil {
 		err = a.offer(key)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p := l.person()
+	p := l.identity()
 	p.key, p.proven = key, true
 	return permissions(p), nil
 }
 
 // keyboardInteractive authenticates a client that has no accepted key, either as a guest or with a device code.
-func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChallenge) (*ssh.Permissions, error) {
-	a, err := l.about(conn.User())
+func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChallenge) (*ssh.Permissions, error) {
+	a, err := l.lookup(conn.User())
 	if err != nil {
 		return nil, err
 	}
-	p := l.person()
+	p := l.identity()
 	guest := p
 	guest.keyRejected = l.offered
 	if a.known.Claimed {
 		guest.wanted = a.name
-		guest.name, guest.news = "", a.name+" belongs to somebody, who has an ssh key for it: you are a guest"
+		guest.name, guest.notice = "", a.name+" belongs to somebody, who has an ssh key for it: you are a guest"
 	}
 	if !a.mayHaveCode() {
 		_, err := ask("", "", nil, nil)
 		return permissions(guest), err
 	}
-	text, question := a.codeQuestion()
+	text, question := a.codePrompt()
 	code, err := ask("", text, []string{question}, []bool{false})
 	if err != nil || strings.TrimSpace(code[0]) == "" {
 		return permissions(guest), err
 	}
 	if p.key = a.refused[0]; len(a.refused) > 1 {
-		number, err := ask("", "", []string{a.keyQuestion()}, []bool{true})
+		number, err := ask("", "", []string{a.keyPrompt()}, []bool{true})
 		if err != nil {
 			return nil, err
 		}
 		if p.key, err = a.chosenKey(number[0]); err != nil {
-			a.why = err.Error()
+			a.codeError = err.Error()
 			return nil, err
 		}
 	}
@@ -179,10 +179,10 @@ func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChall
 	// wait at this prompt.
 	_, err = l.gateway.ask(l.ctx, comms.ChangeName{User: a.name, Do: comms.AdmitKey, Key: p.key.id, Device: p.key.device, Code: comms.HashDeviceCode(a.name, code[0])})
 	if err != nil {
-		a.why = comms.AsError(err).Message
+		a.codeError = comms.AsError(err).Message
 		return nil, err
 	}
-	p.news = "Your key " + p.key.device + " is " + a.name + "'s from now on: it needs no code again."
+	p.notice = "Your key " + p.key.device + " is " + a.name + "'s from now on: it needs no code again."
 	return permissions(p), nil
 }
 
@@ -190,7 +190,7 @@ func (l *login) question(conn ssh.ConnMetadata, ask ssh.KeyboardInteractiveChall
 var errNoKey = errors.New("that takes an ssh key; make one with ssh-keygen, and come again")
 
 // logIn returns a replacement for client.Connect that vouches for the user's key and address.
-func (g *Gateway) logIn(p *person) func(context.Context, client.Options) (*client.Session, error) {
+func (g *Gateway) logIn(p *identity) func(context.Context, client.Options) (*client.Session, error) {
 	return func(ctx context.Context, opts client.Options) (*client.Session, error) {
 		key := p.keyFor(opts.User)
 		if key == "" && (opts.Claim || opts.Code != "") {

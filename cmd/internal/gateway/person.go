@@ -15,12 +15,12 @@ import (
 )
 
 // identity is what SSH authentication has established about a user.
-type person struct {
+type identity struct {
 	name   string // requested username; empty if it is invalid or belongs to someone else
 	key    sshKey // zero for a guest
 	proven bool   // the client proved that it has the private key; otherwise a device code admitted the key, for this name only
 	from   string // IP address
-	news   string // shown to the user at the start
+	notice string // shown to the user at the start
 
 	keyRejected bool   // the user is a guest because none of the offered keys was accepted
 	wanted      string // the account that a guest asked for; empty if the name is not registered
@@ -28,11 +28,11 @@ type person struct {
 
 // refusal returns why the user may not run a command, or "". A script cannot notice that it has become a guest, so
 // it fails instead of acting under another identity.
-func (p *person) refusal(command string) string {
+func (p *identity) refusal(command string) string {
 	words := strings.Fields(command)
 	switch {
 	case p.key.id != "" && p.name == "":
-		return p.news
+		return p.notice
 	case p.keyRejected && p.wanted != "":
 		return fmt.Sprintf("authentication as %s failed: no SSH key was accepted. Use a key of that account (ssh -i FILE), "+
 			"or add this key: log in once from a terminal and enter a code from /device", p.wanted)
@@ -48,7 +48,7 @@ func (p *person) refusal(command string) string {
 
 // keyFor returns the key with which the user logs in as name, which may differ from the SSH username. An unproven key
 // could be anyone's, so it only counts for the account whose device code admitted it.
-func (p *person) keyFor(name string) string {
+func (p *identity) keyFor(name string) string {
 	if p.proven || name == p.name {
 		return p.key.id
 	}
@@ -57,9 +57,9 @@ func (p *person) keyFor(name string) string {
 
 // sshKey describes a user's public key.
 type sshKey struct {
-	id     string // identifies the key among an account's keys, as in comms.Hello.Key
-	device string // device name of the key
-	print  string // type and fingerprint, as ssh-add -l shows them
+	id          string // identifies the key among an account's keys, as in comms.Hello.Key
+	device      string // device name of the key
+	fingerprint string // type and fingerprint, as ssh-add -l shows them
 }
 
 // keyPrefix is hashed together with an SSH key, so that its ID cannot equal a key of a native px client.
@@ -82,24 +82,24 @@ func newKey(key ssh.PublicKey) (sshKey, error) {
 		return sshKey{}, fmt.Errorf("keys of the type %q are not taken", key.Type())
 	}
 	id := sha256.Sum256(append([]byte(keyPrefix), key.Marshal()...))
-	print := ssh.FingerprintSHA256(key)
-	letters := strings.NewReplacer("+", "", "/", "").Replace(strings.TrimPrefix(print, "SHA256:"))
-	return sshKey{base64.RawURLEncoding.EncodeToString(id[:]), comms.DeviceName("ssh-" + kind + "-" + letters[:4]), kind + " " + print}, nil
+	fingerprint := ssh.FingerprintSHA256(key)
+	letters := strings.NewReplacer("+", "", "/", "").Replace(strings.TrimPrefix(fingerprint, "SHA256:"))
+	return sshKey{base64.RawURLEncoding.EncodeToString(id[:]), comms.DeviceName("ssh-" + kind + "-" + letters[:4]), kind + " " + fingerprint}, nil
 }
 
 // authAttempt is the state of a client that has not authenticated yet.
-type applicant struct {
-	name    string
-	known   comms.KeyList // the cluster's information about the name
-	refused []sshKey      // offered keys that are not the account's; none is proven
-	why     string        // why the last code was rejected
+type authAttempt struct {
+	name      string
+	known     comms.KeyList // the cluster's information about the name
+	refused   []sshKey      // offered keys that are not the account's; none is proven
+	codeError string        // why the last code was rejected
 }
 
 var errOtherKey = errors.New("the name belongs to somebody who has other keys")
 
 // offer returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
 // unregistered. It records rejected keys.
-func (a *applicant) offer(key sshKey) error {
+func (a *authAttempt) offer(key sshKey) error {
 	if !a.known.Claimed || slices.Contains(a.known.Keys, key.id) {
 		return nil
 	}
@@ -110,29 +110,29 @@ func (a *applicant) offer(key sshKey) error {
 }
 
 // mayHaveCode reports whether the user may be the account's owner on a new device, whose key a device code can admit.
-func (a *applicant) mayHaveCode() bool { return a.known.Claimed && len(a.refused) > 0 }
+func (a *authAttempt) mayHaveCode() bool { return a.known.Claimed && len(a.refused) > 0 }
 
 // codePrompt returns the prompt for a device code. ssh -q hides text, so errors go into the question.
-func (a *applicant) codeQuestion() (text, question string) {
+func (a *authAttempt) codePrompt() (text, question string) {
 	text = fmt.Sprintf("%s belongs to somebody, and not to your ssh key. If you are %s, type /device where you are logged in already.", a.name, a.name)
 	question = "Code of /device, or Enter to come as a guest: "
-	if a.why != "" {
-		question = "Not taken: " + a.why + ". " + question
+	if a.codeError != "" {
+		question = "Not taken: " + a.codeError + ". " + question
 	}
 	return text, question
 }
 
 // keyPrompt returns the prompt that asks which key the code should admit.
-func (a *applicant) keyQuestion() string {
+func (a *authAttempt) keyPrompt() string {
 	var list strings.Builder
 	for i, key := range a.refused {
-		fmt.Fprintf(&list, "%d %s, ", i+1, key.print)
+		fmt.Fprintf(&list, "%d %s, ", i+1, key.fingerprint)
 	}
 	return fmt.Sprintf("Your keys: %swhich one is to be %s's? Its number: ", list.String(), a.name)
 }
 
 // chosenKey returns the key that an answer to keyPrompt selects.
-func (a *applicant) chosenKey(answer string) (sshKey, error) {
+func (a *authAttempt) chosenKey(answer string) (sshKey, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(answer))
 	if err != nil || n < 1 || n > len(a.refused) {
 		return sshKey{}, fmt.Errorf("there is no key %q", strings.TrimSpace(answer))

@@ -22,7 +22,7 @@ import (
 
 // TestWhichKeysLetSomebodyIn, and who is asked for a code.
 func TestWhichKeysLetSomebodyIn(t *testing.T) {
-	key := func(id string) sshKey { return sshKey{id: id, print: "rsa " + id} }
+	key := func(id string) sshKey { return sshKey{id: id, fingerprint: "rsa " + id} }
 	free, adas, lost := comms.KeyList{}, comms.KeyList{Claimed: true, Keys: []string{"A", "B"}}, comms.KeyList{Claimed: true}
 	for name, c := range map[string]struct {
 		known  comms.KeyList
@@ -38,7 +38,7 @@ func TestWhichKeysLetSomebodyIn(t *testing.T) {
 		"somebody else's, without a key":      {adas, nil, "", false},
 		"one's own, after all keys were lost": {lost, []string{"C"}, "", true},
 	} {
-		a := &applicant{name: "ada", known: c.known}
+		a := &authAttempt{name: "ada", known: c.known}
 		i := slices.IndexFunc(c.offers, func(id string) bool { return a.offer(key(id)) == nil })
 		if in := ""; i >= 0 {
 			in = c.offers[i]
@@ -52,8 +52,8 @@ func TestWhichKeysLetSomebodyIn(t *testing.T) {
 			t.Errorf("%s: asked for a code: %t", name, !c.code)
 		}
 	}
-	a := &applicant{name: "ada", known: adas, refused: []sshKey{key("C"), key("D")}}
-	if q := a.keyQuestion(); !strings.Contains(q, "1 rsa C, 2 rsa D") {
+	a := &authAttempt{name: "ada", known: adas, refused: []sshKey{key("C"), key("D")}}
+	if q := a.keyPrompt(); !strings.Contains(q, "1 rsa C, 2 rsa D") {
 		t.Errorf("asked %q", q)
 	}
 	for answer, want := range map[string]string{" 2 ": "D", "1": "C", "0": "", "3": "", "D": "", "": ""} {
@@ -65,11 +65,11 @@ func TestWhichKeysLetSomebodyIn(t *testing.T) {
 
 // TestAKeyThatNobodyHasProven counts for the name whose owner has let it in, and for no other: it may be anybody's.
 func TestAKeyThatNobodyHasProven(t *testing.T) {
-	offered, proven := person{name: "ada", key: sshKey{id: "K"}}, person{name: "ada", key: sshKey{id: "K"}, proven: true}
+	offered, proven := identity{name: "ada", key: sshKey{id: "K"}}, identity{name: "ada", key: sshKey{id: "K"}, proven: true}
 	for _, c := range []struct {
-		person    person
+		person    identity
 		name, key string
-	}{{offered, "ada", "K"}, {offered, "bob", ""}, {offered, "", ""}, {proven, "ada", "K"}, {proven, "bob", "K"}, {person{name: "ada"}, "ada", ""}} {
+	}{{offered, "ada", "K"}, {offered, "bob", ""}, {offered, "", ""}, {proven, "ada", "K"}, {proven, "bob", "K"}, {identity{name: "ada"}, "ada", ""}} {
 		if got := c.person.keyFor(c.name); got != c.key {
 			t.Errorf("%+v logs in as %q with the key %q", c.person, c.name, got)
 		}
@@ -137,11 +137,11 @@ func TestTheHostKeyIsSealed(t *testing.T) {
 
 // TestAConnectionIsForOneName: it tells of no other whether it belongs to somebody.
 func TestAConnectionIsForOneName(t *testing.T) {
-	l := &login{applicant: &applicant{name: "ada"}}
-	if a, err := l.about("ada"); err != nil || a != l.applicant {
+	l := &login{attempt: &authAttempt{name: "ada"}}
+	if a, err := l.lookup("ada"); err != nil || a != l.attempt {
 		t.Errorf("the same name: %+v, %v", a, err)
 	}
-	if a, err := l.about("bob"); !errors.Is(err, errOtherName) {
+	if a, err := l.lookup("bob"); !errors.Is(err, errOtherName) {
 		t.Errorf("another name: %+v, %v", a, err)
 	}
 }
@@ -158,7 +158,7 @@ func TestARouterThatHangs(t *testing.T) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		}}}
-		if _, err := asker(g.ask).keysOf(t.Context(), "ada"); err == nil || !asked {
+		if _, err := routerRequest(g.ask).listKeys(t.Context(), "ada"); err == nil || !asked {
 			t.Errorf("the next one is asked in time: %t, %v", asked, err)
 		}
 	})

@@ -9,5 +9,5 @@ func ResealHostKey(stored string, former membership.Secret, secret []byte) (stri
 			return seal(secret, seed), nil
 		}
 	}
-	return "", errSealed
+	return "", errWrongSecret
 }

@@ -29,7 +29,7 @@ type Script struct {
 // session is one SSH session channel. It runs either the interactive client or a command.
 type session struct {
 	gateway  *Gateway
-	person   *person
+	user     *identity
 	stopping context.Context // cancelled when the gateway stops
 	channel  ssh.Channel
 	local    net.Addr // the connection's local address
@@ -59,13 +59,13 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 				}
 				return
 			}
-			begins, granted := s.answer(r, begun != nil)
+			program, granted := s.handleRequest(r, begun != nil)
 			if r.WantReply {
 				r.Reply(granted, nil) //nolint:errcheck // the connection may be over
 			}
-			if begins != nil {
-				begun = begins
-				go func() { ended <- begins(ctx) }()
+			if program != nil {
+				begun = program
+				go func() { ended <- program(ctx) }()
 			}
 		case exit := <-ended:
 			s.channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(exit)})) //nolint:errcheck // the same
@@ -78,7 +78,7 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 
 // handleRequest reports whether a request is granted. If the request starts the session's program, it also returns
 // that program, whose result is the exit status.
-func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Context) int, granted bool) {
+func (s *session) handleRequest(r *ssh.Request, begun bool) (program func(context.Context) int, granted bool) {
 	switch r.Type {
 	case "pty-req":
 		var p struct {
@@ -90,7 +90,7 @@ func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Contex
 		if begun || ssh.Unmarshal(r.Payload, &p) != nil || len(p.Term) > maxVariable {
 			return nil, false
 		}
-		s.vars["TERM"], s.columns, s.rows = p.Term, size(p.Columns), size(p.Rows)
+		s.vars["TERM"], s.columns, s.rows = p.Term, clampSize(p.Columns), clampSize(p.Rows)
 		s.hasPTY, s.echo = true, wantsEcho([]byte(p.Modes))
 		return nil, true
 	case "window-change":
@@ -98,7 +98,7 @@ func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Contex
 		if ssh.Unmarshal(r.Payload, &w) != nil {
 			return nil, false
 		}
-		if s.columns, s.rows = size(w.Columns), size(w.Rows); s.terminal != nil {
+		if s.columns, s.rows = clampSize(w.Columns), clampSize(w.Rows); s.terminal != nil {
 			s.terminal.Resize(s.columns, s.rows)
 		}
 		return nil, true
@@ -130,7 +130,7 @@ func (s *session) answer(r *ssh.Request, begun bool) (begins func(context.Contex
 }
 
 // clampSize limits a requested number of columns or rows.
-func size(n uint32) int { return int(min(n, 1<<15)) }
+func clampSize(n uint32) int { return int(min(n, 1<<15)) }
 
 // fail prints an error to the client, and returns exit status 1.
 func (s *session) fail(format string, args ...any) int {
@@ -143,12 +143,12 @@ func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
 		return s.fail("commands need no terminal here: leave out -t")
 	}
-	if why := s.person.refusal(line); why != "" {
+	if why := s.user.refusal(line); why != "" {
 		return s.fail("%s", why)
 	}
-	script := Script{Line: line, LogIn: s.gateway.logIn(s.person), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
-	if s.person.key.id != "" {
-		script.User = s.person.name
+	script := Script{Line: line, LogIn: s.gateway.logIn(s.user), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
+	if s.user.key.id != "" {
+		script.User = s.user.name
 	}
 	if zone, err := time.LoadLocation(s.vars["TZ"]); err == nil && s.vars["TZ"] != "" {
 		script.Zone = zone
@@ -161,7 +161,7 @@ func (s *session) command(ctx context.Context, line string) int {
 func (s *session) chat() func(context.Context) int {
 	if !s.hasPTY {
 		return func(context.Context) int {
-			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", tui.SSHCommand(s.gateway.address(s.local), cmp.Or(s.person.name, "NAME")))
+			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", tui.SSHCommand(s.gateway.address(s.local), cmp.Or(s.user.name, "NAME")))
 		}
 	}
 	if tui.IsLineTerminal(s.vars["TERM"]) {
@@ -176,8 +176,8 @@ func (s *session) chat() func(context.Context) int {
 	return func(ctx context.Context) int {
 		g := s.gateway
 		err := tui.Run(ctx, tui.Options{
-			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.person.name, Warning: s.person.news, Terminal: terminal, SSH: g.address(s.local),
-			LogIn: g.logIn(s.person), Later: s.later,
+			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.user.name, Warning: s.user.notice, Terminal: terminal, SSH: g.address(s.local),
+			LogIn: g.logIn(s.user), Later: s.later,
 		})
 		return s.exitStatus(err)
 	}
@@ -189,8 +189,8 @@ func (s *session) lineMode(ctx context.Context) int {
 	defer interrupt()
 	terminal := newLineTerminal(s.channel, s.echo, interrupt)
 	return s.exitStatus(tui.RemotePlain(ctx, tui.RemotePlainOptions{
-		In: terminal, Out: terminal, User: s.person.name, SSH: s.gateway.address(s.local), TZ: s.vars["TZ"],
-		Warning: s.person.news, LogIn: s.gateway.logIn(s.person),
+		In: terminal, Out: terminal, User: s.user.name, SSH: s.gateway.address(s.local), TZ: s.vars["TZ"],
+		Warning: s.user.notice, LogIn: s.gateway.logIn(s.user),
 	}))
 }
 
@@ -216,9 +216,9 @@ func (s *session) ping() error {
 // backgroundTimeout, or stopTimeout after the gateway begins to stop.
 func (s *session) later(work func(ctx context.Context)) {
 	s.gateway.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.stopping), laterWithin)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.stopping), backgroundTimeout)
 		defer cancel()
-		defer context.AfterFunc(s.stopping, func() { time.AfterFunc(stopWithin, cancel) })()
+		defer context.AfterFunc(s.stopping, func() { time.AfterFunc(stopTimeout, cancel) })()
 		work(ctx)
 	})
 }
