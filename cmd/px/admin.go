@@ -204,3 +204,47 @@ func (o *operator) anyShard(ctx context.Context, s *client.Session) (addr string
 	}
 	return addr, err
 }
+
+// askRouter sends a command to the first router that responds. s is a session at any router, used to list them.
+func (o *operator) askRouter(ctx context.Context, s *client.Session, command comms.Command) (answer comms.Event, err error) {
+	report, err := s.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range report.Members {
+		if m.Role != string(membership.RoleRouter) {
+			continue
+		}
+		if answer, err = o.askAt(ctx, m.Client, command); err == nil {
+			break
+		}
+		err = explainSecret(o.c, "the router at "+m.Client, err)
+	}
+	return answer, err
+}
+
+// loginsAt returns all logins that the router at addr has recorded.
+func (o *operator) loginsAt(ctx context.Context, addr string) (all []comms.Arrival, err error) {
+	for {
+		ask := comms.ListArrivals{Limit: comms.MaxPage}
+		if len(all) > 0 {
+			ask.After = all[len(all)-1].User
+		}
+		answer, err := o.askAt(ctx, addr, ask)
+		if err != nil {
+			return nil, err
+		}
+		page, _ := answer.(comms.ArrivalList)
+		if all = append(all, page.Arrivals...); len(page.Arrivals) < ask.Limit {
+			return all, nil
+		}
+	}
+}
+
+// operatorName returns the user who runs an operator command: --user, or the reserved name for the cluster secret.
+func operatorName(c *cli.Context) string {
+	if user := c.String("user"); user != "" {
+		return user
+	}
+	return comms.OperatorUser
+}

@@ -45,9 +45,3 @@ func resolveDataDirEarly(c *cli.Context) error {
 	}
 	return resolveDataDir(c)
 }
-
-// hasExplicitSecret reports whether the cluster secret comes from --secret-file or PX_SECRET instead of the data
-// directory.
-func hasExplicitSecret(c *cli.Context) bool {
-	return c.String("secret-file") != "" || os.Getenv("PX_SECRET") != ""
-}

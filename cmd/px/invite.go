@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
 )
 
 // runInvite runs px people invite, px people invite list and px people invite revoke.
@@ -79,4 +80,19 @@ func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
 		return err
 	})
 	return list, err
+}
+
+// createInvitation prints a code with which new users can register while registration is restricted.
+func createInvitation(c *cli.Context) error {
+	places := c.Int("places")
+	if places < 1 || places > accounts.MaxPlaces {
+		return usagef("--places is 1 to %d", accounts.MaxPlaces)
+	}
+	code := comms.NewDeviceCode()
+	err := changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: places})
+	if err == nil {
+		fmt.Println(code)
+		fmt.Fprintf(os.Stderr, "px: good for %s, for a week: px client asks for it, or px people claim --code %s NAME\n", count(places, "new name"), code)
+	}
+	return err
 }

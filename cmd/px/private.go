@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -58,66 +56,6 @@ func accountName(c *cli.Context) (string, error) {
 		return "", usagef("px %s needs --user to know who you are", c.Command.Name)
 	}
 	return user, nil
-}
-
-// sendTarget returns the room that px send posts to, and the user. An empty user means a guest.
-func sendTarget(c *cli.Context) (room, user string, err error) {
-	to := c.String("to")
-	if to == "" {
-		if err := requireFlag(c, "room"); err != nil {
-			return "", "", err
-		}
-		room, err = roomName(c.String("room"))
-		return room, c.String("user"), err
-	}
-	if user, err = accountName(c); err == nil {
-		err = rejectCombination(c, "to", "room")
-	}
-	if err == nil {
-		err = checkAccountNames("--to", to)
-	}
-	if room = comms.Conversation(user, to); err == nil && comms.CheckRoomName(room) != nil {
-		err = usagef("--to takes the name of one other person")
-	}
-	if err != nil {
-		return "", "", err
-	}
-	return room, user, nil
-}
-
-// createPrivate creates a private room, prints its full name, and invites the users in --invite.
-func createPrivate(c *cli.Context, title string) error {
-	user, err := accountName(c)
-	if err != nil {
-		return err
-	}
-	room := comms.NewPrivateRoom(title)
-	if err := comms.CheckRoomName(room); err != nil {
-		return usagef("%s is too long a name for a private room", title)
-	}
-	invited := strings.FieldsFunc(c.String("invite"), func(r rune) bool { return r == ',' || r == ' ' })
-	if err := checkAccountNames("--invite", invited...); err != nil {
-		return err
-	}
-	s, err := connectAccount(c.Context, c, client.Options{User: user, EventBuffer: -1})
-	if err != nil {
-		return err
-	}
-	defer s.Close() //nolint:errcheck // never fails
-	defer startWaitNotice(c, shardWaitText(room)).Stop()
-	return askWithTimeout(c, room, func(ctx context.Context) error {
-		if err := s.Create(ctx, room, c.String("description")); err != nil {
-			return err
-		}
-		fmt.Fprintln(c.App.Writer, room)
-		var failed []error // One failure does not stop the other invitations.
-		for _, name := range invited {
-			if err := s.Invite(ctx, name, room); err != nil {
-				failed = append(failed, fmt.Errorf("%s is not invited: %w", name, err))
-			}
-		}
-		return errors.Join(failed...)
-	})
 }
 
 // checkAccountNames returns a usage error if one of a flag's names is not a valid account name.

@@ -8,11 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
-	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 )
@@ -25,38 +21,6 @@ const (
 	// blockPropagation is the longest time until all nodes know that a name is blocked.
 	blockPropagation = 1500 * time.Millisecond
 )
-
-// purge holds the state of a command that finds, and usually deletes, user activity since a given time.
-type purge struct {
-	operator *operator
-	session  *client.Session
-	log      roomlog.Log
-	names    *accounts.Directory
-	since    time.Time
-}
-
-// withPurge reads the cluster secret, opens storage and an operator session, and calls do. It sets no timeout,
-// because there may be a lot to delete.
-func withPurge(c *cli.Context, since time.Time, do func(context.Context, *purge) error) error {
-	operator, err := newOperator(c)
-	if err != nil {
-		return err
-	}
-	log, err := openLog(c)
-	if err != nil {
-		return err
-	}
-	defer log.Close() //nolint:errcheck // only read
-	p := &purge{operator: operator, log: log, names: accounts.New(), since: since}
-	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), p.names); err != nil {
-		return err
-	}
-	if p.session, err = operator.connect(); err != nil {
-		return err
-	}
-	defer p.session.Close() //nolint:errcheck // never fails
-	return do(c.Context, p)
-}
 
 // findActivity returns the activity of the named users, with one entry per room.
 func (p *purge) findActivity(ctx context.Context, names map[string]bool) ([]roomlog.Deeds, error) {

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -53,27 +52,4 @@ func describeRegistration(text string) string {
 		words += ", open again " + door.Until.Format("2006-01-02 15:04")
 	}
 	return words
-}
-
-// createInvitation prints a code with which new users can register while registration is restricted.
-func createInvitation(c *cli.Context) error {
-	places := c.Int("places")
-	if places < 1 || places > accounts.MaxPlaces {
-		return usagef("--places is 1 to %d", accounts.MaxPlaces)
-	}
-	code := comms.NewDeviceCode()
-	err := changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: places})
-	if err == nil {
-		fmt.Println(code)
-		fmt.Fprintf(os.Stderr, "px: good for %s, for a week: px client asks for it, or px people claim --code %s NAME\n", count(places, "new name"), code)
-	}
-	return err
-}
-
-// operatorName returns the user who runs an operator command: --user, or the reserved name for the cluster secret.
-func operatorName(c *cli.Context) string {
-	if user := c.String("user"); user != "" {
-		return user
-	}
-	return comms.OperatorUser
 }

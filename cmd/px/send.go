@@ -157,3 +157,28 @@ func guestNameForID(id string) string {
 	sum := sha256.Sum256([]byte(id))
 	return strings.ToLower(base32.HexEncoding.EncodeToString(sum[:])[:8])
 }
+
+// sendTarget returns the room that px send posts to, and the user. An empty user means a guest.
+func sendTarget(c *cli.Context) (room, user string, err error) {
+	to := c.String("to")
+	if to == "" {
+		if err := requireFlag(c, "room"); err != nil {
+			return "", "", err
+		}
+		room, err = roomName(c.String("room"))
+		return room, c.String("user"), err
+	}
+	if user, err = accountName(c); err == nil {
+		err = rejectCombination(c, "to", "room")
+	}
+	if err == nil {
+		err = checkAccountNames("--to", to)
+	}
+	if room = comms.Conversation(user, to); err == nil && comms.CheckRoomName(room) != nil {
+		err = usagef("--to takes the name of one other person")
+	}
+	if err != nil {
+		return "", "", err
+	}
+	return room, user, nil
+}

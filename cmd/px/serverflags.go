@@ -1,11 +1,6 @@
 package main
 
 import (
-	"cmp"
-	"context"
-	"crypto/rand"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -15,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -26,43 +20,6 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/phone"
 )
-
-// storeFlags returns the flags that configure storage. The credential flags also read the environment variables of
-// the nats command.
-func storeFlags() []cli.Flag {
-	file := func(name, theirs, usage string) cli.Flag {
-		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{env(name), theirs}}
-	}
-	return []cli.Flag{
-		flag("log", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
-		flag("cluster", membership.DefaultCluster, "`NAME` of the cluster"),
-		flag("sync", "normal", "normal: acknowledged messages survive a crash of px; full: a power cut too"),
-		boolFlag("local-disk", "DIR is on a disk of this machine, though its file system is one for networks, as in gVisor"),
-		file("nats-creds", "NATS_CREDS", "`FILE` with credentials for the NATS servers"),
-		file("nats-nkey", "NATS_NKEY", "`FILE` with the nkey seed for the NATS servers"),
-		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that the NATS servers' are checked against"),
-		file("nats-cert", "NATS_CERT", "`FILE` with the client certificate for the NATS servers"),
-		file("nats-key", "NATS_KEY", "`FILE` with the private key of that certificate"),
-		&cli.IntFlag{Name: "nats-replicas", Usage: "`N` replicas of each stream", DefaultText: "3 if --log names three hosts, else 1; streams that have more keep them", EnvVars: []string{env("nats-replicas")}},
-		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of each NATS server (http://host:8222), for --sync full; may be repeated", EnvVars: []string{env("nats-monitor")}},
-		boolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with handshake_first"),
-		flag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a user with a private inbox"),
-		flag("nats-domain", "", "`NAME` of the JetStream domain that has the rooms, if it is not that of the servers"),
-		flag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for accounts that require that"),
-	}
-}
-
-// storeConfig returns the configuration that storeFlags select.
-func storeConfig(c *cli.Context) app.Config {
-	return app.Config{
-		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), Starting: c.Context,
-		NATS: app.NATS{
-			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
-			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"),
-			TLSFirst: c.Bool("nats-tls-first"), InboxPrefix: c.String("nats-inbox-prefix"), Domain: c.String("nats-domain"), StreamSize: c.String("nats-stream-size"),
-		},
-	}
-}
 
 // nodeFlags returns the flags of every command that runs a cluster node.
 func nodeFlags() []cli.Flag {
@@ -224,141 +181,4 @@ func hidePrivateRooms(_ []string, a slog.Attr) slog.Attr {
 		}
 	}
 	return a
-}
-
-func shardCommand() *cli.Command {
-	return &cli.Command{
-		Name: "shard", Usage: "run a shard: it serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
-		Before: relaxTimers,
-		Flags: append([]cli.Flag{
-			flag("name", "", "`NAME` of the shard; use the same one after a restart"),
-			flag("listen", "127.0.0.1:0", "`ADDR` for clients; port 0 means any free one"),
-		}, append(pushFlags(), nodeFlags()...)...),
-		Action: func(c *cli.Context) error {
-			if err := cmp.Or(noArgs(c), requireFlag(c, "name")); err != nil {
-				return err
-			}
-			becomeService(c.Context, func() {})
-			cfg, err := nodeConfig(c, os.Stderr)
-			if err != nil {
-				return err
-			}
-			cfg.Name, cfg.Listen, cfg.Alone = c.String("name"), c.String("listen"), true
-			cfg.Start = restartCommand(commandLine(c, cfg.Place()))
-			log, err := app.OpenLog(cfg)
-			if err != nil {
-				return ignoreCanceled(c.Context, err)
-			}
-			defer log.Close() //nolint:errcheck // everything acknowledged is in
-			s, err := app.NewShard(cfg, log)
-			if err != nil {
-				return err
-			}
-			becomeService(c.Context, s.Reload)
-			return serve(c.Context, s.Ready(), func() { printShard(s) }, s.Run)
-		},
-	}
-}
-
-// relaxTimers must run before a server opens anything, because app.RelaxTimers may re-execute the process.
-func relaxTimers(c *cli.Context) error {
-	if c.Context.Err() == nil { // Re-executing would lose a signal that has already arrived.
-		app.RelaxTimers()
-	}
-	return nil
-}
-
-func printShard(s *app.Shard) {
-	m := s.Self()
-	fmt.Printf("ready shard %s client=%s gossip=%s\n", m.Name, m.Client, m.Gossip)
-}
-
-func printRouter(r *app.Router) {
-	m := r.Self()
-	public := ""
-	if m.Public {
-		public = " public=" + m.Client
-	}
-	hooks := ""
-	if url := r.HooksURL(); url != "" {
-		hooks = " hooks=" + url
-	}
-	fmt.Printf("ready router client=%s http=%s gossip=%s%s%s\n", r.Addr(), cmp.Or(r.HTTPAddr(), "none"), m.Gossip, public, hooks)
-}
-
-// serve runs a node until it stops. It calls printReady once the node is ready.
-func serve(ctx context.Context, ready <-chan struct{}, printReady func(), run func(context.Context) error) error {
-	defer returnMemory(ctx)()
-	done := make(chan error, 1)
-	go func() { done <- run(ctx) }()
-	select {
-	case <-ready:
-		printReady()
-		notifySystemd()
-	case err := <-done:
-		return ignoreCanceled(ctx, err)
-	}
-	return ignoreCanceled(ctx, <-done)
-}
-
-// returnMemory runs app.ReturnMemory until the returned function is called.
-func returnMemory(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() { app.ReturnMemory(ctx) })
-	return func() {
-		cancel()
-		wg.Wait()
-	}
-}
-
-// ignoreCanceled returns nil if err is the result of cancelling ctx, as a signal does. Otherwise it returns err.
-func ignoreCanceled(ctx context.Context, err error) error {
-	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
-		return nil
-	}
-	return err
-}
-
-func routerCommand() *cli.Command {
-	return &cli.Command{
-		Name: "router", Usage: "run a router: it tells clients where a room is", UsageText: "px router [OPTIONS]\nexample: px router --listen 127.0.0.1:8080",
-		Before: relaxTimers,
-		Flags: append([]cli.Flag{
-			flag("name", "", "`NAME` of the router (default: a random one)"),
-			flag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
-			flag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
-		}, append(routerAccessFlags(), nodeFlags()...)...),
-		Action: func(c *cli.Context) error {
-			if err := noArgs(c); err != nil {
-				return err
-			}
-			becomeService(c.Context, func() {})
-			cfg, err := nodeConfig(c, os.Stderr)
-			if err != nil {
-				return err
-			}
-			cfg.Name, cfg.Listen, cfg.HTTP = routerName(c.String("name")), c.String("listen"), c.String("http")
-			log, err := app.OpenLog(cfg)
-			if err != nil {
-				return ignoreCanceled(c.Context, err)
-			}
-			defer log.Close() //nolint:errcheck // it wrote nothing but its heartbeat
-			r, err := app.NewRouter(cfg, log)
-			if err != nil {
-				return err
-			}
-			becomeService(c.Context, r.Reload)
-			return serve(c.Context, r.Ready(), func() { printRouter(r) }, r.Run)
-		},
-	}
-}
-
-func routerName(name string) string {
-	if name != "" {
-		return name
-	}
-	var b [4]byte
-	rand.Read(b[:]) //nolint:errcheck // never fails
-	return "router-" + hex.EncodeToString(b[:])
 }

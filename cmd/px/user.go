@@ -203,17 +203,3 @@ func listUsers(c *cli.Context) error {
 		}
 	})
 }
-
-// openLog opens the existing storage that the flags select.
-func openLog(c *cli.Context) (roomlog.Log, error) {
-	if err := resolveDataDir(c); err != nil {
-		return nil, err
-	}
-	logger, err := loggerTo(c, os.Stderr)
-	if err != nil {
-		return nil, err
-	}
-	cfg := storeConfig(c)
-	cfg.AnyCluster, cfg.Logger = true, logger
-	return openExistingLog(cfg)
-}

@@ -8,9 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/membership"
 )
 
 // exportUser runs px people export, which prints everything stored about a user.
@@ -52,24 +50,6 @@ func exportUser(c *cli.Context, name string) error {
 		from = page.Next
 	}
 	return nil
-}
-
-// askRouter sends a command to the first router that responds. s is a session at any router, used to list them.
-func (o *operator) askRouter(ctx context.Context, s *client.Session, command comms.Command) (answer comms.Event, err error) {
-	report, err := s.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, m := range report.Members {
-		if m.Role != string(membership.RoleRouter) {
-			continue
-		}
-		if answer, err = o.askAt(ctx, m.Client, command); err == nil {
-			break
-		}
-		err = explainSecret(o.c, "the router at "+m.Client, err)
-	}
-	return answer, err
 }
 
 // printUserData prints one JSON object with a room's facts about the user, and one per record.

@@ -136,24 +136,6 @@ func isFrom(a comms.Arrival, networks []netip.Prefix) bool {
 	return len(networks) == 0 || err == nil && slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) })
 }
 
-// loginsAt returns all logins that the router at addr has recorded.
-func (o *operator) loginsAt(ctx context.Context, addr string) (all []comms.Arrival, err error) {
-	for {
-		ask := comms.ListArrivals{Limit: comms.MaxPage}
-		if len(all) > 0 {
-			ask.After = all[len(all)-1].User
-		}
-		answer, err := o.askAt(ctx, addr, ask)
-		if err != nil {
-			return nil, err
-		}
-		page, _ := answer.(comms.ArrivalList)
-		if all = append(all, page.Arrivals...); len(page.Arrivals) < ask.Limit {
-			return all, nil
-		}
-	}
-}
-
 // listLogins runs px people arrivals, which prints recent logins.
 func listLogins(c *cli.Context) error {
 	return withPurge(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, p *purge) error {

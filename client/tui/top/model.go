@@ -3,6 +3,7 @@ package top
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -231,3 +232,18 @@ func (p *model) member(name string) (found comms.MemberStatus, ok bool) {
 }
 
 func isShard(m comms.MemberStatus) bool { return m.Role == "shard" }
+
+// parseFocus interprets a typed name: as a shard if one has that name, as a user if it begins with @, and otherwise
+// as a room.
+func (p *model) parseFocus(typed string) (focus comms.Focus, err error) {
+	typed = strings.TrimSpace(typed)
+	switch name := strings.ToLower(typed); {
+	case p.shards[typed] != nil:
+		focus.Shard = typed
+	case strings.HasPrefix(name, "@"):
+		focus.User = name[1:]
+	default:
+		focus.Room = strings.TrimPrefix(name, "#")
+	}
+	return focus, comms.CheckCommand(comms.Status{Focus: withLimit(focus)})
+}

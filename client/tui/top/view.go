@@ -139,21 +139,6 @@ func (v *view) handleSearchKey(key tcell.Key, letter rune) {
 	}
 }
 
-// parseFocus interprets a typed name: as a shard if one has that name, as a user if it begins with @, and otherwise
-// as a room.
-func (p *model) parseFocus(typed string) (focus comms.Focus, err error) {
-	typed = strings.TrimSpace(typed)
-	switch name := strings.ToLower(typed); {
-	case p.shards[typed] != nil:
-		focus.Shard = typed
-	case strings.HasPrefix(name, "@"):
-		focus.User = name[1:]
-	default:
-		focus.Room = strings.TrimPrefix(name, "#")
-	}
-	return focus, comms.CheckCommand(comms.Status{Focus: withLimit(focus)})
-}
-
 // enter opens a page.
 func (v *view) enter(focus comms.Focus) {
 	if focus != (comms.Focus{}) && focus != v.open {

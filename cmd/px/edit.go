@@ -1,0 +1,56 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/parts"
+	"positivity-exchange/comms"
+)
+
+func editCommand() *cli.Command {
+	return &cli.Command{
+		Name: "edit", Usage: "give a message another text", UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there",
+		Description: "Only its author can edit a message, if the name was claimed (px people claim) when it was written. px tail --json\n" +
+			"prints the numbers of messages (seq), and Alt-S shows them in the client. Flags go before the text.",
+		Flags: []cli.Flag{routerFlag(), authorFlag(), keyFlag()},
+		Action: func(c *cli.Context) error {
+			if c.Args().Len() < 3 || c.String("user") == "" {
+				return usagef("px edit takes --user, a room, the message's number and its new text; px edit --help shows an example")
+			}
+			room, seq, err := messageArgs(c)
+			if err != nil {
+				return err
+			}
+			text := strings.Join(c.Args().Slice()[2:], " ")
+			err = parts.Check(text)
+			if len(text) <= comms.MaxContent {
+				err = cmp.Or(err, comms.CheckFact(comms.ChangeOf(seq, text)))
+			}
+			if err != nil {
+				return usagef("the text cannot be sent: %v", err)
+			}
+			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error { return s.Rewrite(ctx, room, seq, text) })
+		},
+	}
+}
+
+// authorFlag returns the --user flag of px edit and px delete.
+func authorFlag() cli.Flag { return flag("user", "", "`NAME` in which the message is changed") }
+
+// messageArgs parses the first two arguments as a room and a message's sequence number.
+func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
+	if room, err = roomName(c.Args().First()); err != nil {
+		return "", 0, err
+	}
+	seq, err = strconv.ParseUint(c.Args().Get(1), 10, 64)
+	if err != nil || seq == 0 || seq > comms.MaxSeq {
+		return "", 0, usagef("%q is no message's number: 1, 2, 3 ... count a room's messages", c.Args().Get(1))
+	}
+	return room, seq, nil
+}

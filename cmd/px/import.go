@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/transfer"
+)
+
+func importCommand() *cli.Command {
+	return &cli.Command{
+		Name: "import", Usage: "load an export into a new, empty cluster", UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --without-rest\nexample: px import rooms.jsonl",
+		Description: "FILE may be - for standard input. No shard of the cluster may run meanwhile. Everything that was loaded is\n" +
+			"read back and compared. If it is interrupted, the same command continues. px serves the rooms only once it has ended.\n\n" +
+			"If the backup's secret is given and the restored cluster gets another one, the cluster keeps its identity and its SSH\n" +
+			"host key, and all operator roles are revoked.",
+		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
+			Name: "without-rest", Usage: "end an interrupted import with the rooms that it has loaded",
+		}),
+		Action: func(c *cli.Context) error {
+			if c.Bool("without-rest") {
+				return endImport(c)
+			}
+			if err := oneArg(c); err != nil {
+				return err
+			}
+			in := os.Stdin
+			if path := c.Args().First(); path != "-" {
+				var err error
+				if in, err = os.Open(path); err != nil { // Open the file first, so that a typo creates no storage.
+					return err
+				}
+				defer in.Close() //nolint:errcheck // only read
+			}
+			return runImport(c, "imported", app.OpenLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+				return transfer.Import(ctx, log, in, opts)
+			})
+		},
+	}
+}
+
+// endImport finishes an interrupted import without loading the rest of its file.
+func endImport(c *cli.Context) error {
+	if err := noArgs(c); err != nil {
+		return err
+	}
+	return runImport(c, "imported, without the rest:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+		return transfer.EndWithoutRest(ctx, log, opts)
+	})
+}
+
+// openToImport wraps open so that it accepts storage with an unfinished import.
+func openToImport(open func(app.Config) (roomlog.Log, error)) func(app.Config) (roomlog.Log, error) {
+	return func(cfg app.Config) (roomlog.Log, error) {
+		cfg.Imports = true
+		return open(cfg)
+	}
+}

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+func roomsCommand() *cli.Command {
+	return &cli.Command{
+		Name: "rooms", Usage: "list rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
+		Description: "--json prints an array of objects: name, description.",
+		Flags:       []cli.Flag{routerFlag(), flag("prefix", "", "only rooms whose names begin with `TEXT`"), jsonFlag("print an array of objects")},
+		Action: func(c *cli.Context) error {
+			prefix := strings.TrimPrefix(c.String("prefix"), "#")
+			return query(c, cmp.Or(noArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
+				type line struct {
+					Name        string `json:"name"`
+					Description string `json:"description"`
+				}
+				rooms, err := listRooms(ctx, s, prefix)
+				if err != nil {
+					return err
+				}
+				lines := []line{}
+				for _, r := range rooms {
+					lines = append(lines, line{r.Name, r.Description})
+				}
+				if c.Bool("json") {
+					return json.NewEncoder(c.App.Writer).Encode(lines)
+				}
+				return printTable(c.App.Writer, func(w io.Writer) {
+					for _, l := range lines {
+						fmt.Fprintf(w, "#%s\t%s\n", l.Name, l.Description)
+					}
+				})
+			})
+		},
+	}
+}
+
+// listRooms returns the rooms whose names begin with prefix.
+func listRooms(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, err error) {
+	for after := ""; ; {
+		page, err := s.Rooms(ctx, comms.ListRooms{Prefix: prefix, After: after})
+		if err != nil {
+			return nil, err
+		}
+		rooms = append(rooms, page.Rooms...)
+		if after = page.Next; after == "" {
+			return rooms, nil
+		}
+	}
+}
+
+// checkPrefix returns a usage error if no room name can begin with prefix.
+func checkPrefix(prefix string) error {
+	if prefix == "" {
+		return nil
+	}
+	if err := comms.CheckRoomName(prefix); err != nil {
+		return usagef("no room's name begins so: %s", err)
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/app"
+)
+
+func routerCommand() *cli.Command {
+	return &cli.Command{
+		Name: "router", Usage: "run a router: it tells clients where a room is", UsageText: "px router [OPTIONS]\nexample: px router --listen 127.0.0.1:8080",
+		Before: relaxTimers,
+		Flags: append([]cli.Flag{
+			flag("name", "", "`NAME` of the router (default: a random one)"),
+			flag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
+			flag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
+		}, append(routerAccessFlags(), nodeFlags()...)...),
+		Action: func(c *cli.Context) error {
+			if err := noArgs(c); err != nil {
+				return err
+			}
+			becomeService(c.Context, func() {})
+			cfg, err := nodeConfig(c, os.Stderr)
+			if err != nil {
+				return err
+			}
+			cfg.Name, cfg.Listen, cfg.HTTP = routerName(c.String("name")), c.String("listen"), c.String("http")
+			log, err := app.OpenLog(cfg)
+			if err != nil {
+				return ignoreCanceled(c.Context, err)
+			}
+			defer log.Close() //nolint:errcheck // it wrote nothing but its heartbeat
+			r, err := app.NewRouter(cfg, log)
+			if err != nil {
+				return err
+			}
+			becomeService(c.Context, r.Reload)
+			return serve(c.Context, r.Ready(), func() { printRouter(r) }, r.Run)
+		},
+	}
+}
+
+func routerName(name string) string {
+	if name != "" {
+		return name
+	}
+	var b [4]byte
+	rand.Read(b[:]) //nolint:errcheck // never fails
+	return "router-" + hex.EncodeToString(b[:])
+}
+
+func printRouter(r *app.Router) {
+	m := r.Self()
+	public := ""
+	if m.Public {
+		public = " public=" + m.Client
+	}
+	hooks := ""
+	if url := r.HooksURL(); url != "" {
+		hooks = " hooks=" + url
+	}
+	fmt.Printf("ready router client=%s http=%s gossip=%s%s%s\n", r.Addr(), cmp.Or(r.HTTPAddr(), "none"), m.Gossip, public, hooks)
+}

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+)
+
+// secretFlags returns the flags that locate the cluster secret.
+func secretFlags() []cli.Flag {
+	return []cli.Flag{
+		dataFlag("data `DIR` of the cluster, which has its secret"),
+		secretFileFlag(),
+	}
+}
+
+func secretFileFlag() cli.Flag {
+	return flag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret)")
+}
+
+// readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.
+func readSecret(c *cli.Context) (membership.Secret, error) {
+	if !hasExplicitSecret(c) {
+		if err := resolveDataDir(c); err != nil {
+			return membership.Secret{}, err
+		}
+	}
+	secret, err := membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
+	if errors.Is(err, fs.ErrNotExist) && c.String("secret-file") == "" {
+		return membership.Secret{}, fmt.Errorf("%s holds no secret of a running cluster: name its --data or --secret-file", c.String("data"))
+	}
+	return secret, err
+}
+
+// hasExplicitSecret reports whether the cluster secret comes from --secret-file or PX_SECRET instead of the data
+// directory.
+func hasExplicitSecret(c *cli.Context) bool {
+	return c.String("secret-file") != "" || os.Getenv("PX_SECRET") != ""
+}
+
+// explainSecret adds the source of the secret to err if a node rejected the secret.
+func explainSecret(c *cli.Context, shard string, err error) error {
+	var refused *comms.Error
+	if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket {
+		return fmt.Errorf("%s has another cluster's secret than %s: name the right --data or --secret-file; if the secret was changed, copy its file anew", secretSource(c), shard)
+	}
+	return err
+}
+
+// secretSource returns where readSecret reads the cluster secret from.
+func secretSource(c *cli.Context) string {
+	switch file := c.String("secret-file"); {
+	case file != "":
+		return file
+	case os.Getenv("PX_SECRET") != "":
+		return "PX_SECRET"
+	}
+	return filepath.Join(c.String("data"), "secret")
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/app"
+)
+
+func shardCommand() *cli.Command {
+	return &cli.Command{
+		Name: "shard", Usage: "run a shard: it serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
+		Before: relaxTimers,
+		Flags: append([]cli.Flag{
+			flag("name", "", "`NAME` of the shard; use the same one after a restart"),
+			flag("listen", "127.0.0.1:0", "`ADDR` for clients; port 0 means any free one"),
+		}, append(pushFlags(), nodeFlags()...)...),
+		Action: func(c *cli.Context) error {
+			if err := cmp.Or(noArgs(c), requireFlag(c, "name")); err != nil {
+				return err
+			}
+			becomeService(c.Context, func() {})
+			cfg, err := nodeConfig(c, os.Stderr)
+			if err != nil {
+				return err
+			}
+			cfg.Name, cfg.Listen, cfg.Alone = c.String("name"), c.String("listen"), true
+			cfg.Start = restartCommand(commandLine(c, cfg.Place()))
+			log, err := app.OpenLog(cfg)
+			if err != nil {
+				return ignoreCanceled(c.Context, err)
+			}
+			defer log.Close() //nolint:errcheck // everything acknowledged is in
+			s, err := app.NewShard(cfg, log)
+			if err != nil {
+				return err
+			}
+			becomeService(c.Context, s.Reload)
+			return serve(c.Context, s.Ready(), func() { printShard(s) }, s.Run)
+		},
+	}
+}
+
+func printShard(s *app.Shard) {
+	m := s.Self()
+	fmt.Printf("ready shard %s client=%s gossip=%s\n", m.Name, m.Client, m.Gossip)
+}

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+)
+
+// storeFlags returns the flags that configure storage. The credential flags also read the environment variables of
+// the nats command.
+func storeFlags() []cli.Flag {
+	file := func(name, theirs, usage string) cli.Flag {
+		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{env(name), theirs}}
+	}
+	return []cli.Flag{
+		flag("log", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
+		flag("cluster", membership.DefaultCluster, "`NAME` of the cluster"),
+		flag("sync", "normal", "normal: acknowledged messages survive a crash of px; full: a power cut too"),
+		boolFlag("local-disk", "DIR is on a disk of this machine, though its file system is one for networks, as in gVisor"),
+		file("nats-creds", "NATS_CREDS", "`FILE` with credentials for the NATS servers"),
+		file("nats-nkey", "NATS_NKEY", "`FILE` with the nkey seed for the NATS servers"),
+		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that the NATS servers' are checked against"),
+		file("nats-cert", "NATS_CERT", "`FILE` with the client certificate for the NATS servers"),
+		file("nats-key", "NATS_KEY", "`FILE` with the private key of that certificate"),
+		&cli.IntFlag{Name: "nats-replicas", Usage: "`N` replicas of each stream", DefaultText: "3 if --log names three hosts, else 1; streams that have more keep them", EnvVars: []string{env("nats-replicas")}},
+		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of each NATS server (http://host:8222), for --sync full; may be repeated", EnvVars: []string{env("nats-monitor")}},
+		boolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with handshake_first"),
+		flag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a user with a private inbox"),
+		flag("nats-domain", "", "`NAME` of the JetStream domain that has the rooms, if it is not that of the servers"),
+		flag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for accounts that require that"),
+	}
+}
+
+// storeConfig returns the configuration that storeFlags select.
+func storeConfig(c *cli.Context) app.Config {
+	return app.Config{
+		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), Starting: c.Context,
+		NATS: app.NATS{
+			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
+			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"),
+			TLSFirst: c.Bool("nats-tls-first"), InboxPrefix: c.String("nats-inbox-prefix"), Domain: c.String("nats-domain"), StreamSize: c.String("nats-stream-size"),
+		},
+	}
+}
+
+// openLog opens the existing storage that the flags select.
+func openLog(c *cli.Context) (roomlog.Log, error) {
+	if err := resolveDataDir(c); err != nil {
+		return nil, err
+	}
+	logger, err := loggerTo(c, os.Stderr)
+	if err != nil {
+		return nil, err
+	}
+	cfg := storeConfig(c)
+	cfg.AnyCluster, cfg.Logger = true, logger
+	return openExistingLog(cfg)
+}
+
+// openExistingLog opens storage without ever creating it, so that a mistyped --data is an error and not an empty
+// cluster.
+func openExistingLog(cfg app.Config) (roomlog.Log, error) {
+	if cfg.Log == "" {
+		_, err := os.Stat(filepath.Join(cfg.Data, "cluster.json"))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%s holds no rooms of a cluster: name its --data, or its --log if they are on NATS", cfg.Data)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("data directory: %w", err)
+		}
+	}
+	cfg.NATS.Existing = true
+	return app.OpenLog(cfg)
+}

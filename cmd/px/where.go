@@ -1,0 +1,46 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/tui"
+)
+
+func whereCommand() *cli.Command {
+	return &cli.Command{
+		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
+		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (goes up\n" +
+			"each time a shard takes over the room).",
+		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object"),
+			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
+		Action: func(c *cli.Context) error {
+			room, err := roomArg(c)
+			if err != nil {
+				return err
+			}
+			return queryPublic(c, room, func(ctx context.Context, s *client.Session) error {
+				at, err := s.Where(ctx, room)
+				if err != nil {
+					return err
+				}
+				if c.Bool("json") {
+					return json.NewEncoder(os.Stdout).Encode(struct {
+						Room      string `json:"room"`
+						Partition int    `json:"partition"`
+						Shard     string `json:"shard"`
+						Addr      string `json:"addr"`
+						Epoch     uint64 `json:"epoch"`
+					}{at.Room, at.Partition, at.Shard, at.Addr, at.Epoch})
+				}
+				_, err = fmt.Print(tui.Clean(fmt.Sprintf("#%s is served by %s at %s (partition %d, epoch %d)\n", at.Room, at.Shard, at.Addr, at.Partition, at.Epoch)))
+				return err
+			})
+		},
+	}
+}
