@@ -7,29 +7,30 @@ import (
 	"time"
 )
 
-// Focus, in Status, asks for the Activity of a cluster, and says what its lists are about. Routers answer operators alone.
+// Focus, in a Status command, requests the cluster's Activity and filters its lists. Routers accept it only from
+// operators.
 type Focus struct {
-	Shard string `json:"shard,omitempty"` // rooms and readers of this shard alone
-	Room  string `json:"r,omitempty"`     // this room first, and all its readers; no private one
-	User  string `json:"u,omitempty"`     // all rooms that this person reads
-	Limit int    `json:"n"`               // of rooms, and of readers: 1 to MaxPage
+	Shard string `json:"shard,omitempty"` // list only this shard's rooms and readers
+	Room  string `json:"r,omitempty"`     // list this room first, with all its readers; must not be private
+	User  string `json:"u,omitempty"`     // list all rooms that this user reads
+	Limit int    `json:"n"`               // maximum number of rooms, and of readers: 1 to MaxPage
 }
 
-// Activity is what goes on in a cluster now. It lacks shards that do not answer, or are of an earlier version.
+// Activity is a snapshot of the cluster's current load. It omits shards that do not respond or run an older version.
 type Activity struct {
 	Shards  []ShardActivity  `json:"shards"`
-	Rooms   []RoomActivity   `json:"rooms"`             // slow ones first, then the busiest
-	Readers []ReaderActivity `json:"readers"`           // those that are behind, the slowest first; and all that Focus asks for
-	Table   []string         `json:"table,omitempty"`   // by partition: the name of the shard that should hold it; of a router alone
-	Missing []string         `json:"missing,omitempty"` // shards that have ended without a goodbye and are not back; of a router alone
+	Rooms   []RoomActivity   `json:"rooms"`             // slow rooms first, then the busiest
+	Readers []ReaderActivity `json:"readers"`           // lagging readers, slowest first, and those that Focus selects
+	Table   []string         `json:"table,omitempty"`   // name of the assigned shard, indexed by partition; set only by routers
+	Missing []string         `json:"missing,omitempty"` // shards that stopped without a clean shutdown and have not returned; set only by routers
 }
 
-// Flow is what has happened in the last 5 to 10 seconds, for each minute. Private rooms count, too.
+// Flow holds per-minute rates measured over the last 5 to 10 seconds. It includes private rooms.
 type Flow struct {
-	Messages uint64        `json:"messages,omitempty"`  // records that were stored
-	Refused  uint64        `json:"refused,omitempty"`   // records that the store did not take
-	BytesIn  uint64        `json:"bytes_in,omitempty"`  // of what the stored ones say
-	BytesOut uint64        `json:"bytes_out,omitempty"` // of their events, for all connections together
+	Messages uint64        `json:"messages,omitempty"`  // records stored
+	Refused  uint64        `json:"refused,omitempty"`   // records that storage rejected
+	BytesIn  uint64        `json:"bytes_in,omitempty"`  // content bytes of the stored records
+	BytesOut uint64        `json:"bytes_out,omitempty"` // event bytes sent, summed over all connections
 	P99      time.Duration `json:"p99_ns,omitempty"`    // see Delays.P99
 }
 
@@ -38,55 +39,55 @@ func (f *Flow) Add(other Flow) {
 	*f = Flow{f.Messages + other.Messages, f.Refused + other.Refused, f.BytesIn + other.BytesIn, f.BytesOut + other.BytesOut, max(f.P99, other.P99)}
 }
 
-// ShardActivity is what goes on at a shard.
+// ShardActivity is the current load of one shard.
 type ShardActivity struct {
-	Boot   string          `json:"boot"` // as in MemberStatus
+	Boot   string          `json:"boot"` // boot ID; see MemberStatus
 	Flow   Flow            `json:"flow,omitzero"`
 	Held   []HeldPartition `json:"held"`
-	Behind int             `json:"behind,omitempty"` // connections that do not take what they are sent
-	Start  string          `json:"start,omitempty"`  // how it is started again, in words; only who has the cluster's secret gets it
+	Behind int             `json:"behind,omitempty"` // connections that lag behind what they are sent
+	Start  string          `json:"start,omitempty"`  // instructions for restarting the shard; sent only to holders of the cluster secret
 }
 
 // HeldPartition is a partition that a shard holds.
 type HeldPartition struct {
 	Partition int `json:"p"`
-	Rooms     int `json:"rooms,omitempty"` // open ones that are not private
+	Rooms     int `json:"rooms,omitempty"` // loaded rooms, excluding private ones
 }
 
-// RoomActivity is what goes on in a room.
+// RoomActivity is the current load of one room.
 type RoomActivity struct {
 	Room      string        `json:"r"` // "" for a private room
 	Partition int           `json:"p"`
-	Shard     string        `json:"shard"`            // that has it open; if none has, the one that should
-	Closed    bool          `json:"closed,omitempty"` // no shard that has answered has it open
-	People    int           `json:"people"`           // each counts once for each client
+	Shard     string        `json:"shard"`            // shard that has the room loaded, or else the assigned shard
+	Closed    bool          `json:"closed,omitempty"` // no responding shard has the room loaded
+	People    int           `json:"people"`           // users present, counted once per client
 	Flow      Flow          `json:"flow,omitzero"`
-	Waiting   int           `json:"waiting,omitempty"`   // records that wait for the store
-	Waited    time.Duration `json:"waited_ns,omitempty"` // how long the oldest of them has
-	Slowed    []string      `json:"slowed,omitempty"`    // some of the users whose messages are held, since they came too fast
-	Behind    int           `json:"behind,omitempty"`    // connections that do not take what they are sent
+	Waiting   int           `json:"waiting,omitempty"`   // records waiting to be stored
+	Waited    time.Duration `json:"waited_ns,omitempty"` // how long the oldest waiting record has waited
+	Slowed    []string      `json:"slowed,omitempty"`    // some of the users whose messages the rate limit is delaying
+	Behind    int           `json:"behind,omitempty"`    // connections that lag behind what they are sent
 }
 
-// ReaderActivity is a connection in a room.
+// ReaderActivity describes one connection's subscription to a room.
 type ReaderActivity struct {
-	User    string `json:"u"`                 // or the name of a router, which reads for others
-	Router  bool   `json:"router,omitempty"`  // it is a router
+	User    string `json:"u"`                 // username, or the name of a router that relays the room
+	Router  bool   `json:"router,omitempty"`  // the reader is a router
 	Room    string `json:"r"`                 // "" for a private room
-	Member  string `json:"member"`            // name of the shard or router at which the connection ends
-	From    string `json:"from,omitempty"`    // host:port of its other end
-	Through string `json:"through,omitempty"` // name of the router whose connection the user shares; From is "" then
-	Behind  uint64 `json:"behind,omitempty"`  // records that the connection has not taken
+	Member  string `json:"member"`            // name of the shard or router that accepted the connection
+	From    string `json:"from,omitempty"`    // host:port of the remote end
+	Through string `json:"through,omitempty"` // name of the router that relays for the user; if set, From is ""
+	Behind  uint64 `json:"behind,omitempty"`  // records not yet delivered to the connection
 }
 
-// SlowStore is the time from accepted to stored above which a room counts as slow.
+// SlowStore is the latency, from accepting a record to storing it, above which a room counts as slow.
 const SlowStore = 100 * time.Millisecond
 
-// IsSlow reports whether somebody in the room has to wait.
+// IsSlow reports whether the room has slow or failing writes, throttled users or lagging readers.
 func (r *RoomActivity) IsSlow() bool {
 	return max(r.Flow.P99, r.Waited) > SlowStore || r.Flow.Refused > 0 || len(r.Slowed) > 0 || r.Behind > 0
 }
 
-// Trim puts the rooms and readers in their order, and keeps the first ones.
+// Trim sorts the rooms and readers, and truncates both lists to focus.Limit.
 func (a *Activity) Trim(focus Focus) {
 	rank := func(r *RoomActivity) int {
 		switch {
@@ -120,7 +121,7 @@ func (f Focus) Lists(r *ReaderActivity) bool {
 	return r.Behind > 0
 }
 
-// ShownRoom returns a room's name as an Activity has it.
+// ShownRoom returns the room name to report in an Activity, which is "" for a private room.
 func ShownRoom(name string) string {
 	if IsPrivate(name) {
 		return ""
@@ -128,7 +129,7 @@ func ShownRoom(name string) string {
 	return name
 }
 
-// check refuses a focus that nothing can be in. nil is none, and right.
+// check validates the focus. A nil focus is valid.
 func (f *Focus) check() error {
 	switch {
 	case f == nil:

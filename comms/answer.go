@@ -6,29 +6,29 @@ import (
 	"strings"
 )
 
-// A message can answer another one. Its content begins with the author and the sequence of that message,
-// "ada #1234: ", and its field "answers" has the sequence again. Programs that know the field show the
-// answered message itself. Its text is not repeated in the answer, since it may change.
+// A message can reply to another message. The content of a reply begins with the author and sequence number of the
+// original, as in "ada #1234: ", and the "answers" field repeats the sequence number. Clients that support the field
+// display the original message. The reply does not quote it, because it may be edited or deleted later.
 
-// Answer says which message another one answers.
+// Answer identifies the message that a reply refers to.
 type Answer struct {
-	User string // author of the answered message
-	Seq  uint64 // its sequence
+	User string // author of the original message
+	Seq  uint64 // sequence number of the original message
 }
 
-// fieldAnswers is the field of a message that has Answer.Seq.
+// fieldAnswers is the message field that holds Answer.Seq.
 const fieldAnswers = "answers"
 
-// Content returns the content of a message that says text as this answer.
+// Content returns the content of a reply with the given text.
 func (a Answer) Content(text string) string { return fmt.Sprintf("%s #%d: %s", a.User, a.Seq, text) }
 
-// Fields returns the fields of such a message.
+// Fields returns the fields that mark a message as a reply.
 func (a Answer) Fields() Fields {
 	return Fields(`"` + fieldAnswers + `":` + strconv.FormatUint(a.Seq, 10))
 }
 
-// Answer returns which message the record answers, and what it says to that. It is not ok if the
-// record answers none; text is its Content then.
+// Answer returns the message that the record replies to, and the text of the reply. If the record is not a reply, ok
+// is false and text is its Content.
 func (r Record) Answer() (to Answer, text string, ok bool) {
 	if !r.Fields.mayHave(fieldAnswers) {
 		return to, r.Content, false
@@ -45,8 +45,7 @@ func (r Record) Answer() (to Answer, text string, ok bool) {
 	return answerIn(r.Content, seq)
 }
 
-// answerIn is Record.Answer for the content of a message that says it answers the one with a
-// sequence.
+// parseReply splits the content of a reply to message seq into its reference and its text.
 func answerIn(content string, seq uint64) (to Answer, text string, ok bool) {
 	user, text, found := strings.Cut(content, Answer{Seq: seq}.Content("")) // " #1234: "
 	if !found || seq == 0 || CheckUserName(user) != nil || IsBlank(text) {
@@ -55,8 +54,7 @@ func answerIn(content string, seq uint64) (to Answer, text string, ok bool) {
 	return Answer{user, seq}, text, true
 }
 
-// checkAnswer returns nil, or a *Error with CodeBadField if the content of a message does not begin
-// as that of an answer must.
+// checkReply returns a *Error with CodeBadField if m is a reply whose content lacks the required prefix.
 func checkAnswer(m SendMessage) error {
 	if _, _, ok := answerIn(m.Content, m.Answers); m.Answers == 0 || ok {
 		return nil

@@ -5,34 +5,33 @@ import (
 	"strings"
 )
 
-// A message can be edited and deleted. That is a record that sets a fact, too: its key names
-// the message, its value is the new text, or nothing if the message is deleted. It is not kept
-// as a fact. The message stays where it is, with its present text, and says in its Fields that
-// it has changed.
+// An edit or deletion is a record in the form of a Fact. The key identifies the message, and the value is the new
+// text, or empty for a deletion. The fact is not kept as a room setting. Instead, the message is updated in place,
+// and its Fields record that it has changed.
 
-// FactMessage begins the key that changes messages. Their sequences follow, separated by commas.
+// FactMessage is the prefix of keys that edit or delete messages. Comma-separated sequence numbers follow it.
 const FactMessage = "m."
 
-// FactMade is the key that deletes the description with which the room was made. Later ones have sequences.
+// FactMade is the key that deletes the topic with which the room was created. Later topics are records, and are
+// deleted by sequence number.
 const FactMade = FactMessage + "0"
 
-// MaxChanged is how many messages one record changes at most. More than one can only be deleted.
+// MaxChanged is the maximum number of messages that one record can delete. An edit applies to a single message.
 const MaxChanged = 100
 
-// What Fields.Change returns.
+// Values returned by Fields.Change.
 const (
 	ChangeEdited  = "edited"
 	ChangeDeleted = "deleted"
 )
 
-// DeletedWords stand for the text of a deleted message.
+// DeletedWords is the placeholder that replaces the text of a deleted message.
 const DeletedWords = "(deleted)"
 
-// fieldChange is the field of a message that says how it has changed.
+// fieldChange is the message field that holds ChangeEdited or ChangeDeleted.
 const fieldChange = "changed"
 
-// Change returns ChangeEdited or ChangeDeleted for the fields of a message that has changed,
-// "" for all others.
+// Change returns ChangeEdited or ChangeDeleted if the message was edited or deleted, and "" otherwise.
 func (f Fields) Change() string {
 	if !f.mayHave(fieldChange) {
 		return ""
@@ -42,21 +41,21 @@ func (f Fields) Change() string {
 
 // ChangesMessages reports whether a record with these fields edits or deletes messages, or reacts to one.
 func (f Fields) ChangesMessages() bool {
-	if strings.HasPrefix(string(f), changesStart) { // as always; each drawing asks about many records
+	if strings.HasPrefix(string(f), changesStart) { // Fast path: clients check many records on every redraw.
 		return true
 	}
 	fact, _ := f.Fact()
 	return strings.HasPrefix(fact.Key, FactMessage)
 }
 
-// changesStart is how the fields of such a record begin: see Fact.Fields.
+// changeFieldsPrefix begins the fields of an edit, deletion or reaction, as Fact.Fields encodes them.
 const changesStart = `"kind":"` + KindSet + `","key":"` + FactMessage
 
-// WithChange returns the fields of a message that has changed.
+// WithChange returns the fields with the message marked as ChangeEdited or ChangeDeleted.
 func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, change) }
 
-// WithText returns the message as it is after an edit that gives it another text; "" deletes it. An
-// edited answer still answers the same message, and an edited message keeps its reactions.
+// WithText returns the message with its text replaced; "" deletes it. An edited message keeps its reactions, and an
+// edited reply still refers to the same message.
 func (r Record) WithText(text string) Record {
 	reactions, reacted := r.Fields.Reactions(), r.Fields.Reacted()
 	to, _, answers := r.Answer()
@@ -75,12 +74,12 @@ func (r Record) WithText(text string) Record {
 	return r
 }
 
-// ChangeOf returns the fact that gives the message with that sequence another text; "" deletes it.
+// ChangeOf returns the fact that replaces the text of message seq; "" deletes the message.
 func ChangeOf(seq uint64, text string) Fact {
 	return Fact{Key: FactMessage + strconv.FormatUint(seq, 10), Value: text}
 }
 
-// DeletionOf returns the fact that deletes the messages with these sequences, at most MaxChanged.
+// DeletionOf returns the fact that deletes the given messages, of which there may be at most MaxChanged.
 func DeletionOf(seqs ...uint64) Fact {
 	key := []byte(FactMessage)
 	for i, seq := range seqs {
@@ -92,8 +91,8 @@ func DeletionOf(seqs ...uint64) Fact {
 	return Fact{Key: string(key)}
 }
 
-// Messages returns the sequences of the messages that the fact changes, in ascending order. It
-// is not ok if the fact changes none.
+// Messages returns the sequence numbers of the messages that the fact edits or deletes, in ascending order. For any
+// other fact, ok is false.
 func (f Fact) Messages() (seqs []uint64, ok bool) {
 	list, ok := strings.CutPrefix(f.Key, FactMessage)
 	if !ok {
@@ -109,7 +108,7 @@ func (f Fact) Messages() (seqs []uint64, ok bool) {
 	return seqs, true
 }
 
-// checkChange is CheckFact for a fact that changes messages.
+// checkChange validates an edit, deletion or reaction.
 func checkChange(f Fact) error {
 	if r, reacts := f.Reaction(); reacts {
 		return checkReaction(f, r)

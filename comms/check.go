@@ -23,13 +23,12 @@ func nameOK[T string | []byte](s T, limit int) bool {
 	return true
 }
 
-// roomOK reports whether a name is that of a room, which may be private.
+// roomOK reports whether s is a valid name for a public or private room.
 func roomOK[T string | []byte](s T) bool {
 	return nameOK(s, MaxRoomName) || privateOK(string(s))
 }
 
-// CheckRoomName returns nil, or a *Error with CodeBadRoom. The room may be private: see
-// IsPrivate.
+// CheckRoomName validates the name of a public or private room. It returns nil or a *Error with CodeBadRoom.
 func CheckRoomName(s string) error {
 	if !roomOK(s) {
 		return errorf(CodeBadRoom, "%q is no room name; use 1 to %d of a-z, 0-9 and '-'", clip(s), MaxRoomName)
@@ -37,7 +36,7 @@ func CheckRoomName(s string) error {
 	return nil
 }
 
-// CheckUserName returns nil, or a *Error with CodeBadUser.
+// CheckUserName validates a username. It returns nil or a *Error with CodeBadUser.
 func CheckUserName(s string) error {
 	if !nameOK(s, MaxUserName) {
 		return errorf(CodeBadUser, "%q is no user name; use 1 to %d of a-z, 0-9 and '-'", clip(s), MaxUserName)
@@ -45,19 +44,18 @@ func CheckUserName(s string) error {
 	return nil
 }
 
-// nobody is a name that belongs to nobody: its PersonalRoom has the names of all people. See package
-// names.
+// accountsUser cannot be registered, because its PersonalRoom stores all accounts. See package accounts.
 const nobody = "people"
 
-// NoticeUser is the name under which a shard tells a room something. See CheckNotReserved.
+// NoticeUser is the author of the system notices that shards post to rooms. See CheckNotReserved.
 const NoticeUser = "px"
 
-// OperatorUser is the name under which rooms see what somebody has done with the cluster's secret. Nobody else can
-// use it: see accounts.CheckNotReserved.
+// OperatorUser is the author shown for actions taken with the cluster secret. No user can log in under this name; see
+// accounts.CheckNotReserved.
 const OperatorUser = "operator"
 
-// CheckNotReserved returns nil, or a *Error with CodeBadUser for NoticeUser and for names that people may
-// take for it: nobody can use them, with or without a key.
+// CheckNotReserved returns a *Error with CodeBadUser for NoticeUser and its lookalikes, which neither guests nor
+// accounts may use.
 func CheckNotReserved(s string) error {
 	if strings.ReplaceAll(s, "-", "") == NoticeUser {
 		return errorf(CodeBadUser, "under the name px this system speaks itself; choose another than %s", s)
@@ -65,8 +63,7 @@ func CheckNotReserved(s string) error {
 	return nil
 }
 
-// CheckOwnName is CheckUserName for a name that is to belong to somebody: it has at most
-// MaxOwnName bytes.
+// CheckOwnName validates an account name: a username that is not reserved and has at most MaxOwnName bytes.
 func CheckOwnName(s string) error {
 	if err := CheckNotReserved(s); err != nil {
 		return err
@@ -80,7 +77,7 @@ func CheckOwnName(s string) error {
 	return CheckUserName(s)
 }
 
-// CheckID returns nil, or a *Error with CodeBadID.
+// CheckID validates a message ID, client ID or tag. It returns nil or a *Error with CodeBadID.
 func CheckID(s string) error {
 	if !idOK(s) {
 		return errorf(CodeBadID, "%q is no id; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", clip(s), MaxClientID)
@@ -97,10 +94,10 @@ func idOK[T string | []byte](s T) bool {
 	return ok
 }
 
-// CheckContent returns nil, or a *Error with CodeBadContent, CodeTooLong or
-// CodeNotUTF8: content is 1 byte to 16 KiB of valid UTF-8 without control characters (C0,
-// DEL, C1) other than newline and tab. It may be blank: programs pass on what others print, and would
-// end at a refusal.
+// CheckContent validates message content, which must be 1 byte to 16 KiB of UTF-8 without control characters (C0,
+// DEL, C1) other than newline and tab. It returns nil or a *Error with CodeBadContent, CodeTooLong or CodeNotUTF8.
+// Blank content is allowed, because scripts forward the output of other programs and would exit if a line were
+// rejected.
 func CheckContent(s string) error {
 	if s == "" {
 		return errorf(CodeBadContent, "a message cannot be empty")
@@ -111,13 +108,13 @@ func CheckContent(s string) error {
 	return checkText(s, "\n\t")
 }
 
-// invisible are the characters other than blanks that show nothing by themselves.
+// invisible lists the characters, other than white space, that have no glyph of their own.
 var invisible = []*unicode.RangeTable{
 	unicode.Cf, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector,
 	{R16: []unicode.Range16{{Lo: 0x2800, Hi: 0x2800, Stride: 1}}}, // the Braille pattern without dots
 }
 
-// IsBlank reports whether nothing of a text can be seen.
+// IsBlank reports whether s has no visible characters.
 func IsBlank[T string | []byte](s T) bool {
 	for i := 0; i < len(s); {
 		if c := s[i]; c > ' ' && c < 0x7f {
@@ -132,9 +129,8 @@ func IsBlank[T string | []byte](s T) bool {
 	return true
 }
 
-// CheckDescription returns nil, or a *Error with CodeBadContent, CodeTooLong or
-// CodeNotUTF8: a description is 0 to 512 bytes of valid UTF-8 on one line
-// without control characters.
+// CheckDescription validates a topic or other one-line text, which must be 0 to 512 bytes of UTF-8 without control
+// characters. It returns nil or a *Error with CodeBadContent, CodeTooLong or CodeNotUTF8.
 func CheckDescription(s string) error {
 	if len(s) > MaxDescription {
 		return errorf(CodeTooLong, "the description has %d bytes; %d are allowed", len(s), MaxDescription)
@@ -145,8 +141,8 @@ func CheckDescription(s string) error {
 	return checkText(s, "")
 }
 
-// CheckSearchText returns nil, or a *Error with CodeBadContent, CodeTooLong or CodeNotUTF8:
-// a text to search for is 1 to 512 bytes of what a message may have.
+// CheckSearchText validates a search query, which must be 1 to 512 bytes of non-blank message content. It returns nil
+// or a *Error with CodeBadContent, CodeTooLong or CodeNotUTF8.
 func CheckSearchText(s string) error {
 	if len(s) > MaxSearchText {
 		return errorf(CodeTooLong, "the text to search for has %d bytes; %d are allowed", len(s), MaxSearchText)
@@ -173,9 +169,8 @@ func checkText(s, allowed string) error {
 	return nil
 }
 
-// CheckCommand returns nil, or what a server would answer to the command without
-// looking further: a *Error of one of the Check functions, with CodeBadRange or
-// CodeBadField.
+// CheckCommand performs the validation that needs no server state. It returns nil or the *Error that a server would
+// send: an error of one of the other Check functions, or one with CodeBadRange or CodeBadField.
 func CheckCommand(c Command) error {
 	switch c := c.(type) {
 	case Hello:
@@ -247,7 +242,7 @@ func CheckCommand(c Command) error {
 		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
 			return errorf(CodeBadField, "nothing that can be done to a name is called %q", clip(c.Do))
 		}
-		if lasts, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && lasts <= 0 { //nolint:errcheck // 0, too
+		if lasts, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && lasts <= 0 { //nolint:errcheck // a parse error yields 0
 			return errorf(CodeBadField, "%q does not say for how long the name is blocked", clip(c.Value))
 		}
 		if step, marks, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterLength || len(marks) < markLength || len(marks) > 2*markLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {

@@ -1,79 +1,75 @@
 package comms
 
-// Command is what a client says to a server: one JSON object a line, tagged
-// "_ct". The concrete types below are its only implementations.
+// Command is a request from a client to a server. It is encoded as one line of JSON whose "_ct" field names the type.
+// Only this package's types implement it.
 type Command interface {
-	// CommandType is the value of "_ct".
+	// CommandType returns the value of the "_ct" field.
 	CommandType() string
 }
 
-// Roles a connection can take in Hello.As. The ticket must be of that role, but for AsRouter.
+// Connection roles, for Hello.As. The ticket must have been issued for the same role, except with AsRouter.
 const (
-	AsClient   = "client"   // a person or a bot; the default
-	AsMember   = "member"   // another process of the cluster
-	AsRouter   = "router"   // a router that speaks for people, each named by a Person; the ticket is a member's
-	AsOperator = "operator" // somebody who holds the cluster's secret
+	AsClient   = "client"   // a user or bot; the default
+	AsMember   = "member"   // another node of the cluster
+	AsRouter   = "router"   // a router that relays commands for users (see Person); requires an AsMember ticket
+	AsOperator = "operator" // a holder of the cluster secret
 )
 
-// Position is a place in a room: the last record a client has, and the epoch
-// under which that record was written. Seq 0 is a room in which nothing was
-// said yet (its creation).
+// Position identifies the last record that a client has received in a room, by its sequence number and the epoch in
+// which it was written. Seq 0 is the start of the room, before any record.
 type Position struct {
 	Seq   uint64 `json:"seq"`
-	Epoch uint64 `json:"epoch,omitempty"` // 0: not known; only Seq is held against the room then
+	Epoch uint64 `json:"epoch,omitempty"` // 0 if unknown, in which case only Seq is checked
 }
 
-// Hello makes a connection aware of this protocol. It is the first command on
-// a shard and optional on a router (without it the router takes the peer for a
-// client of the original). Answered by Welcome, or by Error and Goodbye.
+// Hello starts a session. It must be the first command sent to a shard. A router treats a connection without it as a
+// legacy client. The response is Welcome, or Error followed by Goodbye.
 type Hello struct {
 	Version int    `json:"v"`
-	User    string `json:"u,omitempty"`       // router: name wished for, empty for a guest name; shard: must be the ticket's
-	Ticket  string `json:"ticket,omitempty"`  // needed at a shard; at a router renews without a new login
+	User    string `json:"u,omitempty"`       // router: requested name, or empty for a guest name; shard: must match the ticket
+	Ticket  string `json:"ticket,omitempty"`  // required by shards; a router renews it without a new login
 	As      string `json:"as,omitempty"`      // AsClient when empty
-	Name    string `json:"name,omitempty"`    // AsMember and AsRouter: stable name of the caller
-	Boot    string `json:"boot,omitempty"`    // AsMember and AsRouter: boot id of the caller
-	Key     string `json:"key,omitempty"`     // router: public key of the user, see Hello.Sign
-	Sig     string `json:"sig,omitempty"`     // router: signature with that key
-	Channel string `json:"channel,omitempty"` // router: the TLS connection that Sig is for, as the client sees it; "" without TLS
-	Claim   bool   `json:"claim,omitempty"`   // router: if the name is free, it is to be the user's own from now on
-	Code    string `json:"code,omitempty"`    // router, with Claim: a device code of the name, which lets Key log in under it, too; see NewDeviceCode
-	Device  string `json:"device,omitempty"`  // router, with Key: what the user calls the computer that has the key; see DeviceName. Shard: from where an operator comes, for Act
-	From    string `json:"from,omitempty"`    // IP address of the person, if a gateway says hello: see Keys.Vouch
-	Client  string `json:"client,omitempty"`  // shard: the same on all connections of one client. A room has one of them, the last to join it; the others get CodeReplaced
+	Name    string `json:"name,omitempty"`    // AsMember and AsRouter: the caller's stable node name
+	Boot    string `json:"boot,omitempty"`    // AsMember and AsRouter: the caller's boot ID, which changes on every restart
+	Key     string `json:"key,omitempty"`     // router: the user's public key; see Hello.Sign
+	Sig     string `json:"sig,omitempty"`     // router: signature made with Key
+	Channel string `json:"channel,omitempty"` // router: the client's TLS channel binding, covered by Sig; "" without TLS
+	Claim   bool   `json:"claim,omitempty"`   // router: register the name as an account if it is unregistered
+	Code    string `json:"code,omitempty"`    // router, with Claim: a device code that adds Key to the account; see NewDeviceCode
+	Device  string `json:"device,omitempty"`  // router, with Key: the device's name, see DeviceName; shard: an operator's origin, for the audit log
+	From    string `json:"from,omitempty"`    // the user's IP address, if a gateway sends the Hello; see Keys.Vouch
+	Client  string `json:"client,omitempty"`  // shard: ID shared by a client's connections; joining a room evicts the others with CodeReplaced
 }
 
-// JoinRoom asks for a room's records from now on, or, with After, from the
-// record after After on. Answered by UserJoinedRoom (then the records, in
-// order), by Redirect or by Error (CodeNoRoom, CodeJoined, CodeBadRange).
-// If the log does not hold After under that epoch, HistoryCut follows
-// UserJoinedRoom.
+// JoinRoom subscribes to a room's new records or, if After is set, to all records after that position. The response
+// is UserJoinedRoom followed by the records in order, or Redirect, or Error (CodeNoRoom, CodeJoined, CodeBadRange).
+// If storage has no record at After with that epoch, HistoryCut follows UserJoinedRoom.
 type JoinRoom struct {
 	Room  string    `json:"r"`
 	After *Position `json:"after,omitempty"`
 }
 
-// LeaveRoom ends the participation. Answered by RoomLeft.
+// LeaveRoom unsubscribes from a room. The response is RoomLeft.
 type LeaveRoom struct {
 	Room string `json:"r"`
-	Back bool   `json:"back,omitempty"` // the user joins again at once: the others hear of the leave only if that takes seconds
+	Back bool   `json:"back,omitempty"` // the user is about to rejoin; announce the leave only if that takes seconds
 }
 
-// SendMessage speaks in a joined room. Its acknowledgement is the sender's own
-// copy of UserMessage, carrying ID and Seq. A refusal is an Error or Redirect
-// with Room and ID set.
+// SendMessage posts a message to a joined room. The sender's own copy of the UserMessage, with ID and Seq, is the
+// acknowledgement. A rejection is an Error or Redirect with Room and ID set.
 type SendMessage struct {
 	Room    string `json:"r"`
 	Content string `json:"c"`
-	ID      string `json:"id,omitempty"`    // client message id, unique for its user; same id and content = same message. Needed at a shard
-	Again   bool   `json:"again,omitempty"` // sent before, its fate unknown
-	Seen    uint64 `json:"seen,omitempty"`  // with Again: the room's sequence its sender had seen when it first sent
-	// Answers is the sequence of the message that this one answers; 0: it answers none. Content is then made by Answer.Content.
+	ID      string `json:"id,omitempty"`    // idempotency key, unique per user; required by shards
+	Again   bool   `json:"again,omitempty"` // this is a retry, and the outcome of the earlier attempt is unknown
+	Seen    uint64 `json:"seen,omitempty"`  // with Again: the last sequence number that the sender had seen at the first attempt
+	// Answers is the sequence number of the message that this one replies to, or 0. The Content of a reply must be
+	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
 }
 
-// SetTopic changes a room's description; a record like a message, acknowledged
-// by the sender's own copy of TopicChanged.
+// SetTopic changes a room's topic. The change is stored as a record, and the sender's own copy of TopicChanged is the
+// acknowledgement.
 type SetTopic struct {
 	Room  string `json:"r"`
 	Topic string `json:"d"`
@@ -82,123 +78,142 @@ type SetTopic struct {
 	Seen  uint64 `json:"seen,omitempty"`
 }
 
-// SetFact changes a fact about a room, which need not be joined. Answered by Done, Redirect
-// or Error. The change is a record of the room: its members get a UserMessage that tells it
-// in words, with the fact in its Fields.
+// SetFact changes a room setting (see Fact). The room need not be joined. The response is Done, Redirect or Error.
+// The change is stored as a record: users in the room receive a UserMessage that describes it in its Content and
+// carries the fact in its Fields.
 type SetFact struct {
 	Room  string `json:"r"`
 	Key   string `json:"key"`            // see Fact
-	Value string `json:"val,omitempty"`  // "" takes the fact away
-	Live  bool   `json:"live,omitempty"` // with FactRead alone: nothing is stored, but everybody in the room gets a FactTold
-	Why   string `json:"why,omitempty"`  // of operators: their reason, for Act
-	Tag   string `json:"tag,omitempty"`  // echoed in the answer; see CheckID
+	Value string `json:"val,omitempty"`  // "" removes the fact
+	Live  bool   `json:"live,omitempty"` // FactRead only: broadcast a FactTold to the room instead of storing the fact
+	Why   string `json:"why,omitempty"`  // an operator's reason, for the audit log
+	Tag   string `json:"tag,omitempty"`  // echoed in the response; see CheckID
 }
 
-// ListFacts asks for all facts about a room. Answered by RoomFacts, Redirect or Error.
+// ListFacts requests all settings of a room. The response is RoomFacts, Redirect or Error.
 type ListFacts struct {
 	Room string `json:"r"`
 	Tag  string `json:"tag,omitempty"`
 }
 
-// What ChangeName does to a name.
+// Account operations, for ChangeName.Do.
 const (
-	ClaimName   = "claim"   // gives a free name to a key
-	UnclaimName = "unclaim" // gives a name back within an hour, if nothing was stored under it or about its owner
-	UseName     = "use"     // has a name stay its owner's, since something is about to be stored. Members only
-	AddKey      = "add"     // lets another key log in under a claimed name
-	AddCode     = "code"    // makes a device code of a claimed name good for DeviceCodeLifetime; an older one is worth nothing then
-	RecoverCode = "recover" // is AddCode, and takes all keys off the name: its owner has lost all devices
-	RemoveKey   = "remove"  // takes one device's key off the name. A device code is worth nothing then: that device may have shown it
-	KeepName    = "keep"    // keeps a name that nobody has claimed for programs without a key
-	UnkeepName  = "unkeep"  // undoes KeepName
-	BlockName   = "block"   // nobody may use the name
-	UnblockName = "unblock" // undoes BlockName
+	ClaimName   = "claim"   // register an unregistered name to a key
+	UnclaimName = "unclaim" // unregister within an hour, if nothing was stored by or about the user
+	UseName     = "use"     // make the registration permanent before something is stored; nodes only
+	AddKey      = "add"     // add a device key to an account
+	AddCode     = "code"    // set a device code, valid for DeviceCodeLifetime, and invalidate the previous one
+	RecoverCode = "recover" // like AddCode, but also remove all keys, for a user who has lost every device
+	RemoveKey   = "remove"  // remove one device's key, and invalidate the device code, which that device may know
+	KeepName    = "keep"    // reserve an unregistered name for programs that have no key
+	UnkeepName  = "unkeep"  // undo KeepName
+	BlockName   = "block"   // block all use of the name
+	UnblockName = "unblock" // undo BlockName
 
-	LeaveName  = "leave"  // its owner asks to be deleted: somebody with the cluster's secret does it, with DeleteName
-	StayName   = "stay"   // undoes LeaveName
-	DeleteName = "delete" // takes all keys off the name, and nobody ever uses it again. What is known of its owner is deleted
+	LeaveName  = "leave"  // request account deletion, which a holder of the cluster secret performs with DeleteName
+	StayName   = "stay"   // undo LeaveName
+	DeleteName = "delete" // delete the account's keys and data, and retire the name permanently
 
-	AppointName = "appoint" // makes somebody with a name of their own an operator
-	DismissName = "dismiss" // undoes AppointName
-	NoteAct     = "note"    // changes no name: writes an action in a room to the audit log. Code identifies the action, and Value is its outcome. Members only
-	SetDoor     = "door"    // changes no name: decides who may come into the cluster
-	Invite      = "invite"  // makes a code with which new people get names where the door is not open to all
-	AddHook     = "hook"    // lets a tool that has a secret speak under the name in one room; a free name becomes the hook's own
-	AddReader   = "reader"  // is AddHook for a tool that reads the room, and says nothing
-	SetPhone    = "phone"   // has the owner's phone hear of mentions: see Phone. Without a value, none does
-	AdmitKey    = "admit"   // is AddKey for a key that a gateway was offered, and nobody has proven: the code alone decides
-	SetHostKey  = "hostkey" // changes no name: keeps what gateways know themselves by, see KeyList.Host
+	AppointName = "appoint" // grant the operator role to an account
+	DismissName = "dismiss" // revoke the operator role
+	NoteAct     = "note"    // write a room action to the audit log; Code identifies it, and Value is its outcome; nodes only
+	SetDoor     = "door"    // set the cluster's registration policy
+	Invite      = "invite"  // create an invitation code, for use while registration is restricted
+	AddHook     = "hook"    // create a webhook that posts to one room under the name; an unregistered name is registered to it
+	AddReader   = "reader"  // like AddHook, but create a read-only token
+	SetPhone    = "phone"   // set the user's push notification target (see Phone); an empty value removes it
+	AdmitKey    = "admit"   // like AddKey, for a key offered to a gateway without proof; only the code authorizes it
+	SetHostKey  = "hostkey" // store the gateways' shared host key; see KeyList.Host
 
-	ChangeSecret = "secret" // changes no name: keeps that of the cluster, whose secret is about to change
+	ChangeSecret = "secret" // record a step of secret rotation, and pin the cluster's name
 )
 
-// The steps of ChangeSecret.
+// Steps of secret rotation, for ChangeSecret.
 const (
-	SecretNew  = "new"  // members accept another secret
-	SecretUse  = "use"  // the other one signs
-	SecretDrop = "drop" // the former one is not accepted any more
+	SecretNew  = "new"  // nodes also accept the new secret
+	SecretUse  = "use"  // nodes sign with the new secret
+	SecretDrop = "drop" // nodes reject the old secret
 )
 
-// ChangeName changes the keys and the rights of a name. Shards take it from members and from who has the cluster's
-// secret. Routers take AddCode, RemoveKey, SetPhone, UnclaimName, LeaveName and StayName from the name's owner, and from operators what keeps and blocks names.
-// Answered by Done, Redirect or Error (CodeNameTaken, CodeNameBlocked, CodeBadCode).
+// ChangeName changes an account or a cluster-wide setting. Shards accept it from other nodes and from holders of the
+// cluster secret. Routers accept AddCode, RemoveKey, SetPhone, UnclaimName, LeaveName and StayName from the account's
+// owner, and the operations that reserve and block names from operators. The response is Done, Redirect or Error
+// (CodeNameTaken, CodeNameBlocked, CodeBadCode).
+//
+// The meaning of Key, Code and Value depends on Do.
+//
+// Key is the public key to add for ClaimName, AddKey and AdmitKey. For AddCode, RemoveKey, SetPhone, UnclaimName and
+// UseName it is the key with which the owner logged in, or "" for operators.
+//
+// Code holds:
+//   - AddCode, RecoverCode, AdmitKey, and AddKey if the user entered a code: the HashDeviceCode of the code
+//   - Invite, and ClaimName with an invitation: the HashInvitation of the code
+//   - AddHook, AddReader: the HookKey of the secret
+//   - SetHostKey: the HashHostKey of the previous value
+//   - ChangeSecret: Keys.Cluster, which takes effect only at the first rotation
+//
+// Value holds:
+//   - SetDoor: the registration policy
+//   - BlockName: the duration, such as "24h0m0s", or "" for a permanent block
+//   - AddHook, AddReader: the room
+//   - SetPhone: Phone.String
+//   - SetHostKey: KeyList.Host
+//   - ChangeSecret: the step, such as SecretNew, followed by Keys.Secrets as of that step
 type ChangeName struct {
 	User   string `json:"u"`
-	Do     string `json:"do"`               // ClaimName or another of its constants
-	Key    string `json:"key,omitempty"`    // of ClaimName, AddKey and AdmitKey: the public key. Of AddCode, RemoveKey, SetPhone, UnclaimName and UseName: the key with which the owner has logged in, "" for operators
-	Code   string `json:"code,omitempty"`   // HashDeviceCode of the code: of AddCode, RecoverCode and AdmitKey, and of AddKey if the person has typed one. HashInvitation of it: of Invite, and of ClaimName with an invitation. HookKey of the secret: of AddHook and AddReader. HashHostKey of the value before: of SetHostKey. Keys.Cluster: of ChangeSecret, which counts at the first change alone
-	Device string `json:"device,omitempty"` // of ClaimName and AddKey: see Hello.Device. Of RemoveKey: the name of the device or hook, as DeviceList has it
-	By     string `json:"by,omitempty"`     // routers alone say it: the name of the operator who asks, and who has logged in with Key
-	Did    string `json:"did,omitempty"`    // of NoteAct: see Act
-	Value  string `json:"val,omitempty"`    // of SetDoor: how the door is to be. Of BlockName: for how long, such as "24h0m0s"; "" is for good. Of AddHook and AddReader: the room. Of SetPhone: see Phone.String. Of SetHostKey: KeyList.Host. Of ChangeSecret: SecretNew or another of its steps, and Keys.Secrets as that step leaves them
-	Places int    `json:"n,omitempty"`      // of Invite: for how many people the code is good
-	Why    string `json:"why,omitempty"`    // of operators: their reason, for Act
+	Do     string `json:"do"`               // the operation, such as ClaimName
+	Key    string `json:"key,omitempty"`    // a public key
+	Code   string `json:"code,omitempty"`   // the hash of a code or secret
+	Device string `json:"device,omitempty"` // ClaimName, AddKey: see Hello.Device; RemoveKey: the device or webhook, as named in DeviceList
+	By     string `json:"by,omitempty"`     // set only by routers: the requesting operator, who logged in with Key
+	Did    string `json:"did,omitempty"`    // NoteAct: see Act.Did
+	Value  string `json:"val,omitempty"`    // the operation's argument
+	Places int    `json:"n,omitempty"`      // Invite: how many accounts the code can register
+	Why    string `json:"why,omitempty"`    // an operator's reason, for the audit log
 	Tag    string `json:"tag,omitempty"`
 }
 
-// ListDevices asks for the devices that log in under a name: a router for the user's own name, a
-// shard for any name, as an operator. Answered by DeviceList or Error.
+// ListDevices requests an account's devices. Routers list the user's own account, and shards list any account for an
+// operator. The response is DeviceList or Error.
 type ListDevices struct {
 	User string `json:"u"`
-	Tag  string `json:"tag,omitempty"` // echoed in the answer; see CheckID
+	Tag  string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
-// Quit ends the session. Answered by Goodbye and the end of the connection.
+// Quit ends the session. The server sends Goodbye and closes the connection.
 type Quit struct{}
 
-// History asks for one page of a room's records: with Before, the Limit
-// records below that sequence; otherwise those from sequence From on. No need
-// to have joined. Answered by HistoryPage, Redirect or Error (CodeBadRange).
+// History requests one page of a room's records: the Limit records below Before if that is set, and otherwise those
+// starting at From. The room need not be joined. The response is HistoryPage, Redirect or Error (CodeBadRange).
 type History struct {
 	Room   string `json:"r"`
 	Before uint64 `json:"before,omitempty"` // exclusive; head+1 or more means the newest
 	From   uint64 `json:"from,omitempty"`   // inclusive
 	Limit  int    `json:"n"`                // 1 to MaxPage
-	Tag    string `json:"tag,omitempty"`    // echoed in the answer; see CheckID
-	Brief  bool   `json:"brief,omitempty"`  // without reactions to messages of the same page, which have them: see Record.Skipped
+	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
+	Brief  bool   `json:"brief,omitempty"`  // omit reaction records whose message, which includes them, is on this page; see Record.Skipped
 }
 
-// SearchRoom asks for the newest records of a room that have a text: messages, and topics.
-// Finder says what counts as the same text. No need to have joined. Answered by SearchPage,
-// Redirect or Error (CodeNotReady with a retry delay while the shard searches for others).
+// SearchRoom requests the newest messages and topics of a room that contain Text, as matched by Finder. The room need
+// not be joined. The response is SearchPage, Redirect or Error (CodeNotReady with a retry delay while the shard is
+// busy with other searches).
 type SearchRoom struct {
 	Room   string `json:"r"`
 	Text   string `json:"c"`                // see CheckSearchText
 	Before uint64 `json:"before,omitempty"` // only records below this sequence; 0: all
 	Since  int64  `json:"since,omitempty"`  // stop at the first record that was written before this time, Unix milliseconds
 	Limit  int    `json:"n"`                // 1 to MaxPage
-	Tag    string `json:"tag,omitempty"`    // echoed in the answer; see CheckID
+	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
 }
 
-// CreateRoom makes a room that lasts. Answered by RoomCreated, Redirect or
-// Error (CodeRoomExists).
+// CreateRoom creates a persistent room. The response is RoomCreated, Redirect or Error (CodeRoomExists).
 type CreateRoom struct {
 	Room        string `json:"r"`
 	Description string `json:"d,omitempty"`
 }
 
-// ListRooms asks a router for the rooms whose name starts with Prefix, sorted
-// by name, those after After. Answered by RoomList.
+// ListRooms requests from a router the rooms whose names start with Prefix and sort after After, in name order. The
+// response is RoomList.
 type ListRooms struct {
 	Prefix string `json:"prefix,omitempty"`
 	After  string `json:"after,omitempty"`
@@ -206,66 +221,64 @@ type ListRooms struct {
 	Tag    string `json:"tag,omitempty"`
 }
 
-// Locate asks where a room is served. A router answers with its best guess
-// (epoch 0), a shard with itself and its epoch, a Redirect, or CodeNoRoom. A router
-// remembers the rooms a connection located and tells of their moves when the
-// shard that serves them is gone: the one it named, or the one at At, which the
-// client found by redirects. Answered by Located or Error (CodeNoShard with a
-// retry delay).
+// Locate asks which shard serves a room. The response is Located or Error (CodeNoShard with a retry delay). A router
+// returns its best guess, with epoch 0. A shard returns itself and its epoch, a Redirect, or CodeNoRoom.
+//
+// A router remembers the rooms that each connection has located, and notifies the connection when their shard goes
+// away. It watches the shard that it returned, or the shard given in At if the client was redirected.
 type Locate struct {
 	Room string `json:"r"`
-	At   string `json:"at,omitempty"` // host:port of the shard that the client is at, or has turned to, for the room
+	At   string `json:"at,omitempty"` // host:port of the shard that the client is using or trying for the room
 }
 
-// Ping asks for a Pong with the same number; either end may ask at any time.
+// Ping requests a PongEvent with the same number. Either end may ping at any time.
 type Ping struct {
 	N uint64 `json:"n"`
 }
 
-// Pong answers an event PingEvent.
+// Pong is the response to a PingEvent.
 type Pong struct {
 	N uint64 `json:"n"`
 }
 
-// Renew asks for a fresh ticket for the same user. Answered by Ticket.
+// Renew requests a new ticket for the same user. The response is Ticket.
 type Renew struct{}
 
-// Status asks a router for the state of the cluster, a shard for its own.
-// Answered by StatusReport.
+// Status requests the state of the cluster from a router, or a shard's own state from a shard. The response is
+// StatusReport.
 type Status struct {
-	Focus *Focus `json:"focus,omitempty"` // nil: the answer has no Activity
+	Focus *Focus `json:"focus,omitempty"` // if nil, the response has no Activity
 }
 
-// Drain asks a shard to give up all partitions and leave. Operators only.
-// Answered by DrainProgress events until Left is true, or by an Error.
+// Drain asks a shard to hand off all its partitions and leave the cluster. Only operators may send it. The shard
+// responds with DrainProgress events until Left is true, or with an Error.
 type Drain struct {
-	Name string `json:"name"` // stable name of the shard meant, so that a stale address cannot drain another
+	Name string `json:"name"` // the shard's stable name, so that a stale address cannot drain the wrong shard
 }
 
-// Yield asks the holder of a partition to give it up (members only). Answered by Yielded.
+// Yield asks a partition's owner to release it. Only nodes may send it. The response is Yielded.
 type Yield struct {
 	Partition int    `json:"p"`
-	Name      string `json:"name"` // stable name of the member that asks
-	Boot      string `json:"boot"` // and its boot id
+	Name      string `json:"name"` // stable name of the requesting node
+	Boot      string `json:"boot"` // boot ID of the requesting node
 }
 
-// Offer asks another shard whether it would take a partition (members only).
-// Answered by Offered.
+// Offer asks another shard whether it would accept a partition. Only nodes may send it. The response is Offered.
 type Offer struct {
 	Partition int  `json:"p"`
-	Draining  bool `json:"draining,omitempty"` // the asker drains, so the table already leaves it out
+	Draining  bool `json:"draining,omitempty"` // the sender is draining, so the partition table already excludes it
 }
 
-// Call tells the owner of somebody's PersonalRoom of a stored message that mentions that person, or is for that person
-// alone, and of which the person's Phone may have to hear (members only). Answered by Done, Redirect or Error.
+// Call notifies the shard that owns a user's PersonalRoom of a stored mention or direct message, which may require a
+// push notification. Only nodes may send it. The response is Done, Redirect or Error.
 type Call struct {
-	User  string `json:"u"`               // name of the person
+	User  string `json:"u"`               // the user to notify
 	Room  string `json:"r"`               // room of the message
-	By    string `json:"by"`              // who has said it
+	By    string `json:"by"`              // author of the message
 	Time  int64  `json:"t"`               // when it was stored, Unix milliseconds
-	Text  string `json:"c,omitempty"`     // the beginning of what was said, on one line
-	Joins bool   `json:"joins,omitempty"` // the person is in the room just now, with some client
-	Seq   uint64 `json:"seq,omitempty"`   // of the message, which is read again before the notification is posted; 0 from older shards
+	Text  string `json:"c,omitempty"`     // the start of the message, on one line
+	Joins bool   `json:"joins,omitempty"` // the user currently has a client in the room
+	Seq   uint64 `json:"seq,omitempty"`   // sequence number, used to reread the message before notifying; 0 from older shards
 	Tag   string `json:"tag,omitempty"`
 
 	// Failure is used in a Call without Room, which reports the result of a push notification instead of a message: why it
@@ -273,7 +286,7 @@ type Call struct {
 	Failure string `json:"failure,omitempty"`
 }
 
-// WatchRooms asks a shard to report the rooms of the partitions its table
-// gives it, now and at each change, until the connection ends (members only).
-// Answered by RoomReport events. Said again, it has all of them reported again.
+// WatchRooms asks a shard to report the rooms of its assigned partitions, immediately and after every change, until
+// the connection closes. Only nodes may send it. The shard responds with RoomReport events. Sending it again triggers
+// another full report.
 type WatchRooms struct{}

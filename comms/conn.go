@@ -6,30 +6,28 @@ import (
 	"time"
 )
 
-// Conn is one connection for either end: a client reads events and writes
-// commands, a server the other way round. One goroutine reads; writes may come
-// from several.
+// Conn is either end of a protocol connection. A client writes commands and reads events, and a server does the
+// reverse. Only one goroutine may read, but several may write.
 type Conn struct {
 	nc     net.Conn
 	reader *Reader
 
-	mu  sync.Mutex // one write at a time
+	mu  sync.Mutex // serializes writes
 	buf []byte
 
 	once sync.Once
 	err  error
 }
 
-// NewClientConn is the client's end of nc. A silent server is waited for
-// without bound: the client asks with Ping. So is a line, as long as more of it
-// comes within FrameTimeout: a long one takes its time over a slow network.
+// NewClientConn wraps the client's end of nc. Reads have no idle timeout, so the client must detect a dead server
+// with Ping. FrameTimeout restarts whenever more of a line arrives, because a long line takes time on a slow network.
 func NewClientConn(nc net.Conn) *Conn {
 	c := newConn(nc, MaxEventFrame, 0)
 	c.reader.patient = true
 	return c
 }
 
-// NewServerConn is the server's end of nc; idle bounds the silence between commands.
+// NewServerConn wraps the server's end of nc. The idle timeout limits the time between commands.
 func NewServerConn(nc net.Conn, idle time.Duration) *Conn {
 	return newConn(nc, MaxCommandFrame, idle)
 }
@@ -51,14 +49,14 @@ func (c *Conn) ReadEvent() (Event, error) {
 	}
 }
 
-// ReadAnyEvent returns the next event; one of an unknown type is an UnknownEvent.
+// ReadAnyEvent returns the next event, which is an UnknownEvent if its type is not recognized.
 func (c *Conn) ReadAnyEvent() (Event, error) {
 	e, _, err := c.ReadEventLine()
 	return e, err
 }
 
-// ReadEventLine is ReadAnyEvent that also returns the event's line, without its end. The line
-// is valid until the next read.
+// ReadEventLine is like ReadAnyEvent, but also returns the encoded line without its line ending. The line is valid
+// until the next read.
 func (c *Conn) ReadEventLine() (e Event, line []byte, err error) {
 	if line, err = c.reader.Next(); err != nil {
 		return nil, nil, err
@@ -67,14 +65,14 @@ func (c *Conn) ReadEventLine() (e Event, line []byte, err error) {
 	return e, line, err
 }
 
-// ReadCommand returns the next command. After an error of DecodeCommand (a
-// *Error other than of the frame codes) reading may go on.
+// ReadCommand returns the next command. Reading may continue after a decoding error, which is any *Error without a
+// frame code.
 func (c *Conn) ReadCommand() (Command, error) {
 	command, _, err := c.ReadRequest()
 	return command, err
 }
 
-// ReadRequest is ReadCommand that also returns the command's tag: see DecodeRequest.
+// ReadRequest is like ReadCommand, but also returns the command's tag; see DecodeRequest.
 func (c *Conn) ReadRequest() (command Command, tag string, err error) {
 	line, err := c.reader.Next()
 	if err != nil {
@@ -83,14 +81,14 @@ func (c *Conn) ReadRequest() (command Command, tag string, err error) {
 	return DecodeRequest(line)
 }
 
-// SetIdle changes how long a silence between frames is waited for.
+// SetIdle changes the maximum time between frames.
 func (c *Conn) SetIdle(d time.Duration) { c.reader.SetIdle(d) }
 
-// Reads counts the pieces, of any size, that came from the other end. While a long line
-// is on its way, the count grows. Any goroutine may call it.
+// Reads returns the number of network reads that returned data, so it grows even while a long line is incomplete. It
+// is safe for concurrent use.
 func (c *Conn) Reads() uint64 { return c.reader.reads.Load() }
 
-// WriteCommand writes commands in one piece, within WriteTimeout.
+// WriteCommand sends commands in a single write, within WriteTimeout.
 func (c *Conn) WriteCommand(commands ...Command) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -101,7 +99,7 @@ func (c *Conn) WriteCommand(commands ...Command) error {
 	return c.write(c.buf)
 }
 
-// WriteEvent writes events in one piece, within WriteTimeout.
+// WriteEvent sends events in a single write, within WriteTimeout.
 func (c *Conn) WriteEvent(events ...Event) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,8 +110,7 @@ func (c *Conn) WriteEvent(events ...Event) error {
 	return c.write(c.buf)
 }
 
-// WriteLines writes what AppendEvent or AppendCommand encoded in one piece,
-// within WriteTimeout.
+// WriteLines sends lines encoded by AppendEvent or AppendCommand in a single write, within WriteTimeout.
 func (c *Conn) WriteLines(lines []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,10 +125,10 @@ func (c *Conn) write(lines []byte) error {
 	return err
 }
 
-// RemoteAddr is the other end's address.
+// RemoteAddr returns the address of the other end.
 func (c *Conn) RemoteAddr() net.Addr { return c.nc.RemoteAddr() }
 
-// Close closes the connection once; later calls return the same.
+// Close closes the connection. Later calls return the result of the first.
 func (c *Conn) Close() error {
 	c.once.Do(func() { c.err = c.nc.Close() })
 	return c.err

@@ -10,19 +10,17 @@ import (
 	"unicode/utf8"
 )
 
-// DecodeCommand reads one line, with or without its line end, and checks every
-// field against the limits. Its error is a *Error with the code of what was
-// wrong and, where they could be read, the room and id concerned: ready to be
-// sent. Unknown fields are skipped.
+// DecodeCommand decodes and validates one line, with or without its line ending. It ignores unknown fields. The error
+// is a *Error that is ready to send, with the command's room and ID if they could be read.
 func DecodeCommand(line []byte) (Command, error) {
 	c, _, err := DecodeRequest(line)
 	return c, err
 }
 
-// DecodeRequest is DecodeCommand that also returns the command's tag, which its answer
-// repeats: see AppendAnswer. What is no tag by CheckID counts as none.
+// DecodeRequest is like DecodeCommand, but also returns the command's tag, which the response must echo; see
+// AppendAnswer. A tag that fails CheckID is ignored.
 func DecodeRequest(line []byte) (c Command, tag string, err error) {
-	var space [16]member // as many members as any command has cost no allocation
+	var space [16]member // large enough for any command, to avoid an allocation
 	members, err := split(line, space[:0])
 	if err != nil {
 		return nil, "", err
@@ -33,7 +31,7 @@ func DecodeRequest(line []byte) (c Command, tag string, err error) {
 	return c, checkedText(members, "tag", CheckID), nil
 }
 
-// decodeCommand makes the command that an object's members describe, and checks it.
+// decodeCommand builds and validates a command from the members of a JSON object.
 func decodeCommand(members []member) (Command, error) {
 	name, err := typeName(members, "_ct")
 	if err != nil {
@@ -54,8 +52,8 @@ func decodeCommand(members []member) (Command, error) {
 	return c, nil
 }
 
-// DecodeEvent reads one line. An event of an unknown type is (nil, nil): skip
-// it. Errors are as DecodeCommand's; limits are not checked.
+// DecodeEvent decodes one line. For an event of an unknown type it returns (nil, nil), and the caller should skip it.
+// Errors are as for DecodeCommand, but limits are not checked.
 func DecodeEvent(line []byte) (Event, error) {
 	e, err := DecodeAnyEvent(line)
 	if _, unknown := e.(UnknownEvent); unknown {
@@ -64,8 +62,7 @@ func DecodeEvent(line []byte) (Event, error) {
 	return e, err
 }
 
-// DecodeAnyEvent is DecodeEvent that returns an event of an unknown type as an
-// UnknownEvent.
+// DecodeAnyEvent is like DecodeEvent, but returns an UnknownEvent for an unknown type.
 func DecodeAnyEvent(line []byte) (Event, error) {
 	var space [16]member
 	members, err := split(line, space[:0])
@@ -80,7 +77,7 @@ func DecodeAnyEvent(line []byte) (Event, error) {
 	if !known {
 		unknown := UnknownEvent{Name: name}
 		if fill(reflect.ValueOf(&unknown).Elem(), members) != nil {
-			return UnknownEvent{Name: name}, nil // it uses the same names for something else
+			return UnknownEvent{Name: name}, nil // The event uses these field names with other types.
 		}
 		return unknown, nil
 	}
@@ -107,7 +104,7 @@ func split(line []byte, space []member) ([]member, error) {
 	return members, nil
 }
 
-// typeName returns the string in the member that names the object's type.
+// typeName returns the object's type name, which is stored under the key tag.
 func typeName(members []member, tag string) (string, error) {
 	raw, err := find(members, tag)
 	if err != nil {
@@ -123,8 +120,8 @@ func typeName(members []member, tag string) (string, error) {
 	return name, nil
 }
 
-// find returns the raw value of a key, nil if there is none. A repeated key is
-// refused: two readers could disagree on which one counts.
+// findMember returns the raw value of a key, or nil if it is absent. It rejects duplicate keys, because parsers
+// disagree on which one wins.
 func find(members []member, key string) ([]byte, error) {
 	var value []byte
 	for _, m := range members {
@@ -139,14 +136,14 @@ func find(members []member, key string) ([]byte, error) {
 	return value, nil
 }
 
-// concerning adds the room and the id that a refused line was about.
+// withRequestInfo adds the room, ID and tag of a rejected line to err.
 func concerning(err error, members []member) error {
 	e := AsError(err)
 	e.Room, e.ID, e.Tag = checkedText(members, "r", CheckRoomName), checkedText(members, "id", CheckID), checkedText(members, "tag", CheckID)
 	return e
 }
 
-// checkedText is text that passes check, else "".
+// checkedText returns the named string member if it passes check, and "" otherwise.
 func checkedText(members []member, name string, check func(string) error) string {
 	s := text(members, name)
 	if check(s) != nil {
@@ -155,13 +152,13 @@ func checkedText(members []member, name string, check func(string) error) string
 	return s
 }
 
-// fill sets the fields of a struct from the members that they are named for. A field
-// of type Fields, which is the last one, gets the members that no other field is named for.
+// decodeStruct sets the fields of a struct from the members with matching JSON names. A field of type Fields, which
+// must come last, receives the remaining members.
 func fill(v reflect.Value, members []member) error {
 	t := v.Type()
 	found, known := 0, make([]string, 0, 16)
 	if len(members) > 0 && string(members[0].key) == "_et" {
-		found++ // the object's type, which is no field
+		found++ // The type name is not a struct field.
 	}
 	for i := range t.NumField() {
 		if t.Field(i).Type == fieldsType {
@@ -189,7 +186,7 @@ func fill(v reflect.Value, members []member) error {
 	return nil
 }
 
-// jsonName is a field's name on the wire.
+// jsonName returns a field's name on the wire.
 func jsonName(field reflect.StructField) string {
 	name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 	return name
@@ -210,7 +207,7 @@ func set(v reflect.Value, raw []byte, name string) error {
 		}
 		v.SetString(s)
 	case reflect.Int, reflect.Int64, reflect.Uint64:
-		// Plain integers only: 1e3 and 1.0 are numbers that not every reader takes for the same integer.
+		// Accept plain integers only: parsers disagree on whether 1e3 and 1.0 are integers.
 		n, err := strconv.ParseUint(string(raw), 10, 64)
 		if err != nil || n > MaxSeq {
 			return wrong("a whole number from 0 to " + strconv.FormatInt(MaxSeq, 10))
@@ -219,7 +216,7 @@ func set(v reflect.Value, raw []byte, name string) error {
 		case v.Kind() == reflect.Uint64:
 			v.SetUint(n)
 		case v.OverflowInt(int64(n)):
-			v.SetInt(math.MaxInt) // a count, where an int has 32 bits: no more can be asked for
+			v.SetInt(math.MaxInt) // Clamp counts on platforms with a 32-bit int.
 		default:
 			v.SetInt(int64(n))
 		}

@@ -2,16 +2,16 @@ package comms
 
 import "time"
 
-// Delays counts messages by how long they took from being accepted to being stored.
+// Delays is a histogram of the latency from accepting a message to storing it.
 type Delays struct {
-	Counts [delayClasses]uint64 `json:"counts"` // by class: see DelayLimit
-	Micros uint64               `json:"us"`     // of all together, in microseconds
+	Counts [delayClasses]uint64 `json:"counts"` // messages per bucket; see DelayLimit
+	Micros uint64               `json:"us"`     // sum of all latencies, in microseconds
 }
 
 const delayClasses = 15
 
-// DelayLimit returns the longest delay of a class: 0.2 ms, 0.5 ms, 1 ms, 2 ms and so on. That of the last one, 10 s, stands
-// for all above 5 s.
+// DelayLimit returns the upper bound of a histogram bucket: 0.2 ms, 0.5 ms, 1 ms, 2 ms and so on. The last bucket is
+// reported as 10 s, and holds everything above 5 s.
 func DelayLimit(class int) time.Duration {
 	limit := 100 * time.Microsecond
 	for range (class + 1) / 3 {
@@ -20,7 +20,7 @@ func DelayLimit(class int) time.Duration {
 	return limit * [...]time.Duration{2, 5, 1}[class%3]
 }
 
-// DelayClass returns the class that counts a delay.
+// DelayClass returns the histogram bucket for a delay.
 func DelayClass(delay time.Duration) (class int) {
 	for class < delayClasses-1 && delay > DelayLimit(class) {
 		class++
@@ -28,7 +28,7 @@ func DelayClass(delay time.Duration) (class int) {
 	return class
 }
 
-// Add counts the messages of other, too.
+// Add merges other into d.
 func (d *Delays) Add(other *Delays) {
 	for class, n := range other.Counts {
 		d.Counts[class] += n
@@ -44,7 +44,7 @@ func (d *Delays) Count() (messages uint64) {
 	return messages
 }
 
-// P99 returns the lowest DelayLimit that 99 of 100 messages have kept; 0 if there are none.
+// P99 returns the DelayLimit of the bucket that holds the 99th percentile, or 0 if the histogram is empty.
 func (d *Delays) P99() time.Duration {
 	all, kept := d.Count(), uint64(0)
 	for class, n := range d.Counts {

@@ -8,39 +8,39 @@ import (
 	"time"
 )
 
-// DeviceCodeLifetime is how long a device code is good. It is good once.
+// DeviceCodeLifetime is how long a device code is valid. A code can be used only once.
 const DeviceCodeLifetime = 10 * time.Minute
 
-// deviceCodeLetters are those that nobody takes for each other.
+// deviceCodeLetters omits characters that are easily confused.
 const deviceCodeLetters = "abcdefghjkmnpqrstuvwxyz23456789"
 
-// deviceCodeLength makes a code that nobody guesses: there are 31^12 of them.
+// deviceCodeLength gives 31^12 possible codes, too many to guess.
 const deviceCodeLength = 12
 
-// DeviceList answers ListDevices.
+// DeviceList is the response to ListDevices.
 type DeviceList struct {
 	Devices []Device `json:"devices"`         // in the order in which they were added
-	Phone   string   `json:"phone,omitempty"` // of the user who asks: see Phone.String
+	Phone   string   `json:"phone,omitempty"` // the requesting user's push notification target; see Phone.String
 	Tag     string   `json:"tag,omitempty"`
 }
 
-// Device is a computer or a program that has a key of a name.
+// Device is a computer, program or webhook that holds one of an account's keys.
 type Device struct {
-	Name  string `json:"n"`               // differs from those of the user's other devices
-	Added int64  `json:"t,omitempty"`     // Unix milliseconds; 0: before devices had names
-	Asks  bool   `json:"asks,omitempty"`  // it is the device that asks for the list
-	Room  string `json:"r,omitempty"`     // of a hook: the room in which it speaks, see AddHook. Operators get "(private room)" for those
-	Reads bool   `json:"reads,omitempty"` // of a hook: it reads the room, and says nothing; see AddReader
+	Name  string `json:"n"`               // unique within the account
+	Added int64  `json:"t,omitempty"`     // Unix milliseconds; 0 if added by an older version
+	Asks  bool   `json:"asks,omitempty"`  // this device made the request
+	Room  string `json:"r,omitempty"`     // webhooks only: the room, see AddHook; operators see "(private room)" for private ones
+	Reads bool   `json:"reads,omitempty"` // webhooks only: the token is read-only; see AddReader
 }
 
-// NewDeviceCode draws a code with which a person brings another computer in, in groups that can
-// be read aloud: "k7m2-9qxe-hz3t". Only its HashDeviceCode is stored.
+// NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as
+// in "k7m2-9qxe-hz3t". Servers store only its HashDeviceCode.
 func NewDeviceCode() string {
 	code := draw(deviceCodeLetters, deviceCodeLength)
 	return code[:4] + "-" + code[4:8] + "-" + code[8:]
 }
 
-// draw returns so many letters at random, each of them as often as the others.
+// randomString returns length characters chosen uniformly at random from letters.
 func draw(letters string, length int) string {
 	drawn := make([]byte, 0, length)
 	for len(drawn) < length {
@@ -53,8 +53,7 @@ func draw(letters string, length int) string {
 	return string(drawn)
 }
 
-// DeviceName returns what a computer with that host name is called among a user's devices, "" if the
-// host name has nothing to call it by.
+// DeviceName derives a device name from a host name. It returns "" if the host name has no usable characters.
 func DeviceName(host string) string {
 	host, _, _ = strings.Cut(strings.ToLower(host), ".")
 	name := strings.Map(func(r rune) rune {
@@ -66,7 +65,7 @@ func DeviceName(host string) string {
 	return strings.Trim(name[:min(len(name), MaxDeviceName)], "-")
 }
 
-// IsDeviceCode reports whether a text is written as NewDeviceCode writes a code.
+// IsDeviceCode reports whether text has the format that NewDeviceCode produces.
 func IsDeviceCode(text string) bool {
 	groups := strings.Split(text, "-")
 	for _, group := range groups {
@@ -77,14 +76,13 @@ func IsDeviceCode(text string) bool {
 	return len(groups) == deviceCodeLength/4
 }
 
-// HashDeviceCode returns what is stored of a name's code, however it is typed: in capitals, with
-// blanks, without the hyphens.
+// HashDeviceCode returns the stored form of a user's device code. It ignores case, spaces and hyphens.
 func HashDeviceCode(user, typed string) string {
 	typed = strings.NewReplacer("-", "", " ", "").Replace(strings.ToLower(typed))
 	sum := sha256.Sum256([]byte("positivity-exchange device code v1\n" + user + "\n" + typed))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// HashInvitation returns what is stored of an invitation's code, which is written like a device code and belongs to
-// no name.
+// HashInvitation returns the stored form of an invitation code, which has the format of a device code but is not tied
+// to a user.
 func HashInvitation(typed string) string { return HashDeviceCode("", typed) }

@@ -1,21 +1,44 @@
-// Package comms is what travels between clients, routers and shards: commands,
-// events, errors, their bytes on the wire, and the frames they come in. It
-// knows nothing of what rooms mean, of members, or of rights.
+// Package comms defines the wire protocol between clients, routers and shards: commands, events, errors, and their
+// framing, encoding and validation. It does not implement rooms, cluster membership or permissions, and it starts no
+// goroutines. To write a bot or a client, start with package client. To read this package, start with command.go and
+// event.go.
 //
-// Some types serve clients of the original Positivity Exchange, a single Rust server,
-// from which the protocol descends. Their bytes are as that server wrote and read them.
+// Each frame is one JSON object terminated by CR LF. Its "_ct" (command) or "_et" (event) field names the type.
+// PROTOCOL.md in this directory is the reference for other languages. Some types also serve legacy clients, which
+// were written for the original Positivity Exchange server in Rust, and keep that server's encoding byte for byte.
 //
-// One line is one JSON object ended by CR LF, tagged "_ct" (command) or "_et"
-// (event); PROTOCOL.md in this folder is the reference for other languages.
+// A server handles a request as follows. Reader.Next reads a line, subject to size and time limits. DecodeCommand
+// scans it once, rejects anything but strict JSON in UTF-8, fills in the type that "_ct" names, and checks each field
+// against limits.go. Its errors are ready to send. AppendEvent encodes the response. Most types are encoded by
+// reflection, so their struct tags are the specification. Chat messages are the hot path, and have their own
+// allocation-free encoder, AppendMessage.
 //
-// A request walked through: Reader.Next cuts a line off the stream and bounds
-// its size and time; DecodeCommand scans it once, refuses what is not strict
-// JSON in UTF-8, fills the type that "_ct" names and holds every field against
-// the limits of limits.go; what it refuses is a *Error that can be sent as it
-// is. The answer goes out through AppendEvent, a chat message through
-// AppendMessage, which allocates nothing.
+// # Exports for servers
 //
-// The package starts no goroutine. Types other than the hot ones go through
-// reflection over their struct tags: the types are the specification, and what
-// costs is the message, which has code of its own.
+// The following are meant for routers, shards and gateways. Clients do not need them.
+//
+//   - Server connections: NewServerConn, DecodeCommand, DecodeRequest, AppendEvent, AppendMessage, AppendAnswer
+//   - Tickets and login checks: Keys, Signer, TicketKey, Hello.CheckSignature
+//   - Relaying for users: AsRouter, Person, AppendCommandFor, DecodeRequestFor, TagOf
+//   - Requests between nodes: AsMember, Yield, Offer, WatchRooms, Call, and their responses
+//   - Gateways: ListKeys, KeyList, HashHostKey
+//   - Stored records: JoinContent, SplitContent, FactIn
+//
+// The packages below comms/server hold other code that routers and shards share.
+//
+// # Terms in exported names
+//
+//   - fact: a key-value room setting or state entry
+//   - ticket: a short-lived signed token that authenticates a connection to a shard
+//   - seat: a user's membership of a room through a router
+//   - own name, claim: an account, and registering one
+//   - door: the registration policy
+//   - hook: a webhook
+//   - phone: a push notification target
+//   - act: an audit log entry
+//   - arrival: a recent login
+//   - answer: a reply to a message, or the response to a command
+//   - description: a room's topic
+//   - member: a cluster node (except in RoleMember and SpeakMembers)
+//   - boot: a node's boot ID, which changes on every restart
 package comms

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// InWords returns a time as people say it, rounded up: in minutes, or in hours or days from two of them on.
+// InWords formats a duration for users, rounded up. It uses minutes up to two hours, hours up to two days, and then
+// days.
 func InWords(d time.Duration) string {
 	each, unit := time.Minute, "minute"
 	switch {
@@ -22,7 +23,7 @@ func InWords(d time.Duration) string {
 	return fmt.Sprintf("%d %s", n, unit)
 }
 
-// ParseTime reads a time as people type it: 30s, 10m, 1h, 2d or 1w. It is not ok for anything else, and for no time at all.
+// ParseTime parses a duration such as 30s, 10m, 1h, 2d or 1w. For any other input, or a zero duration, ok is false.
 func ParseTime(typed string) (d time.Duration, ok bool) {
 	units := map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour, 'w': 7 * 24 * time.Hour}
 	if typed == "" {

@@ -9,7 +9,7 @@ import (
 // AppendCommand appends c as one line with CR LF.
 func AppendCommand(dst []byte, c Command) []byte {
 	if m, ok := c.(SendMessage); ok && m.ID == "" {
-		// As the original writes it.
+		// Use the legacy encoding.
 		dst = append(dst, `{"_ct":"send_message","r":`...)
 		dst = appendString(dst, m.Room)
 		dst = append(dst, `,"c":`...)
@@ -26,7 +26,7 @@ func AppendEvent(dst []byte, e Event) []byte {
 		return AppendMessage(dst, &e)
 	case UserJoinedRoom:
 		if e.Epoch == 0 {
-			// As the original writes it.
+			// Use the legacy encoding.
 			dst = append(dst, `{"_et":"user_joined_room","r":`...)
 			dst = appendString(dst, e.Room)
 			dst = append(dst, `,"us":`...)
@@ -37,8 +37,8 @@ func AppendEvent(dst []byte, e Event) []byte {
 	return appendLine(dst, "_et", e.EventType(), reflect.ValueOf(e))
 }
 
-// AppendAnswer is AppendEvent of the answer to a command that had a tag, or "" for none.
-// The answer repeats it; e has none itself.
+// AppendAnswer is like AppendEvent, but adds the tag of the command that e responds to, unless tag is "". The event
+// must not have a tag of its own.
 func AppendAnswer(dst []byte, e Event, tag string) []byte {
 	dst = AppendEvent(dst, e)
 	if tag == "" {
@@ -48,8 +48,8 @@ func AppendAnswer(dst []byte, e Event, tag string) []byte {
 	return append(appendString(dst, tag), "}\r\n"...)
 }
 
-// AppendMessage appends m as one line with CR LF, as the original writes it when
-// Seq is 0. It allocates nothing beyond dst: it is the fan-out's hot path.
+// AppendMessage appends m as one line with CR LF, in the legacy encoding if Seq is 0. It is the hot path of fan-out,
+// and allocates only to grow dst.
 func AppendMessage(dst []byte, m *UserMessage) []byte {
 	dst = append(dst, `{"_et":"user_message","r":`...)
 	dst = appendString(dst, m.Room)
@@ -90,8 +90,7 @@ func appendLine(dst []byte, tag, name string, v reflect.Value) []byte {
 	return append(dst, "}\r\n"...)
 }
 
-// appendFields writes a struct's fields in their order; comma tells whether
-// something stands before them.
+// appendFields appends a struct's fields in declaration order. If comma is true, a comma precedes the first field.
 func appendFields(dst []byte, v reflect.Value, comma bool) []byte {
 	t := v.Type()
 	for i := range t.NumField() {
@@ -144,13 +143,13 @@ func appendValue(dst []byte, v reflect.Value) []byte {
 		dst = appendFields(dst, v, false)
 		return append(dst, '}')
 	}
-	panic("comms: no wire form for " + v.Kind().String()) // a field added to a wire type without an encoding; the golden test meets it first
+	panic("comms: no wire form for " + v.Kind().String()) // A wire type has a field of an unsupported kind; the golden test catches this.
 }
 
 const hexDigits = "0123456789abcdef"
 
-// appendString quotes s as the original does: quote, backslash and control
-// characters below 0x20 are escaped, everything else goes as it is.
+// appendString quotes s exactly as the legacy server does: it escapes only quotes, backslashes and control characters
+// below 0x20.
 func appendString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	start := 0

@@ -1,8 +1,8 @@
 package comms
 
-// Event is what a server says to a client: one JSON object a line, tagged "_et".
+// Event is a message from a server to a client. It is encoded as one line of JSON whose "_et" field names the type.
 type Event interface {
-	// EventType is the value of "_et".
+	// EventType returns the value of the "_et" field.
 	EventType() string
 }
 
@@ -12,57 +12,56 @@ type Room struct {
 	Description string `json:"d"`
 }
 
-// LoginSuccessful greets every connection to a router at once (an event of the original).
+// LoginSuccessful is the greeting that a router sends on every new connection. It is part of the legacy protocol.
 type LoginSuccessful struct {
 	Session string `json:"s"`
 	User    string `json:"u"`
 	Rooms   []Room `json:"rs"`
 }
 
-// RoomParticipation tells a client of the original that somebody joined or left. Only the
-// router's relay sends it.
+// RoomParticipation notifies a legacy client that a user joined or left. Only routers send it.
 type RoomParticipation struct {
 	Room   string `json:"r"`
 	User   string `json:"u"`
 	Status string `json:"s"` // "joined" or "left"
 }
 
-// UserJoinedRoom answers JoinRoom. For a client of the original only r and us are written;
-// a shard writes all fields (Epoch is never 0 there, and decides the form).
+// UserJoinedRoom is the response to JoinRoom. If Epoch is 0, it uses the legacy encoding, which has only Room and
+// Users. Shards always set Epoch.
 type UserJoinedRoom struct {
 	Room        string   `json:"r"`
 	Users       []string `json:"us"`               // participants, sorted, at most MaxUsersListed
-	Silent      bool     `json:"silent,omitempty"` // a resume after a crash: Users is not known yet and follows as PresenceList
-	Count       int      `json:"count,omitempty"`  // participants in all
+	Silent      bool     `json:"silent,omitempty"` // resumed after a crash: Users is not known yet, and follows in a PresenceList
+	Count       int      `json:"count,omitempty"`  // total number of participants
 	Description string   `json:"d,omitempty"`
-	Head        uint64   `json:"head"`           // sequence of the room's newest record; 0 in a new room
-	HeadEpoch   uint64   `json:"he"`             // epoch of that record
-	Epoch       uint64   `json:"epoch"`          // of the ownership that answers
-	Seat        uint64   `json:"seat,omitempty"` // to a router that joined for a Person: the number of the seat. Users is empty then
-	Cut         *uint64  `json:"cut,omitempty"`  // to a router that joined for a Person: HistoryCut.At, if the log does not hold After
+	Head        uint64   `json:"head"`           // sequence number of the newest record; 0 in a new room
+	HeadEpoch   uint64   `json:"he"`             // epoch of the newest record
+	Epoch       uint64   `json:"epoch"`          // ownership epoch of the responding shard
+	Seat        uint64   `json:"seat,omitempty"` // relayed joins only: the seat number, see Person; Users is then empty
+	Cut         *uint64  `json:"cut,omitempty"`  // relayed joins only: HistoryCut.At, if storage does not have JoinRoom.After
 
-	Keeps int64  `json:"keeps,omitempty"` // for how long the room keeps what is said, in milliseconds; 0: for ever
-	First uint64 `json:"first,omitempty"` // sequence of the oldest record that is left; 0: none was removed
+	Keeps int64  `json:"keeps,omitempty"` // retention period in milliseconds; 0 means unlimited
+	First uint64 `json:"first,omitempty"` // sequence number of the oldest retained record; 0 if none has expired
 
 	Own []string `json:"own,omitempty"` // as in PresenceList
 }
 
-// UserMessage is a message. For a client of the original only r, u, c are written; a shard
-// writes all (Seq is never 0 there, and decides the form).
+// UserMessage is a stored chat message. If Seq is 0, it uses the legacy encoding, which has only Room, User and
+// Content. Shards always set Seq.
 type UserMessage struct {
 	Room    string `json:"r"`
 	User    string `json:"u"`
 	Content string `json:"c"`
-	ID      string `json:"id"`            // the client message id its sender gave
-	Seq     uint64 `json:"seq"`           // number in the room, 1, 2, 3 ... over records of all kinds
-	Epoch   uint64 `json:"epoch"`         // of the ownership that stored it
-	Time    int64  `json:"t"`             // owner's clock, Unix milliseconds
+	ID      string `json:"id"`            // the sender's client message ID
+	Seq     uint64 `json:"seq"`           // sequence number in the room, counting records of all kinds from 1
+	Epoch   uint64 `json:"epoch"`         // ownership epoch in which it was stored
+	Time    int64  `json:"t"`             // Unix milliseconds, by the shard's clock
 	Own     bool   `json:"own,omitempty"` // as in Record
 	Taken   bool   `json:"taken,omitempty"`
 	Fields  Fields `json:"fields,omitempty"`
 }
 
-// TopicChanged is a record: somebody changed the description.
+// TopicChanged is the record of a change to a room's topic.
 type TopicChanged struct {
 	Room  string `json:"r"`
 	User  string `json:"u"`
@@ -81,33 +80,33 @@ const (
 	KindTopic   = "topic"
 )
 
-// Record is one entry of HistoryPage. A record of a kind that came later is a
-// KindMessage whose Content tells it in words, and whose Fields tell the kind.
+// Record is one entry in a room's history. Newer kinds of record are sent as KindMessage, with a readable description
+// in Content and the actual kind in Fields.
 type Record struct {
 	Kind    string `json:"k"`
-	Seq     uint64 `json:"seq"`               // number in the room
-	Epoch   uint64 `json:"epoch"`             // of the ownership that stored it
+	Seq     uint64 `json:"seq"`               // sequence number in the room
+	Epoch   uint64 `json:"epoch"`             // ownership epoch in which it was stored
 	User    string `json:"u"`                 // author
-	ID      string `json:"id"`                // the client message id its author gave
-	Time    int64  `json:"t"`                 // owner's clock, Unix milliseconds
-	Content string `json:"c"`                 // a message's content, a topic's new topic
-	Own     bool   `json:"own,omitempty"`     // the author had shown the key of the name; a guest had not
-	Taken   bool   `json:"taken,omitempty"`   // of a guest: the name belongs to somebody by now
-	Skipped uint64 `json:"skipped,omitempty"` // how many records right before this one the page leaves out, since the question was History.Brief
+	ID      string `json:"id"`                // the author's client message ID
+	Time    int64  `json:"t"`                 // Unix milliseconds, by the shard's clock
+	Content string `json:"c"`                 // the message text, or the new topic
+	Own     bool   `json:"own,omitempty"`     // the author was authenticated as the account; false for guests
+	Taken   bool   `json:"taken,omitempty"`   // the author was a guest, and the name has since been registered
+	Skipped uint64 `json:"skipped,omitempty"` // number of records omitted just before this one because of History.Brief
 	Fields  Fields `json:"fields,omitempty"`
 }
 
-// Record returns the message as a page of history has it.
+// Record converts the message to a history record.
 func (m UserMessage) Record() Record {
 	return Record{Kind: KindMessage, Seq: m.Seq, Epoch: m.Epoch, User: m.User, ID: m.ID, Time: m.Time, Content: m.Content, Own: m.Own, Taken: m.Taken, Fields: m.Fields}
 }
 
-// Record returns the change as a page of history has it.
+// Record converts the topic change to a history record.
 func (t TopicChanged) Record() Record {
 	return Record{Kind: KindTopic, Seq: t.Seq, Epoch: t.Epoch, User: t.User, ID: t.ID, Time: t.Time, Content: t.Topic, Own: t.Own, Taken: t.Taken}
 }
 
-// Event returns the record of a room as the event that brought it.
+// Event converts a record of the given room back to a UserMessage or TopicChanged.
 func (r Record) Event(room string) Event {
 	if r.Kind == KindTopic {
 		return TopicChanged{Room: room, User: r.User, Topic: r.Content, ID: r.ID, Seq: r.Seq, Epoch: r.Epoch, Time: r.Time, Own: r.Own, Taken: r.Taken}
@@ -115,8 +114,8 @@ func (r Record) Event(room string) Event {
 	return UserMessage{Room: room, User: r.User, Content: r.Content, ID: r.ID, Seq: r.Seq, Epoch: r.Epoch, Time: r.Time, Own: r.Own, Taken: r.Taken, Fields: r.Fields}
 }
 
-// UnknownEvent stands for an event of a type that came later. If it has a room and a
-// sequence, it is a record of that room: it shows nothing, and counts.
+// UnknownEvent represents an event of a type that this version does not recognize. If Room and Seq are set, it is a
+// record of that room: it is not displayed, but it advances the position.
 type UnknownEvent struct {
 	Name  string `json:"_et"`
 	Room  string `json:"r"`
@@ -124,119 +123,118 @@ type UnknownEvent struct {
 	Epoch uint64 `json:"epoch"`
 }
 
-// HistoryPage answers History: records in ascending order without a gap. A
-// page may hold fewer than asked for (MaxEventFrame); More says that records
-// exist beyond it in the direction asked for.
+// HistoryPage is the response to History. Its records are contiguous and in ascending order. It may hold fewer than
+// requested in order to fit MaxEventFrame. More reports whether further records exist in the requested direction.
 type HistoryPage struct {
 	Room    string   `json:"r"`
 	Records []Record `json:"records"`
-	Head    uint64   `json:"head"`  // sequence of the room's newest record; 0 in a new room
-	Epoch   uint64   `json:"epoch"` // of the ownership that answers
+	Head    uint64   `json:"head"`  // sequence number of the newest record; 0 in a new room
+	Epoch   uint64   `json:"epoch"` // ownership epoch of the responding shard
 	More    bool     `json:"more"`
-	First   uint64   `json:"first,omitempty"` // sequence of the oldest record that is left; 0: none was removed
+	First   uint64   `json:"first,omitempty"` // sequence number of the oldest retained record; 0 if none has expired
 	Tag     string   `json:"tag,omitempty"`
 }
 
-// SearchPage answers SearchRoom. A shard reads for SearchTime at most: a page may have few
-// records or none, and older ones may still be found. Ask on with From as Before, until it
-// is 1.
+// SearchPage is the response to SearchRoom. A shard searches for at most SearchTime, so a page may be short or empty
+// even though older matches exist. To continue, repeat the search with Before set to From, until From is 1.
 type SearchPage struct {
 	Room    string   `json:"r"`
 	Records []Record `json:"records"` // newest first
-	From    uint64   `json:"from"`    // lowest sequence that was looked at; 1: there are no older records
-	Time    int64    `json:"t"`       // when that record was written, Unix milliseconds; 0 in an empty room
-	Epoch   uint64   `json:"epoch"`   // of the ownership that answers
+	From    uint64   `json:"from"`    // lowest sequence number searched; 1 means there are no older records
+	Time    int64    `json:"t"`       // time of the record at From, Unix milliseconds; 0 in an empty room
+	Epoch   uint64   `json:"epoch"`   // ownership epoch of the responding shard
 	Tag     string   `json:"tag,omitempty"`
 }
 
-// HistoryCut tells a reader that the stream goes on from At+1. If it has seen later records, the log has lost
-// them: others have their sequences from then on. If it has not seen At yet, the records up to there were removed,
-// since the room keeps them for a time alone.
+// HistoryCut notifies a client that the room's stream continues at At+1. If the client has seen later records,
+// storage has lost them, and their sequence numbers will be reused. If it has not reached At, the records up to At
+// have expired under the room's retention period.
 type HistoryCut struct {
 	Room string `json:"r"`
 	At   uint64 `json:"at"`
 }
 
-// Welcome answers Hello.
+// Welcome is the response to Hello.
 type Welcome struct {
 	Version int    `json:"v"`
 	Session string `json:"s"`
 	User    string `json:"u"`
 	Role    string `json:"role"` // "router" or "shard"
 	Name    string `json:"name"` // stable name of the server
-	Boot    string `json:"boot"` // boot id of the server
+	Boot    string `json:"boot"` // boot ID of the server, which changes on every restart
 	Ticket  string `json:"ticket,omitempty"`
 	Expires int64  `json:"expires,omitempty"` // Unix milliseconds
-	Cluster string `json:"cluster,omitempty"` // of a router: Keys.Cluster, the same whichever router greets
-	Own     bool   `json:"own,omitempty"`     // of a router: the name belongs to the client's key
-	Guest   string `json:"guest,omitempty"`   // of a router: why a free name has not become the client's own, which claimed it
-	Names   bool   `json:"names,omitempty"`   // of a router: names can belong to somebody in this cluster
+	Cluster string `json:"cluster,omitempty"` // routers only: Keys.Cluster, which is the same on every router
+	Own     bool   `json:"own,omitempty"`     // routers only: the client is authenticated as the account
+	Guest   string `json:"guest,omitempty"`   // routers only: why registration failed, leaving the client a guest
+	Names   bool   `json:"names,omitempty"`   // routers only: the cluster supports accounts
 }
 
-// Ticket carries a fresh ticket.
+// Ticket delivers a new ticket: a short-lived signed token that authenticates a user to shards.
 type Ticket struct {
 	Ticket  string `json:"ticket"`
 	Expires int64  `json:"expires"` // Unix milliseconds
 }
 
-// RoomLeft answers LeaveRoom.
+// RoomLeft is the response to LeaveRoom.
 type RoomLeft struct {
 	Room string `json:"r"`
 }
 
-// RoomCreated answers CreateRoom.
+// RoomCreated is the response to CreateRoom.
 type RoomCreated struct {
 	Room        string `json:"r"`
 	Description string `json:"d,omitempty"`
 	Epoch       uint64 `json:"epoch"`
 }
 
-// Done answers SetFact: the fact is stored, or was so before.
+// Done is the response to SetFact, ChangeName and Call. It confirms that the change was applied or was already in
+// effect.
 type Done struct {
 	Room string `json:"r"`
 	Tag  string `json:"tag,omitempty"`
 }
 
-// NamesTaken tells which names belong to somebody by now under which guests have lately spoken in a room.
+// NamesTaken lists names that guests recently posted under in a room and that have since been registered.
 type NamesTaken struct {
 	Room  string   `json:"r"`
 	Users []string `json:"us"` // sorted
 }
 
-// FactTold tells everybody in a room of a fact that is not stored: see SetFact.Live.
+// FactTold broadcasts a fact that is not stored to all clients in a room; see SetFact.Live.
 type FactTold struct {
 	Room  string `json:"r"`
 	Key   string `json:"key"`
 	Value string `json:"val"`
 
-	// Clients is how many clients of the user are in their PersonalRoom. Its owner tells them with a Value that
-	// says nothing, each time one has come or gone. 0: the event says nothing about that. A Phone counts, too: it has
-	// to know what was read.
+	// Clients is the number of the user's clients in their PersonalRoom, or 0 if the event does not report it. The
+	// shard sends it, with a Value that carries no information, whenever a client joins or leaves. A push
+	// notification target counts as a client, because notifications depend on what has been read.
 	Clients int  `json:"clients,omitempty"`
-	Phone   bool `json:"phone,omitempty"` // one of Clients is a Phone
+	Phone   bool `json:"phone,omitempty"` // Clients includes a push notification target
 }
 
-// RoomFacts answers ListFacts.
+// RoomFacts is the response to ListFacts.
 type RoomFacts struct {
 	Room  string `json:"r"`
 	Facts []Fact `json:"facts"` // sorted by key
 
-	Operators []string `json:"operators,omitempty"` // some of the cluster's, whom people can ask
+	Operators []string `json:"operators,omitempty"` // some of the cluster's operators, whom users can contact
 
-	Unreachable []string `json:"unreachable,omitempty"` // owners of the room who cannot log in, such as blocked ones
+	Unreachable []string `json:"unreachable,omitempty"` // room owners who cannot log in, such as blocked users
 
 	Tag string `json:"tag,omitempty"`
 }
 
-// RoomList answers ListRooms.
+// RoomList is the response to ListRooms.
 type RoomList struct {
 	Rooms []Room `json:"rs"`
-	Next  string `json:"next,omitempty"` // pass as After for the next page; empty: that was all
+	Next  string `json:"next,omitempty"` // pass as After to get the next page; empty on the last page
 	Tag   string `json:"tag,omitempty"`
 }
 
-// Presence is the net change of a room's participants since the last one
-// (aware clients; at most 4 a second and room).
+// Presence is the net change in a room's participants since the previous event. It is sent at most four times a
+// second per room, and not to legacy clients.
 type Presence struct {
 	Room   string   `json:"r"`
 	Joined []string `json:"joined,omitempty"`
@@ -245,7 +243,7 @@ type Presence struct {
 	Own    []string `json:"own,omitempty"` // those of Joined who have an account; see PresenceList
 }
 
-// PresenceList replaces all a client knew of a room's participants.
+// PresenceList replaces the client's list of a room's participants.
 type PresenceList struct {
 	Room  string   `json:"r"`
 	Users []string `json:"us"` // sorted, at most MaxUsersListed
@@ -253,69 +251,69 @@ type PresenceList struct {
 	Own   []string `json:"own,omitempty"` // those of Users who have an account; omitted in private rooms, which have no guests
 }
 
-// Located answers Locate.
+// Located is the response to Locate.
 type Located struct {
 	Room      string `json:"r"`
 	Partition int    `json:"p"`
 	Shard     string `json:"shard"` // stable name
 	Addr      string `json:"addr"`  // host:port for clients
-	Epoch     uint64 `json:"epoch"` // 0: a guess; owners alone know
+	Epoch     uint64 `json:"epoch"` // 0 for a guess; only the partition's owner knows the epoch
 }
 
-// Redirect replaces the answer to a command on a room that this shard does not
-// own. The connection stays open. Ask at Addr; after two in a row ask a router.
+// Redirect is sent instead of a response when the shard does not own the room. The connection stays open. The client
+// should retry at Addr, and ask a router after two consecutive redirects.
 type Redirect struct {
 	Room      string `json:"r"`
 	Partition int    `json:"p"`
 	Shard     string `json:"shard,omitempty"`
-	Addr      string `json:"addr,omitempty"`  // empty: no shard is known; ask again after Retry
-	Epoch     uint64 `json:"epoch"`           // of the owner record quoted; 0 for a guess
-	ID        string `json:"id,omitempty"`    // of the message concerned
-	Retry     int64  `json:"retry,omitempty"` // milliseconds to wait before asking
-	Seat      uint64 `json:"seat,omitempty"`  // to a router: the seat that the message concerned came from
-	Tag       string `json:"tag,omitempty"`   // of the request concerned
+	Addr      string `json:"addr,omitempty"`  // empty if no shard is known; try again after Retry
+	Epoch     uint64 `json:"epoch"`           // epoch of the owner record that names Shard; 0 for a guess
+	ID        string `json:"id,omitempty"`    // ID of the redirected message
+	Retry     int64  `json:"retry,omitempty"` // milliseconds to wait before retrying
+	Seat      uint64 `json:"seat,omitempty"`  // relayed messages only: the sender's seat
+	Tag       string `json:"tag,omitempty"`   // tag of the redirected request
 }
 
-// RoomMoving announces that a partition's rooms will soon be served elsewhere:
-// connect to Addr now, go on here until RoomMoved.
+// RoomMoving announces that a partition is about to move. The client should connect to Addr now, but keep using the
+// current shard until RoomMoved.
 type RoomMoving struct {
 	Partition int      `json:"p"`
-	Rooms     []string `json:"rs"` // those of the partition this session has joined
+	Rooms     []string `json:"rs"` // the partition's rooms that this session has joined
 	Shard     string   `json:"shard"`
 	Addr      string   `json:"addr"`
 }
 
-// RoomMoved tells that a partition's rooms are served elsewhere from now on:
-// join there with After. What was not acknowledged is sent again there.
+// RoomMoved announces that a partition has moved. The client should rejoin its rooms at Addr with JoinRoom.After, and
+// resend unacknowledged messages.
 type RoomMoved struct {
 	Partition int      `json:"p"`
 	Rooms     []string `json:"rs"`
 	Shard     string   `json:"shard,omitempty"`
-	Addr      string   `json:"addr,omitempty"`    // empty: ask a router
-	Epoch     uint64   `json:"epoch,omitempty"`   // of the new ownership; 0: not known
-	Spread    int64    `json:"spread,omitempty"`  // milliseconds; wait a random part of it first
-	Ticket    string   `json:"ticket,omitempty"`  // a fresh one, for the shard at Addr
-	Expires   int64    `json:"expires,omitempty"` // when Ticket does by the sender's clock, Unix milliseconds
+	Addr      string   `json:"addr,omitempty"`    // if empty, ask a router
+	Epoch     uint64   `json:"epoch,omitempty"`   // the new ownership epoch; 0 if unknown
+	Spread    int64    `json:"spread,omitempty"`  // jitter: first wait a random time of up to this many milliseconds
+	Ticket    string   `json:"ticket,omitempty"`  // a new ticket for the shard at Addr
+	Expires   int64    `json:"expires,omitempty"` // when Ticket expires by the sender's clock, Unix milliseconds
 }
 
-// Error refuses a command. The connection stays open unless Goodbye follows.
+// Error rejects a command. The connection stays open unless Goodbye follows.
 type Error struct {
 	Code    string `json:"code"`              // one of the Code constants
-	Message string `json:"m"`                 // one sentence for people: what was wrong, what to do
-	Room    string `json:"r,omitempty"`       // room concerned
-	ID      string `json:"id,omitempty"`      // client message id concerned
-	Tag     string `json:"tag,omitempty"`     // of the request concerned
-	Retry   int64  `json:"retry,omitempty"`   // milliseconds after which to try again; 0: do not
-	Seat    uint64 `json:"seat,omitempty"`    // to a router: the seat concerned. With CodeReplaced and without ID, it has ended
-	Cluster string `json:"cluster,omitempty"` // of a router that refuses a login: as in Welcome
+	Message string `json:"m"`                 // one sentence for users: what went wrong and how to fix it
+	Room    string `json:"r,omitempty"`       // room of the rejected command
+	ID      string `json:"id,omitempty"`      // ID of the rejected message
+	Tag     string `json:"tag,omitempty"`     // tag of the rejected request
+	Retry   int64  `json:"retry,omitempty"`   // milliseconds to wait before retrying; 0 means do not retry
+	Seat    uint64 `json:"seat,omitempty"`    // relayed commands only: the seat; with CodeReplaced and no ID, the seat has ended
+	Cluster string `json:"cluster,omitempty"` // set when a router rejects a login; see Welcome.Cluster
 }
 
-// PingEvent asks for a command Pong ("_et":"ping").
+// PingEvent ("_et":"ping") requests a Pong command.
 type PingEvent struct {
 	N uint64 `json:"n"`
 }
 
-// PongEvent answers a command Ping ("_et":"pong").
+// PongEvent ("_et":"pong") is the response to a Ping command.
 type PongEvent struct {
 	N uint64 `json:"n"`
 }
@@ -325,41 +323,41 @@ type Goodbye struct {
 	Reason string `json:"reason"` // one of the Code constants
 }
 
-// DrainProgress tells an operator how a drain goes on. A shard that could not
-// give everything up says so in an Error at the end, and leaves all the same.
+// DrainProgress reports the progress of a Drain. A shard that cannot hand off every partition ends with an Error, and
+// leaves the cluster anyway.
 type DrainProgress struct {
 	Name     string `json:"name"`
 	Held     int    `json:"held"`     // partitions still held
 	Sessions int    `json:"sessions"` // sessions still connected
-	Left     bool   `json:"left"`     // the shard holds nothing and leaves now
+	Left     bool   `json:"left"`     // the shard owns no partitions and is leaving
 }
 
-// Answers of Yielded.
+// Values of Yielded.Answer.
 const (
-	YieldNo       = "no"       // the holder's own table gives it the partition
-	YieldReleased = "released" // acquire it now
-	YieldQueued   = "queued"   // it will be released soon; send clients to the holder meanwhile
-	YieldNotHeld  = "not_held" // the asked shard does not hold it
+	YieldNo       = "no"       // the owner's partition table still assigns the partition to the owner
+	YieldReleased = "released" // the partition can be acquired now
+	YieldQueued   = "queued"   // the partition will be released soon; redirect clients to the owner until then
+	YieldNotHeld  = "not_held" // the shard does not own the partition
 )
 
-// Yielded answers Yield.
+// Yielded is the response to Yield.
 type Yielded struct {
 	Partition int    `json:"p"`
 	Answer    string `json:"a"`
 }
 
-// Offered answers Offer.
+// Offered is the response to Offer.
 type Offered struct {
 	Partition int  `json:"p"`
 	OK        bool `json:"ok"`
 }
 
-// RoomReport carries all rooms of one partition, in pages (More: the list goes
-// on in the next report of the same partition).
+// RoomReport is one page of the list of a partition's rooms. If More is set, the list continues in the next report
+// for the same partition.
 type RoomReport struct {
 	Partition int    `json:"p"`
 	Rooms     []Room `json:"rs"`
-	First     bool   `json:"first"` // first page: replaces what was known of the partition
+	First     bool   `json:"first"` // this is the first page, and replaces the previous list
 	More      bool   `json:"more,omitempty"`
-	Failed    string `json:"failed,omitempty"` // why the partition's rooms cannot be read; until its store is repaired, they stay unknown
+	Failed    string `json:"failed,omitempty"` // why the rooms cannot be read; they stay unknown until storage is repaired
 }

@@ -8,35 +8,34 @@ import (
 	"time"
 )
 
-// A fact says something about a room, or about a person in it. It has a key and a value,
-// and stays until somebody sets another value. These are the keys:
+// Keys of room settings; see Fact. A setting keeps its value until it is set again.
 const (
-	FactRole   = "role."   // followed by a user's name: one of the Role constants
-	FactUntil  = "until."  // followed by a user's name: when the user's ban or silence ends, in Unix milliseconds. It is set as "+" and milliseconds from then on. A new role takes it away
-	FactStatus = "status." // followed by a user's name: the role and the mute that FactRole does not show; see PROTOCOL.md. Only shards set it
-	FactGuests = "guests"  // who may speak besides owners and members; see the Speak constants
-	FactSlow   = "slow"    // how many seconds pass between two messages of the same person; not of owners and members
-	FactTopics = "topics"  // "owners": they alone may change the description
-	FactKeeps  = "keeps"   // for how long the room keeps what is said, in milliseconds; older records are removed. "0": for ever. Without it, a private room keeps all, and others do what the cluster does
-	FactPage   = "page"    // whether everybody can read the room on the web, as a page of the routers; see the Page constants
-	FactClosed = "closed"  // "yes": nobody enters the room any more, no list has it, and its text is deleted
+	FactRole   = "role."   // followed by a username: one of the Role constants
+	FactUntil  = "until."  // followed by a username: when a ban or mute expires, Unix milliseconds; set as "+" and a duration in milliseconds; cleared by a new role
+	FactStatus = "status." // followed by a username: the role and mute that FactRole does not show, see PROTOCOL.md; set only by shards
+	FactGuests = "guests"  // who may post besides room owners and members; see the Speak constants
+	FactSlow   = "slow"    // slow mode: minimum seconds between a user's messages; owners and members are exempt
+	FactTopics = "topics"  // "owners": only room owners may change the topic
+	FactKeeps  = "keeps"   // retention in milliseconds, "0" for unlimited; if unset, unlimited in private rooms and the cluster's default in others
+	FactPage   = "page"    // whether routers publish the room as a web page; see the Page constants
+	FactClosed = "closed"  // "yes": the room cannot be joined, is unlisted, and its messages are deleted
 )
 
-// These are the keys in a PersonalRoom, which has no others. There is one fact for each room and
-// each person, so that two computers of the same user can change them at the same moment.
+// Keys that are valid only in a PersonalRoom. Each room and each user has a separate key, so that two devices can
+// make changes concurrently.
 const (
-	FactInvited = "in."     // followed by a private room's name: the name of the person that invites the user there. Others set this fact alone
-	FactIgnored = "ignore." // followed by a user's name: "yes"
-	FactRoom    = "room."   // followed by a private room's name: "yes" while the user is in it
-	FactUnread  = "unread." // followed by any room's name: how far it counts as read, as Mark.String has it, whatever FactRead says
+	FactInvited = "in."     // followed by a private room: the inviting user; the only key that other users can set
+	FactIgnored = "ignore." // followed by a username: "yes" if that user is ignored
+	FactRoom    = "room."   // followed by a private room: "yes" while the user is in it
+	FactUnread  = "unread." // followed by any room: a read position, as Mark.String, that overrides FactRead
 )
 
-// Roles that a person can have in a room. Most people have none.
+// Roles that a user can have in a room. Most users have none.
 const (
-	RoleOwner  = "owner"  // may give roles, and decide whether guests speak
-	RoleMember = "member" // may speak even where guests may not
-	RoleMuted  = "muted"  // may read, but not speak
-	RoleBanned = "banned" // may neither enter, read nor speak
+	RoleOwner  = "owner"  // may assign roles and decide who can post
+	RoleMember = "member" // may post even when guests may not
+	RoleMuted  = "muted"  // may read but not post
+	RoleBanned = "banned" // may not join, read or post
 )
 
 // Values that a command can set for FactRole to lift one sanction. The user keeps the role and the other sanction, whereas
@@ -49,19 +48,20 @@ const (
 // Values of FactGuests.
 const (
 	SpeakAll     = ""
-	SpeakNames   = "no"      // people with names of their own
-	SpeakKnown   = "known"   // those of them whose names are a day old; or of another age: "known:" and milliseconds follow
-	SpeakMembers = "members" // nobody else
+	SpeakNames   = "no"      // users with accounts
+	SpeakKnown   = "known"   // accounts at least a day old; "known:" followed by milliseconds sets another age
+	SpeakMembers = "members" // only room owners and members
 )
 
 // Values of FactPage. A private room has no page.
 const (
 	PageNone  = ""
-	PageQuiet = "yes"    // search engines are asked to leave it out
-	PageFound = "search" // search engines may have it
+	PageQuiet = "yes"    // published; search engines are asked not to index it
+	PageFound = "search" // published; search engines may index it
 )
 
-// SpeaksFrom returns the age from which on names may speak, for a value of FactGuests. It is not ok for other values.
+// SpeaksFrom returns the minimum account age for posting that a SpeakKnown value of FactGuests sets. For other
+// values, ok is false.
 func SpeaksFrom(value string) (age time.Duration, ok bool) {
 	text, isAge := strings.CutPrefix(value, SpeakKnown+":")
 	if !isAge {
@@ -71,23 +71,23 @@ func SpeaksFrom(value string) (age time.Duration, ok bool) {
 	return time.Duration(n) * time.Millisecond, err == nil && n > 0
 }
 
-// Keeps returns for how long a room keeps what is said, for a value of FactKeeps; 0: for ever.
+// Keeps returns the retention period for a value of FactKeeps. Zero means unlimited.
 func Keeps(value string) time.Duration {
-	n, _ := strconv.ParseInt(value, 10, 64) //nolint:errcheck // then it is 0
+	n, _ := strconv.ParseInt(value, 10, 64) //nolint:errcheck // a parse error yields 0
 	return time.Duration(n) * time.Millisecond
 }
 
-// KindSet is the kind of a record that sets a fact about its room. It came later than
-// Record.Kind, so it stands in the Fields of a KindMessage.
+// KindSet is the kind of a record that sets a Fact. For compatibility it appears in the Fields of a KindMessage, not
+// in Record.Kind.
 const KindSet = "set"
 
-// Fact is a key with its value.
+// Fact is a key-value room setting, or an entry in a user's PersonalRoom.
 type Fact struct {
 	Key   string `json:"key"`
-	Value string `json:"val"` // "" takes the fact away
+	Value string `json:"val"` // "" removes the fact
 }
 
-// PrivateRoom returns the room that a fact in a PersonalRoom is about, "" if it is about none.
+// PrivateRoom returns the room named by a FactInvited or FactRoom key, and "" for any other fact.
 func (f Fact) PrivateRoom() string {
 	for _, prefix := range []string{FactInvited, FactRoom} {
 		if room, is := strings.CutPrefix(f.Key, prefix); is {
@@ -97,9 +97,8 @@ func (f Fact) PrivateRoom() string {
 	return ""
 }
 
-// CheckFact returns nil, or a *Error with CodeBadField, CodeBadUser or a code of CheckContent:
-// only the keys and values above are known, and those that change messages. Every fact can be
-// taken away, but for FactClosed.
+// CheckFact validates a fact's key and value. It returns nil or a *Error with CodeBadField, CodeBadUser or a code of
+// CheckContent. Every fact except FactClosed can be removed with an empty value.
 func CheckFact(f Fact) error {
 	if strings.HasPrefix(f.Key, FactMessage) {
 		return checkChange(f)
@@ -138,13 +137,13 @@ func CheckFact(f Fact) error {
 	return checkValue(f, values)
 }
 
-// maxSlow is the longest time between two messages that FactSlow allows, in seconds.
+// maxSlowSeconds is the largest value of FactSlow.
 const maxSlow = 3600
 
-// maxKeeps is the longest time that FactKeeps allows, in milliseconds: a hundred years.
+// maxRetentionMillis is the largest value of FactKeeps: a hundred years.
 const maxKeeps = 100 * 365 * 24 * 60 * 60 * 1000
 
-// checkNumber returns nil if a fact is taken away, or has a number from 1 to most.
+// checkNumber returns nil if the value is empty or a number from 1 to limit.
 func checkNumber(f Fact, most uint64) error {
 	if n, err := strconv.ParseUint(f.Value, 10, 64); f.Value == "" || err == nil && n > 0 && n <= most {
 		return nil
@@ -152,7 +151,7 @@ func checkNumber(f Fact, most uint64) error {
 	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", clip(f.Key), most, clip(f.Value))
 }
 
-// checkPersonalFact is CheckFact for the keys in a PersonalRoom.
+// checkPersonalFact validates a fact for a PersonalRoom.
 func checkPersonalFact(f Fact) error {
 	if f.TellsRead() {
 		if len(f.Value) > MaxContent {
@@ -194,7 +193,6 @@ func checkPersonalFact(f Fact) error {
 	return cmp.Or(CheckRoomName(room), checkValue(f, []string{"", "yes"}))
 }
 
-// checkValue returns nil if a fact has one of these values.
 func checkValue(f Fact, values []string) error {
 	if slices.Contains(values, f.Value) {
 		return nil
@@ -202,7 +200,7 @@ func checkValue(f Fact, values []string) error {
 	return errorf(CodeBadField, "%q cannot be %q; use one of %q", clip(f.Key), clip(f.Value), values)
 }
 
-// checkFactOf is CheckFact for a fact about a certain room.
+// checkFactOf is like CheckFact, but also checks that the fact can be set in the given room.
 func checkFactOf(room string, f Fact) error {
 	if err := CheckFact(f); err != nil {
 		return err
@@ -216,13 +214,12 @@ func checkFactOf(room string, f Fact) error {
 	return nil
 }
 
-// Fields returns the Fields of the record that sets the fact, which is of the kind KindSet.
+// Fields returns the Fields of the KindSet record that sets the fact.
 func (f Fact) Fields() Fields {
 	return Fields("").With("kind", KindSet).With("key", f.Key).With("val", f.Value)
 }
 
-// Fact returns what a record with these fields sets. It is not ok if the record is of
-// another kind than KindSet.
+// Fact returns the fact that a record with these fields sets. If the record is not of KindSet, ok is false.
 func (f Fields) Fact() (fact Fact, ok bool) {
 	if !f.mayHave(KindSet) {
 		return fact, false
@@ -230,8 +227,7 @@ func (f Fields) Fact() (fact Fact, ok bool) {
 	return FactIn(string("{" + f + "}"))
 }
 
-// FactIn returns what a record sets whose stored content is made by JoinContent. It is not ok if the record is of
-// another kind than KindSet.
+// FactIn is like Fields.Fact, but takes a record's stored content, as built by JoinContent.
 func FactIn(content string) (fact Fact, ok bool) {
 	members, err := scanObject([]byte(content), nil)
 	if err != nil || text(members, "kind") != KindSet {

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Fault is one thing in a cluster that does not work, or soon will not. Members find it by
-// themselves; it is gone from their reports once it is mended.
+// Fault is a current or imminent problem that a node has detected. It disappears from status reports once it is
+// fixed.
 type Fault struct {
-	What    string   `json:"what"`              // what does not work, and why
-	Remedy  string   `json:"remedy,omitempty"`  // what to do about it
-	Since   int64    `json:"since,omitempty"`   // when it was first seen, Unix milliseconds; 0: not known
-	Members []string `json:"members,omitempty"` // stable names of the members that have seen it
+	What    string   `json:"what"`              // what is failing, and why
+	Remedy  string   `json:"remedy,omitempty"`  // how to fix it
+	Since   int64    `json:"since,omitempty"`   // when it was first detected, Unix milliseconds; 0 if unknown
+	Members []string `json:"members,omitempty"` // stable names of the nodes that report it
 }
 
-// String is the fault as one line for people.
+// String formats the fault as one line for operators.
 func (f Fault) String() string {
 	line := f.What
 	if len(f.Members) > 0 {

@@ -5,21 +5,20 @@ import (
 	"strings"
 )
 
-// Fields are further members of an event's JSON object, as they stand in its line:
-// `"kind":"poll","ends":5`. Empty means none.
+// Fields holds additional members of an event's JSON object, in encoded form and without braces, as in
+// `"kind":"poll","ends":5`. It may be empty.
 //
-// A record of a new kind travels as a UserMessage. Its Content says in words what
-// happened, for programs that do not know the kind; its Fields say it for those that do.
+// New kinds of record are sent as a UserMessage. Clients that recognize the kind read its Fields, and other clients
+// display the description in its Content.
 type Fields string
 
 var fieldsType = reflect.TypeFor[Fields]()
 
-// mayHave reports whether there may be a field of that name. It is quicker than to look for it, and each drawing asks
-// about many messages.
+// mayHave is a fast check that returns false only if the field is absent. Clients check many messages on every
+// redraw.
 func (f Fields) mayHave(name string) bool { return strings.Contains(string(f), name) }
 
-// Text returns the string that a field holds, "" if there is none of that name or it
-// holds something else.
+// Text returns the value of a string field, or "" if the field is absent or not a string.
 func (f Fields) Text(name string) string {
 	members, err := scanObject([]byte("{"+f+"}"), nil)
 	if err != nil {
@@ -28,7 +27,7 @@ func (f Fields) Text(name string) string {
 	return text(members, name)
 }
 
-// With returns the fields with one more, a string.
+// With returns f with a string field appended.
 func (f Fields) With(name, value string) Fields {
 	b := []byte(f)
 	if len(b) > 0 {
@@ -38,8 +37,8 @@ func (f Fields) With(name, value string) Fields {
 	return Fields(appendString(b, value))
 }
 
-// JoinContent returns what a room log stores of a record of a new kind: one JSON
-// object with the words for people in "c", and the fields.
+// JoinContent returns the stored form of a record of a newer kind: one JSON object with the readable description in
+// "c", followed by the fields.
 func JoinContent(words string, fields Fields) string {
 	object := string(appendString([]byte(`{"c":`), words))
 	if fields != "" {
@@ -48,7 +47,7 @@ func JoinContent(words string, fields Fields) string {
 	return object + "}"
 }
 
-// SplitContent undoes JoinContent. It is not ok if content is something else.
+// SplitContent reverses JoinContent. If content has another format, ok is false.
 func SplitContent(content string) (words string, fields Fields, ok bool) {
 	members, err := scanObject([]byte(content), nil)
 	if err != nil {
@@ -58,7 +57,7 @@ func SplitContent(content string) (words string, fields Fields, ok bool) {
 	return words, fieldsWithout(members, func(name string) bool { return name == "c" }), words != ""
 }
 
-// fieldsWithout returns the members whose names are not known.
+// fieldsWithout encodes the members for which known returns false.
 func fieldsWithout(members []member, known func(name string) bool) Fields {
 	var b strings.Builder
 	for _, m := range members {
@@ -76,8 +75,7 @@ func fieldsWithout(members []member, known func(name string) bool) Fields {
 	return Fields(b.String())
 }
 
-// text returns the string that a member holds, "" if there is none of that name or it
-// holds something else.
+// stringMember returns the value of a string member, or "" if the member is absent or not a string.
 func text(members []member, name string) string {
 	raw, err := find(members, name)
 	if err != nil || len(raw) < 2 || raw[0] != '"' {

@@ -5,15 +5,14 @@ import (
 	"unicode"
 )
 
-// Finder finds a text in other texts, as SearchRoom does. Letter case does not matter, in any
-// script, and the Turkish ı and İ count as i, too. All other characters must be the same: é is
-// not e, and ß is not ss.
+// Finder performs the substring search of SearchRoom. It is case-insensitive in every script, and treats the Turkish
+// ı and İ as i. It does no other folding: é does not match e, and ß does not match ss.
 type Finder struct {
-	characters    [][]string // for each character of the text, all that count as the same
-	first, second [256]bool  // bytes that can be the first and the second of the text where it is found
+	characters    [][]string // case variants of each character of the query
+	first, second [256]bool  // possible first and second bytes of a match
 }
 
-// NewFinder makes a Finder for a text, which must not be empty.
+// NewFinder returns a Finder that searches for text, which must not be empty.
 func NewFinder(text string) *Finder {
 	f := &Finder{}
 	for _, r := range text {
@@ -37,7 +36,7 @@ func NewFinder(text string) *Finder {
 	return f
 }
 
-// sameCharacters returns r and its other letter cases.
+// caseVariants returns r in all its letter cases.
 func sameCharacters(r rune) []string {
 	if strings.ContainsRune("iIıİ", r) {
 		return []string{"i", "I", "ı", "İ"}
@@ -49,8 +48,7 @@ func sameCharacters(r rune) []string {
 	return same
 }
 
-// Find returns the first place of the text in s, which is s[from:to]. Both are -1 if there is
-// none.
+// Find returns the bounds of the first match, s[from:to], or -1, -1 if there is none.
 func (f *Finder) Find(s string) (from, to int) {
 	for from := range len(s) {
 		if f.first[s[from]] && (from+1 == len(s) || f.second[s[from+1]]) {
@@ -62,13 +60,13 @@ func (f *Finder) Find(s string) (from, to int) {
 	return -1, -1
 }
 
-// In reports whether s has the text.
+// In reports whether s contains a match.
 func (f *Finder) In(s string) bool {
 	from, _ := f.Find(s)
 	return from >= 0
 }
 
-// endAt returns where the text ends that begins at s[at], -1 if it does not begin there.
+// matchEnd returns the end of the match that starts at s[at], or -1 if none starts there.
 func (f *Finder) endAt(s string, at int) int {
 next:
 	for _, same := range f.characters {

@@ -7,37 +7,37 @@ import (
 	"strings"
 )
 
-// ListKeys asks a router what a gateway needs to know to let somebody in. It takes the cluster's secret. Answered by
-// KeyList or Error.
+// ListKeys requests from a router the keys that a gateway needs to authenticate a user. It requires the cluster
+// secret. The response is KeyList or Error.
 type ListKeys struct {
 	User string `json:"u"`
 }
 
-// KeyList answers ListKeys.
+// KeyList is the response to ListKeys.
 type KeyList struct {
-	Claimed bool     `json:"claimed,omitempty"` // the name belongs to somebody, even if no key is left
-	Keys    []string `json:"keys"`              // log in under the name
-	Host    string   `json:"host,omitempty"`    // private host key of all gateways, which only they can open; empty: there is none yet
+	Claimed bool     `json:"claimed,omitempty"` // the name is registered, even if it has no keys left
+	Keys    []string `json:"keys"`              // the account's public keys
+	Host    string   `json:"host,omitempty"`    // the gateways' shared private host key, encrypted; empty if not yet set
 }
 
-// vouchPrefix begins what a gateway vouches for, so that it is worth nothing as a ticket.
+// vouchPrefix separates gateway signatures from tickets, so that one cannot be used as the other.
 const vouchPrefix = "positivity-exchange gateway v1"
 
-// vouchText is what a gateway vouches for.
+// vouchText returns the text that a gateway signs.
 func (h Hello) vouchText(session string) string {
 	return strings.Join([]string{vouchPrefix, session, h.Ticket, h.User, h.Key, h.From, h.Channel}, "\n")
 }
 
-// Vouch is Hello.Sign for a gateway, which lets people in by another protocol and has the cluster's secret. It
-// says that the person at the address h.From has proven to have h.Key there, or is a guest if that is empty. For a
-// hello with a ticket, session is "" and channel nil: see CheckVisit.
+// Vouch signs a Hello on behalf of a gateway, which authenticates users over another protocol and holds the cluster
+// secret. The signature asserts that the user at h.From has proven possession of h.Key, or is a guest if h.Key is
+// empty. For a Hello with a ticket, pass an empty session and a nil channel; see CheckVisit.
 func (k Keys) Vouch(h Hello, session string, channel []byte) Hello {
 	h.Channel = base64.RawURLEncoding.EncodeToString(channel)
 	h.Sig = k.mac(h.vouchText(session))
 	return h
 }
 
-// CheckLogin is Hello.CheckSignature, which also takes what Vouch has returned.
+// CheckLogin is like Hello.CheckSignature, but also accepts a Hello signed by Vouch.
 func (k Keys) CheckLogin(h Hello, session string, channel []byte, behindProxy bool) error {
 	if h.From == "" {
 		return h.CheckSignature(session, channel, behindProxy)
@@ -53,8 +53,8 @@ func (k Keys) CheckLogin(h Hello, session string, channel []byte, behindProxy bo
 	return h.checkChannel(channel, behindProxy)
 }
 
-// CheckVisit returns nil if a hello with a ticket is no gateway's, or says truly from where its user comes. It is tied to
-// the ticket, and not to a connection, and so worth nothing for a login.
+// CheckVisit verifies the gateway's signature over From in a Hello that has a ticket. It returns nil if From is
+// empty. The signature is bound to the ticket rather than to a connection, so it cannot be used to log in.
 func (k Keys) CheckVisit(h Hello) error {
 	if h.From == "" {
 		return nil
@@ -62,8 +62,8 @@ func (k Keys) CheckVisit(h Hello) error {
 	return k.CheckLogin(h, "", nil, true)
 }
 
-// HashHostKey returns what SetHostKey says of the KeyList.Host that it replaces, so that of two gateways which set the
-// first one at the same moment, one hears of the other.
+// HashHostKey returns the hash by which SetHostKey identifies the KeyList.Host that it replaces. This makes the
+// update a compare-and-swap: if two gateways set the first key concurrently, only one succeeds.
 func HashHostKey(host string) string {
 	if host == "" {
 		return ""

@@ -6,27 +6,28 @@ import (
 	"strings"
 )
 
-// hookSecretLetters and hookSecretLength make a secret that nobody guesses, and that every tool takes: in an address, as a
-// topic, a token or a password.
+// Webhook secrets are long enough to be unguessable, and use only characters that every integration accepts in a URL,
+// topic, token or password.
 const (
 	hookSecretLetters = "abcdefghijklmnopqrstuvwxyz0123456789"
 	hookSecretLength  = 26
 )
 
-// NewHookSecret draws the secret of a hook, with which a tool posts into a room, or reads it. Only its HookKey is stored.
+// NewHookSecret generates a random webhook secret, which lets an integration post to a room or read it. Servers store
+// only its HookKey.
 func NewHookSecret() string { return draw(hookSecretLetters, hookSecretLength) }
 
-// hookKeyMark begins what HookKey returns. No public key does, since they are shorter.
+// webhookKeyPrefix begins every HookKey. Public keys are shorter, so the two cannot be confused.
 const hookKeyMark = "hook-"
 
-// HookKey returns what stands for a hook where a device has its public key. Nobody has a private key for it: whoever knows
-// the secret cannot log in with it.
+// HookKey returns the value that is stored for a webhook in place of a device's public key. It has no private key, so
+// the secret cannot be used to log in.
 func HookKey(secret string) string {
 	sum := sha256.Sum256([]byte("positivity-exchange hook v1\n" + secret))
 	return hookKeyMark + base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
-// IsHookKey reports whether HookKey may have returned a key.
+// IsHookKey reports whether key has the format that HookKey produces.
 func IsHookKey(key string) bool {
 	hash, is := strings.CutPrefix(key, hookKeyMark)
 	return is && len(hash) == base64.RawURLEncoding.EncodedLen(sha256.Size)

@@ -6,22 +6,21 @@ import (
 	"strconv"
 )
 
-// NewSessionID draws the id that a server gives to a connection, or a client to
-// itself: 21 of A-Z, a-z, 0-9, '-' and '_'.
+// NewSessionID generates a random ID for a connection or a client: 21 characters from A-Z, a-z, 0-9, '-' and '_'.
 func NewSessionID() string {
 	var b [16]byte
 	rand.Read(b[:]) //nolint:errcheck // never fails
 	return base64.RawURLEncoding.EncodeToString(b[:])[:21]
 }
 
-// IDSource makes client message ids unique to this process's life: 96 random
-// bits, drawn once, and a counter. Not safe for concurrent use.
+// IDSource generates unique client message IDs from a random 96-bit prefix and a counter. It is not safe for
+// concurrent use.
 type IDSource struct {
 	prefix string
 	n      uint64
 }
 
-// NewIDSource draws the random part.
+// NewIDSource returns an IDSource with a new random prefix.
 func NewIDSource() *IDSource {
 	var random [12]byte
 	rand.Read(random[:]) //nolint:errcheck // never fails (crypto/rand, Go 1.24)

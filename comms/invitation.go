@@ -7,13 +7,13 @@ const RevokeInvitation = "uninvite"
 // ListInvitations asks for the unexpired invitations that have uses left: the user's own, or all of them for an operator.
 // Routers answer users, and shards answer operators with the cluster's secret, with InvitationList or Error.
 type ListInvitations struct {
-	Tag string `json:"tag,omitempty"` // echoed in the answer; see CheckID
+	Tag string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
 // CommandType implements Command.
 func (ListInvitations) CommandType() string { return "invitations" }
 
-// InvitationList answers ListInvitations.
+// InvitationList is the response to ListInvitations.
 type InvitationList struct {
 	Invitations []Invitation `json:"invitations"` // the newest 5,000 at most, oldest first
 	Tag         string       `json:"tag,omitempty"`

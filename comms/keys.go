@@ -10,18 +10,19 @@ import (
 	"sync/atomic"
 )
 
-// Keys signs and checks tickets, and what gateways vouch for. A key is derived with HKDF-SHA256 (RFC 5869) from the
-// cluster's secret, so that a ticket tells nothing of it. Copies of Keys hold the same keys: Replace changes those of all.
+// Keys signs and verifies tickets and gateway logins. Its keys are derived from the cluster secret with HKDF-SHA256
+// (RFC 5869), so signatures reveal nothing about the secret. Copies of a Keys share their state: Replace affects all
+// of them.
 type Keys struct{ held *atomic.Pointer[heldKeys] }
 
-// heldKeys are the keys at one time. They are not changed.
+// keySet is an immutable snapshot of the derived keys.
 type heldKeys struct {
-	accepted []string // the first one signs
-	former   []string // were accepted before
+	accepted []string // the first key is used for signing
+	former   []string // keys that are no longer accepted
 	version  uint64   // see Keys.Version
 }
 
-// NewKeys derives the keys from the cluster's secret.
+// NewKeys derives the keys from the cluster secret.
 func NewKeys(secret []byte) Keys {
 	k := Keys{&atomic.Pointer[heldKeys]{}}
 	k.held.Store(&heldKeys{})
@@ -29,15 +30,15 @@ func NewKeys(secret []byte) Keys {
 	return k
 }
 
-// Replace has another secret sign from now on. Others are accepted beside it, as long as the cluster changes its secret.
-// Only one goroutine at a time may call it.
+// Replace switches to signing with secret. Signatures made with others are also accepted, which allows secret
+// rotation. Calls must not be concurrent.
 func (k Keys) Replace(secret []byte, others ...[]byte) {
 	before := k.held.Load()
 	next := &heldKeys{version: before.version + 1}
 	for _, secret := range append([][]byte{secret}, others...) {
 		key, err := hkdf.Key(sha256.New, secret, nil, "positivity-exchange ticket v1", sha256.Size)
 		if err != nil {
-			panic(err) // only for a length beyond what the hash can give
+			panic(err) // fails only if the requested key is too long for the hash
 		}
 		next.accepted = append(next.accepted, string(key))
 	}
@@ -49,7 +50,7 @@ func (k Keys) Replace(secret []byte, others ...[]byte) {
 	k.held.Store(next)
 }
 
-// The length of what Cluster returns, and of each mark that Secrets does.
+// Lengths of the name that Cluster returns, and of each fingerprint that Secrets returns.
 const (
 	clusterLength = 16
 	markLength    = 8
@@ -58,12 +59,12 @@ const (
 // Version returns a number that grows with each Replace.
 func (k Keys) Version() uint64 { return k.held.Load().version }
 
-// Cluster is a name for the cluster that only those with its secret can give it: 16 letters, digits, '-' and '_'. It tells
-// nothing of the secret. Once the secret is changed, the cluster keeps the name that it had: see accounts.Directory.Cluster.
+// Cluster returns a cluster name derived from the secret: 16 characters from letters, digits, '-' and '_'. It reveals
+// nothing about the secret. After a rotation the cluster keeps its previous name; see accounts.Directory.Cluster.
 func (k Keys) Cluster() string { return k.mac("cluster")[:clusterLength] }
 
-// Secrets returns a mark of each secret that is accepted, with blanks between. The first is that of the one which signs. A
-// mark tells secrets apart, and tells nothing else of them.
+// Secrets returns the space-separated fingerprints of the accepted secrets, with the signing secret first.
+// Fingerprints reveal nothing about the secrets.
 func (k Keys) Secrets() string {
 	var marks []string
 	for _, key := range k.held.Load().accepted {
@@ -72,11 +73,12 @@ func (k Keys) Secrets() string {
 	return strings.Join(marks, " ")
 }
 
-// Signer is the secret that has signed a ticket or a gateway's word. The zero Signer has signed nothing.
+// Signer identifies the secret that signed a ticket or a gateway login. The zero Signer means that no secret was
+// involved.
 type Signer struct{ key string }
 
-// SignerOf returns which secret lets somebody in who says hello with a ticket, or with a gateway's word. The hello was
-// checked, and session is as in CheckLogin.
+// SignerOf returns the secret that signed the ticket or gateway login in h, which must already have been verified.
+// The session is as for CheckLogin.
 func (k Keys) SignerOf(h Hello, session string) Signer {
 	text, mac := h.vouchText(session), h.Sig
 	if h.Ticket != "" {
@@ -85,10 +87,10 @@ func (k Keys) SignerOf(h Hello, session string) Signer {
 	if signer := signerAmong(k.held.Load().accepted, text, mac); signer != (Signer{}) {
 		return signer
 	}
-	return Signer{"of no secret"} // it was accepted a moment ago
+	return Signer{"of no secret"} // The secret was dropped after h was verified.
 }
 
-// CheckSigner returns nil if what a secret has signed is still good, else a *Error with CodeExpired.
+// CheckSigner returns a *Error with CodeExpired if the secret is no longer accepted.
 func (k Keys) CheckSigner(s Signer) error {
 	if s == (Signer{}) || slices.Contains(k.held.Load().accepted, s.key) {
 		return nil
@@ -98,7 +100,7 @@ func (k Keys) CheckSigner(s Signer) error {
 
 var errFormerSecret = errorf(CodeExpired, "the cluster has a new secret since; ask a router for a new ticket")
 
-// signed reports whether a secret that is accepted has signed a text.
+// verifyMAC reports whether mac is a signature of text by any accepted secret.
 func (k Keys) signed(text, mac string) bool {
 	return signerAmong(k.held.Load().accepted, text, mac) != Signer{}
 }
@@ -112,7 +114,7 @@ func signerAmong(keys []string, text, mac string) Signer {
 	return Signer{}
 }
 
-// mac signs a text.
+// mac signs text with the current secret.
 func (k Keys) mac(text string) string { return macWith(k.held.Load().accepted[0], text) }
 
 func macWith(key, text string) string {

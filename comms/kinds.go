@@ -2,7 +2,7 @@ package comms
 
 import "reflect"
 
-// commandTypes and eventTypes have the types by their names on the wire.
+// commandTypes and eventTypes map wire names to types.
 var (
 	commandTypes = typesByName[Command](Command.CommandType,
 		Hello{}, JoinRoom{}, LeaveRoom{}, SendMessage{}, SetTopic{}, Quit{}, History{}, CreateRoom{}, ListRooms{},
@@ -17,7 +17,6 @@ var (
 	)
 )
 
-// typesByName returns the types of values, each under its name.
 func typesByName[T any](name func(T) string, values ...T) map[string]reflect.Type {
 	types := make(map[string]reflect.Type, len(values))
 	for _, value := range values {

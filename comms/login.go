@@ -6,31 +6,30 @@ import (
 	"strings"
 )
 
-// loginPrefix begins what is signed to log in, so that a signature is worth nothing elsewhere.
+// loginPrefix begins the signed text, so that a login signature cannot be reused for another purpose.
 const loginPrefix = "positivity-exchange login v1"
 
-// loginText is what a client signs to log in.
+// loginText returns the text that a client signs to log in.
 func (h Hello) loginText(session string) []byte {
 	return []byte(strings.Join([]string{loginPrefix, session, h.User, h.Channel}, "\n"))
 }
 
-// PublicKey returns a key as Hello has it.
+// PublicKey returns the public half of key, encoded for Hello.Key.
 func PublicKey(key ed25519.PrivateKey) string {
 	return base64.RawURLEncoding.EncodeToString(key.Public().(ed25519.PublicKey))
 }
 
-// Sign signs the hello, which then logs in with a key. session is that of the router's
-// greeting, LoginSuccessful. channel is tlsconn.Binding's: what both ends of a TLS connection know
-// of it alone, so that somebody in the middle cannot use the signature.
+// Sign returns h signed with key. The session comes from the router's LoginSuccessful greeting. The channel is the
+// TLS channel binding from tlsconn.Binding, which prevents a man in the middle from reusing the signature.
 func (h Hello) Sign(key ed25519.PrivateKey, session string, channel []byte) Hello {
 	h.Key, h.Channel = PublicKey(key), base64.RawURLEncoding.EncodeToString(channel)
 	h.Sig = base64.RawURLEncoding.EncodeToString(ed25519.Sign(key, h.loginText(session)))
 	return h
 }
 
-// CheckSignature returns nil if the hello has no key, or is signed with it. Else it returns a
-// *Error with CodeBadKey. behindProxy takes a login over any channel: where a proxy ends TLS, the
-// client's connection is another one than the router's.
+// CheckSignature returns nil if h has no key or is correctly signed with it, and otherwise a *Error with CodeBadKey.
+// If behindProxy is true, the channel binding is not checked, because a proxy that terminates TLS gives the client
+// and the router different connections.
 func (h Hello) CheckSignature(session string, channel []byte, behindProxy bool) error {
 	if h.Key == "" && h.Sig == "" {
 		return nil
@@ -53,7 +52,7 @@ func (h Hello) checkChannel(channel []byte, behindProxy bool) error {
 	return nil
 }
 
-// decodeKey reads a public key; the error has CodeBadKey.
+// decodeKey parses a public key. The error has CodeBadKey.
 func decodeKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil || len(key) != ed25519.PublicKeySize {

@@ -7,40 +7,40 @@ import (
 	"strings"
 )
 
-// FactRead is the key in a PersonalRoom that says how far the user has read: its value is Marks as
-// text. A client also tells it to the others without having it stored, see SetFact.Live. Of two marks for a
-// room, both count: see Mark.With. Marks that need more than MaxContent go on under "read.2" to "read.9".
+// FactRead is the PersonalRoom key that holds the user's read positions, as formatted by Marks.String. Clients also
+// broadcast it to the user's other clients without storing it; see SetFact.Live. Two marks for the same room are
+// merged with Mark.With. Marks that exceed MaxContent continue under the keys "read.2" to "read.9".
 const FactRead = "read"
 
-// maxReadFacts is how many facts keep Marks at most: those of 1,800 rooms with the longest names, if nothing
-// there was passed over.
+// maxReadFacts is the maximum number of facts that hold Marks. It is enough for 1,800 rooms with the longest names
+// and no unseen ranges.
 const maxReadFacts = 9
 
-// TellsRead reports whether the fact is one of those that say how far the user has read.
+// TellsRead reports whether the key is FactRead or one of its continuation keys.
 func (f Fact) TellsRead() bool {
 	number, more := strings.CutPrefix(f.Key, FactRead+".")
 	return f.Key == FactRead || more && len(number) == 1 && number >= "2" && number <= strconv.Itoa(maxReadFacts)
 }
 
-// Mark says what somebody has read of a room, on whichever computer.
+// Mark is a user's read position in a room, across all devices.
 type Mark struct {
-	Read   uint64 // what comes after this sequence is unread
-	Unseen Spans  // sequences up to Read that were on no screen: a room opens at its end
+	Read   uint64 // records after this sequence number are unread
+	Unseen Spans  // records up to Read that were never displayed, because rooms open at the end
 }
 
-// With returns the mark for what was shown according to either of two marks.
+// With merges two marks. A record counts as displayed if either mark says so.
 func (m Mark) With(other Mark) Mark {
 	read := max(m.Read, other.Read)
 	return Mark{read, m.Unseen.Add(m.Read+1, read).Common(other.Unseen.Add(other.Read+1, read))}
 }
 
-// Covers reports whether other says nothing that m does not say.
+// Covers reports whether merging other into m would leave m unchanged.
 func (m Mark) Covers(other Mark) bool {
 	both := m.With(other)
 	return both.Read == m.Read && slices.Equal(both.Unseen, m.Unseen)
 }
 
-// String returns the mark as "900", or as "900!41-60!700" if 41 to 60 and 700 were on no screen.
+// String formats the mark as "900", or as "900!41-60!700" if records 41 to 60 and 700 were never displayed.
 func (m Mark) String() string {
 	text := strconv.FormatUint(m.Read, 10)
 	for _, span := range m.Unseen {
@@ -52,7 +52,7 @@ func (m Mark) String() string {
 	return text
 }
 
-// parseMark reads what Mark.String returns.
+// parseMark parses the format of Mark.String.
 func parseMark(text string) (m Mark, ok bool) {
 	words := strings.Split(text, "!")
 	at, err := strconv.ParseUint(words[0], 10, 64)
@@ -75,7 +75,7 @@ func parseMark(text string) (m Mark, ok bool) {
 	return m, true
 }
 
-// Marks are the marks of somebody, by room.
+// Marks holds a user's read positions by room.
 type Marks map[string]Mark
 
 // String returns the marks as "general:900!700 go:12", sorted by room.
@@ -90,7 +90,7 @@ func (m Marks) String() string {
 	return b.String()
 }
 
-// Facts returns the facts that keep the marks in a PersonalRoom.
+// Facts returns the facts that store the marks in a PersonalRoom.
 func (m Marks) Facts() (facts []Fact) {
 	facts = []Fact{{Key: FactRead}}
 	for word := range strings.FieldsSeq(m.String()) {
@@ -109,7 +109,7 @@ func (m Marks) Facts() (facts []Fact) {
 	return facts
 }
 
-// ParseMarks reads what Marks.String returns. The error has CodeBadField.
+// ParseMarks parses the format of Marks.String. The error has CodeBadField.
 func ParseMarks(text string) (Marks, error) {
 	m := Marks{}
 	for _, word := range strings.Fields(text) {

@@ -7,15 +7,14 @@ import (
 	"unicode/utf8"
 )
 
-// Mentions reports whether a text has a user's name as a word, with or without an @, in
-// small letters or capitals. A name in code or in an address speaks to nobody. It takes any
-// word in place of the name.
+// Mentions reports whether text contains user as a whole word, in any case and with or without an @. Occurrences in
+// code, URLs, email addresses and paths do not count. The user argument may also be any other keyword.
 func Mentions(text, user string) bool {
 	text, user = strings.ToLower(text), strings.ToLower(user)
-	if user == "" || !strings.Contains(text, user) { // as in most texts
+	if user == "" || !strings.Contains(text, user) { // the common case
 		return false
 	}
-	if !notSaid().MatchString(user) { // else the word is an address itself
+	if !notSaid().MatchString(user) { // unless the keyword itself looks like an address
 		text = notSaid().ReplaceAllString(text, " ")
 	}
 	isShort := utf8.RuneCountInString(user) <= 2
@@ -32,13 +31,13 @@ func Mentions(text, user string) bool {
 	}
 }
 
-// pattern returns a regular expression that is compiled at its first use, and not at each start of a program.
+// lazyRegexp returns a regular expression that is compiled on first use, to keep program startup fast.
 func pattern(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
 
-// notSaid matches, in small letters, what is no speech: code, links, mail addresses and hosts, paths, file
-// names and addresses without https://, and references such as ada/project#12.
+// nonProse matches the parts of lowercase text that cannot contain mentions: code, URLs, email addresses, hosts,
+// paths, file names, and references such as ada/project#12.
 var notSaid = pattern("(?s:```.*?(?:```|$))|`[^`\n]+`" +
 	`|(?:[a-z][a-z0-9+.-]*://|www\.)[^\s<>"]+` +
 	`|[\pL\pN_.+%-]+@[\pL\pN][^\s<>"]*` +
@@ -47,26 +46,26 @@ var notSaid = pattern("(?s:```.*?(?:```|$))|`[^`\n]+`" +
 	`|[\pL\pN_-]+/[\pL\pN_-]+#\d+`)
 
 var (
-	// wordBefore matches the end of a text if the word there goes on after it, as "don'" before a t.
+	// wordBefore matches text that ends in the middle of a word, such as "don'" before "t".
 	wordBefore = pattern(`(?:[\pL\pN-]|[\pL\pN]['’ʼ_])$`)
 
-	// article matches one that has lost its last letter, as in "l'ada" and "dell'ada".
+	// elidedArticle matches text that ends in an elided article, as in "l'ada" and "dell'ada".
 	article = pattern(`(?:^|[^\pL])(?:d|l|\pL*qu|\pL*ll)['’ʼ]$`)
 
-	// wordAfter matches the start of a text if it goes on with the word before it, as "'t" after don.
+	// wordAfter matches text that continues the preceding word, such as "'t" after "don".
 	wordAfter = pattern(`^(?:[\pL\pN-]|_[\pL\pN]|['’ʼ][tn](?:[^\pL]|$))`)
 
-	// A name of one or two letters is a word with whatever follows an apostrophe, as in "o'clock", but for an s.
+	// For names of one or two letters, an apostrophe continues the word, as in "o'clock", except in a possessive 's.
 	shortBefore = pattern(`['’ʼ]$`)
 	shortAfter  = pattern(`^['’ʼ](?:[\pLs]\pL|[^\PLs])`)
 )
 
-// goesOnBefore reports whether a name right after a text is only the end of a word.
+// continuesBefore reports whether a name that directly follows text is only the end of a longer word.
 func goesOnBefore(text string, isShort bool) bool {
 	return (wordBefore().MatchString(text) || isShort && shortBefore().MatchString(text)) && !article().MatchString(text)
 }
 
-// goesOnAfter reports whether a name right before a text is only the start of a word.
+// continuesAfter reports whether a name that directly precedes text is only the start of a longer word.
 func goesOnAfter(text string, isShort bool) bool {
 	return wordAfter().MatchString(text) || isShort && shortAfter().MatchString(text)
 }

@@ -1,31 +1,31 @@
 package comms
 
-// RecordObject is a record as scripts get it, one JSON object a line: from px tail --json, and from a router by
-// HTTP. The help of px tail describes the keys.
+// RecordObject is the JSON form of a record for scripts, as output by px tail --json and the router's HTTP API. The
+// help for px tail documents the keys.
 type RecordObject struct {
 	Kind    string `json:"kind"`
 	Room    string `json:"room"`
 	Seq     uint64 `json:"seq"`
 	Epoch   uint64 `json:"epoch"`
-	Pos     string `json:"pos"` // where to go on; see ParsePosition
+	Pos     string `json:"pos"` // position to resume from; see ParsePosition
 	User    string `json:"user"`
 	ID      string `json:"id"`
 	Time    int64  `json:"time"` // Unix milliseconds
 	Content string `json:"content"`
 	Own     bool   `json:"own,omitempty"`
 	Taken   bool   `json:"taken,omitempty"`
-	Answers uint64 `json:"answers,omitempty"` // sequence of the answered message
-	Changed string `json:"changed,omitempty"` // as Fields.Change returns it
-	Key     string `json:"key,omitempty"`     // of the fact that the record sets
+	Answers uint64 `json:"answers,omitempty"` // sequence number of the message replied to
+	Changed string `json:"changed,omitempty"` // see Fields.Change
+	Key     string `json:"key,omitempty"`     // key of the fact that the record sets
 	Value   string `json:"val,omitempty"`
 
-	Reactions map[string][]string `json:"reactions,omitempty"` // names by emoji
+	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
 
 	Part  int `json:"part,omitempty"` // as in Part
 	Parts int `json:"parts,omitempty"`
 }
 
-// Object returns the record of a room as scripts get it.
+// Object converts a record of the given room to its form for scripts.
 func (r Record) Object(room string) RecordObject {
 	to, _, _ := r.Answer()
 	fact, _ := r.Fields.Fact()

@@ -1,48 +1,48 @@
 package comms
 
-// ListActs asks for what operators have done, the newest Limit acts below Before. Routers and shards answer operators
-// alone, with ActList or Error.
+// ListActs requests the newest Limit audit log entries below Before. Routers and shards accept it only from
+// operators. The response is ActList or Error.
 type ListActs struct {
 	Before uint64 `json:"before,omitempty"` // Act.Seq; 0: all
 	Limit  int    `json:"n"`                // 1 to MaxPage
-	Tag    string `json:"tag,omitempty"`    // echoed in the answer; see CheckID
+	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
 }
 
-// ActList answers ListActs.
+// ActList is the response to ListActs.
 type ActList struct {
 	Acts []Act  `json:"acts"` // oldest first
 	Tag  string `json:"tag,omitempty"`
 }
 
-// Act is what somebody has done as an operator.
+// Act is an audit log entry: one action taken by an operator.
 type Act struct {
 	Seq    uint64 `json:"seq"`
 	Time   int64  `json:"t"`                // Unix milliseconds
-	By     string `json:"u"`                // name of the operator; OperatorUser: somebody with the cluster's secret
-	Device string `json:"device,omitempty"` // with the secret: the account and the computer, as they say themselves
-	Did    string `json:"c"`                // what was done, in words
+	By     string `json:"u"`                // the operator, or OperatorUser for a holder of the cluster secret
+	Device string `json:"device,omitempty"` // with the cluster secret: the self-reported system account and host
+	Did    string `json:"c"`                // description of the action
 	Why    string `json:"why,omitempty"`    // the operator's reason
 }
 
-// ListArrivals asks a router for the names under which people have logged in there, sorted, those after After. Routers
-// answer operators alone, with ArrivalList or Error.
+// ListArrivals requests the recent logins at one router, sorted by name and starting after After. Only operators may
+// send it. The response is ArrivalList or Error.
 type ListArrivals struct {
-	Since int64  `json:"since,omitempty"` // Unix milliseconds; no router knows more than a day
+	Since int64  `json:"since,omitempty"` // Unix milliseconds; routers keep logins for at most a day
 	After string `json:"after,omitempty"`
 	Limit int    `json:"n"`             // 1 to MaxPage
-	Tag   string `json:"tag,omitempty"` // echoed in the answer; see CheckID
+	Tag   string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
-// ArrivalList answers ListArrivals.
+// ArrivalList is the response to ListArrivals.
 type ArrivalList struct {
 	Arrivals []Arrival `json:"arrivals"`
 	Tag      string    `json:"tag,omitempty"`
 }
 
-// Arrival is the newest login under a name.
+// Arrival is the most recent login under a name.
 type Arrival struct {
 	User string `json:"u"`
 	Time int64  `json:"t"`              // Unix milliseconds
-	From string `json:"from,omitempty"` // IP address; "" where many people share one
-	Own  bool   `json:"own,omitempty"`  // with a key of the name
+	From string `json:"from,omitempty"` // IP address; "" for an address that many users share
+	Own  bool   `json:"own,omitempty"`  // the user authenticated as the account
 }

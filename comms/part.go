@@ -6,27 +6,27 @@ import (
 	"strings"
 )
 
-// A text that is longer than a message may be is sent as several, its parts. Their ids say that they belong
-// together. To a shard each is a message, but that people say one where they may speak seldom. The package
-// client/parts cuts and joins the texts.
+// A text that exceeds the message size limit is sent as several messages, called parts, whose IDs link them. Shards
+// treat each part as a separate message, except that slow mode counts them as one. Package client/parts splits and
+// joins the text.
 
-// MaxParts is how many parts a message has at most. px's clients make no more than 36.
+// MaxParts is the maximum number of parts in a message. px clients produce at most 36.
 const MaxParts = 64
 
-// Part is which part of a message an id is for.
+// Part identifies one part of a multipart message.
 type Part struct {
-	Of     string // what the ids of all parts begin with
-	Number int    // of the part, from 1
+	Of     string // ID prefix shared by all parts
+	Number int    // index of this part, starting at 1
 	Count  int    // how many parts the message had when it was sent
 }
 
 // ID returns the id of the part, such as x.7..2of5.
 func (p Part) ID() string { return fmt.Sprintf("%s..%dof%d", p.Of, p.Number, p.Count) }
 
-// FindPart returns which part has an id. It is not ok for the id of a message that has no parts.
+// FindPart parses the message ID of a part. For the ID of an ordinary message, ok is false.
 func FindPart(id string) (p Part, ok bool) {
 	i := strings.LastIndex(id, "..")
-	if i < 1 { // as for nearly all
+	if i < 1 { // the common case
 		return p, false
 	}
 	number, count, _ := strings.Cut(id[i+len(".."):], "of")
@@ -34,7 +34,7 @@ func FindPart(id string) (p Part, ok bool) {
 	return p, 1 <= p.Number && p.Number <= p.Count && p.Count > 1
 }
 
-// partNumber returns the number that a text is, from 1 to MaxParts, or 0.
+// partNumber parses a number from 1 to MaxParts. It returns 0 for anything else.
 func partNumber(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > MaxParts || text[0] < '1' || text[0] > '9' {

@@ -5,23 +5,21 @@ import (
 	"reflect"
 )
 
-// Person says for whom a router gives a command about a room. Its fields stand in the
-// command's line beside the command's own. Only what a router says has them (see AsRouter):
-// everybody else speaks for himself, and shards skip the fields.
+// Person identifies the user for whom a router relays a room command. Its fields are encoded in the same JSON object
+// as the command's. Shards ignore them unless the connection has the role AsRouter.
 //
-// A seat is a person's place in a room, over one connection of a router. The room's owner
-// numbers it when it answers join_room, and no number comes twice. What the person then says
-// names the seat alone. If the same user joins the room again with the same client program,
-// over any connection, the older seat ends, and nothing more is stored that names it: it may
-// be an old copy of what the client has sent again elsewhere.
+// A seat is a user's membership of a room over one router connection. The shard assigns a unique seat number in its
+// response to JoinRoom, and later commands carry only that number. When the same user and client join the room again,
+// over any connection, the older seat ends and the shard stores nothing more from it, because such a message may be a
+// stale copy of one that the client has resent elsewhere.
 type Person struct {
-	User   string `json:"u,omitempty"`      // in commands that name no seat: name of the person
-	Key    string `json:"ukey,omitempty"`   // with User: public key that the person has shown the router for the name; "" for guests
+	User   string `json:"u,omitempty"`      // the username, in commands without a seat
+	Key    string `json:"ukey,omitempty"`   // with User: the public key that the router authenticated; "" for guests
 	Client string `json:"client,omitempty"` // join_room: as in Hello
 	Seat   uint64 `json:"seat,omitempty"`   // send_message, set_topic, leave_room: UserJoinedRoom.Seat
 }
 
-// AppendCommandFor is AppendCommand of what a router says for a person. tag is "" for none.
+// AppendCommandFor is like AppendCommand, for a command that a router relays for a user. An empty tag is omitted.
 func AppendCommandFor(dst []byte, c Command, who Person, tag string) []byte {
 	dst = AppendCommand(dst, c)
 	dst = appendFields(dst[:len(dst)-len("}\r\n")], reflect.ValueOf(who), true)
@@ -31,7 +29,7 @@ func AppendCommandFor(dst []byte, c Command, who Person, tag string) []byte {
 	return append(dst, "}\r\n"...)
 }
 
-// DecodeRequestFor is DecodeRequest of what a router says, for the person that it names.
+// DecodeRequestFor is like DecodeRequest, but also returns the user for whom a router relayed the command.
 func DecodeRequestFor(line []byte) (c Command, who Person, tag string, err error) {
 	var space [16]member
 	members, err := split(line, space[:0])
@@ -50,7 +48,7 @@ func DecodeRequestFor(line []byte) (c Command, who Person, tag string, err error
 	return c, who, checkedText(members, "tag", CheckID), nil
 }
 
-// TagOf returns the tag that an answer repeats, "" if there is none.
+// TagOf returns the tag of an encoded response, or "" if it has none.
 func TagOf(answer string) string {
 	var space [16]member
 	members, err := scanObject([]byte(answer), space[:0])

@@ -6,21 +6,20 @@ import (
 	"strings"
 )
 
-// Phone says where somebody's phone hears of mentions, and of what is written to that person alone: px posts there to a
-// topic of ntfy.
+// Phone is a user's push notification target: an ntfy topic to which px posts mentions and direct messages.
 type Phone struct {
-	URL  string // of the topic; "": there is no phone. Whoever knows it reads along
-	Text bool   // the phone also hears what was said, and the names of private rooms
+	URL  string // topic URL, or "" if disabled; anyone who knows it can read the notifications
+	Text bool   // notifications include the message text and private room names
 }
 
 // FactPushFailure is the key of a FactTold in a PersonalRoom. Its value says why the user's last push notification
 // failed, or is empty once that is over. Only shards send it, and it is never stored.
 const FactPushFailure = "push"
 
-// withText follows the address of a phone that hears what was said.
+// pushTextOption follows the URL when Phone.Text is set.
 const withText = "text"
 
-// String returns the phone as ChangeName and DeviceList have it: "https://ntfy.sh/topic", perhaps with " text" behind it.
+// String formats the target for ChangeName and DeviceList: "https://ntfy.sh/topic", optionally followed by " text".
 func (p Phone) String() string {
 	if p.Text {
 		return p.URL + " " + withText
@@ -50,14 +49,14 @@ func redactURL(address string) string {
 	return address
 }
 
-// topicPath matches the path of an ntfy topic. A host may have others, which people are not to have px post to.
+// topicPath matches the path of an ntfy topic. Users must not be able to make px post to any other path on the host.
 var topicPath = regexp.MustCompile(`^/[-_A-Za-z0-9]{1,64}$`)
 
-// ParsePhone reads what Phone.String returns. The error has CodeBadField.
+// ParsePhone parses the format of Phone.String. The error has CodeBadField or CodeTooLong.
 func ParsePhone(text string) (Phone, error) {
 	address, more, _ := strings.Cut(text, " ")
 	u, err := url.Parse(address)
-	foreign := func(r rune) bool { return r <= ' ' || r > '~' || r == '?' || r == '#' } // ntfy would take orders behind a ?
+	foreign := func(r rune) bool { return r <= ' ' || r > '~' || r == '?' || r == '#' } // ntfy treats a query string as options
 	switch {
 	case text == "":
 		return Phone{}, nil

@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// String returns the position as scripts keep it: its sequence and its epoch.
+// String formats the position as SEQ@EPOCH, for scripts to save.
 func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Seq, p.Epoch) }
 
-// ParsePosition reads what Position.String returns, or the sequence alone. An empty text is no
-// position: nil.
+// ParsePosition parses the format of Position.String, or a bare sequence number. It returns nil for empty text.
 func ParsePosition(text string) (*Position, error) {
 	if text == "" {
 		return nil, nil

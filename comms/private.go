@@ -6,22 +6,20 @@ import (
 	"strings"
 )
 
-// A private room exists only for the people that may enter it, and its name tells for whom:
+// A private room is visible only to the users who may join it, and never to guests. Its name shows its kind:
 //
-//	board~k3f9q2x7   its owners, and the members that they have made. People see "board"
-//	ada+bob          ada and bob. It is made when one of them first enters it
-//	@ada             ada. It has the facts that her clients share, and is made like ada+bob
-//
-// Guests enter no private room.
+//   - board~k3f9q2x7 is for its owners and the members they add, and is displayed as "board".
+//   - ada+bob holds direct messages between ada and bob, and is created when either first joins it.
+//   - @ada holds the state that ada's clients share, and is created when she first joins it.
 const (
-	privateMark      = "~" // before the drawn end of a private room's name
-	conversationMark = "+" // between the names of two people, which are sorted
-	personalMark     = "@" // before the name of one person
+	privateMark      = "~" // precedes the random suffix of a private room's name
+	conversationMark = "+" // separates two usernames, in sorted order
+	personalMark     = "@" // precedes a username
 )
 
 const (
 	drawnLetters = "abcdefghijklmnopqrstuvwxyz0123456789"
-	drawnLength  = 8 // letters of the drawn end
+	drawnLength  = 8 // length of the random suffix
 )
 
 // IsPrivate reports whether a room is private.
@@ -29,24 +27,24 @@ func IsPrivate(room string) bool {
 	return strings.ContainsAny(room, privateMark+conversationMark+personalMark)
 }
 
-// NewPrivateRoom returns a new name for a private room that people see as title.
+// NewPrivateRoom generates a name for a private room that is displayed as title.
 func NewPrivateRoom(title string) string {
 	return title + privateMark + draw(drawnLetters, drawnLength)
 }
 
-// Conversation returns the private room of two people.
+// Conversation returns the name of the room for direct messages between two users.
 func Conversation(one, other string) string {
 	return min(one, other) + conversationMark + max(one, other)
 }
 
-// PersonalRoom returns the room that only one person enters.
+// PersonalRoom returns the name of the room that holds a user's own state. Only that user can join it.
 func PersonalRoom(user string) string { return personalMark + user }
 
-// IsPersonal reports whether a room is one person's, as PersonalRoom names it.
+// IsPersonal reports whether room is a PersonalRoom.
 func IsPersonal(room string) bool { return strings.HasPrefix(room, personalMark) }
 
-// RoomPeople returns the one or two people in the name of a conversation or a PersonalRoom: nobody else
-// can ever enter it. For all other rooms it returns nil.
+// RoomPeople returns the users named by a Conversation or PersonalRoom, who are the only ones that can ever join it.
+// For other rooms it returns nil.
 func RoomPeople(room string) []string {
 	if user, is := strings.CutPrefix(room, personalMark); is {
 		return []string{user}
@@ -57,7 +55,7 @@ func RoomPeople(room string) []string {
 	return nil
 }
 
-// RoomTitle returns a room's name as a user sees it: for a conversation that is the other person.
+// RoomTitle returns the name of a room as displayed to user. For a Conversation, this is the other user.
 func RoomTitle(room, user string) string {
 	if people := RoomPeople(room); len(people) == 2 {
 		if i := slices.Index(people, user); i >= 0 {
@@ -68,7 +66,7 @@ func RoomTitle(room, user string) string {
 	return title
 }
 
-// privateOK reports whether a name is that of a private room.
+// privateOK reports whether room is a valid name for a private room.
 func privateOK(room string) bool {
 	if title, end, is := strings.Cut(room, privateMark); is {
 		return len(room) <= MaxRoomName && nameOK(title, MaxRoomName) && len(end) == drawnLength && nameOK(end, drawnLength) && !strings.Contains(end, "-")
@@ -82,8 +80,8 @@ func privateOK(room string) bool {
 	return len(people) == 1 || len(people) == 2 && people[0] < people[1]
 }
 
-// HidePrivateRooms returns a text without the names of private rooms in it, for logs and the like:
-// more people read those than may know who talks to whom.
+// HidePrivateRooms redacts the names of private rooms in text. Use it for logs and similar output, whose readers
+// should not learn who talks to whom.
 func HidePrivateRooms(text string) string {
 	return regexp.MustCompile(`[a-z0-9@+~-]+`).ReplaceAllStringFunc(text, func(word string) string {
 		if privateOK(word) {
@@ -93,7 +91,7 @@ func HidePrivateRooms(text string) string {
 	})
 }
 
-// NoRoom refuses what needs a room that does not exist, as far as the user may know.
+// NoRoom returns the error for a room that does not exist, or whose existence the user must not learn of.
 func NoRoom(room string) *Error {
 	return &Error{Code: CodeNoRoom, Message: "there is no room #" + room + "; create it first"}
 }

@@ -7,39 +7,39 @@ import (
 	"strings"
 )
 
-// People can give a message emoji. That is a record that sets a fact, too: its key names the message and the
-// emoji. It is not kept as a fact. The message has all that it was given in its Fields.
+// A reaction is a record in the form of a Fact, whose key identifies the message and the emoji. The fact is not kept
+// as a room setting. Instead, the message accumulates its reactions in its Fields.
 
-// Most reactions that a message takes.
+// Limits on the reactions to one message.
 const (
-	MaxEmoji     = 20   // different emoji
-	MaxReactions = 1000 // of all people together
+	MaxEmoji     = 20   // distinct emoji
+	MaxReactions = 1000 // total over all users
 )
 
-// Reaction is an emoji that somebody gives a message.
+// Reaction adds an emoji to a message, or removes it.
 type Reaction struct {
-	Seq   uint64 // sequence of the message
-	Emoji string // as ParseEmoji returns it
-	Back  bool   // the person takes it back
-	Of    string // whose reaction somebody else takes back, with the cluster's secret; "": the author's own
+	Seq   uint64 // sequence number of the message
+	Emoji string // normalized by ParseEmoji
+	Back  bool   // remove the reaction
+	Of    string // whose reaction to remove, which requires the cluster secret; "" for the sender's own
 }
 
-// Reactions are one emoji at a message.
+// Reactions lists the users who reacted to a message with one emoji.
 type Reactions struct {
 	Emoji string
-	Users []string // who have given it, the first one first; a guest's name has GuestSign behind it
+	Users []string // in order of reaction; guests' names end in GuestSign
 }
 
-// GuestSign stands behind a name in Reactions.Users that a guest has used. It may belong to somebody else.
+// GuestSign follows a guest's name in Reactions.Users, because the name may be registered to a different user.
 const GuestSign = "?"
 
 // Fields of a message.
 const (
-	fieldReactions = "reactions" // its Reactions
+	fieldReactions = "reactions" // see Fields.Reactions
 	fieldReacted   = "reacted"   // see Fields.Reacted
 )
 
-// Fact returns the fact that a record of the reaction sets.
+// Fact returns the fact that encodes the reaction.
 func (r Reaction) Fact() Fact {
 	sign := "+"
 	if r.Back {
@@ -48,7 +48,7 @@ func (r Reaction) Fact() Fact {
 	return Fact{Key: FactMessage + strconv.FormatUint(r.Seq, 10) + sign + r.Emoji, Value: r.Of}
 }
 
-// Reaction returns the reaction that the fact is. It is not ok if it is another fact.
+// Reaction returns the reaction that the fact encodes. For any other fact, ok is false.
 func (f Fact) Reaction() (r Reaction, ok bool) {
 	rest, ok := strings.CutPrefix(f.Key, FactMessage)
 	sign := strings.IndexAny(rest, "+-")
@@ -62,7 +62,6 @@ func (f Fact) Reaction() (r Reaction, ok bool) {
 	return Reaction{Seq: seqs[0], Emoji: rest[sign+1:], Back: rest[sign] == '-', Of: f.Value}, true
 }
 
-// checkReaction is CheckFact for a reaction.
 func checkReaction(f Fact, r Reaction) error {
 	emoji, ok := ParseEmoji(r.Emoji)
 	switch {
@@ -77,7 +76,7 @@ func checkReaction(f Fact, r Reaction) error {
 	return checkValue(f, []string{""})
 }
 
-// oneEmoji matches what people see as one emoji: a symbol, several that are joined to one, a flag, or a key.
+// oneEmoji matches a single emoji: a symbol, a joined sequence of symbols, a flag or a keycap.
 var oneEmoji = func() func() *regexp.Regexp {
 	const symbol = `[\x{a9}\x{ae}\x{203c}\x{2049}\x{2122}\x{2139}\x{2194}-\x{21aa}\x{2300}-\x{23ff}\x{24c2}\x{25aa}-\x{25fe}\x{2600}-\x{27bf}` +
 		`\x{2934}\x{2935}\x{2b05}-\x{2b55}\x{3030}\x{303d}\x{3297}\x{3299}\x{1f000}-\x{1f1e5}\x{1f200}-\x{1faff}]`
@@ -86,9 +85,8 @@ var oneEmoji = func() func() *regexp.Regexp {
 	return pattern("^(?:" + joined + "|" + country + "|" + region + "|" + key + ")$")
 }()
 
-// ParseEmoji returns the emoji that a text is, as all of its forms are written in reactions: without skin tones
-// and without variation selectors, so that people who mean the same are counted together. It is not ok if the
-// text is something else.
+// ParseEmoji normalizes an emoji by removing skin tones and variation selectors, so that all its variants count as
+// the same reaction. If text is not a single emoji, ok is false.
 func ParseEmoji(text string) (emoji string, ok bool) {
 	emoji = strings.Map(func(r rune) rune {
 		if r == 0xfe0e || r == 0xfe0f || r >= 0x1f3fb && r <= 0x1f3ff {
@@ -99,7 +97,7 @@ func ParseEmoji(text string) (emoji string, ok bool) {
 	return emoji, oneEmoji().MatchString(emoji)
 }
 
-// Reactions returns what people have given the message with these fields, the first emoji first.
+// Reactions returns a message's reactions, in the order in which each emoji was first used.
 func (f Fields) Reactions() (all []Reactions) {
 	if !f.mayHave(fieldReactions) {
 		return nil
@@ -132,8 +130,8 @@ func (f Fields) Reactions() (all []Reactions) {
 	return all
 }
 
-// Reacted returns the sequence of the newest reaction that Reactions has taken into account, 0 if nobody has reacted.
-// Of the records that tell of reactions, those above it count.
+// Reacted returns the sequence number of the newest reaction record included in Reactions, or 0 if there is none.
+// Only later reaction records still need to be applied.
 func (f Fields) Reacted() uint64 {
 	if !f.mayHave(fieldReacted) {
 		return 0
@@ -147,7 +145,7 @@ func (f Fields) Reacted() uint64 {
 	return seq
 }
 
-// withReactions returns the fields with other reactions, up to the record with a sequence.
+// withReactions returns the fields with the reactions replaced by all, which is current as of record upTo.
 func (f Fields) withReactions(all []Reactions, upTo uint64) Fields {
 	members, err := scanObject([]byte("{"+f+"}"), nil)
 	if err != nil {
@@ -177,7 +175,7 @@ func (f Fields) withReactions(all []Reactions, upTo uint64) Fields {
 	return Fields(append(b, '}'))
 }
 
-// WithReactionsOf returns the message with the reactions of another copy of it, if that was read later.
+// WithReactionsOf returns r with the reactions of another copy of the same message, if those are newer.
 func (r Record) WithReactionsOf(other Record) Record {
 	if reacted := other.Fields.Reacted(); reacted > r.Fields.Reacted() && r.Fields.Change() != ChangeDeleted {
 		r.Fields = r.Fields.withReactions(other.Fields.Reactions(), reacted)
@@ -185,9 +183,9 @@ func (r Record) WithReactionsOf(other Record) Record {
 	return r
 }
 
-// WithReaction returns the message as it is after a reaction of a user, who has shown the key of the name if own
-// is set. It changes nothing if that was so before: each user has each emoji once. Whom a name belongs to can take
-// back what a guest has given under it. upTo is what Fields.Reacted returns from then on.
+// WithReaction applies a user's reaction to the message, and reports whether that changed it. A user can add each
+// emoji only once. Set own if the user is authenticated as the account, which also allows removing a reaction that a
+// guest made under the same name. If the message changes, upTo becomes its Fields.Reacted.
 func (r Record) WithReaction(to Reaction, user string, own bool, upTo uint64) (_ Record, changes bool) {
 	if to.Of != "" {
 		user, own = to.Of, true

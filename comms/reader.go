@@ -14,41 +14,40 @@ import (
 	"positivity-exchange/comms/rawconn"
 )
 
-// firstBuffer is the size of the buffer that a frame is first read into. Most commands
-// fit, and many that come together.
+// initialBufferSize is large enough for most commands, and for many that arrive together.
 const firstBuffer = 4 << 10
 
-// buffers lends first buffers. A connection has one only while it holds bytes that Next
-// has not returned yet, so a silent connection costs none.
+// bufferPool holds read buffers. A Reader keeps one only while it has bytes that Next has not returned, so idle
+// connections use none.
 var buffers = sync.Pool{New: func() any { return new([firstBuffer]byte) }}
 
-// Reader reads frames, which are lines, of one connection.
+// Reader reads frames (lines) from a connection.
 type Reader struct {
 	nc      net.Conn
-	raw     syscall.RawConn // of nc, to wait without a buffer; nil: reads go through nc
-	max     int             // bytes that a frame may have
-	idle    time.Duration   // silence between frames that is waited for; 0: any
-	patient bool            // an unfinished frame is waited for as long as more of it comes
+	raw     syscall.RawConn // for waiting without a buffer; if nil, reads go through nc
+	max     int             // maximum frame size in bytes
+	idle    time.Duration   // maximum time between frames; 0 means unlimited
+	patient bool            // restart FrameTimeout whenever more of a frame arrives
 
-	buf     []byte             // what was read; nil while no byte waits for Next
-	lent    *[firstBuffer]byte // the array of buf, as long as buf has not grown beyond it
-	start   int                // in buf: the first byte that Next has not returned
-	end     int                // in buf: the end of what was read
-	scanned int                // in buf: no line end stands between start and here
-	reads   atomic.Uint64      // number of reads that brought something
+	buf     []byte             // buffered input; nil when empty
+	lent    *[firstBuffer]byte // the array behind buf, until buf outgrows it
+	start   int                // index of the first byte that Next has not returned
+	end     int                // index of the end of the buffered input
+	scanned int                // buf[start:scanned] contains no newline
+	reads   atomic.Uint64      // number of reads that returned data
 
-	begun    time.Time // when the first byte of the unfinished frame came
-	deadline time.Time // of reads, as nc has it
+	begun    time.Time // when the first byte of the partial frame arrived
+	deadline time.Time // the read deadline currently set on nc
 
 	readReadyFunc func(fd uintptr) bool // r.readReady, bound once so that no read allocates
-	n             int                   // bytes that readReady has read
-	err           error                 // of readReady
+	n             int                   // bytes read by readReady
+	err           error                 // error from readReady
 }
 
-// NewReader reads frames of at most max bytes, line end included, from nc. It
-// sets nc's read deadline: while no frame has begun idle (0: none), and up to an
-// eighth of it more, a second at most; FrameTimeout from a frame's first byte on,
-// however slowly the rest drips in (a client's is patient: from any byte on).
+// NewReader returns a Reader for frames of at most max bytes, including the line ending. It manages nc's read
+// deadline. Between frames the timeout is idle (0 for none), rounded up by at most an eighth or one second, whichever
+// is less. A frame must be complete within FrameTimeout of its first byte, however slowly the rest arrives; see
+// NewClientConn for the exception.
 func NewReader(nc net.Conn, max int, idle time.Duration) *Reader {
 	r := &Reader{nc: nc, max: max, idle: idle}
 	if r.raw = rawconn.Of(nc); r.raw != nil {
@@ -60,7 +59,7 @@ func NewReader(nc net.Conn, max int, idle time.Duration) *Reader {
 // SetIdle changes the idle deadline from the next frame on.
 func (r *Reader) SetIdle(d time.Duration) { r.idle = d }
 
-// SetMax changes how long a frame may be, from the next one on.
+// SetMax changes the maximum frame size, starting with the next frame.
 func (r *Reader) SetMax(max int) { r.max = max }
 
 // Ready reports whether Next would return without reading from the network.
@@ -92,12 +91,11 @@ func (r *Reader) Next() ([]byte, error) {
 	}
 }
 
-// tooLong is the error for a frame of more than max bytes.
 func (r *Reader) tooLong() error {
 	return errorf(CodeFrameTooLong, "a line has more than %d bytes; send shorter ones", r.max)
 }
 
-// fill reads once, making room first.
+// fill makes room in the buffer and reads once.
 func (r *Reader) fill() error {
 	partial := r.end > r.start
 	switch {
@@ -114,14 +112,14 @@ func (r *Reader) fill() error {
 	n, err := r.readOnce()
 	r.end += n
 	if r.end == r.start {
-		r.release() // nothing came: the next read may be long off
+		r.release() // No data arrived, and the next read may be a long time away.
 	}
 	first := n > 0 && r.reads.Add(1) == 1
 	switch {
 	case first && isTLS(r.buf[r.start]):
 		return errorf(CodeTLS, "the other end speaks TLS and this one does not: use --tls or --tls-ca at a client, --tls-cert at a server")
 	case n > 0:
-		return nil // an error beside it comes again with the next read
+		return nil // The next read returns any error again.
 	case err == nil:
 		return io.ErrNoProgress
 	case partial && errors.Is(err, os.ErrDeadlineExceeded):
@@ -132,14 +130,12 @@ func (r *Reader) fill() error {
 	return err
 }
 
-// isTLS tells a TLS record, of a handshake or an alert, by its first byte; no
-// line of JSON begins so.
+// isTLS reports whether a first byte starts a TLS handshake or alert record. No JSON line starts with these bytes.
 func isTLS(first byte) bool { return first == 0x15 || first == 0x16 }
 
-// setDeadline sets the read deadline if it has changed. Deadlines that begin anew with
-// each read are rounded up to steps: a busy connection moves its timer once a step
-// instead of at every read, and of many connections that fall silent, many wake at the
-// same time, which costs far less than one after the other.
+// setDeadline sets the read deadline if it has changed. Deadlines that restart on every read are rounded up, so that
+// a busy connection resets its timer once per step rather than once per read, and idle connections wake in batches,
+// which is much cheaper than waking one by one.
 func (r *Reader) setDeadline(partial bool) {
 	var at time.Time
 	switch {
@@ -157,16 +153,16 @@ func (r *Reader) setDeadline(partial bool) {
 		return
 	}
 	r.deadline = at
-	r.nc.SetReadDeadline(at) //nolint:errcheck // fails on what has ended, as the read says better
+	r.nc.SetReadDeadline(at) //nolint:errcheck // fails only on a closed connection, which the read reports
 }
 
-// inSteps returns the time d from now, rounded up by at most an eighth of d.
+// roundedDeadline returns the time d from now, rounded up by at most an eighth of d.
 func inSteps(d time.Duration) time.Time {
 	step := max(min(time.Second, d/8), 1)
 	return time.Now().Add(d + step).Truncate(step)
 }
 
-// readOnce reads what the network has, waiting for the first byte.
+// readOnce reads the available data, blocking until there is some.
 func (r *Reader) readOnce() (int, error) {
 	if r.raw == nil {
 		r.borrow()
@@ -180,8 +176,8 @@ func (r *Reader) readOnce() (int, error) {
 	return r.n, r.err
 }
 
-// readReady reads what is there. While nothing is, the connection waits in the
-// poller without a buffer.
+// readReady is the callback for raw.Read. If no data is available, it releases an empty buffer and returns false, so
+// that the connection waits in the poller without one.
 func (r *Reader) readReady(fd uintptr) bool {
 	r.borrow()
 	r.n, r.err = rawconn.Read(fd, r.buf[r.end:])
@@ -194,7 +190,7 @@ func (r *Reader) readReady(fd uintptr) bool {
 	return false
 }
 
-// borrow takes a buffer if there is none.
+// acquireBuffer takes a buffer from the pool if the Reader has none.
 func (r *Reader) borrow() {
 	if r.buf == nil {
 		r.lent = buffers.Get().(*[firstBuffer]byte)
@@ -202,13 +198,13 @@ func (r *Reader) borrow() {
 	}
 }
 
-// release drops the buffer. Next has returned all of it.
+// releaseBuffer drops the buffer, all of which Next must have returned.
 func (r *Reader) release() {
 	r.giveBack()
 	r.buf, r.start, r.end, r.scanned = nil, 0, 0, 0
 }
 
-// giveBack returns the lent array to buffers.
+// returnToPool returns the pooled array, if any, to bufferPool.
 func (r *Reader) giveBack() {
 	if r.lent != nil {
 		buffers.Put(r.lent)

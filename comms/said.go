@@ -1,25 +1,26 @@
 package comms
 
-// ListSaid asks a router for what is stored of a person, room by room, from a place on. Routers answer whoever has logged
-// in with a key of that name, and who has the cluster's secret, with SaidPage or Error.
+// ListSaid requests one page of a user's data export from a router, room by room, starting at From. It requires
+// authentication as that account, or the cluster secret. The response is SaidPage or Error.
 type ListSaid struct {
 	User string `json:"u"`
-	From Place  `json:"from"`          // the zero Place is the beginning
-	Tag  string `json:"tag,omitempty"` // echoed in the answer; see CheckID
+	From Place  `json:"from"`          // the zero Place starts the export
+	Tag  string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
-// Place is a place among all rooms that are stored.
+// Place is a cursor over all stored rooms.
 type Place struct {
 	Partition int    `json:"p"`
-	Room      string `json:"r,omitempty"`   // the rooms of the partition after this one; "": all of them
-	Seq       uint64 `json:"seq,omitempty"` // before these, the records of Room from this sequence on
+	Room      string `json:"r,omitempty"`   // continue with the partition's rooms after this one; "" for all of them
+	Seq       uint64 `json:"seq,omitempty"` // if set, first finish Room from this sequence number
 }
 
-// SaidPage answers ListSaid with what one room has of the person. It may be empty: a router looks for a moment only.
+// SaidPage is the response to ListSaid, and holds the user's data from one room. A router searches only briefly for
+// each page, so a page may be empty.
 type SaidPage struct {
 	Room    string   `json:"r,omitempty"`
-	Facts   []Fact   `json:"facts,omitempty"` // about the person, in the first page of the room
-	Records []Record `json:"records"`         // of the person, oldest first
-	Next    *Place   `json:"next,omitempty"`  // where to go on; nil: that was all
+	Facts   []Fact   `json:"facts,omitempty"` // facts about the user; only in the room's first page
+	Records []Record `json:"records"`         // the user's records, oldest first
+	Next    *Place   `json:"next,omitempty"`  // cursor for the next page; nil on the last page
 	Tag     string   `json:"tag,omitempty"`
 }

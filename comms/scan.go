@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// maxDepth bounds nesting in what we skip; our own types need 5.
+// maxDepth limits the nesting of JSON values. The protocol's own types need 5 levels.
 const maxDepth = 64
 
 var (
@@ -14,9 +14,9 @@ var (
 	errSurrogate = errors.New("lone surrogate")
 )
 
-// member is one key and its raw value, both as they stand in the line.
+// jsonMember is a key and value of a JSON object, both still encoded.
 type member struct {
-	key   []byte // between the quotes, escapes not undone
+	key   []byte // without quotes, but still escaped
 	value []byte
 }
 
@@ -249,7 +249,7 @@ func hex4(b []byte, i int) (rune, bool) {
 	return r, true
 }
 
-// unquote undoes the escapes of a scanned string (without its quotes).
+// unquote unescapes a string that scanString has validated. The input excludes the quotes.
 func unquote(b []byte) (string, error) {
 	plain := true
 	for _, c := range b {

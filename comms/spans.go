@@ -2,15 +2,14 @@ package comms
 
 import "slices"
 
-// maxSpans is how many ranges a set keeps. With more, the two oldest become one, which then
-// has what was between them, too.
+// maxSpans is the maximum number of ranges in a set. Beyond it, the two lowest ranges are merged, including the gap
+// between them.
 const maxSpans = 64
 
-// Spans is a set of sequences, as ranges in ascending order. It is a value: Add and Remove
-// return the changed set and leave the old one as it is.
+// Spans is a set of sequence numbers, stored as ascending ranges. It is immutable: Add and Remove return a new set.
 type Spans []Span
 
-// Span is a range of sequences: its first and its last one.
+// Span is an inclusive range of sequence numbers.
 type Span [2]uint64
 
 // Add adds the sequences from first to last.
@@ -18,7 +17,7 @@ func (s Spans) Add(first, last uint64) Spans {
 	if first > last {
 		return s
 	}
-	if n := len(s); n > 0 && s[n-1][0] <= first && first <= s[n-1][1]+1 { // the usual case: it goes on at the end
+	if n := len(s); n > 0 && s[n-1][0] <= first && first <= s[n-1][1]+1 { // The common case: extend the last range.
 		out := slices.Clone(s)
 		out[n-1][1] = max(out[n-1][1], last)
 		return out
@@ -30,7 +29,7 @@ func (s Spans) Add(first, last uint64) Spans {
 			out = append(out, old)
 		case old[0] > last+1:
 			return append(append(out, Span{first, last}), s[i:]...).bounded()
-		default: // they touch
+		default: // overlapping or adjacent
 			first, last = min(first, old[0]), max(last, old[1])
 		}
 	}
@@ -54,7 +53,7 @@ func (s Spans) Remove(first, last uint64) Spans {
 	return out.bounded()
 }
 
-// Common returns the sequences that both sets have.
+// Common returns the intersection of two sets.
 func (s Spans) Common(other Spans) Spans {
 	var out Spans
 	for _, a := range s {
@@ -67,12 +66,12 @@ func (s Spans) Common(other Spans) Spans {
 	return out.bounded()
 }
 
-// Overlaps reports whether the set has a sequence from first to last.
+// Overlaps reports whether the set contains any number from first to last.
 func (s Spans) Overlaps(first, last uint64) bool {
 	return slices.ContainsFunc(s, func(one Span) bool { return one[0] <= last && one[1] >= first })
 }
 
-// Count counts the sequences from first to last.
+// Count returns how many numbers from first to last are in the set.
 func (s Spans) Count(first, last uint64) (n int) {
 	for _, one := range s {
 		if from, to := max(one[0], first), min(one[1], last); from <= to {

@@ -1,48 +1,47 @@
 package comms
 
-// MemberStatus is one member in StatusReport: what gossip tells of it, and what the member
-// itself says.
+// MemberStatus describes one node in a StatusReport. It combines gossip data with the node's own report.
 type MemberStatus struct {
 	Name     string `json:"name"`              // stable name
 	Role     string `json:"role"`              // "router" or "shard"
 	State    string `json:"state"`             // "joining", "active", "draining" or "leaving"
 	Client   string `json:"client"`            // host:port for clients
-	Gossip   string `json:"gossip"`            // host:port for other members
-	Boot     string `json:"boot"`              // boot id
+	Gossip   string `json:"gossip"`            // host:port for other nodes
+	Boot     string `json:"boot"`              // boot ID, which changes on every restart
 	Owned    int    `json:"owned"`             // partitions held now
-	Rooms    int    `json:"rooms"`             // rooms open in memory
-	Sessions int    `json:"sessions"`          // sessions of clients; of a router all connections
-	Stored   uint64 `json:"stored,omitempty"`  // messages and topics stored since its start
-	Unknown  bool   `json:"unknown,omitempty"` // it was not asked or did not answer: only what gossip tells is known
-	Cut      bool   `json:"cut,omitempty"`     // it cannot reach the room log or write to it: others serve in its place, unless all are cut
+	Rooms    int    `json:"rooms"`             // rooms loaded in memory
+	Sessions int    `json:"sessions"`          // client sessions; for a router, all connections
+	Stored   uint64 `json:"stored,omitempty"`  // messages and topics stored since startup
+	Unknown  bool   `json:"unknown,omitempty"` // the node was not queried or did not respond, so only gossip data is set
+	Cut      bool   `json:"cut,omitempty"`     // the node cannot reach or write to storage; others replace it unless all are affected
 
-	Stuck           bool   `json:"stuck,omitempty"`            // no room that has messages can be written to; in a new cluster, none can take a first one
-	Refused         uint64 `json:"refused,omitempty"`          // messages and topics refused since its start because the store did not take them
-	Slowed          uint64 `json:"slowed,omitempty"`           // messages and topics since its start that came too fast, and were stored later
-	TurnedAway      uint64 `json:"turned_away,omitempty"`      // connections refused or ended since its start because there were too many
-	MissingReplicas int    `json:"missing_replicas,omitempty"` // copies of its rooms that do not answer, of those that NATS should keep
-	DiskFree        uint64 `json:"disk_free,omitempty"`        // bytes free on the disk that has the rooms
-	DiskSize        uint64 `json:"disk_size,omitempty"`        // bytes of that disk; 0: not known, as with rooms in NATS
-	CertificateEnds int64  `json:"certificate_ends,omitempty"` // when its TLS certificate expires, Unix milliseconds; 0: it has none
-	Version         string `json:"version,omitempty"`          // of px
-	Secrets         string `json:"secrets,omitempty"`          // marks of the secrets that it accepts, with blanks between; the first one signs
+	Stuck           bool   `json:"stuck,omitempty"`            // no room with messages is writable; in a new cluster, no room accepts a first message
+	Refused         uint64 `json:"refused,omitempty"`          // messages and topics that storage rejected since startup
+	Slowed          uint64 `json:"slowed,omitempty"`           // messages and topics delayed by the rate limit since startup
+	TurnedAway      uint64 `json:"turned_away,omitempty"`      // connections rejected or closed by connection limits since startup
+	MissingReplicas int    `json:"missing_replicas,omitempty"` // configured NATS replicas of its rooms that do not respond
+	DiskFree        uint64 `json:"disk_free,omitempty"`        // free bytes on the data disk
+	DiskSize        uint64 `json:"disk_size,omitempty"`        // size of the data disk in bytes; 0 if unknown, as with NATS
+	CertificateEnds int64  `json:"certificate_ends,omitempty"` // TLS certificate expiry, Unix milliseconds; 0 without a certificate
+	Version         string `json:"version,omitempty"`          // px version
+	Secrets         string `json:"secrets,omitempty"`          // fingerprints of the accepted secrets; see Keys.Secrets
 
-	BytesIn  uint64 `json:"bytes_in,omitempty"`  // of the messages and topics stored since its start
-	BytesOut uint64 `json:"bytes_out,omitempty"` // of their events, for all connections together
-	Delays   Delays `json:"delays,omitzero"`     // of these messages and topics
-	Memory   uint64 `json:"memory,omitempty"`    // bytes that its process uses
+	BytesIn  uint64 `json:"bytes_in,omitempty"`  // bytes of messages and topics stored since startup
+	BytesOut uint64 `json:"bytes_out,omitempty"` // event bytes sent, summed over all connections
+	Delays   Delays `json:"delays,omitzero"`     // storage latency of messages and topics
+	Memory   uint64 `json:"memory,omitempty"`    // process memory in bytes
 }
 
-// StatusReport answers Status.
+// StatusReport is the response to Status.
 type StatusReport struct {
 	Cluster    string         `json:"cluster"`
 	Partitions int            `json:"partitions"`
-	Table      string         `json:"table"` // version of the sender's table, hexadecimal
+	Table      string         `json:"table"` // version of the sender's partition table, in hexadecimal
 	Members    []MemberStatus `json:"members"`
-	Faults     []Fault        `json:"faults,omitempty"`   // what does not work now
-	Door       string         `json:"door,omitempty"`     // who may come in, as accounts.Door has it; "": everybody
-	Hooks      string         `json:"hooks,omitempty"`    // of a router: URL at which tools reach hooks, see AddHook; "": it knows none
-	Activity   *Activity      `json:"activity,omitempty"` // if Status has a Focus; nil from members of earlier versions
+	Faults     []Fault        `json:"faults,omitempty"`   // current problems
+	Door       string         `json:"door,omitempty"`     // registration policy, in the format of accounts.Door; "" means open
+	Hooks      string         `json:"hooks,omitempty"`    // routers only: base URL for webhooks, see AddHook; "" if unknown
+	Activity   *Activity      `json:"activity,omitempty"` // set if Status had a Focus; nil from older nodes
 
 	// NoAnonymousRead reports that this router serves Hooks itself, and requires a token for reading rooms there.
 	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`

@@ -6,28 +6,28 @@ import (
 	"time"
 )
 
-// Lifetime of a ticket, and how far two machines' clocks may differ.
+// TicketLifetime is how long a ticket is valid, and ClockSkew is the tolerated difference between hosts' clocks.
 const (
 	TicketLifetime = 10 * time.Minute
 	ClockSkew      = 60 * time.Second
 )
 
-// Issue signs a ticket: "1.role.user.expiry.mac", expiry in Unix milliseconds.
-// For AsMember and AsOperator the user is the member's or operator's name.
+// Issue signs a ticket of the form "1.role.user.expiry.mac", with the expiry in Unix milliseconds. For AsMember and
+// AsOperator, user is the name of the node or operator.
 func (k Keys) Issue(role, user string, now time.Time) (ticket string, expires time.Time) {
 	expires = now.Add(TicketLifetime).Truncate(time.Millisecond)
 	body := "1." + role + "." + user + "." + strconv.FormatInt(expires.UnixMilli(), 10)
 	return body + "." + k.mac(body), expires
 }
 
-// IssueClient signs a ticket for a person or a bot, as the event that hands it over.
+// IssueClient signs a ticket for a user or bot, and returns it as a Ticket event.
 func (k Keys) IssueClient(user string, now time.Time) Ticket {
 	ticket, expires := k.Issue(AsClient, user, now)
 	return Ticket{Ticket: ticket, Expires: expires.UnixMilli()}
 }
 
-// IssueOwner is IssueClient after a login with a key, which the ticket names:
-// "2.client.user.key.expiry.mac". With key "" it is IssueClient.
+// IssueOwner is like IssueClient, for a user who authenticated with key. The ticket has the form
+// "2.client.user.key.expiry.mac". If key is "", it is the same as IssueClient.
 func (k Keys) IssueOwner(user, key string, now time.Time) Ticket {
 	if key == "" {
 		return k.IssueClient(user, now)
@@ -37,7 +37,7 @@ func (k Keys) IssueOwner(user, key string, now time.Time) Ticket {
 	return Ticket{Ticket: body + "." + k.mac(body), Expires: expires}
 }
 
-// TicketKey returns the key that a ticket names, "" if it names none. Check the ticket first.
+// TicketKey returns the public key in a ticket, or "" if it has none. The caller must verify the ticket first.
 func TicketKey(ticket string) string {
 	if parts := strings.Split(ticket, "."); len(parts) == 6 && parts[0] == "2" {
 		return parts[3]
@@ -45,7 +45,7 @@ func TicketKey(ticket string) string {
 	return ""
 }
 
-// Check returns nil, or a *Error with CodeBadTicket or CodeExpired.
+// Check verifies a ticket for the given role and user. It returns nil or a *Error with CodeBadTicket or CodeExpired.
 func (k Keys) Check(ticket, role, user string, now time.Time) error {
 	body, mac, _ := cutLast(ticket)
 	parts := strings.Split(body, ".")
@@ -55,8 +55,8 @@ func (k Keys) Check(ticket, role, user string, now time.Time) error {
 	expiry, err := strconv.ParseInt(parts[len(parts)-1], 10, 64)
 	late := now.Sub(time.UnixMilli(expiry))
 	if held := k.held.Load(); signerAmong(held.accepted, body, mac) == (Signer{}) {
-		// The client may have slept while the cluster got a new secret. It asks a router for another ticket if this one has
-		// expired, and would give its rooms up if it were forged.
+		// The secret may have been rotated while the client was suspended. Report the ticket as expired, so that the
+		// client gets a new one from a router. If it were reported as forged, the client would abandon its rooms.
 		if role == AsClient && (err == nil && late > ClockSkew || signerAmong(held.former, body, mac) != Signer{}) {
 			return errFormerSecret
 		}
