@@ -73,7 +73,7 @@ func (k Keys) Check(ticket, role, user string, now time.Time) error {
 	case role == AsClient:
 		return errorf(CodeExpired, "the ticket expired %s ago by the clock here; ask a router for a new one, and if that has expired too set both machines' clocks", late.Round(time.Second))
 	}
-	// Members and operators make one for each connection.
+	// Nodes and operators issue a new ticket for each connection, so an expired one means clock skew.
 	return errorf(CodeExpired, "the clock of %s %q is %s behind the one here: set both machines' clocks", role, user, (late + TicketLifetime).Round(time.Second))
 }
 

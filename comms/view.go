@@ -6,19 +6,17 @@ import (
 	"unicode/utf8"
 )
 
-// SendView is a send_message as it stands in its line: the slices are valid as
-// long as the line is. Its fields are those of SendMessage, checked alike.
+// SendView is a zero-copy view of an encoded SendMessage, validated in the same way. Its slices are valid only as
+// long as the line is.
 type SendView struct {
 	Room, ID, Content []byte
 	Again             bool
 	Seen              uint64
-	Seat              uint64 // Person.Seat of what a router says; means nothing from others
+	Seat              uint64 // Person.Seat; meaningful only if a router sent the command
 }
 
-// ViewSend reads a line that is a plain send_message, without allocating: the
-// command of the hot path. Not ok means that the line is something else, has
-// escapes, an unknown field or no id, or is wrong in some way; DecodeCommand
-// then decodes it or says why not.
+// ViewSend is the allocation-free fast path for decoding a SendMessage. It returns false if the line is another
+// command, is invalid, contains escapes or unknown fields, or has no ID. The caller must then use DecodeCommand.
 func ViewSend(line []byte) (v SendView, ok bool) {
 	var space [8]member
 	members, err := scanObject(line, space[:0])
@@ -72,8 +70,7 @@ func ViewSend(line []byte) (v SendView, ok bool) {
 	return v, named && !twice && roomOK(v.Room) && idOK(v.ID) && plainContent(v.Content)
 }
 
-// plainContent reports whether b, known to be valid UTF-8, is content that
-// stands in its line as it is.
+// plainContent reports whether b, which must be valid UTF-8, is valid message content without escapes.
 func plainContent(b []byte) bool {
 	if len(b) == 0 || len(b) > MaxContent {
 		return false
@@ -82,7 +79,7 @@ func plainContent(b []byte) bool {
 		switch {
 		case c < 0x20, c == 0x7f, c == '\\':
 			return false
-		case c == 0xc2 && b[i+1] < 0xa0: // C1
+		case c == 0xc2 && b[i+1] < 0xa0: // C1 control character
 			return false
 		}
 	}

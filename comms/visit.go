@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// FactVisit is the key in a PersonalRoom of what the user has left behind in a client without a disk of its own: drafts,
-// messages that were not sent, open rooms. Its value is up to the clients. They set a text of up to MaxContent, and get a
-// Visit.
+// FactVisit is the PersonalRoom key under which a client without local storage, such as an SSH session, saves its
+// state: drafts, unsent messages and open rooms. Clients set an opaque text of up to MaxContent bytes, and read back
+// an encoded Visit.
 const FactVisit = "visit"
 
-// Visit is a FactVisit as it is stored. The shard adds what stands before the text.
+// Visit is saved client state: the stored value of FactVisit. The shard adds Since and Seq to the client's text.
 type Visit struct {
-	Since int64  // when the owner of the name claimed it, in Unix milliseconds; the next owner gets nothing of this one
-	Seq   uint64 // of the record that has set the fact
-	Text  string // of the client; "": there was no visit
+	Since int64  // registration time, Unix milliseconds; keeps the state from a later owner of the name
+	Seq   uint64 // sequence number of the record that set the fact
+	Text  string // the client's state; "" if none was saved
 }
 
-// String returns the visit as the value of its fact: "1766400000000 12 text".
+// String formats v as the value of FactVisit, such as "1766400000000 12 text".
 func (v Visit) String() string { return fmt.Sprint(v.Since, " ", v.Seq, " ", v.Text) }
 
-// ParseVisit reads what Visit.String returns. Of other texts it returns the zero Visit.
+// ParseVisit parses the format of Visit.String. It returns the zero Visit for invalid input.
 func ParseVisit(value string) (v Visit) {
 	since, rest, _ := strings.Cut(value, " ")
 	seq, text, _ := strings.Cut(rest, " ")

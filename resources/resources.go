@@ -16,12 +16,12 @@ import (
 //go:embed rooms.json
 var embedded []byte
 
-// maxFile is the largest size of a rooms file in bytes. Thousands of rooms fit in.
+// maxFileSize is the size limit of a rooms file in bytes, enough for thousands of rooms.
 const maxFile = 1 << 20
 
 // Room is one entry of a rooms file.
 type Room struct {
-	Name        string `json:"name"`        // required; no two rooms may share one
+	Name        string `json:"name"`        // required and unique
 	Description string `json:"description"` // optional
 }
 
@@ -46,9 +46,8 @@ func LoadRooms(path string) ([]Room, error) {
 	return rooms, nil
 }
 
-// parseRooms reads a JSON array of {"name", "description"}. A name may begin with the '#'
-// that people see before it. A repeated name, an unknown key and an empty list are errors,
-// which name the line or the entry.
+// parseRooms parses a JSON array of {"name", "description"} objects, and strips a leading '#' from names. It rejects
+// duplicate names, unknown keys and an empty list. Errors identify the line or entry.
 func parseRooms(b []byte) ([]Room, error) {
 	if len(b) > maxFile {
 		return nil, fmt.Errorf("larger than %d bytes", maxFile)
@@ -80,7 +79,7 @@ func parseRooms(b []byte) ([]Room, error) {
 	return rooms, nil
 }
 
-// lineOf returns the line of b at which d met an error.
+// errorLine returns the line of b on which decoding failed.
 func lineOf(b []byte, d *json.Decoder, err error) int {
 	at := d.InputOffset()
 	var syntax *json.SyntaxError

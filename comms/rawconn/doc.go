@@ -1,8 +1,7 @@
-// Package rawconn reads and writes TCP connections through their file descriptors, and
-// never blocks. So a connection on which nothing happens needs no buffer, and one whose
-// peer reads slowly needs no goroutine. Go's net package holds the descriptor during
-// each call, so that it cannot be closed and reused meanwhile.
+// Package rawconn provides non-blocking reads and writes on the file descriptors of TCP connections, so that an idle
+// connection needs no buffer and a slow one needs no goroutine. The caller must keep the descriptor from being closed
+// and reused during a call, normally by calling through syscall.RawConn.
 //
-// Windows, TLS connections and pipes have no such descriptors. For them Of returns nil,
-// and callers use net.Conn.
+// TLS connections, pipes and connections on Windows are not supported. For those, Of returns nil and callers use
+// net.Conn.
 package rawconn

@@ -7,14 +7,12 @@ import (
 	"unsafe"
 )
 
-// These calls cost less than syscall.Read and Write, for two reasons. They do not tell
-// the scheduler that they may block: if they did, the runtime's monitor thread would
-// wake whenever the process was idle before. And a socket's own calls skip steps that
-// read and write do for files.
+// These raw calls are cheaper than syscall.Read and syscall.Write for two reasons. They do not notify the scheduler
+// of a possibly blocking call, which would wake the runtime's monitor thread in an idle process. They also skip the
+// file layer that read and write go through.
 //
-// On 386 and s390x these system calls have no numbers of their own, and the portable
-// calls are used. So they are under the race detector, which learns from them that a
-// message orders two goroutines.
+// The portable calls are used on 386 and s390x, where these system calls have no numbers of their own, and with the
+// race detector, which relies on them to see that a message orders two goroutines.
 
 func read(fd uintptr, b []byte) (int, syscall.Errno) {
 	n, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)), syscall.MSG_DONTWAIT, 0, 0)

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// earliest is 1 January 2001 in Unix milliseconds. Clocks that were never set start in 1970, 1980 or 2000.
+// minPlausibleTime is 1 January 2001 in Unix milliseconds. Clocks that were never set start in 1970, 1980 or 2000.
 const earliest = 978307200000
 
 // IsUnset reports whether a record's time comes from a clock that was not set, in a search for the time since.
@@ -22,23 +22,23 @@ func IsUnset(at, since int64) bool { return at < earliest && since >= earliest }
 // IsFuture reports whether a time in Unix milliseconds is later than a correct clock can have shown.
 func IsFuture(at int64) bool { return at > time.Now().Add(comms.ClockSkew).UnixMilli() }
 
-// lookBehind is how many older records in a row end a Recent search.
+// lookBehind is the number of consecutive old records after which a Recent search stops.
 const lookBehind = 1000
 
-// Recent finds what was stored since a time. The caller shows it a room's records from the newest back.
+// Recent finds the records stored since a given time. The caller passes it a room's records from newest to oldest.
 //
-// A record's time counts unless its position disproves it: a record from the future is old if an old one follows it,
-// and one from an unset clock is recent if a recent one precedes it.
+// A record's timestamp is trusted unless its position contradicts it. A record dated in the future is old if an old
+// record follows it, and a record from an unset clock is recent if a recent record precedes it.
 type Recent[T any] struct {
 	Since int64 // Unix milliseconds
 	Found []T   // the values of the recent records, newest first
 
-	undated []T // of records from an unset clock, until an earlier record dates them
+	undated []T // values of records from an unset clock, held until an earlier record dates them
 	old     int // old records since the last recent one
 }
 
-// Look takes the next older record, with its time and the values to be found if it is recent. It reports whether older
-// records are still of interest.
+// Look processes the next older record, given its time and the values to collect if it is recent. It reports whether
+// the caller should continue.
 func (r *Recent[T]) Look(at int64, values ...T) (more bool) {
 	switch {
 	case IsUnset(at, r.Since):
@@ -53,16 +53,16 @@ func (r *Recent[T]) Look(at int64, values ...T) (more bool) {
 	return r.old < lookBehind
 }
 
-// sample is how many records First reads at each step.
+// sampleSize is the number of records that First reads at each step.
 const sample = 31
 
-// First returns the sequence of the first record since a time in Unix milliseconds, or last if there is none. read returns
-// up to limit records from a sequence on.
+// First returns the sequence number of the first record at or after since, in Unix milliseconds, or last if there is
+// none. The read function returns up to limit records starting at from.
 //
-// It bisects by the median of a sample, so a few misdated records do not mislead it, nor does any number of records that are
-// dated 1970 or in the future.
+// First bisects on the median of a sample, so it tolerates a few misdated records, and any number that are dated 1970
+// or in the future.
 func First(since int64, last uint64, read func(from uint64, limit int) ([]comms.Record, error)) (seq uint64, err error) {
-	dated := func(from uint64) (records []comms.Record) { // the next ones with a plausible time
+	dated := func(from uint64) (records []comms.Record) { // returns the next records that have a plausible time
 		for limit := sample; err == nil && from <= last && len(records) == 0; limit = comms.MaxPage {
 			if records, err = read(from, limit); len(records) == 0 {
 				break

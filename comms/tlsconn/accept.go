@@ -13,10 +13,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Accept does a server's half of the TLS handshake on nc within comms.FrameTimeout, and
-// returns the connection to use from then on. If config is nil, that is nc. After an
-// error nc is closed. A client that does not use TLS gets a message that names the
-// server's role: "router" or "shard".
+// Accept performs the server side of the TLS handshake within comms.FrameTimeout, and returns the connection to use.
+// If config is nil, it returns nc. On error it closes nc. A client that does not use TLS receives an error that names
+// the server's role, "router" or "shard".
 func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (net.Conn, error) {
 	if config == nil {
 		return nc, nil
@@ -45,9 +44,8 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 	return nil, fmt.Errorf("TLS handshake with %s: %w", nc.RemoteAddr(), err)
 }
 
-// isPlain tells whether the handshake failed because the client does not use TLS. Such
-// a client sends something else first or, like the original's clients, waits for the
-// server.
+// isPlaintext reports whether the handshake failed because the client does not use TLS. Such a client either sends
+// other data first or, like legacy clients, waits for the server's greeting.
 func isPlain(w *wire, err error) bool {
 	var header tls.RecordHeaderError
 	if errors.As(err, &header) {
@@ -56,11 +54,10 @@ func isPlain(w *wire, err error) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded) && !w.heard
 }
 
-// refusePlain sends a client without TLS an error event that says why it is refused.
-// Then it reads what the client sent: closing a connection with unread bytes can
-// destroy the event on its way.
+// rejectPlaintext sends an explanatory error to a client that does not use TLS. It then drains the client's input,
+// because closing a socket with unread data resets the connection, and the error could be lost.
 func refusePlain(nc net.Conn, role string) {
-	nc.SetDeadline(time.Now().Add(time.Second)) //nolint:errcheck // the write tells
+	nc.SetDeadline(time.Now().Add(time.Second)) //nolint:errcheck // the write reports any failure
 	e := comms.Error{Code: comms.CodeTLS, Message: "the " + role + " speaks TLS: use --tls or --tls-ca"}
 	if _, err := nc.Write(comms.AppendEvent(nil, e)); err != nil {
 		return

@@ -7,14 +7,14 @@ import (
 	"log/slog"
 )
 
-// Authorities are the certificate authorities that a member trusts when it dials. When
-// their file changes, later connections use the new ones.
+// Authorities holds the certificate authorities that a node trusts when it dials. If their file changes, later
+// connections use the new contents.
 type Authorities struct {
 	reloaded[tls.Config]
 }
 
-// LoadAuthorities reads the authorities in a file in PEM, or the system's if the name
-// is empty. The system's are never read again. A nil logger discards.
+// LoadAuthorities loads CA certificates from a PEM file. If caFile is empty, it uses the system roots, which are
+// never reloaded. The logger may be nil.
 func LoadAuthorities(caFile string, logger *slog.Logger) (*Authorities, error) {
 	a := &Authorities{}
 	a.what = "TLS authorities"
@@ -26,11 +26,11 @@ func LoadAuthorities(caFile string, logger *slog.Logger) (*Authorities, error) {
 	return a, a.load(logger)
 }
 
-// Config returns the client's config for a new connection.
+// Config returns the client configuration for a new connection.
 func (a *Authorities) Config() *tls.Config { return a.now() }
 
-// Roots returns a client's config that trusts the authorities in a file in PEM, or the
-// system's if the name is empty.
+// Roots returns a client configuration that trusts the CA certificates in a PEM file, or the system roots if caFile
+// is empty.
 func Roots(caFile string) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if caFile == "" {

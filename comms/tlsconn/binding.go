@@ -5,9 +5,9 @@ import (
 	"net"
 )
 
-// Binding returns bytes that only the two ends of a TLS connection know, nil for a plain one. A client
-// signs them, so that its signature is worth nothing on another connection. It fails under TLS 1.2
-// without Extended Master Secret: there somebody in the middle can bring two connections to the same bytes.
+// Binding returns the channel binding of a TLS connection, which only its two ends know, or nil for a plaintext
+// connection. Clients sign it so that a login cannot be replayed on another connection. It fails for TLS 1.2 without
+// Extended Master Secret, where a man in the middle can give two connections the same value.
 func Binding(nc net.Conn) ([]byte, error) {
 	c, ok := nc.(interface{ ConnectionState() tls.ConnectionState })
 	if !ok {

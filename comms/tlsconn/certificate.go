@@ -9,24 +9,22 @@ import (
 	"time"
 )
 
-// Certificate is a server's certificate. When its files change, later handshakes use the new
-// certificate; open connections stay as they are. After a call of Check, one that others refuse
-// never takes the place of one that they accept.
+// Certificate is a server certificate that is reloaded when its files change. Reloading affects only later
+// handshakes. Once Check has been called, a certificate that peers would reject never replaces one that they accept.
 type Certificate struct {
 	reloaded[shown]
-	trusted []*Authorities // what others trust, as far as is known; none: Check was not called
-	hosts   []string       // as in Check
+	trusted []*Authorities // the CAs that peers are assumed to trust; empty before Check
+	hosts   []string       // see Check
 }
 
-// shown is a certificate with its key, as a server shows it.
+// servedCert is a certificate and key, with the result of verifying them.
 type shown struct {
 	pair    *tls.Certificate
-	ends    time.Time // when others begin to refuse it, since it expires or one of its chain does
-	refused error     // why others refuse it in any case; nil: they accept it, as far as is known
+	ends    time.Time // when the certificate or its chain expires
+	refused error     // why peers would reject it; nil if no reason is known
 }
 
-// LoadCertificate reads a certificate with its chain, and its key, both in PEM.
-// A nil logger discards.
+// LoadCertificate loads a certificate chain and its key from PEM files. The logger may be nil.
 func LoadCertificate(certFile, keyFile string, logger *slog.Logger) (*Certificate, error) {
 	c := &Certificate{}
 	c.what, c.files = "TLS certificate", []string{certFile, keyFile}
@@ -50,7 +48,7 @@ func LoadCertificate(certFile, keyFile string, logger *slog.Logger) (*Certificat
 	return c, c.load(logger)
 }
 
-// judge finds out what others make of a certificate.
+// evaluate verifies a certificate as a peer would.
 func (c *Certificate) judge(pair *tls.Certificate) *shown {
 	s := &shown{pair: pair, ends: pair.Leaf.NotAfter}
 	chain := []*x509.Certificate{pair.Leaf}
@@ -72,9 +70,9 @@ func (c *Certificate) judge(pair *tls.Certificate) *shown {
 	return s
 }
 
-// Check returns the error that others get from this certificate if each of them trusts one of these
-// authorities, and the server is at one of these hosts. Without hosts, it may be for any, and later ones
-// must be for one of the same. Call Check before the first handshake.
+// Check returns the error that a peer would get from the certificate, assuming that it trusts one of the given
+// authorities and connects to one of the hosts. If no hosts are given, the current certificate's own hosts are used,
+// and replacements must match one of them. Call Check before the first handshake.
 func (c *Certificate) Check(trusted []*Authorities, hosts ...string) error {
 	pair := c.current.Load().pair
 	if len(hosts) == 0 {
@@ -88,19 +86,19 @@ func (c *Certificate) Check(trusted []*Authorities, hosts ...string) error {
 	return s.refused
 }
 
-// Refused returns why others refuse the certificate in use, by the last Check; nil if they accept it
-// until it Ends.
+// Refused returns why peers would reject the current certificate, by the criteria of the last Check. It returns nil
+// if they accept it until it expires.
 func (c *Certificate) Refused() error { return c.now().refused }
 
-// Ends is when others begin to refuse the certificate in use, since it expires or one of its chain does.
+// Ends returns when the current certificate or its chain expires.
 func (c *Certificate) Ends() time.Time { return c.now().ends }
 
-// Config returns the config of a server with this certificate, for TLS 1.2 or later.
+// Config returns a server configuration that uses this certificate, with TLS 1.2 or later.
 func (c *Certificate) Config() *tls.Config {
 	return &tls.Config{
 		MinVersion:     tls.VersionTLS12,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.now().pair, nil },
-		// Each record is a write. Dynamic sizes would make one for each packet.
+		// Each TLS record costs a write, and dynamic sizing would make one record per packet.
 		DynamicRecordSizingDisabled: true,
 	}
 }

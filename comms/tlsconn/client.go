@@ -18,26 +18,24 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Error tells why the two ends do not agree on TLS. Trying again does not help until a
-// file or a flag is changed.
+// Error describes a TLS configuration problem. Retrying does not help until a file or flag is changed.
 type Error struct {
-	Reason string // one sentence that names the address
-	Err    error  // the TLS library's
+	Reason string // one sentence, which includes the address
+	Err    error  // the underlying error
 }
 
 func (e *Error) Error() string { return e.Reason }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Trouble reports whether err is an Error, or the other end's message of the same kind.
+// Trouble reports whether err is a TLS configuration problem: an *Error, or a comms.CodeTLS error.
 func Trouble(err error) bool {
 	var ours *Error
 	var theirs *comms.Error
 	return errors.As(err, &ours) || errors.As(err, &theirs) && theirs.Code == comms.CodeTLS
 }
 
-// Dial connects to host:port by TCP, and does the TLS handshake unless config is nil. The
-// server's certificate is checked as by Client.
+// Dial connects to host:port over TCP and then calls Client.
 func Dial(ctx context.Context, addr string, config *tls.Config, others ...string) (net.Conn, error) {
 	d := net.Dialer{Timeout: comms.DialTimeout}
 	nc, err := d.DialContext(ctx, "tcp", addr)
@@ -47,10 +45,9 @@ func Dial(ctx context.Context, addr string, config *tls.Config, others ...string
 	return Client(ctx, nc, addr, config, others...)
 }
 
-// Client does a client's half of the TLS handshake on nc, a connection to addr, within
-// comms.DialTimeout, and returns the connection to use from then on. If config is nil,
-// that is nc. After an error nc is closed. The server's certificate must be for addr's
-// host, unless config names another, or for one of the other hosts.
+// Client performs the client side of the TLS handshake on nc, a connection to addr, within comms.DialTimeout, and
+// returns the connection to use. If config is nil, it returns nc. On error it closes nc. The server's certificate
+// must be valid for config.ServerName (by default the host of addr) or for one of others.
 func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, others ...string) (net.Conn, error) {
 	if config == nil {
 		return nc, nil
@@ -77,7 +74,7 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 		err = nc.SetDeadline(time.Time{})
 	}
 	if !stop() {
-		err = ctx.Err() // ctx closes nc
+		err = ctx.Err() // Cancellation closes nc.
 	}
 	if err != nil {
 		nc.Close() //nolint:errcheck // the first error counts
@@ -86,7 +83,7 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 	return c, nil
 }
 
-// explain returns an error that says what is wrong and, if possible, what to do.
+// explain converts a handshake error to one that describes the problem and, if possible, the fix.
 func explain(addr string, err error) error {
 	var header tls.RecordHeaderError
 	var invalid x509.CertificateInvalidError
@@ -117,14 +114,14 @@ func explain(addr string, err error) error {
 	return fmt.Errorf("TLS handshake with %s: %w", addr, err)
 }
 
-// isFirst reports whether a certificate is the server's own, and not one of the chain.
+// isLeaf reports whether cert is the server's own certificate rather than an issuer's.
 func isFirst(cert *x509.Certificate, err error) bool {
 	var refused *tls.CertificateVerificationError
 	return !errors.As(err, &refused) || refused.UnverifiedCertificates[0].Equal(cert)
 }
 
-// missingLink returns what else may be wrong if a chain leads to nobody who is trusted. The server may have
-// its certificate alone, without the one between it and the authority: many issuers write both kinds of file.
+// missingChainHint returns a hint for an unknown-authority error that a missing intermediate certificate could have
+// caused. Many issuers provide files both with and without the chain.
 func missingLink(err error) string {
 	var refused *tls.CertificateVerificationError
 	if !errors.As(err, &refused) {
@@ -137,10 +134,10 @@ func missingLink(err error) string {
 	return fmt.Sprintf("; if that is done, the server's file lacks the chain, and the certificate of %q belongs into it as well", nameOf(last.Issuer))
 }
 
-// nameOf returns how people call an authority.
+// authorityName returns the display name of a certificate authority.
 func nameOf(authority pkix.Name) string { return cmp.Or(authority.CommonName, authority.String()) }
 
-// hostsOf returns the names and addresses that a certificate is for.
+// hostsOf returns the DNS names and IP addresses that a certificate is valid for.
 func hostsOf(c *x509.Certificate) []string {
 	hosts := slices.Clone(c.DNSNames)
 	for _, ip := range c.IPAddresses {
@@ -149,7 +146,7 @@ func hostsOf(c *x509.Certificate) []string {
 	return hosts
 }
 
-// namesOf lists hostsOf for people.
+// formatHosts formats the result of hostsOf for an error message.
 func namesOf(c *x509.Certificate) string {
 	return cmp.Or(strings.Join(hostsOf(c), ", "), "nobody (it has no subjectAltName)")
 }

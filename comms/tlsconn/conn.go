@@ -7,24 +7,22 @@ import (
 	"time"
 )
 
-// closeGrace is how long Close may take to send TLS's closing alert. It is short, since
-// callers of Close often hold others up.
+// closeGrace limits the time spent sending the close_notify alert. It is short, because callers of Close often block
+// other work.
 const closeGrace = 50 * time.Millisecond
 
-// Conn is a connection with TLS. Its Close does not wait for a peer that reads nothing,
-// as that of *tls.Conn does. Write to it either with Write, or with Seal and Beneath,
-// but never with both.
+// Conn is a TLS connection. Unlike that of *tls.Conn, its Close does not wait for a peer that has stopped reading.
+// Write to it either with Write, or with Seal and Beneath, but never with both.
 type Conn struct {
 	*tls.Conn
 	wire *wire
 }
 
-// Beneath returns the TCP connection, to which the result of Seal must be written.
+// Beneath returns the underlying TCP connection, to which the result of Seal must be written.
 func (c *Conn) Beneath() net.Conn { return c.wire.Conn }
 
-// Seal encrypts b and appends it to dst, after any data that TLS itself has to send.
-// From the first call on, the connection itself writes only its closing alert to
-// Beneath.
+// Seal encrypts b and appends it to dst, after any data that TLS itself needs to send. After the first call, Conn
+// itself writes nothing to the underlying connection except the close_notify alert.
 func (c *Conn) Seal(dst, b []byte) ([]byte, error) {
 	w := c.wire
 	w.mu.Lock()
@@ -39,8 +37,7 @@ func (c *Conn) Seal(dst, b []byte) ([]byte, error) {
 	return out, err
 }
 
-// Close sends the closing alert, if the socket has room for it, and closes the
-// connection.
+// Close sends the close_notify alert, if the socket's buffer has room, and closes the connection.
 func (c *Conn) Close() error {
 	c.wire.mu.Lock()
 	c.wire.closing = true
@@ -48,15 +45,15 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-// wire stands between the TLS library and the TCP connection.
+// transport sits between crypto/tls and the TCP connection, and captures the ciphertext for Seal.
 type wire struct {
 	net.Conn
-	heard bool // the peer has sent something; only the handshake needs it
+	heard bool // the peer has sent data; used only during the handshake
 
 	mu       sync.Mutex
-	sealing  bool   // Seal was called: the library's writes are gathered and not sent
-	closing  bool   // Close was called: the library writes the closing alert, which is sent
-	gathered []byte // the result of this Seal, or of the next
+	sealing  bool   // Seal was called, so writes are captured instead of sent
+	closing  bool   // Close was called, so the close_notify alert is sent directly
+	gathered []byte // ciphertext for the current or next call of Seal
 }
 
 func (w *wire) Read(b []byte) (int, error) {
@@ -76,8 +73,7 @@ func (w *wire) Write(b []byte) (int, error) {
 	return w.Conn.Write(b)
 }
 
-// SetWriteDeadline shortens the deadline for the closing alert, for which the library
-// asks 5 s.
+// SetWriteDeadline shortens the 5 s deadline that crypto/tls sets for the close_notify alert.
 func (w *wire) SetWriteDeadline(t time.Time) error {
 	w.mu.Lock()
 	closing := w.closing

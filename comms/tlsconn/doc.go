@@ -1,10 +1,8 @@
-// Package tlsconn adds TLS to the protocol's connections. Without a *tls.Config it
-// leaves them as they are.
+// Package tlsconn adds optional TLS to protocol connections. With a nil *tls.Config, its functions leave connections
+// unencrypted. Start with accept.go and client.go.
 //
-// Certificate and Authorities read their files again when these change. Serve accepts
-// connections. Accept and Client do the handshake of a server and of a client, within a
-// deadline. Error explains in a sentence why the two ends do not agree.
+// Serve is the accept loop. Accept and Client perform the server and client handshakes, with a timeout. Certificate
+// and Authorities reload their files when those change. Error explains a configuration problem in one sentence.
 //
-// TLS proves only who the server is. Clients have no certificates: tickets, which are
-// not this package's job, prove who a client is.
+// TLS authenticates only the server. Clients have no certificates, and authenticate with tickets; see package comms.
 package tlsconn

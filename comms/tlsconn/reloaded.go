@@ -9,26 +9,26 @@ import (
 	"time"
 )
 
-// checkEvery is the shortest time between two checks of the files.
+// checkInterval is the minimum time between checks for changed files.
 const checkEvery = 2 * time.Second
 
-// reloaded is a value that was read from files, and is read again when they change.
+// reloader holds a value that is loaded from files and reloaded when they change.
 type reloaded[T any] struct {
-	what    string // names the value in the log
+	what    string // describes the value in log messages
 	files   []string
 	read    func() (*T, error)
-	about   func(*T) []any // more attributes for the log
+	about   func(*T) []any // returns additional log attributes
 	logger  *slog.Logger
-	every   time.Duration // checkEvery, except in tests
+	every   time.Duration // checkInterval, except in tests
 	current atomic.Pointer[T]
 
 	mu      sync.Mutex
 	checked time.Time // when the files were last checked
-	loaded  []stamp   // of the files that current was read from
-	unused  error     // why the files that are there now are not used; nil: they are
+	loaded  []stamp   // stamps of the files that current was loaded from
+	unused  error     // why the latest files could not be loaded; nil if they are in use
 }
 
-// stamp tells whether a file has changed.
+// fileStamp is compared to detect changes to a file.
 type stamp struct {
 	time time.Time
 	size int64
@@ -45,7 +45,7 @@ func (f *reloaded[T]) load(logger *slog.Logger) error {
 	return err
 }
 
-// stamps returns the stamps of all files. That of a missing file is zero.
+// stamps returns the stamp of each file. A missing file has the zero stamp.
 func (f *reloaded[T]) stamps() []stamp {
 	s := make([]stamp, len(f.files))
 	for i, name := range f.files {
@@ -56,8 +56,7 @@ func (f *reloaded[T]) stamps() []stamp {
 	return s
 }
 
-// now returns the current value. If it is time to check the files, one caller does so;
-// the others do not wait for it.
+// get returns the current value. When a check is due, one caller performs it, and the others do not wait.
 func (f *reloaded[T]) now() *T {
 	if f.mu.TryLock() {
 		if time.Since(f.checked) >= f.every {
@@ -69,12 +68,12 @@ func (f *reloaded[T]) now() *T {
 	return f.current.Load()
 }
 
-// check reads the files again if they changed. If they cannot be used, such as a new
-// certificate whose key is not written yet, the next check tries again.
+// check reloads the files if they have changed. If that fails, for example because a new certificate's key has not
+// been written yet, the next check tries again.
 func (f *reloaded[T]) check() {
 	now, before := f.stamps(), f.unused
 	if slices.Equal(now, f.loaded) {
-		f.unused = nil // the former files may be back
+		f.unused = nil // The previous files may have been restored.
 		return
 	}
 	switch err := f.replace(now); {
@@ -85,7 +84,7 @@ func (f *reloaded[T]) check() {
 	}
 }
 
-// Reload reads the files again, even if they look unchanged. After an error, what was read before stays.
+// Reload reloads the files even if they appear unchanged. On error, the previous value stays in use.
 func (f *reloaded[T]) Reload() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,7 +92,7 @@ func (f *reloaded[T]) Reload() error {
 	return f.replace(f.stamps())
 }
 
-// replace reads the files, which have these stamps. The caller holds mu.
+// replace loads the files and records their stamps. The caller holds mu.
 func (f *reloaded[T]) replace(stamps []stamp) error {
 	read, err := f.read()
 	if f.unused = err; err != nil {
@@ -104,7 +103,7 @@ func (f *reloaded[T]) replace(stamps []stamp) error {
 	return nil
 }
 
-// Unused returns why the files that are there now are not used, nil if they are.
+// Unused returns the error that prevents the latest files from being used, or nil if they are in use.
 func (f *reloaded[T]) Unused() error {
 	f.now()
 	f.mu.Lock()

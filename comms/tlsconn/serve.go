@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// After a failed accept, Serve waits for againAfter. It logs that the trouble is over
-// when no accept has failed for calmFor.
+// After a failed accept, Serve waits for acceptRetryDelay. It logs a recovery once no accept has failed for
+// recoveryPeriod.
 const (
 	againAfter = 10 * time.Millisecond
 	calmFor    = 3 * time.Second
 )
 
-// Serve accepts connections until ctx ends, and then closes ln. It calls take for each
-// connection; take must not block. If accept fails because the process has no file
-// descriptor left, Serve logs that once and tries again: sessions that end free some.
+// Serve accepts connections until ctx is canceled, and then closes ln. It passes each connection to handle, which
+// must not block. If accepting fails, typically because the process is out of file descriptors, Serve logs one
+// warning and keeps retrying.
 func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, take func(net.Conn)) error {
 	stop := context.AfterFunc(ctx, func() { ln.Close() }) //nolint:errcheck // ends the accept below
 	defer stop()
-	var since, latest time.Time // the first and the last failure of the current trouble; since is zero without one
+	var since, latest time.Time // first and latest failure of the current outage; since is zero if there is none
 	for {
 		nc, err := ln.Accept()
 		switch {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// withHosts returns a client's config with which the server's certificate may be for any of
-// the hosts. The TLS library by itself knows one host only.
+// withHosts returns a client configuration that accepts a certificate for any of the hosts. By itself, crypto/tls
+// supports only one.
 func withHosts(config *tls.Config, hosts []string) *tls.Config {
 	config = config.Clone()
 	config.InsecureSkipVerify = true // VerifyConnection does the whole check
@@ -20,8 +20,8 @@ func withHosts(config *tls.Config, hosts []string) *tls.Config {
 	return config
 }
 
-// verify returns until when the chain, which begins with a server's certificate, leads to roots (nil: the
-// system's). It is an error if it does not, or if the certificate is for none of the hosts, if there are any.
+// verify checks that chain, which starts with the leaf, leads to roots (nil for the system roots) and, unless hosts
+// is empty, is valid for one of the hosts. It returns when the longest-lived valid path expires.
 func verify(chain []*x509.Certificate, roots *x509.CertPool, hosts []string) (until time.Time, err error) {
 	fits := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
 	if len(hosts) > 0 && !slices.ContainsFunc(hosts, fits) {

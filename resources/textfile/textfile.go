@@ -1,10 +1,9 @@
-// Package textfile reads text files as people save them: editors and shells put a
-// byte-order mark before the text, or write UTF-16.
+// Package textfile reads text files in the encodings that editors and shells produce: UTF-8 or UTF-16, with or
+// without a byte-order mark.
 //
-// Open looks at the first bytes and returns a reader of plain UTF-8. What is no text in a
-// Unicode encoding is refused with the number of its line. Line ends stay as they are:
-// every parser here takes CR LF, and a last line without an end.
-// ConvertCR and NewCRReader convert text whose lines end with CR only.
+// NewReader detects the encoding and returns plain UTF-8. Invalid text is reported with its line number. Line endings
+// are preserved, because all of px's parsers accept CR LF and an unterminated last line. ConvertCR and NewCRReader
+// convert text whose lines end with CR only.
 package textfile
 
 import (
@@ -21,10 +20,10 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// EncodingError says where a text stops being Unicode.
+// EncodingError reports the line at which a text is not valid UTF-8.
 type EncodingError struct {
 	Line int
-	Cut  bool // the text ends within a character: its end is missing
+	Cut  bool // the text is truncated in the middle of a character
 }
 
 func (e *EncodingError) Error() string {
@@ -45,8 +44,8 @@ func Read(path string) ([]byte, error) {
 	return text, nil
 }
 
-// ReadPEM is Read for keys and certificates. Around them may stand comments in any
-// encoding, which do not matter.
+// ReadPEM is like Read, but tolerates invalid UTF-8, because PEM blocks may be surrounded by comments in any
+// encoding.
 func ReadPEM(path string) ([]byte, error) {
 	text, err := Read(path)
 	var refused *EncodingError
@@ -56,8 +55,8 @@ func ReadPEM(path string) ([]byte, error) {
 	return text, err
 }
 
-// packed has the first bytes of files that people take for the text in them. A reader must not wait for more
-// bytes than that: somebody may be typing.
+// compressedFormats lists the signatures of compressed files that users may pass by mistake. Signatures have at most
+// three bytes, because waiting for more could block on interactive input.
 var packed = []struct{ start, is string }{
 	{"\x1f\x8b", "is compressed with gzip: unpack it first, with gunzip"},
 	{"BZh", "is compressed with bzip2: unpack it first, with bunzip2"},
@@ -71,7 +70,7 @@ var packed = []struct{ start, is string }{
 func NewReader(r io.Reader) io.Reader {
 	end := &endKeeper{r: r}
 	first := bufio.NewReader(end)
-	start, _ := first.Peek(3) //nolint:errcheck // a shorter file has no mark, and the next read says what is wrong
+	start, _ := first.Peek(3) //nolint:errcheck // a shorter file has no byte-order mark, and the next read reports any error
 	for _, other := range packed {
 		if bytes.HasPrefix(start, []byte(other.start)) {
 			return failing{errors.New("the file " + other.is)}
@@ -89,12 +88,12 @@ func NewReader(r io.Reader) io.Reader {
 	return &reader{text: transform.NewReader(first, decoder), line: 1, end: end}
 }
 
-// failing is a reader that returns an error alone.
+// errorReader is a reader that always fails.
 type failing struct{ error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.error }
 
-// reader counts the lines that it returns, to name the one that cannot be read.
+// lineCounter counts the lines read, so that an EncodingError can name its line.
 type reader struct {
 	text io.Reader
 	line int
@@ -110,11 +109,11 @@ func (r *reader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// endKeeper knows the last bytes of what is read through it.
+// tailReader remembers the last bytes read through it.
 type endKeeper struct {
 	r    io.Reader
-	last []byte // up to utf8.UTFMax
-	over bool   // nothing follows
+	last []byte // at most utf8.UTFMax bytes
+	over bool   // the input has ended
 }
 
 func (e *endKeeper) Read(b []byte) (int, error) {
@@ -125,7 +124,7 @@ func (e *endKeeper) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// cut reports whether everything was read, and the last character is not whole.
+// truncated reports whether the input ended in the middle of a character.
 func (e *endKeeper) cut() bool {
 	start := len(e.last) - 1
 	for start > 0 && !utf8.RuneStart(e.last[start]) {

@@ -6,7 +6,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// About returns what is kept about a name that belongs to somebody, without secrets, for its owner to read.
+// About returns the data stored about an account, without secrets, for the user's data export. It returns nil for an
+// unregistered name.
 func (d *Directory) About(name string) (facts []comms.Fact) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -46,7 +47,7 @@ func (d *Directory) About(name string) (facts []comms.Fact) {
 	return facts
 }
 
-// timeWords writes a time in Unix milliseconds, as programs read it, too.
+// formatTime formats Unix milliseconds as RFC 3339. Zero means that the time is unknown.
 func timeWords(ms int64) string {
 	if ms == 0 {
 		return "at a time that was not kept"

@@ -8,37 +8,40 @@ import (
 	"positivity-exchange/comms"
 )
 
-// clusterKey is the key of the fact that has the cluster's name, and its secrets after their last change: the Code and the
-// Value of a comms.ChangeSecret. No user's name is like it.
+// clusterKey is the key of the fact that records the last secret rotation. Its value is the Code (cluster name) and
+// Value (step and secret fingerprints) of a comms.ChangeSecret. It cannot collide with a username.
 const clusterKey = "@cluster"
 
-// Cluster returns the name by which clients know the cluster, if its secret was changed; else it is "", and
-// comms.Keys.Cluster is the name. secrets are those of a member, as comms.Keys.Secrets returns them. If the cluster has none
-// of them, a backup was loaded with another secret. That makes another cluster, as it did before the change.
+// Cluster returns the cluster name that was pinned at the first secret rotation. The argument is the node's
+// comms.Keys.Secrets.
+//
+// It returns "" if the secret was never rotated, in which case the name is comms.Keys.Cluster. It also returns "" if
+// the node has none of the recorded secrets: a backup restored with a different secret is a different cluster.
 func (d *Directory) Cluster(secrets string) string {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.clusterWith(secrets)
 }
 
-// clusterWith is Cluster for a caller that holds d.mu.
+// clusterLocked is Cluster for a caller that holds d.mu.
 func (d *Directory) clusterWith(secrets string) string {
-	words := strings.Fields(d.cluster) // the name, the step, and the secrets
+	words := strings.Fields(d.cluster) // cluster name, step, then fingerprints
 	if len(words) < 3 || !slices.ContainsFunc(strings.Fields(secrets), func(mark string) bool { return slices.Contains(words[2:], mark) }) {
 		return ""
 	}
 	return words[0]
 }
 
-// HasMissedSecret reports whether the cluster's secret was changed, and a member does not accept the one that signs since.
+// HasMissedSecret reports whether a node with these secrets has missed a rotation, and so rejects the current signing
+// secret.
 func (d *Directory) HasMissedSecret(secrets string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	words := strings.Fields(d.cluster) // see clusterWith
+	words := strings.Fields(d.cluster) // see clusterLocked
 	return len(words) > 2 && !slices.Contains(strings.Fields(secrets), words[2])
 }
 
-// changeSecret returns the fact that a comms.ChangeSecret sets.
+// rotateSecret returns the fact that records a comms.ChangeSecret, or the zero Fact if nothing changes.
 func (d *Directory) changeSecret(c comms.ChangeName) (fact comms.Fact) {
 	_, secrets, _ := strings.Cut(c.Value, " ")
 	value := cmp.Or(d.clusterWith(secrets), c.Code) + " " + c.Value

@@ -12,29 +12,29 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxDevices is how many devices a name has at most.
+// maxDevices is the maximum number of devices per account.
 const maxDevices = 16
 
-// Device is a computer or a program that logs in under a name.
+// Device is a computer or program that can log in to an account.
 type Device struct {
-	Key   string // public key, as comms.Hello has it
-	Name  string // differs from those of the entry's other devices
-	Added int64  // Unix milliseconds; 0: not known
+	Key   string // public key, encoded as in comms.Hello
+	Name  string // unique within the account
+	Added int64  // Unix milliseconds; 0 if unknown
 }
 
-// newDevice returns a device about which only its key is known. Its name is made from the key.
+// newDevice returns a device with a default name derived from its key.
 func newDevice(key string) Device { return Device{Key: key, Name: nameFromKey(key)} }
 
-// nameFromKey names a device that has not said how it is called.
+// nameFromKey returns the default name for a device that has not reported one.
 func nameFromKey(key string) string {
 	sum := sha256.Sum256([]byte(key))
 	return "device-" + hex.EncodeToString(sum[:3])
 }
 
-// named reports whether the device has said how it is called.
+// hasName reports whether the device has a name other than the default.
 func (d *Device) named() bool { return d.Name != nameFromKey(d.Key) }
 
-// describe reads what Entry.value has written about the device.
+// parseDetails parses the "ADDED:NAME" part of a device token; see Entry.encode.
 func (d *Device) describe(text string) {
 	added, name, _ := strings.Cut(text, ":")
 	d.Added, _ = strconv.ParseInt(added, 10, 64) //nolint:errcheck // 0: not known
@@ -43,24 +43,23 @@ func (d *Device) describe(text string) {
 	}
 }
 
-// indexOf returns the index of the device with a key, below 0 if there is none.
+// deviceIndex returns the index of the device with the key, or -1.
 func (e *Entry) indexOf(key string) int {
 	return slices.IndexFunc(e.Devices, func(d Device) bool { return d.Key == key })
 }
 
-// changeDevices carries out a change of the devices that log in under the name, or of the code that
-// adds one. The error is a *comms.Error.
+// changeDevices applies a change to the account's devices or device code. The error is a *comms.Error.
 func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	known := e.indexOf(c.Key) >= 0
 	adds := c.Do == comms.AddKey || c.Do == comms.AdmitKey
 	switch {
 	case !e.Claimed:
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
-	case e.isBlocked() && c.Key != "" && !adds: // The owner asks. Blocking voids the code, so only an operator's later one adds a device.
+	case e.isBlocked() && c.Key != "" && !adds: // The request is from the blocked user. Blocking voids the code, so only an operator's later one adds a device.
 		return e.refuse(c.User)
-	case c.Do == comms.AdmitKey && known: // anybody can offer the key: to take it for proven would let them in without a code
+	case c.Do == comms.AdmitKey && known: // Anyone can offer a public key, so success here would allow a login without a code.
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
-	case c.Do == comms.AddKey && known: // again, as the answer was lost
+	case c.Do == comms.AddKey && known: // A retry after a lost response.
 	case adds && c.Code != "" && (c.Code != e.code || now.After(e.codeUntil)):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, was used, or is older than 10 minutes; have another one shown"}
 	case adds && len(e.Devices) >= maxDevices:
@@ -70,12 +69,12 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 		if c.Code != "" {
 			e.code = ""
 		}
-	case c.Key != "" && !known: // the device that asks was removed a moment ago
+	case c.Key != "" && !known: // The requesting device has just been removed.
 		return e.refuse(c.User)
 	case c.Do == comms.RemoveKey:
 		return e.remove(c.Device, c.Key)
 	case c.Do == comms.RecoverCode:
-		e.Devices, e.Hooks, e.Phone, e.Operator, e.Leaves = nil, nil, comms.Phone{}, false, 0 // whoever has the code is not yet known to be the owner
+		e.Devices, e.Hooks, e.Phone, e.Operator, e.Leaves = nil, nil, comms.Phone{}, false, 0 // The code's holder is not yet known to be the owner.
 		fallthrough
 	case c.Do == comms.AddCode:
 		e.code, e.codeUntil = c.Code, now.Add(comms.DeviceCodeLifetime)
@@ -83,7 +82,8 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	return nil
 }
 
-// add lets a device log in under the name. If it is there already, it gets the name that it says.
+// addDevice adds a device and marks the name as registered. If the device already exists with a default name, it is
+// renamed.
 func (e *Entry) add(key, name string, now time.Time) {
 	i := e.indexOf(key)
 	if i < 0 {
@@ -97,7 +97,7 @@ func (e *Entry) add(key, name string, now time.Time) {
 	}
 }
 
-// unused returns a name for a device or hook that no other one of the entry has.
+// uniqueDeviceName returns name, with a numeric suffix if one of the account's devices or webhooks already uses it.
 func (e *Entry) unused(name string) string {
 	free := name
 	taken := func() bool {
@@ -110,24 +110,24 @@ func (e *Entry) unused(name string) string {
 	return free
 }
 
-// remove takes a device or hook off the name. asks is the key with which the owner has logged in, "" if an operator
-// removes it.
+// removeDevice removes a device or webhook by name. The callerKey is the key with which the owner logged in, or ""
+// for an operator. Only operators can remove the last device.
 func (e *Entry) remove(name, asks string) error {
 	e.Hooks = slices.DeleteFunc(e.Hooks, func(h Hook) bool { return h.Device == name })
 	i := slices.IndexFunc(e.Devices, func(d Device) bool { return d.Name == name })
 	switch {
-	case i < 0: // it was a hook, or was removed before, and the answer was lost
+	case i < 0: // It was a webhook, or this is a retry after a lost response.
 		return nil
 	case asks != "" && len(e.Devices) == 1:
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: name + " is the last device of " + e.Name + ", and without one you could not log in; an operator can remove it"}
 	}
 	e.Devices = slices.Delete(e.Devices, i, i+1)
-	e.code = "" // the device may have shown it
+	e.code = "" // The removed device may know the code.
 	return nil
 }
 
-// Nameless reports whether a device that logs in under a name has not said how it is called: earlier
-// versions did not ask.
+// Nameless reports whether the account's device with this key still has a default name, as devices added by older
+// versions do.
 func (d *Directory) Nameless(name, key string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -136,8 +136,8 @@ func (d *Directory) Nameless(name, key string) bool {
 	return i >= 0 && !e.Devices[i].named()
 }
 
-// Since returns when a name was claimed, in Unix milliseconds. Where that was not kept, it is when the oldest device
-// that logs in under it was added; 0: that is not known.
+// Since returns when a name was registered, in Unix milliseconds. If that was not recorded, it returns when the
+// oldest device was added, or 0 if that is unknown too.
 func (d *Directory) Since(name string) int64 {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -148,8 +148,8 @@ func (d *Directory) Since(name string) int64 {
 	return e.Since
 }
 
-// Devices returns the devices that log in under a name, and its hooks. asks is the key of the one that wants to
-// know, "" if it is none of them.
+// Devices lists an account's devices and webhooks. The callerKey is the key of the requesting device, or "" for an
+// operator.
 func (d *Directory) Devices(name, asks string) []comms.Device {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -160,7 +160,7 @@ func (d *Directory) Devices(name, asks string) []comms.Device {
 		}
 		for _, h := range e.Hooks {
 			room := h.Room
-			if asks == "" { // an operator does not need to know with whom people talk
+			if asks == "" { // Operators must not learn who talks to whom.
 				room = comms.HidePrivateRooms(room)
 			}
 			devices = append(devices, comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads})

@@ -11,28 +11,29 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Room is the room that has the entries as its records. No client can enter it.
+// Room is the internal room whose records are the changes to the directory. Clients cannot join it.
 const Room = "@people"
 
-// Directory has all names. Its methods may be called from any goroutine.
+// Directory is an in-memory replica of all accounts, invitations and cluster-wide settings. It is safe for concurrent
+// use.
 type Directory struct {
 	given atomic.Bool          // see Given
-	door  atomic.Pointer[Door] // nil: it was always open. Changed with mu held
+	door  atomic.Pointer[Door] // registration policy, or nil if never set; written with mu held
 
 	mu          sync.RWMutex
 	unread      bool                  // see Unread
-	upTo        comms.Position        // newest record of Room that is taken into account
-	byFolded    map[string]Entry      // by Fold of the name
-	hooks       map[string]Hook       // by key
-	phones      map[string]bool       // names with a phone; all values are true
-	operators   map[string]bool       // names of all operators
-	invitations map[string]invitation // by the hash of their codes; also those that are over
+	upTo        comms.Position        // last applied record of Room
+	byFolded    map[string]Entry      // keyed by Fold(name)
+	hooks       map[string]Hook       // keyed by comms.HookKey
+	phones      map[string]bool       // set of users with a push notification target
+	operators   map[string]bool       // set of users with the operator role
+	invitations map[string]invitation // keyed by code hash; includes expired and revoked invitations
 	host        string                // comms.KeyList.Host
-	cluster     string                // value of the fact clusterKey; "": there is none
+	cluster     string                // value of the fact clusterKey, or ""
 	gone        int                   // see Gone
 }
 
-// New returns an empty directory of a cluster that gives names.
+// New returns an empty directory that is ready for use, with accounts enabled.
 func New() *Directory {
 	d := Unread()
 	d.NoteRead()
@@ -40,60 +41,61 @@ func New() *Directory {
 	return d
 }
 
-// Unread returns an empty directory that refuses every name until NoteRead is called: any name may
-// belong to somebody. It is not known yet whether the cluster gives names.
+// Unread returns an empty directory that has yet to be loaded. It rejects every name until NoteRead is called,
+// because any name might be registered. Accounts are disabled until Give is called.
 func Unread() *Directory {
 	return &Directory{byFolded: map[string]Entry{}, hooks: map[string]Hook{}, phones: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, unread: true}
 }
 
-// NoteRead notes that Room was read to its end, or that the cluster gives no names.
+// NoteRead marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
 func (d *Directory) NoteRead() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.unread = false
 }
 
-// WasRead reports whether the directory can tell to whom names belong.
+// WasRead reports whether the directory has been loaded.
 func (d *Directory) WasRead() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return !d.unread
 }
 
-// ErrNotOperator refuses what only operators may do.
+// ErrNotOperator rejects a request that requires the operator role.
 var ErrNotOperator = &comms.Error{Code: comms.CodeNotAllowed, Message: "only operators may do that; px people appoint makes somebody one"}
 
-// ErrNeedsSecret refuses what operators may not do with a name of their own alone.
+// ErrNeedsSecret rejects a request that requires the cluster secret, not just the operator role.
 var ErrNeedsSecret = &comms.Error{Code: comms.CodeNotAllowed, Message: "that takes the cluster's secret"}
 
-// ErrUnread refuses a name for now.
+// ErrUnread is the retryable error for requests made before the directory is loaded.
 var ErrUnread = &comms.Error{Code: comms.CodeNotReady, Message: "it is not known yet to whom names belong; px status may say why", Retry: 1000}
 
-// Given reports whether the cluster gives names. While its data are those of the first release, it does
-// not, and takes all that the first release took: later limits and reserved names begin with Give.
+// Given reports whether accounts are enabled. They are disabled while storage has the format of the first release,
+// and the cluster then accepts everything that release did: the later limits and reserved names apply only after
+// Give.
 func (d *Directory) Given() bool { return d.given.Load() }
 
-// Give notes that the cluster gives names from now on.
+// Give enables accounts.
 func (d *Directory) Give() { d.given.Store(true) }
 
-// UpTo returns the newest record that is taken into account; zero: there was none.
+// UpTo returns the position of the last applied record, or zero if there is none.
 func (d *Directory) UpTo() comms.Position {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.upTo
 }
 
-// State tells apart what a directory knows at two moments: names may have changed hands between them.
+// State is a comparable version of the directory. If two States differ, accounts may have changed between them.
 type State struct {
 	given bool
 	upTo  comms.Position
 }
 
-// State returns what the directory knows now.
+// State returns the directory's current version.
 func (d *Directory) State() State { return State{d.Given(), d.UpTo()} }
 
-// Replace takes over all that another directory knows, which nobody else uses: Room has lost
-// records that were taken into account, and was read anew.
+// Replace takes over the contents of another directory, which must not be used elsewhere. It is for reloading Room
+// after storage has lost records that were already applied.
 func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -101,9 +103,8 @@ func (d *Directory) Replace(by *Directory) {
 	d.door.Store(by.door.Load())
 }
 
-// Apply takes the next record of Room into account. It does nothing for one that it knows,
-// or before which others are missing. fact is not ok for records of other kinds, which count
-// all the same.
+// Apply applies the next record of Room, and ignores any record that is not next in sequence. Pass ok as false for a
+// record that sets no fact; it still advances the position.
 func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -116,14 +117,14 @@ func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) {
 	}
 }
 
-// set takes over what a fact says about a name, an invitation or the door.
+// applyFact stores an account entry, invitation or cluster-wide setting. The caller holds d.mu.
 func (d *Directory) set(fact comms.Fact) {
 	code, isInvitation := strings.CutPrefix(fact.Key, invitationMark)
 	switch {
 	case isInvitation:
 		d.invitations[code] = parseInvitation(fact.Value)
 	case fact.Key == doorKey:
-		door, _ := ParseDoor(fact.Value) // if a later version has written it, the door counts as open
+		door, _ := ParseDoor(fact.Value) // An unrecognized policy from a newer version counts as open.
 		d.door.Store(&door)
 	case fact.Key == hostKey:
 		d.host = fact.Value
@@ -144,16 +145,16 @@ func (d *Directory) set(fact comms.Fact) {
 	}
 }
 
-// Check returns nil if a client may use a name with a key, or as a guest with "". proven reports whether
-// the name belongs to that key. The error is a *comms.Error with CodeNameTaken,
-// CodeNameBlocked, CodeBadUser for a name that nobody can use or, before the names were read, CodeNotReady.
+// Check returns nil if a client may use the name, with the given key or as a guest if key is "". The result proven
+// reports whether the key belongs to the account. The error is a *comms.Error with CodeNameTaken, CodeNameBlocked,
+// CodeBadUser (reserved name) or CodeNotReady (directory not loaded).
 func (d *Directory) Check(name, key string) (proven bool, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.check(name, key)
 }
 
-// check is Check for a caller that holds d.mu.
+// checkLocked is Check for a caller that holds d.mu.
 func (d *Directory) check(name, key string) (proven bool, err error) {
 	if d.Given() {
 		if err := CheckNotReserved(name); err != nil {
@@ -176,8 +177,8 @@ func (d *Directory) check(name, key string) (proven bool, err error) {
 	return false, e.refuse(name)
 }
 
-// CheckLogin returns nil if somebody may go on under a name after a login with a key, or as a guest with "". It
-// refuses a key that was taken off the name since, even if guests may use the name.
+// CheckLogin returns nil if an existing login, with the given key or as a guest if key is "", is still valid. It
+// rejects a key that has since been removed from the account, even if guests may use the name.
 func (d *Directory) CheckLogin(name, key string) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -188,7 +189,7 @@ func (d *Directory) CheckLogin(name, key string) error {
 	return err
 }
 
-// Claimed reports whether the name belongs to somebody. Only such people can be in private rooms.
+// Claimed reports whether the name is a registered account. Only accounts can join private rooms.
 func (d *Directory) Claimed(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -196,14 +197,14 @@ func (d *Directory) Claimed(name string) bool {
 	return e.Name == name && e.Claimed
 }
 
-// IsOperator reports whether somebody who has logged in under a name, with a key, is an operator.
+// IsOperator reports whether the user who logged in with this name and key has the operator role.
 func (d *Directory) IsOperator(name, key string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.isOperator(name, key)
 }
 
-// Operators returns up to so many names of operators who can log in, sorted.
+// Operators returns the sorted names of at most limit operators who can log in.
 func (d *Directory) Operators(most int) (names []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -211,20 +212,21 @@ func (d *Directory) Operators(most int) (names []string) {
 	return names[:min(most, len(names))]
 }
 
-// OperatorsMay reports whether operators may do something to other people's names without the cluster's secret.
+// OperatorsMay reports whether the operator role, without the cluster secret, permits a comms.ChangeName operation on
+// other users' names.
 func OperatorsMay(do string) bool {
 	return slices.Contains([]string{comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.SetDoor}, do)
 }
 
-// checkBy returns nil if an operator without the cluster's secret may change a name.
+// checkOperator returns nil if the operator c.By may make the change without the cluster secret.
 func (d *Directory) checkBy(c comms.ChangeName, e *Entry) error {
 	aboutHooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, c.Do)
 	switch {
 	case !d.isOperator(c.By, c.Key):
 		return ErrNotOperator
-	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // else a bad one could remove all others
+	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // A rogue operator must not be able to block the others.
 		return nil
-	case aboutHooks && (e.Tool || e.free()): // else one could speak as anybody
+	case aboutHooks && (e.Tool || e.free()): // An operator must not be able to post as another user.
 		return nil
 	}
 	return ErrNeedsSecret
@@ -236,8 +238,8 @@ func (d *Directory) isOperator(name, key string) bool {
 	return e.Operator && !e.isBlocked() && e.Name == name && e.indexOf(key) >= 0
 }
 
-// Change decides about a change that is made now, and returns the fact that its record sets; "" as
-// its key if the change changes nothing. The error is a *comms.Error.
+// Change validates an account operation and returns the fact to store for it, without modifying the directory. The
+// fact's key is "" if nothing would change. The error is a *comms.Error.
 func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -251,7 +253,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		if err := d.checkBy(c, &e); err != nil {
 			return fact, err
 		}
-		c.Key = "" // it is not a key of c.User
+		c.Key = "" // The key is the operator's, not c.User's.
 	}
 	makesHook := c.Do == comms.AddHook || c.Do == comms.AddReader
 	switch {
@@ -298,10 +300,10 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		e.returnable = true
 		e.Since, e.InvitedBy, e.via = now.UnixMilli(), d.invitations[c.Code].by, c.Code
 		fallthrough
-	case c.Do == comms.ClaimName: // again, as the answer was lost
+	case c.Do == comms.ClaimName: // A retry after a lost response.
 		e.add(c.Key, c.Device, now)
 	case c.Do == comms.BlockName && c.Value != "":
-		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // comms has seen it
+		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // validated by comms.CheckCommand
 		e.Closed, e.code = now.Add(lasts).UnixMilli(), ""
 	case c.Do == comms.BlockName:
 		e.Blocked, e.code = true, ""
@@ -331,7 +333,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	return comms.Fact{Key: e.Name, Value: e.value()}, nil
 }
 
-// All returns the entries of all names that belong to somebody, are kept or blocked, sorted by name.
+// All returns the entries of all registered, reserved and blocked names, sorted by name.
 func (d *Directory) All() []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

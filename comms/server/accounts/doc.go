@@ -1,14 +1,12 @@
-// Package accounts knows to whom people's names belong.
+// Package accounts holds user accounts and the rules for changing them: devices, webhooks, operators, invitations and
+// the registration policy. It does no I/O, starts no goroutines, and does not cover roles within rooms. Start with
+// directory.go.
 //
-// A Directory has an entry for each name that was ever claimed, kept or blocked. Each process
-// with routers or shards has one. Its entries are records of the room Room, which every member reads again
-// and again (see Directory.Apply): so all members know all names without asking anybody. The
-// shard that owns that room decides about changes with Directory.Change, as it numbers their
-// records. So of two claims of a name at the same moment, one succeeds.
+// Each server process has a Directory, with an Entry for every name that was ever registered, reserved or blocked.
+// Changes are stored as records in the internal room Room. Every node polls that room and passes the records to
+// Directory.Apply, so lookups are local. The shard that owns the room validates each change with Directory.Change as
+// it assigns the sequence number, so exactly one of two concurrent registrations of a name succeeds.
 //
-// A name is not given out twice, since its next owner would inherit the conversations of the
-// one before. Only a name of which there is nothing to inherit can be given back, in the first hour:
-// see InUse.
-//
-// The package starts no goroutine.
+// Names are not reused, because a new owner would inherit the previous owner's conversations. The one exception is an
+// account that has left no data, which can be unregistered within its first hour; see Directory.InUse.
 package accounts

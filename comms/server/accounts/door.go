@@ -10,37 +10,37 @@ import (
 	"positivity-exchange/comms"
 )
 
-// What the door of a cluster can be. Whoever may not speak behind it still reads, but for guests at DoorShut.
+// Registration policies. Users who may not post can still read, except for guests under DoorShut.
 const (
-	DoorOpen    = "open"    // everybody comes in and speaks
-	DoorKnown   = "known"   // people with names of their own speak, once these are old enough
-	DoorInvited = "invited" // new names take an invitation, and people whose names are new speak only with one
-	DoorShut    = "shut"    // there are no new names, and guests stay outside
+	DoorOpen    = "open"    // anyone can register and post
+	DoorKnown   = "known"   // only accounts of the minimum age can post
+	DoorInvited = "invited" // registration requires an invitation; new accounts can post only if invited
+	DoorShut    = "shut"    // no registration, and no guests
 )
 
-// aDay is the age from which on a name is not new, unless an operator has said another.
+// defaultMinAge is the age at which an account stops being new, unless an operator sets another.
 const aDay = 24 * time.Hour
 
-// Door says who may come into the cluster, and who may speak there. Names are young or not: a troublemaker who was put
-// out is back under another name within seconds, but not under an old one.
+// Door is the cluster's registration policy, which controls who can register and who can post. It relies on account
+// age, because a blocked user can get a new account within seconds but cannot get an old one.
 type Door struct {
-	State string        // DoorOpen or another of its constants
-	Young time.Duration // names are young until they are that old
-	Until time.Time     // when the door opens again by itself; zero: never
-	For   time.Duration // of a change: Until is so long after it, by the clock of the shard that decides; 0: Until counts
+	State string        // one of the policy constants, such as DoorOpen
+	Young time.Duration // accounts younger than this count as new
+	Until time.Time     // when the policy reverts to open; zero means never
+	For   time.Duration // in a change request: if nonzero, the shard sets Until this far ahead by its own clock
 }
 
-// doorKey is the key of the fact that says how the door is. No name is like it.
+// policyKey is the key of the fact that holds the registration policy. It cannot collide with a username.
 const doorKey = "@door"
 
-// Words of the door's value, after its state.
+// Prefixes of the tokens that follow the state in an encoded policy.
 const (
 	young = "young:" // milliseconds
 	until = "until:" // Unix milliseconds
 	lasts = "for:"   // milliseconds
 )
 
-// String returns the door as records have it.
+// String returns the stored form of the policy.
 func (door Door) String() string {
 	text := door.State
 	if door.Young != aDay {
@@ -55,7 +55,7 @@ func (door Door) String() string {
 	return text
 }
 
-// ParseDoor reads what String has written. It is not ok for anything else.
+// ParseDoor parses the format of String. For invalid input, ok is false.
 func ParseDoor(text string) (door Door, ok bool) {
 	words := strings.Fields(text)
 	if len(words) == 0 || !slices.Contains([]string{DoorOpen, DoorKnown, DoorInvited, DoorShut}, words[0]) {
@@ -79,7 +79,7 @@ func ParseDoor(text string) (door Door, ok bool) {
 	return door, true
 }
 
-// changeDoor returns the fact that a change of the door sets.
+// changePolicy returns the fact that records a new registration policy.
 func changeDoor(value string, now time.Time) (fact comms.Fact, err error) {
 	door, ok := ParseDoor(value)
 	if !ok {
@@ -91,7 +91,7 @@ func changeDoor(value string, now time.Time) (fact comms.Fact, err error) {
 	return comms.Fact{Key: doorKey, Value: door.String()}, nil
 }
 
-// at returns the door as it is at a time.
+// at returns the policy in effect at the given time.
 func (door Door) at(now time.Time) Door {
 	if door.State == "" || !door.Until.IsZero() && now.After(door.Until) {
 		return Door{State: DoorOpen, Young: aDay}
@@ -99,7 +99,7 @@ func (door Door) at(now time.Time) Door {
 	return door
 }
 
-// whenOpen ends a refusal: it says when the door opens again, or who could open it.
+// reopenHint returns the end of a rejection message, which says when the policy expires or who can change it.
 func (door Door) whenOpen(now time.Time) string {
 	if door.Until.IsZero() {
 		return "; an operator could change that"
@@ -107,7 +107,7 @@ func (door Door) whenOpen(now time.Time) string {
 	return " for the next " + comms.InWords(door.Until.Sub(now))
 }
 
-// Door returns how the door is now.
+// Door returns the current registration policy.
 func (d *Directory) Door() Door { return d.doorNow(time.Now()) }
 
 func (d *Directory) doorNow(now time.Time) Door {
@@ -117,8 +117,8 @@ func (d *Directory) doorNow(now time.Time) Door {
 	return Door{}.at(now)
 }
 
-// CheckDoor returns nil if somebody may speak who has logged in under a name, with a key or as a guest with "". It is
-// called for each message, and the door is nearly always open. The error is a *comms.Error.
+// CheckDoor returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for
+// every message, so the usual open policy takes no lock. The error is a *comms.Error.
 func (d *Directory) CheckDoor(name, key string) error {
 	if d.door.Load() == nil {
 		return nil
@@ -147,10 +147,10 @@ func (d *Directory) CheckDoor(name, key string) error {
 	return notAllowed("your name is new, and only reads here" + door.whenOpen(now))
 }
 
-// age returns for how long the name belongs to somebody. Where that was not kept, it is very long.
+// age returns the time since registration. An account without a registration time counts as very old.
 func (e *Entry) age(now time.Time) time.Duration { return now.Sub(time.UnixMilli(e.Since)) }
 
-// Age returns for how long a name belongs to somebody; 0: it belongs to nobody.
+// Age returns the time since a name was registered, or 0 if it is unregistered.
 func (d *Directory) Age(name string) time.Duration {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -163,12 +163,13 @@ func (d *Directory) Age(name string) time.Duration {
 
 func notAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllowed, Message: why} }
 
-// errNobodyNew refuses people who have no name yet at a shut door.
+// errRegistrationClosed returns the error for a user without an account under DoorShut.
 func errNobodyNew(now time.Time, door Door) error {
 	return &comms.Error{Code: comms.CodeNameTaken, Message: "nobody new comes in here" + door.whenOpen(now)}
 }
 
-// checkNew returns nil if somebody may get a free name, with an invitation's code or "".
+// checkRegistration returns nil if the policy allows registering a new account. The code is the hash of an invitation
+// code, or "".
 func (d *Directory) checkNew(name, code string, now time.Time) error {
 	door := d.doorNow(now)
 	switch {

@@ -10,60 +10,61 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Entry has the keys and the rights of a name.
+// Entry is the state of one name: an account, a reserved name or a blocked name.
 type Entry struct {
-	Name    string   // as it was claimed
-	Devices []Device // log in under the name, in the order in which they were added
-	Hooks   []Hook   // let tools speak under the name, or read
+	Name    string   // as registered, not folded
+	Devices []Device // in the order in which they were added
+	Hooks   []Hook   // webhooks and read-only tokens
 	Phone   comms.Phone
-	Claimed bool  // the name belongs to somebody, even if no device is left
-	Blocked bool  // nobody may use the name
-	Closed  int64 // nobody may use it until then either, in Unix milliseconds
-	Keyless bool  // programs without a key may use it. Earlier versions allowed that for a claimed name, too
+	Claimed bool  // the name is registered, even if it has no devices left
+	Blocked bool  // the name is blocked permanently
+	Closed  int64 // the name is blocked until this time, Unix milliseconds
+	Keyless bool  // reserved for programs without a key; older versions also allowed this for accounts
 
-	Leaves int64 // when its owner has asked to be deleted, in Unix milliseconds; 0: that is not so
-	Gone   bool  // its owner was deleted. There is nothing else in the entry any more, and there never will be
+	Leaves int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
+	Gone   bool  // the account was deleted, and the entry is a permanent tombstone
 
-	Tool      bool   // the name was made for hooks, and is no person's: every operator may change those
-	Operator  bool   // whoever logs in with a key of the name is an operator
-	Since     int64  // when the name was claimed, in Unix milliseconds; 0: before that was kept
-	InvitedBy string // who has let the person in; "": nobody had to
-	via       string // hash of the invitation's code
+	Tool      bool   // the account exists only for webhooks, which any operator may manage
+	Operator  bool   // the account has the operator role
+	Since     int64  // registration time, Unix milliseconds; 0 if not recorded
+	InvitedBy string // the inviting user; "" if there was no invitation
+	via       string // hash of the invitation code used to register
 
-	returnable bool // nothing is stored under the name, or about its owner: see InUse
+	returnable bool // nothing has been stored by or about the user; see InUse
 
-	code      string    // comms.HashDeviceCode of the code that adds another device; "": there is none
-	codeUntil time.Time // when that code expires
+	code      string    // comms.HashDeviceCode of the pending device code, or ""
+	codeUntil time.Time // when the device code expires
 }
 
-// free reports whether anybody may claim the name: it has no entry, or one without effect.
+// isAvailable reports whether the name can be registered: it is not registered, blocked or reserved.
 func (e *Entry) free() bool { return !e.Claimed && !e.isBlocked() && !e.Keyless }
 
-// isBlocked reports whether nobody may use the name now.
+// isBlocked reports whether the name is currently blocked or deleted.
 func (e *Entry) isBlocked() bool { return e.Blocked || e.Gone || e.Closed > time.Now().UnixMilli() }
 
-// Words of an entry's value besides its keys. No key is one of them: keys are longer.
+// Tokens in an encoded entry. Those that end in a colon are prefixes. Public keys are longer than any token, so the
+// two cannot be confused.
 const (
-	claimed    = "claimed" // stands in place of the keys if there are none
+	claimed    = "claimed" // marks an account that has no device keys
 	blocked    = "blocked"
-	closed     = "closed:" // begins a word that goes on with Entry.Closed
+	closed     = "closed:" // followed by Entry.Closed
 	keyless    = "keyless"
 	operator   = "operator"
 	gone       = "gone"
 	returnable = "returnable"
 	tool       = "tool"
-	leaves     = "leaves:"     // begins a word that goes on with Entry.Leaves
-	since      = "since:"      // begins a word that goes on with Entry.Since
-	via        = "via:"        // and one with Entry.via
-	device     = "device:"     // begins a word about the key before it, which goes on with Device.Added, a colon and Device.Name
-	hook       = "hook:"       // begins a word about the key before it, which is that of a Hook; see Hook.words
-	reader     = "reader:"     // the same for one that reads
-	phone      = "phone:"      // begins a word that goes on with the address of Entry.Phone
-	phoneText  = "phone-text:" // the same for a phone that hears what was said
-	code       = "code:"       // begins a word that goes on with the hash, a colon and the end in Unix seconds
+	leaves     = "leaves:"     // followed by Entry.Leaves
+	since      = "since:"      // followed by Entry.Since
+	via        = "via:"        // followed by Entry.invitationHash
+	device     = "device:"     // followed by ADDED:NAME; describes the preceding key
+	hook       = "hook:"       // describes the preceding webhook key; see Hook.tokens
+	reader     = "reader:"     // like tokenWebhook, for a read-only token
+	phone      = "phone:"      // followed by the push notification URL
+	phoneText  = "phone-text:" // like tokenPush, if notifications include the message text
+	code       = "code:"       // followed by HASH:EXPIRY, in Unix seconds
 )
 
-// value returns the entry as a record has it: words separated by blanks.
+// encode returns the stored form of the entry: space-separated keys and tokens.
 func (e *Entry) value() string {
 	var words []string
 	for _, d := range e.Devices {
@@ -75,7 +76,7 @@ func (e *Entry) value() string {
 	for _, h := range e.Hooks {
 		words = append(words, h.words()...)
 	}
-	if kind := phone; e.Phone.URL != "" { // as of hooks, earlier versions take the word for a device, and keep it
+	if kind := phone; e.Phone.URL != "" { // Older versions treat this token as a device key, and so preserve it.
 		if e.Phone.Text {
 			kind = phoneText
 		}
@@ -123,11 +124,11 @@ func (e *Entry) value() string {
 	return strings.Join(words, " ")
 }
 
-// parseEntry reads what value has written. Unknown words of later versions are no keys of
-// anybody, and do no harm as such.
+// parseEntry parses the format of encode. Unknown tokens from newer versions are kept as device keys, which is
+// harmless because nobody can log in with them.
 func parseEntry(name, value string) (e Entry) {
 	e.Name = name
-	before := "" // the word before
+	before := "" // the previous token
 	for _, word := range strings.Fields(value) {
 		kind, rest, _ := strings.Cut(word, ":")
 		switch kind += ":"; {
@@ -146,9 +147,9 @@ func parseEntry(name, value string) (e Entry) {
 		case word == gone:
 			e.Gone = true
 		case kind == closed:
-			e.Closed, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: it is open
+			e.Closed, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not blocked
 		case kind == leaves:
-			e.Leaves, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: its owner stays
+			e.Leaves, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: deletion not requested
 		case kind == since:
 			e.Since, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not known
 		case kind == by:
@@ -157,7 +158,7 @@ func parseEntry(name, value string) (e Entry) {
 			e.via = rest
 		case kind == code:
 			hash, until, _ := strings.Cut(rest, ":")
-			seconds, _ := strconv.ParseInt(until, 10, 64) // without a number it has expired
+			seconds, _ := strconv.ParseInt(until, 10, 64) // An invalid expiry counts as expired.
 			e.code, e.codeUntil = hash, time.Unix(seconds, 0)
 		case kind == device:
 			if len(e.Devices) > 0 {
@@ -170,7 +171,7 @@ func parseEntry(name, value string) (e Entry) {
 		case kind == phone, kind == phoneText:
 			e.Phone = comms.Phone{URL: rest, Text: kind == phoneText}
 		case comms.IsHookKey(word):
-			e.Claimed = true // an earlier version leaves out that word
+			e.Claimed = true // Older versions omit tokenClaimed here.
 		default:
 			e.Claimed = true
 			e.Devices = append(e.Devices, newDevice(word))
@@ -180,15 +181,14 @@ func parseEntry(name, value string) (e Entry) {
 	return e
 }
 
-// Fold returns a spelling that all names have in common which people may take for each other:
-// 0 is read as o, 1 and i as l, and hyphens are left out.
+// Fold returns a canonical spelling shared by lookalike names. It maps 0 to o, maps 1 and i to l, and removes
+// hyphens.
 func Fold(name string) string { return folding.Replace(name) }
 
-// folding makes one letter of those that look alike.
 var folding = strings.NewReplacer("0", "o", "1", "l", "i", "l", "-", "")
 
-// CheckNotReserved returns nil, or a *comms.Error with CodeBadUser for names that nobody can use, with or without a
-// key: people may take them for comms.NoticeUser or comms.OperatorUser, and what rooms tell under these is to be true.
+// CheckNotReserved returns a *comms.Error with CodeBadUser for comms.NoticeUser, comms.OperatorUser and their
+// lookalikes. Neither guests nor accounts may use them, so that messages under those names can be trusted.
 func CheckNotReserved(name string) error {
 	if Fold(name) == Fold(comms.OperatorUser) {
 		return &comms.Error{Code: comms.CodeBadUser, Message: "under the name " + comms.OperatorUser + " rooms tell what the cluster's operators have done; choose another than " + name}
@@ -196,14 +196,14 @@ func CheckNotReserved(name string) error {
 	return comms.CheckNotReserved(name)
 }
 
-// GuestPrefix begins the names that routers give to people who say none; guestLetters letters and digits follow.
+// Generated guest names consist of GuestPrefix and guestSuffixLength letters and digits.
 const (
 	GuestPrefix  = "guest-"
 	guestLetters = 5
 )
 
-// NewGuestName draws a name for somebody who says none. Nobody can own a name that looks like it: the guest
-// would lose it, and with it the connection.
+// NewGuestName generates a random name for a user who did not choose one. Such names and their lookalikes cannot be
+// registered, because that would disconnect the guest.
 func NewGuestName() string {
 	name := []byte(GuestPrefix)
 	for range guestLetters {
@@ -214,13 +214,13 @@ func NewGuestName() string {
 
 const guestAlphabet = "abcdefghijklmnopqrstuvwxyz0123456789"
 
-// isGuests reports whether people may take a name for one that NewGuestName has drawn.
+// isGuestName reports whether name looks like one from NewGuestName.
 func isGuests(name string) bool {
 	rest, given := strings.CutPrefix(Fold(name), Fold(GuestPrefix))
 	return given && len(rest) == guestLetters
 }
 
-// refuse returns the refusal of a login under the entry's name.
+// rejection returns the error that explains why a client may not use name, which folds to this entry.
 func (e *Entry) refuse(name string) error {
 	switch {
 	case e.Gone:

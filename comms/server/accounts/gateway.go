@@ -2,10 +2,10 @@ package accounts
 
 import "positivity-exchange/comms"
 
-// hostKey is the key of the fact that has comms.KeyList.Host. No name is like it.
+// hostKey is the key of the fact that holds comms.KeyList.Host. It cannot collide with a username.
 const hostKey = "@ssh"
 
-// Keys returns what a gateway needs to know to let somebody in under a name. The error is a *comms.Error.
+// Keys returns the keys that a gateway needs to authenticate a user. The error is a *comms.Error.
 func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -22,10 +22,10 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	return list, nil
 }
 
-// changeHostKey returns the fact that a comms.SetHostKey sets.
+// changeHostKey returns the fact that records a comms.SetHostKey. It fails if another gateway changed the key first.
 func (d *Directory) changeHostKey(c comms.ChangeName) (fact comms.Fact, err error) {
 	switch {
-	case c.Value == d.host: // again, as the answer was lost
+	case c.Value == d.host: // A retry after a lost response.
 		return fact, nil
 	case c.Code != comms.HashHostKey(d.host):
 		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "another gateway has set the host key a moment ago"}

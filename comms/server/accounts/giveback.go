@@ -7,12 +7,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// giveBackWithin is how long after its claim a name can be given back.
+// unregisterWindow is how long after registration an account can be unregistered.
 const giveBackWithin = time.Hour
 
-// InUse reports whether a name belongs to somebody, and stays that person's for ever: something may be stored under it,
-// or about its owner. Until then a shard has comms.UseName decided before it stores anything of that kind. Both that and
-// the giving back are records of Room, so one of them comes first, and the other is refused.
+// InUse reports whether a name is permanently registered, because data by or about the user may have been stored.
+// Until then, a shard must commit a comms.UseName before it stores such data. Both UseName and unregistration are
+// records of Room, so whichever comes second is rejected.
 func (d *Directory) InUse(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -20,8 +20,8 @@ func (d *Directory) InUse(name string) bool {
 	return e.Name == name && e.Claimed && !e.returnable
 }
 
-// use has a name stay its owner's. key is that with which the owner has logged in; "" if somebody else does something
-// about the owner. The error is a *comms.Error.
+// markUsed makes the registration permanent. The key is the one with which the owner logged in, or "" if another
+// user's action involves the owner. The error is a *comms.Error.
 func (e *Entry) use(key string) error {
 	switch {
 	case !e.Claimed && key != "":
@@ -33,12 +33,12 @@ func (e *Entry) use(key string) error {
 	return nil
 }
 
-// giveBack frees a name for others, if its owner has left nothing under it that the next one would inherit. key is that
-// of the owner. The error is a *comms.Error.
+// unregister releases the name, provided that a later owner would inherit nothing. The key is the one with which the
+// owner logged in. The error is a *comms.Error.
 func (e *Entry) giveBack(key string, now time.Time) error {
 	why := ""
 	switch {
-	case e.free(): // again, as the answer was lost
+	case e.free(): // A retry after a lost response.
 		return nil
 	case e.isBlocked() || e.indexOf(key) < 0:
 		return e.refuse(e.Name)

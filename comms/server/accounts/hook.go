@@ -10,23 +10,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxHooks is how many hooks a name has at most, besides its devices.
+// maxWebhooks is the maximum number of webhooks per account, in addition to its devices.
 const maxHooks = 50
 
-// Hook lets whoever knows its secret speak under a name in one room, or read that room as the name may. It stands among the
-// devices of the name, and nobody logs in with it.
+// Hook is a webhook. Anyone who has its secret can post to one room as the account or, if Reads is set, read the room
+// with the account's permissions. It is listed with the account's devices, but cannot be used to log in.
 type Hook struct {
-	User   string // the name
-	Device string // what the hook is called among the name's devices
+	User   string // the account
+	Device string // the webhook's name in the device list
 	Room   string
-	Reads  bool // it reads the room, and says nothing there
+	Reads  bool // read-only
 
 	key   string // comms.HookKey of its secret
 	added int64  // Unix milliseconds
 }
 
-// Hook returns the hook with a key, as comms.HookKey returns it. It is not ok if there is none, or if its name is blocked.
-// Each request of a tool asks this.
+// Hook looks up a webhook by its comms.HookKey. If it does not exist or its account is blocked, ok is false. It is
+// called for every webhook request.
 func (d *Directory) Hook(key string) (h Hook, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -37,7 +37,7 @@ func (d *Directory) Hook(key string) (h Hook, ok bool) {
 	return h, true
 }
 
-// IsTool reports whether a name was made for hooks, and is no person's.
+// IsTool reports whether the account exists only for webhooks.
 func (d *Directory) IsTool(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -45,7 +45,7 @@ func (d *Directory) IsTool(name string) bool {
 	return e.Name == name && e.Tool
 }
 
-// setHooks replaces the hooks of a name.
+// indexWebhooks updates the webhook index after a change to an account.
 func (d *Directory) setHooks(before, after []Hook) {
 	for _, h := range before {
 		delete(d.hooks, h.key)
@@ -55,9 +55,9 @@ func (d *Directory) setHooks(before, after []Hook) {
 	}
 }
 
-// words returns the hook as an entry's value has it: its key, and a word about it. Versions that know no hooks take both
-// for keys of devices, with which nobody logs in. They keep them in this order, show them as two devices, and count them as
-// such. If somebody removes one of the two there, the other one is without effect.
+// tokens returns the webhook's part of an encoded entry: its key and a description. Versions without webhooks treat
+// both as device keys that nobody can log in with. They preserve the order, and list and count them as two devices.
+// Removing either one there disables the webhook.
 func (h *Hook) words() []string {
 	kind := hook
 	if h.Reads {
@@ -66,7 +66,7 @@ func (h *Hook) words() []string {
 	return []string{h.key, fmt.Sprint(kind, h.added, ":", h.Device, ":", h.Room)}
 }
 
-// parseHook reads the second of a hook's words, after its kind.
+// parseWebhook parses a webhook's description token, without its prefix.
 func parseHook(user, key, text string, reads bool) (h Hook, ok bool) {
 	parts := strings.SplitN(text, ":", 3)
 	if !comms.IsHookKey(key) || len(parts) != 3 {
@@ -76,15 +76,16 @@ func parseHook(user, key, text string, reads bool) (h Hook, ok bool) {
 	return Hook{User: user, Device: parts[1], Room: parts[2], Reads: reads, key: key, added: added}, true
 }
 
-// hasHook reports whether the name has the hook with a key.
+// hasWebhook reports whether the account has a webhook with this key.
 func (e *Entry) hasHook(key string) bool {
 	return slices.ContainsFunc(e.Hooks, func(h Hook) bool { return h.key == key })
 }
 
-// addHook gives the name a hook. An operator may take a free name for it. The error is a *comms.Error.
+// addWebhook adds a webhook to the account. An operator may use an unregistered name, which becomes a webhook-only
+// account. The error is a *comms.Error.
 func (e *Entry) addHook(c comms.ChangeName, now time.Time) error {
 	switch {
-	case e.hasHook(c.Code): // again, as the answer was lost
+	case e.hasHook(c.Code): // A retry after a lost response.
 		return nil
 	case e.isBlocked(), c.Key != "" && e.indexOf(c.Key) < 0:
 		return e.refuse(c.User)
@@ -92,7 +93,7 @@ func (e *Entry) addHook(c comms.ChangeName, now time.Time) error {
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is kept for programs without a key, and hooks need one that is their own: px people unkeep " + c.User}
 	case len(e.Hooks) >= maxHooks:
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has %d hooks, and no more fit; remove one first", c.User, maxHooks)}
-	case !e.Claimed: // Since stays 0, so that the name is not taken for a new one, which may not speak everywhere
+	case !e.Claimed: // Since stays 0, so that the posting restrictions for new accounts do not apply.
 		e.Claimed, e.Tool = true, true
 	}
 	h := Hook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli()}
@@ -100,7 +101,7 @@ func (e *Entry) addHook(c comms.ChangeName, now time.Time) error {
 	if h.Reads {
 		name = "reader-"
 	}
-	if comms.IsPrivate(h.Room) { // others see the name
+	if comms.IsPrivate(h.Room) { // Operators can see the webhook's name.
 		name += "private"
 	} else {
 		name += h.Room

@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// invitedFor is how long an invitation is good.
+	// invitationLifetime is how long an invitation is valid.
 	invitedFor = 7 * 24 * time.Hour
-	// maxInvited is for how many people one person's invitations are good at a time. Operators may have more.
+	// invitationQuota limits the total uses of one user's unexpired invitations. Operators are exempt.
 	maxInvited = 20
-	// MaxPlaces is for how many people one invitation can be good.
+	// MaxPlaces is the maximum number of uses of one invitation.
 	MaxPlaces = 1000
 )
 
-// invitation lets new people have a name where the door is not open.
+// invitation lets new users register while registration is restricted.
 type invitation struct {
 	by     string
 	places int
@@ -27,10 +27,10 @@ type invitation struct {
 	revoked bool
 }
 
-// invitationMark begins the key of the fact that is an invitation; the hash of its code follows.
+// invitationPrefix begins the key of an invitation's fact. The hash of the code follows.
 const invitationMark = "+"
 
-// Words of an invitation's value, besides until.
+// Tokens in an encoded invitation, in addition to tokenUntil.
 const (
 	by     = "by:"
 	places = "places:"
@@ -38,7 +38,7 @@ const (
 	revoked = "revoked"
 )
 
-// String returns an invitation as records have it.
+// String returns the stored form of the invitation.
 func (i invitation) String() string {
 	text := fmt.Sprint(by, i.by, " ", places, i.places, " ", until, i.until.UnixMilli())
 	if i.revoked {
@@ -47,12 +47,12 @@ func (i invitation) String() string {
 	return text
 }
 
-// parseInvitation reads what String has written. What it cannot read is good for nobody.
+// parseInvitation parses the format of String. Invalid input yields an unusable invitation.
 func parseInvitation(text string) (i invitation) {
 	for _, word := range strings.Fields(text) {
 		i.revoked = i.revoked || word == revoked
 		kind, rest, _ := strings.Cut(word, ":")
-		number, _ := strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: nobody, or it has expired
+		number, _ := strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: no uses, or expired
 		switch kind + ":" {
 		case by:
 			i.by = rest
@@ -65,7 +65,7 @@ func parseInvitation(text string) (i invitation) {
 	return i
 }
 
-// checkInvitation returns nil if an invitation with this code is good for one more person.
+// checkInvitation returns nil if the invitation with this code hash can register another account.
 func (d *Directory) checkInvitation(code string, now time.Time) error {
 	i, known := d.invitations[code]
 	switch {
@@ -99,8 +99,8 @@ func (d *Directory) suspension(i invitation, now time.Time) string {
 	return ""
 }
 
-// invitedBy returns how much of the weekly quota a user has spent. A revoked invitation counts with the uses that it had,
-// and at least as one, so that revoking cannot be used to store invitations without bound.
+// quotaUsed returns how much of the weekly quota a user has spent. A revoked invitation counts with the uses that it
+// had, and at least as one, so that revoking cannot be used to store invitations without bound.
 func (d *Directory) invitedBy(user string, now time.Time) (count int) {
 	for _, i := range d.invitations {
 		if i.by == user && now.Before(i.until) {
@@ -110,7 +110,7 @@ func (d *Directory) invitedBy(user string, now time.Time) (count int) {
 	return count
 }
 
-// cameBy counts the names that people have got with an invitation.
+// countUses returns the number of accounts registered with the invitation that has this code hash.
 func (d *Directory) cameBy(code string) (n int) {
 	for _, e := range d.byFolded {
 		if e.via == code {
@@ -120,8 +120,8 @@ func (d *Directory) cameBy(code string) (n int) {
 	return n
 }
 
-// invite decides about an invitation that somebody makes, and returns the fact that its record sets. Names that are young
-// themselves invite nobody: else one troublemaker would bring in fifty, and each of them fifty more.
+// invite validates a new invitation and returns the fact that records it. New accounts cannot invite, or one abuser
+// could create an exponentially growing number of accounts.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	e := d.byFolded[Fold(c.User)]
 	if c.Key == "" { // Its validity must not depend on the rights of whatever name came with the cluster's secret.
@@ -131,7 +131,7 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	switch _, known := d.invitations[c.Code]; {
 	case c.Places < 1 || c.Places > MaxPlaces:
 		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation is for 1 to %d people", MaxPlaces)}
-	case known: // again, as the answer was lost
+	case known: // A retry after a lost response.
 		return fact, nil
 	case inCharge:
 	case e.indexOf(c.Key) < 0 || e.Name != c.User || e.isBlocked():

@@ -6,10 +6,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// People can leave for ever. The owner of a name asks for that, and somebody with the cluster's secret does it: whoever finds
-// a laptop could delete its owner else.
+// Account deletion takes two steps: the user requests it, and a holder of the cluster secret performs it. Otherwise
+// anyone who found a user's laptop could delete the account.
 
-// leave notes that the owner of the name asks to be deleted, or takes that back. The error is a *comms.Error.
+// requestDeletion records or cancels the user's request for deletion. The error is a *comms.Error.
 func (e *Entry) leave(c comms.ChangeName, now time.Time) error {
 	switch {
 	case e.isBlocked() || !e.Claimed || c.Key != "" && e.indexOf(c.Key) < 0:
@@ -22,7 +22,7 @@ func (e *Entry) leave(c comms.ChangeName, now time.Time) error {
 	return nil
 }
 
-// delete leaves nothing of the entry but that the name is used up. Earlier versions know it as blocked. If the user's
+// delete reduces the entry to a tombstone that retires the name. Older versions see it as blocked. If the user's
 // invitation is still live, the entry keeps counting as one of its uses; otherwise the code would work again.
 func (e *Entry) delete(invitationIsLive bool) {
 	if !invitationIsLive {
@@ -31,7 +31,7 @@ func (e *Entry) delete(invitationIsLive bool) {
 	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Gone: true, via: e.via}
 }
 
-// IsGone reports whether the owner of a name was deleted.
+// IsGone reports whether the account was deleted.
 func (d *Directory) IsGone(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -39,20 +39,20 @@ func (d *Directory) IsGone(name string) bool {
 	return e.Name == name && e.Gone
 }
 
-// SaysGone reports whether an entry, as a record has it, is that of somebody who was deleted.
+// SaysGone reports whether a stored entry is the tombstone of a deleted account.
 func SaysGone(entry comms.Fact) bool {
 	e := parseEntry(entry.Key, entry.Value)
 	return e.Gone
 }
 
-// Gone returns how many people were deleted.
+// Gone returns the number of deleted accounts.
 func (d *Directory) Gone() (n int) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.gone
 }
 
-// Entry returns the entry of a name that belongs to somebody, or did.
+// Entry returns the entry for a name, and reports whether it is a current or deleted account.
 func (d *Directory) Entry(name string) (e Entry, claimed bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -8,10 +8,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxCalled is how many people's phones can hear of one message.
+// maxNotified is the maximum number of users that one message can send push notifications to.
 const maxCalled = 20
 
-// Phone returns where somebody's phone hears of mentions; zero: nowhere, or the name is blocked.
+// Phone returns a user's push notification target. It is zero if there is none or the account is blocked.
 func (d *Directory) Phone(name string) comms.Phone {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -25,15 +25,15 @@ func (d *Directory) Phone(name string) comms.Phone {
 	return e.Phone
 }
 
-// HasPhones reports whether anybody has a phone. It is called for each message that is stored.
+// HasPhones reports whether any user has push notifications enabled. It is called for every stored message.
 func (d *Directory) HasPhones() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return len(d.phones) > 0
 }
 
-// Called returns who has a phone and is named by a word of a text. Whether that mentions the person, comms.Mentions
-// tells, which takes longer.
+// Called returns the users with push notifications whose names occur as words in text. It is a fast prefilter for
+// comms.Mentions.
 func (d *Directory) Called(text string) (users []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -45,17 +45,17 @@ func (d *Directory) Called(text string) (users []string) {
 	return users
 }
 
-// endsWord reports whether a character can stand in no name, nor in a longer word that has a name in it.
+// isWordSeparator reports whether r cannot be part of a name, or of a longer word that contains one.
 func endsWord(r rune) bool { return r != '-' && !unicode.IsLetter(r) && !unicode.IsNumber(r) }
 
-// setPhone notes whether a name has a phone.
+// indexPushTarget updates d.pushUsers after a change to an account.
 func (d *Directory) setPhone(e *Entry) {
 	if delete(d.phones, e.Name); e.Phone.URL != "" {
 		d.phones[e.Name] = true
 	}
 }
 
-// changePhone gives the name another phone, or none. The error is a *comms.Error.
+// setPushTarget sets or removes the account's push notification target. The error is a *comms.Error.
 func (e *Entry) changePhone(c comms.ChangeName) (err error) {
 	if e.isBlocked() || c.Key == "" || e.indexOf(c.Key) < 0 {
 		return e.refuse(c.User)

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxListed is how many invitations a list has at most, so that it fits into comms.MaxEventFrame.
+// maxListed limits the length of an invitation list, so that it fits in comms.MaxEventFrame.
 const maxListed = 5000
 
 // invitationID returns the identifier of the invitation whose code has this hash. It is short enough to type, and does
@@ -53,8 +53,8 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	return list[max(0, len(list)-maxListed):]
 }
 
-// revokeInvitation decides about a comms.RevokeInvitation, and returns the fact that its record sets. Without a key, the
-// change comes from an operator.
+// revokeInvitation validates a comms.RevokeInvitation and returns the fact that records it. A request without a key
+// comes from an operator.
 func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err error) {
 	isOperator := c.Key == "" || d.isOperator(c.User, c.Key)
 	if e := d.byFolded[Fold(c.User)]; !isOperator && (e.Name != c.User || e.indexOf(c.Key) < 0 || e.isBlocked()) {

@@ -9,12 +9,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// savedHeader begins what Save returns: the identity of the room log, the newest record that is taken into
-// account, and a hash of the entries that follow. A program that writes them differently changes its first word.
+// snapshotHeader is the format of a snapshot's first line: the storage identity, the position of the last applied
+// record, and a hash of the remaining lines. Change the first word whenever the snapshot format changes.
 const savedHeader = "px-names-1 %q %d %d %x\n"
 
-// Save returns all that the directory knows of Room in that log, a line for each name. It may be much less than
-// the records: each change of a name is one.
+// Save returns a snapshot of the directory, with one line per entry, for the storage identified by log. It can be
+// much smaller than Room, which has a record for every change.
 func (d *Directory) Save(log string) []byte {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -38,8 +38,8 @@ func (d *Directory) Save(log string) []byte {
 	return append([]byte(header), entries.Bytes()...)
 }
 
-// Load takes over what Save has returned for that log. It does nothing, and returns false, if that is of
-// another log or incomplete, or if the directory knows something already.
+// Load restores a snapshot made by Save. It returns false and changes nothing if the snapshot is corrupt or from
+// other storage, or if the directory has already applied records.
 func (d *Directory) Load(saved []byte, log string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

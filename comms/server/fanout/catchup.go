@@ -10,22 +10,22 @@ import (
 )
 
 const (
-	catchUpSize = 64 << 10 // bytes of a page read from a Source
+	catchUpSize = 64 << 10 // target size in bytes of a page read from a Source
 
-	// Pauses between attempts to read a page. Each is twice as long as the one before.
+	// The backoff between attempts to read a page doubles from minBackoff to maxBackoff.
 	firstPause = 50 * time.Millisecond
 	lastPause  = 16 * firstPause
 )
 
-// page is what a Source returned for one cursor.
+// page holds the events that a Source returned for one cursor.
 type page struct {
-	cursor  *cursor // nil: there is no page
+	cursor  *cursor // nil if there is no page
 	data    []byte
-	lastSeq uint64 // sequence of the last event in data, less their number: each event counts as one record
+	lastSeq uint64 // last sequence number in data minus the number of events; each event written adds one
 }
 
-// writePage writes the page. If the peer does not take all of it, only the event that was
-// begun is kept; the records after it are read again later.
+// writePage writes the pending page. After a short write it keeps only the rest of the current event; the later
+// records are read again.
 func (o *Outlet) writePage() error {
 	p := &o.writer.page
 	if !p.cursor.attached {
@@ -36,7 +36,7 @@ func (o *Outlet) writePage() error {
 	o.mu.Unlock()
 	n, err := o.write(b)
 	o.mu.Lock()
-	if n > 0 { // if the peer took nothing, this ring stays the next one
+	if n > 0 { // If nothing was written, this ring keeps its turn.
 		o.nextCursor = slices.Index(o.cursors, p.cursor) + 1
 	}
 	whole := p.cursor.ring.eventEnd(b, n)
@@ -49,18 +49,18 @@ func (o *Outlet) writePage() error {
 	return err
 }
 
-// catchUp reads from a Source what a ring dropped: records, or a snapshot in place of
-// notices. The caller is the writer and holds o.mu, which is unlocked while reading.
+// catchUp reads from a Source what a ring has dropped: a page of records, or a snapshot that replaces missed notices.
+// The caller is the active writer and holds o.mu, which is released during the read.
 func (o *Outlet) catchUp() {
 	var memory [1]news
 	_, c := o.gather(memory[:])
 	if c == nil {
-		return // the ring was detached meanwhile
+		return // The ring was detached in the meantime.
 	}
 	src, last := c.ring.src, c.lastSeq
 	if _, dropped := c.ring.nextPiece(c); !dropped {
 		o.mu.Unlock()
-		snapshot := src.Snapshot() // it takes the Source's locks, which must be locked before o.mu
+		snapshot := src.Snapshot() // It takes the Source's locks, which come before o.mu.
 		o.mu.Lock()
 		if c.attached {
 			c.missedNotices = false
@@ -68,22 +68,22 @@ func (o *Outlet) catchUp() {
 		}
 		return
 	}
-	head := c.ring.headSeq() // before answers are queued that the page goes ahead of: it must not have news about them
+	head := c.ring.headSeq() // Read under o.mu: the page is sent before queued replies, so it must not include records newer than them.
 	o.mu.Unlock()
 	events, upTo, err := readPage(o.pool.ctx, src, last, head)
 	o.mu.Lock()
 	switch {
-	case !c.attached: // the other rings of the connection go on
+	case !c.attached: // The connection's other rings continue.
 	case err == nil:
 		o.writer.page = page{cursor: c, data: events, lastSeq: upTo - uint64(bytes.Count(events, c.ring.end))}
 	default:
 		c.retrying, c.placeUnknown = true, true
-		o.pool.start(func() { o.retryPage(c, last) }) // if the pool has ended, the goodbye is all that follows
+		o.pool.start(func() { o.retryPage(c, last) }) // If the pool has stopped, only the goodbye remains to be sent.
 	}
 }
 
-// retryPage asks the Source again, since the log may be busy, and gives up after some
-// attempts. The connection's other rings are written to meanwhile.
+// retryPage polls a failing Source with backoff, because storage may just be busy, and eventually calls GiveUp. The
+// connection's other rings are still written in the meantime.
 func (o *Outlet) retryPage(c *cursor, last uint64) {
 	ctx, src := o.pool.ctx, c.ring.src
 	var err error
@@ -94,14 +94,14 @@ func (o *Outlet) retryPage(c *cursor, last uint64) {
 			return
 		}
 		if !o.isAttached(c) {
-			return // the user may have joined again, with another cursor
+			return // The user may have rejoined with a new cursor.
 		}
 		if _, _, err = readPage(ctx, src, last, c.ring.headSeq()); err == nil {
 			break
 		}
 	}
 	if err != nil && ctx.Err() == nil && o.isAttached(c) {
-		src.GiveUp(o, err) // it takes the Source's locks, as Snapshot does
+		src.GiveUp(o, err) // Like Snapshot, it takes the Source's locks.
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -111,14 +111,14 @@ func (o *Outlet) retryPage(c *cursor, last uint64) {
 	}
 }
 
-// isAttached reports whether c is still the cursor of its ring.
+// isAttached reports whether c is still attached to its ring.
 func (o *Outlet) isAttached(c *cursor) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return c.attached
 }
 
-// readPage reads the records after sequence `after` from a Source, one page at most.
+// readPage reads at most one page of the records in the range (after, upTo] from a Source.
 func readPage(ctx context.Context, src Source, after, upTo uint64) (events []byte, last uint64, err error) {
 	events, last, err = src.Records(ctx, after, upTo, catchUpSize)
 	if err == nil && last <= after {

@@ -8,8 +8,7 @@ import (
 	"positivity-exchange/comms/rawconn"
 )
 
-// Descriptor returns what the system watches of a connection, also beneath a Sealer; nil if there
-// is nothing.
+// Descriptor returns the raw socket of a connection, unwrapping a Sealer. It returns nil if there is none.
 func Descriptor(nc net.Conn) syscall.RawConn {
 	if sealer, ok := nc.(Sealer); ok {
 		nc = sealer.Beneath()
@@ -17,49 +16,48 @@ func Descriptor(nc net.Conn) syscall.RawConn {
 	return rawconn.Of(nc)
 }
 
-// descriptor is a connection's file descriptor. It is written to directly, which costs
-// less than to ask package net for it each time. So it must see to it itself that the
-// connection is not closed during a write: its number could then belong to another one.
+// descriptor writes directly to a connection's file descriptor, which is cheaper than going through package net. It
+// must therefore prevent the connection from being closed during a write, when the descriptor's number could be
+// reused for another connection.
 type descriptor struct {
-	raw syscall.RawConn // nil: the connection has no descriptor
-	fd  uintptr         // of raw
-	use atomic.Int32    // free, inUse or closed
+	raw syscall.RawConn // nil if the connection has no descriptor
+	fd  uintptr         // the descriptor behind raw
+	use atomic.Int32    // fdIdle, fdWriting or fdClosed
 }
 
-// Values of descriptor.use.
+// Values of descriptor.state.
 const (
 	free   int32 = iota
-	inUse        // a write is under way
-	closed       // the connection is closed, or must be by the write under way
+	inUse        // a write is in progress
+	closed       // closed, or to be closed by the write in progress
 )
 
-// open takes the descriptor of nc; false if it has none, or is closed.
+// open obtains the descriptor of nc. It returns false if nc has none or is closed.
 func (d *descriptor) open(nc net.Conn) bool {
 	if d.raw = rawconn.Of(nc); d.raw == nil {
 		return false
 	}
 	if err := d.raw.Control(func(fd uintptr) { d.fd = fd }); err != nil {
-		d.raw = nil // a write to nc will return the error
+		d.raw = nil // A write to nc will return the error.
 		return false
 	}
 	return true
 }
 
-// write writes to nc, whose descriptor this is, what the peer takes at once. If close was
-// called meanwhile, it closes nc.
+// write performs one non-blocking write. If close was called during the write, it closes nc.
 func (d *descriptor) write(nc net.Conn, b []byte) (n int, err error) {
 	if !d.use.CompareAndSwap(free, inUse) {
 		return 0, net.ErrClosed
 	}
 	n, err = rawconn.Write(d.fd, b)
 	if !d.use.CompareAndSwap(inUse, free) {
-		nc.Close() //nolint:errcheck // close left it to this write
+		nc.Close() //nolint:errcheck // deferred by close
 		return n, net.ErrClosed
 	}
 	return n, err
 }
 
-// close closes nc, or leaves that to the write under way.
+// close closes nc, or defers that until the write in progress has finished.
 func (d *descriptor) close(nc net.Conn) {
 	if d.use.Swap(closed) != inUse {
 		nc.Close() //nolint:errcheck // it is over either way

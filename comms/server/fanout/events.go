@@ -2,42 +2,40 @@ package fanout
 
 import "sort"
 
-// A ring keeps so much of its newest events; older ones are read from its Source.
+// Limits on a ring's buffer. Older events are read from its Source.
 const (
 	ringBytes   = 1 << 20
 	ringEntries = 4096
-	minChunk    = 256      // size of a ring's first chunk; each is twice the one before
-	maxChunk    = 64 << 10 // up to this size
+	minChunk    = 256      // size of the first chunk; each further chunk doubles it
+	maxChunk    = 64 << 10 // limit of the doubling
 )
 
-// recentEvents are a ring's newest encoded events, one after the other. A place among
-// them is counted in bytes since the ring was made. Bytes before end never change, so
-// they are read without the ring's lock.
+// eventBuffer stores a ring's newest encoded events back to back. Offsets count bytes since the ring was created.
+// Bytes before end never change, so they can be read without the ring's lock.
 type recentEvents struct {
 	chunks []*chunk // oldest first; the last one is being filled
-	start  uint64   // place of the oldest byte kept
-	end    uint64   // place after the newest byte
-	marks  []mark   // one for each event kept
+	start  uint64   // offset of the oldest retained byte
+	end    uint64   // offset after the newest byte
+	marks  []mark   // one entry per retained event
 
-	head      uint64 // sequence of the newest record
-	dropped   uint64 // sequence of the newest record that is not kept; all after it are
-	restedEnd uint64 // end at the last call of Ring.Rest
+	head      uint64 // sequence number of the newest record
+	dropped   uint64 // sequence number of the newest dropped record; all later ones are retained
+	restedEnd uint64 // value of end at the last call of Ring.Rest
 }
 
-// chunk is one piece of the ring's memory. No event lies across two.
+// chunk is one allocation of an eventBuffer. An event never spans two chunks.
 type chunk struct {
-	base uint64 // place of buf[0]
+	base uint64 // offset of buf[0]
 	buf  []byte // used up to the next chunk's base, or the ring's end
 }
 
-// mark is where an event begins.
+// indexEntry locates the start of an event.
 type mark struct {
-	seq   uint64 // of the record; 0: a notice
-	place uint64 // of its first byte
+	seq   uint64 // sequence number, or 0 for a notice
+	place uint64 // offset of the first byte
 }
 
-// add appends an event, and drops the oldest ones if there are too many. seq is 0 for
-// a notice.
+// add appends an event, and drops the oldest events if a limit is exceeded. For a notice, seq is 0.
 func (e *recentEvents) add(seq uint64, event []byte) {
 	last := e.newestChunk()
 	if last == nil || int(e.end-last.base)+len(event) > len(last.buf) {
@@ -70,7 +68,7 @@ func (e *recentEvents) dropAll() {
 	e.chunks, e.marks = nil, nil
 }
 
-// newestChunk is the chunk that is being filled; nil if there is none.
+// newestChunk returns the chunk that is being filled, or nil.
 func (e *recentEvents) newestChunk() *chunk {
 	if len(e.chunks) == 0 {
 		return nil
@@ -78,9 +76,8 @@ func (e *recentEvents) newestChunk() *chunk {
 	return e.chunks[len(e.chunks)-1]
 }
 
-// placeAfter returns a place from which on all records after sequence seq follow,
-// perhaps after some notices. The records' sequences ascend; notices between them do not
-// disturb the search.
+// offsetAfter returns the offset at which the records after seq begin, possibly preceded by notices. The binary
+// search skips notices, which have no sequence number.
 func (e *recentEvents) placeAfter(seq uint64) uint64 {
 	if seq >= e.head {
 		return e.end
@@ -102,20 +99,20 @@ func (e *recentEvents) placeAfter(seq uint64) uint64 {
 	return e.marks[i].place
 }
 
-// markAt is the index of the mark of the event at place.
+// indexAt returns the position in e.index of the event at offset.
 func (e *recentEvents) markAt(place uint64) int {
 	return sort.Search(len(e.marks), func(i int) bool { return e.marks[i].place >= place })
 }
 
-// piece is what one write takes from a ring: whole events.
+// segment is a contiguous run of whole events, to be sent in one write.
 type piece struct {
 	data    []byte
-	place   uint64 // of data[0]
-	lastSeq uint64 // sequence of the newest record at or before its end
-	marks   []mark // the ring's, beginning at or before place
+	place   uint64 // offset of data[0]
+	lastSeq uint64 // sequence number of the newest record in or before the segment
+	marks   []mark // the buffer's index, which starts at or before offset
 }
 
-// cut returns the events from place on, up to `until` or the end of their chunk.
+// slice returns the events from offset up to until, or to the end of their chunk if that comes first.
 func (e *recentEvents) cut(place, until uint64) piece {
 	if place >= until {
 		return piece{}
@@ -135,8 +132,8 @@ func (e *recentEvents) cut(place, until uint64) piece {
 	return p
 }
 
-// seqBefore is the sequence of the newest record that begins before place; otherwise
-// if the marks have only notices there.
+// seqBefore returns the sequence number of the newest record that starts before offset, or fallback if the index has
+// only notices there.
 func (p *piece) seqBefore(place, otherwise uint64) uint64 {
 	i := sort.Search(len(p.marks), func(i int) bool { return p.marks[i].place >= place })
 	for i--; i >= 0; i-- {

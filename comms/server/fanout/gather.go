@@ -2,20 +2,20 @@ package fanout
 
 import "slices"
 
-// Limits of what goes with one write if several of an outlet's rings have something new.
+// Limits on combining the events of several rings into one write.
 const (
 	maxGathered     = 16       // rings
 	maxGatheredSize = 16 << 10 // bytes
 )
 
-// news is what one ring has for an outlet.
+// pendingSegment is the unwritten data that one ring has for a connection.
 type news struct {
 	cursor *cursor
 	piece  piece
 }
 
-// gather collects in memory what the outlet's rings have, as much as one write takes. If the Source of
-// the first ring must be read before that, it returns that ring's cursor instead.
+// gather collects the pending events of the connection's rings into scratch, up to the limits of one write. If the
+// next ring must first catch up from its Source, gather returns that ring's cursor instead.
 func (o *Outlet) gather(memory []news) (gathered []news, behind *cursor) {
 	gathered = memory[:0]
 	size := 0
@@ -40,8 +40,8 @@ func (o *Outlet) gather(memory []news) (gathered []news, behind *cursor) {
 	return gathered, nil
 }
 
-// writeNews writes what was gathered. If several rings have something, it is copied and goes with one
-// write, which costs much more than the copy. The caller holds o.mu, which is unlocked while writing.
+// writeGathered writes the result of gather. Segments from several rings are copied into one buffer, because a copy
+// is much cheaper than another system call. The caller holds o.mu, which is released during the write.
 func (o *Outlet) writeNews(gathered []news) error {
 	o.mu.Unlock()
 	b := gathered[0].piece.data
@@ -59,7 +59,7 @@ func (o *Outlet) writeNews(gathered []news) error {
 	for _, n := range gathered {
 		ofThis := min(written, len(n.piece.data))
 		if ofThis == 0 {
-			break // the peer takes no more, and this ring is the next one
+			break // The socket is full, and this ring goes first next time.
 		}
 		o.partial = n.cursor.wrote(n.piece, ofThis)
 		o.nextCursor = slices.Index(o.cursors, n.cursor) + 1

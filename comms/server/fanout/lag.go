@@ -1,12 +1,13 @@
 package fanout
 
-// Lag is how far an outlet is behind in one ring.
+// Lag is how far a connection is behind in one ring.
 type Lag struct {
-	Source  Source // of the ring, by which the caller knows the room
-	Records uint64 // that are not written yet
+	Source  Source // the ring's Source, which identifies the room
+	Records uint64 // records not yet written
 }
 
-// Lags lists the rings whose records wait for the peer, or for a Source. What the system has taken to send counts as written.
+// Lags lists the rings whose records are waiting for a slow peer or for a Source. Data in the kernel's send buffer
+// counts as written.
 func (o *Outlet) Lags() (lags []Lag) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

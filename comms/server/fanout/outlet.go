@@ -9,64 +9,63 @@ import (
 	"time"
 )
 
-// Bounds of the replies that wait to be written to one peer.
+// Limits on the bytes of replies queued for one connection.
 const (
-	repliesSoft = 256 << 10 // with more bytes, Wait blocks
-	repliesHard = 8 << 20   // with more bytes, the connection is ended
+	repliesSoft = 256 << 10 // above this, Wait blocks
+	repliesHard = 8 << 20   // above this, the connection is closed
 )
 
-// ErrSlow means that the peer did not read what it asked for.
+// ErrSlow means that the connection was closed because the peer did not read its replies.
 var ErrSlow = errors.New("the peer does not read")
 
-// Outlet is the outgoing half of one connection. A goroutine that has something for the
-// peer writes it at once, as far as the peer takes it. Another goroutine exists only while
-// the peer takes no more.
+// Outlet is the sending side of one connection. A goroutine that has data for the peer writes it immediately, without
+// blocking. A dedicated goroutine runs only while the socket's buffer is full.
 //
-// One goroutine at a time writes. Another one that finds writing true sets writeAgain, and
-// the writer looks for more before it ends.
+// Only one goroutine, the active writer, writes at a time. Any other goroutine that finds writing true sets
+// writeAgain, which the active writer checks before it stops.
 type Outlet struct {
 	pool       *Pool
 	nc         net.Conn
 	descriptor descriptor
-	sealer     Sealer      // nil: bytes go out as they are
+	sealer     Sealer      // nil if the data needs no encryption
 	onClosed   func(error) // called once nc is closed; see Pool.NewOutlet
 
-	mu         sync.Mutex  // callers' locks are locked before it, a Ring's mu after it
-	partial    []byte      // rest of an event that was written in part: goes before all else
-	replies    []byte      // queued
-	attaching  []attaching // rings whose reply to the join is in replies
-	cursors    []*cursor   // of the rings whose events are written
-	nextCursor int         // the cursor to try first next time, so that a busy ring does not starve the others
-	closing    bool        // write what is queued, then end
-	ended      bool        // nothing is written any more
+	mu         sync.Mutex  // acquired after the caller's locks and before Ring.mu
+	partial    []byte      // remainder of a partly written event, which must be sent next
+	replies    []byte      // queued replies
+	attaching  []attaching // rings whose join reply is still in replies
+	cursors    []*cursor   // one per attached ring
+	nextCursor int         // index of the cursor to try first, so that a busy ring cannot starve the others
+	closing    bool        // close after writing what is queued
+	ended      bool        // closed; nothing more is written
 
-	writing     bool // a goroutine writes to the peer
-	writeAgain  bool // something was queued while writing
-	lookAtRings bool // a ring may have events that the writer has to write; false once it has found none
+	writing     bool // there is an active writer
+	writeAgain  bool // more data was queued during the current write
+	lookAtRings bool // a ring may have unwritten events; cleared when the writer finds none
 	writer      writerState
 
-	// Closed once the condition holds; nil while nothing waits for it.
-	repliesLow chan struct{} // at most repliesSoft bytes of replies are unwritten
-	notWriting chan struct{} // the writer has ended
+	// These channels are closed when their condition becomes true, and are nil while nothing waits.
+	repliesLow chan struct{} // at most repliesSoftLimit bytes of replies are unwritten
+	notWriting chan struct{} // the active writer has stopped
 }
 
-// writerState belongs to the goroutine that writes to an Outlet.
+// writerState is accessed only by the active writer.
 type writerState struct {
 	mode     writeMode
-	page     page   // read from a Source, not written yet
-	sealed   []byte // encrypted and not written yet: goes before all else
-	progress uint64 // bytes written in mode inPoller
-	err      error  // why the outcome is failed
+	page     page   // read from a Source but not yet written
+	sealed   []byte // encrypted but not yet written; must be sent first
+	progress uint64 // bytes written in modePoller
+	err      error  // the cause of writeFailed
 }
 
-// attaching is a ring whose events may be written after the reply to the join.
+// pendingAttach is a ring whose events must wait until the join reply has been written.
 type attaching struct {
-	replyEnd int // where that reply ends in Outlet.replies
+	replyEnd int // end of the join reply in Outlet.replies
 	cursor   *cursor
 }
 
-// Queue adds a reply to those queued before, to go with the next Flush. It does no I/O
-// and never blocks; the bytes are copied.
+// Queue appends a copy of a reply to the queue, for the next Flush. It does no I/O and never blocks. If the queue
+// exceeds its hard limit, the connection is closed with ErrSlow.
 func (o *Outlet) Queue(event []byte) {
 	o.mu.Lock()
 	o.queueLocked(event)
@@ -77,8 +76,8 @@ func (o *Outlet) Queue(event []byte) {
 	}
 }
 
-// Flush writes what is queued and what the rings have, as far as the peer takes it. It never
-// blocks; a goroutine writes the rest.
+// Flush writes queued replies and pending ring events. It never blocks: a goroutine writes whatever does not fit in
+// the socket's buffer.
 func (o *Outlet) Flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -88,8 +87,8 @@ func (o *Outlet) Flush() {
 	}
 }
 
-// FlushReplies is Flush without what the rings have, which Ring.Wake has written. A router's
-// connection has thousands of rings, and a look at all of them costs more than a message.
+// FlushReplies is like Flush, but leaves ring events to Ring.Wake. A router's connection has thousands of rings, and
+// scanning them all costs more than handling a message.
 func (o *Outlet) FlushReplies() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -98,9 +97,8 @@ func (o *Outlet) FlushReplies() {
 	}
 }
 
-// Written flushes, then waits until the peer has taken everything queued so far, its
-// rings included. It does not wait for a ring whose Source cannot be read at the moment.
-// nil: the peer has taken it, or the connection has ended.
+// Written flushes, and then waits until all replies and ring events so far have been written. It does not wait for a
+// ring whose Source is currently failing. It also returns nil if the connection has closed.
 func (o *Outlet) Written(ctx context.Context) error {
 	o.mu.Lock()
 	o.lookAtRings = true
@@ -111,7 +109,7 @@ func (o *Outlet) Written(ctx context.Context) error {
 		o.mu.Unlock()
 		return nil
 	}
-	// The writer looks for more before it ends, so its next end is enough.
+	// The writer checks for more data before it stops, so waiting for it to stop once is enough.
 	if o.notWriting == nil {
 		o.notWriting = make(chan struct{})
 	}
@@ -125,7 +123,7 @@ func (o *Outlet) Written(ctx context.Context) error {
 	}
 }
 
-// Send queues a reply and has a goroutine of the pool write it: it does no I/O.
+// Send queues a reply and starts a goroutine to write it, so the caller does no I/O.
 func (o *Outlet) Send(event []byte) {
 	o.Queue(event)
 	o.mu.Lock()
@@ -135,7 +133,7 @@ func (o *Outlet) Send(event []byte) {
 	}
 }
 
-// queueLocked is Queue without the limit. The caller holds o.mu.
+// queueLocked is Queue without the size limit. The caller holds o.mu.
 func (o *Outlet) queueLocked(event []byte) {
 	if o.ended || o.closing {
 		return
@@ -175,7 +173,7 @@ func (o *Outlet) Wait(ctx context.Context) error {
 	}
 }
 
-// signalRepliesLow ends calls of Wait once few replies are unwritten. The caller holds o.mu.
+// signalRepliesLow unblocks Wait if the reply queue is below its soft limit. The caller holds o.mu.
 func (o *Outlet) signalRepliesLow() {
 	if o.repliesLow != nil && (len(o.replies)+len(o.partial) <= repliesSoft || o.ended) {
 		close(o.repliesLow)
@@ -183,9 +181,8 @@ func (o *Outlet) signalRepliesLow() {
 	}
 }
 
-// Attach adds the ring. First the reply goes out, then every record after sequence
-// `after` follows in order, from the ring or from its Source. The reply is queued as by
-// Queue.
+// Attach subscribes the connection to r. It queues reply, as Queue does. Once the reply is written, every record with
+// a sequence number above after follows in order, from the ring or its Source.
 func (o *Outlet) Attach(r *Ring, after uint64, reply []byte) {
 	o.Detach(r, nil)
 	c := r.enter(o, after)
@@ -199,8 +196,8 @@ func (o *Outlet) Attach(r *Ring, after uint64, reply []byte) {
 	o.attaching = append(o.attaching, attaching{len(o.replies), c})
 }
 
-// Detach removes the ring: nothing of it is written from now on. reply may
-// be nil; it is queued as by Queue.
+// Detach unsubscribes the connection from r, so that no more of its events are written. It queues reply, which may be
+// nil, as Queue does.
 func (o *Outlet) Detach(r *Ring, reply []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -222,8 +219,8 @@ func (o *Outlet) Detach(r *Ring, reply []byte) {
 	}
 }
 
-// Close writes what is queued and goodbye (may be nil) if the peer still
-// reads, within grace, then closes the connection.
+// Close tries for up to grace to write the queued replies and goodbye, which may be nil, and then closes the
+// connection.
 func (o *Outlet) Close(goodbye []byte, grace time.Duration) {
 	o.mu.Lock()
 	o.leaveAll()
@@ -233,24 +230,24 @@ func (o *Outlet) Close(goodbye []byte, grace time.Duration) {
 		o.writeInGoroutine()
 	}
 	o.mu.Unlock()
-	// A write under way has the pool's longer timeout: shorten it.
+	// Shorten the deadline of any write in progress.
 	if err := o.nc.SetWriteDeadline(time.Now().Add(grace)); err != nil {
 		o.fail(err)
 	}
 }
 
-// farewell sends the Pool's goodbye. If a write to the peer is under way, the goodbye
-// goes next, and we wait briefly for it. Peers that are behind get no extra time.
+// sendGoodbye sends the Pool's goodbye, after any write in progress, and waits briefly for it to be written. Slow
+// peers get no extra time.
 func (o *Outlet) farewell() {
 	o.mu.Lock()
 	o.queueLocked(o.pool.goodbye)
 	o.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), farewellFor)
 	defer cancel()
-	o.Written(ctx) //nolint:errcheck // it ends either way
+	o.Written(ctx) //nolint:errcheck // the connection is closed either way
 }
 
-// leaveAll removes all rings. The caller holds o.mu.
+// detachAll unsubscribes from all rings. The caller holds o.mu.
 func (o *Outlet) leaveAll() {
 	for _, a := range o.attaching {
 		o.cursors = append(o.cursors, a.cursor)
@@ -262,7 +259,7 @@ func (o *Outlet) leaveAll() {
 	o.cursors, o.attaching = nil, nil
 }
 
-// fail ends the outlet and its connection at once. err is what onClosed gets.
+// fail closes the connection immediately, and passes err to onClosed.
 func (o *Outlet) fail(err error) {
 	o.mu.Lock()
 	if o.ended {

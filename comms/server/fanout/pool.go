@@ -7,32 +7,31 @@ import (
 	"time"
 )
 
-// When a Pool ends, it ends endWidth outlets at a time, and gives each farewellFor to
-// take the goodbye.
+// At shutdown, a Pool closes closeConcurrency connections at a time, and waits up to goodbyeTimeout for each goodbye.
 const (
 	endWidth    = 100
 	farewellFor = 10 * time.Millisecond
 )
 
-// Pool owns the outlets of one shard's connections, and the goroutines that write to slow
-// peers and to large rings.
+// Pool owns the Outlet of each of a server's connections, and the goroutines that write to slow peers and large
+// rings.
 type Pool struct {
-	writeTimeout time.Duration // of a write without progress
-	goodbye      []byte        // sent to each peer when the Pool ends
+	writeTimeout time.Duration // limit on a write that makes no progress
+	goodbye      []byte        // sent to every peer at shutdown
 
-	ctx     context.Context // ends with the Pool
+	ctx     context.Context // canceled at shutdown
 	cancel  context.CancelFunc
-	wg      sync.WaitGroup // of all goroutines that start has started
+	wg      sync.WaitGroup // tracks the goroutines launched by start
 	threads walkThreads
-	buffers sync.Pool // of *[]byte, for bytes on their way to a connection that are not the ring's own
+	buffers sync.Pool // of *[]byte, for gathered or encrypted data
 
-	mu      sync.Mutex // no other lock is taken under it
+	mu      sync.Mutex // no other lock is acquired while it is held
 	outlets map[*Outlet]struct{}
-	stopped bool // outlets and goroutines that come now are refused
+	stopped bool // new connections and goroutines are rejected
 }
 
-// NewPool makes a Pool. A connection whose writes make no progress for writeTimeout is
-// ended. goodbye (may be nil) is sent to all peers when the Pool ends.
+// NewPool returns a Pool that closes any connection whose writes make no progress for writeTimeout. At shutdown it
+// sends goodbye, which may be nil, to every peer.
 func NewPool(writeTimeout time.Duration, goodbye []byte) *Pool {
 	p := &Pool{writeTimeout: writeTimeout, goodbye: goodbye, outlets: map[*Outlet]struct{}{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
@@ -41,7 +40,7 @@ func NewPool(writeTimeout time.Duration, goodbye []byte) *Pool {
 	return p
 }
 
-// Run waits until ctx ends, then ends every outlet and returns after the last writer.
+// Run waits until ctx is canceled, then closes every connection and waits for all writers to stop.
 func (p *Pool) Run(ctx context.Context) error {
 	<-ctx.Done()
 	p.mu.Lock()
@@ -56,8 +55,8 @@ func (p *Pool) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// endAll ends many outlets, endWidth at a time: under TLS each may take a moment, in which
-// it says goodbye to a peer that does not read.
+// closeAll closes connections concurrently, because with TLS each close can block briefly on a peer that does not
+// read.
 func (p *Pool) endAll(outlets map[*Outlet]struct{}, err error) {
 	var ending sync.WaitGroup
 	defer ending.Wait()
@@ -72,8 +71,8 @@ func (p *Pool) endAll(outlets map[*Outlet]struct{}, err error) {
 	}
 }
 
-// NewOutlet makes the outgoing half of nc. closed is called once, after nc was closed, from
-// the goroutine that closed it: with nil after a Close, else with the reason.
+// NewOutlet returns the sending side of nc. The goroutine that closes nc then calls closed, exactly once: with nil
+// after Close, and otherwise with the cause.
 func (p *Pool) NewOutlet(nc net.Conn, closed func(error)) *Outlet {
 	o := &Outlet{pool: p, nc: nc, onClosed: closed}
 	if sealer, ok := nc.(Sealer); !ok {
@@ -93,14 +92,14 @@ func (p *Pool) NewOutlet(nc net.Conn, closed func(error)) *Outlet {
 	return o
 }
 
-// forget removes an ended outlet.
+// remove unregisters a closed connection.
 func (p *Pool) forget(o *Outlet) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.outlets, o)
 }
 
-// start runs f in a goroutine, unless the pool has stopped: then it returns false.
+// start runs f in a goroutine. It returns false, without running f, if the pool has stopped.
 func (p *Pool) start(f func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

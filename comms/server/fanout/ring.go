@@ -6,48 +6,46 @@ import (
 	"sync"
 )
 
-// Source gives a ring's members the events that the ring does not keep any more. Calls
-// may block on disk.
+// Source supplies the events that a ring no longer holds. Its methods may block on storage.
 type Source interface {
-	// Records returns encoded events of the records after sequence `after`, up to upTo, in
-	// order, at least one and about maxBytes, and the last sequence among them. Records
-	// after upTo may be stored already, but the ring has yet to publish them. A single event
-	// may stand for many records that are removed; it comes alone.
+	// Records returns the encoded events for records in the range (after, upTo], in order, and the last sequence
+	// number among them. It returns at least one event, and about maxBytes at most. Later records may already be
+	// stored, but the ring has not published them yet. One event may represent many expired records, and must then be
+	// returned alone.
 	Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error)
-	// Snapshot returns encoded events that stand for all notices so far (the list of
-	// participants), or nothing if they are to come. It is sent to a session that missed
-	// notices.
+	// Snapshot returns encoded events that summarize all notices so far (the participant list), or nothing if the
+	// Source will send them later. It is called for a connection that missed notices.
 	Snapshot() []byte
-	// GiveUp is called after Records has returned only errors for an outlet, the last one
-	// being err. It must detach the outlet from the ring, and say so to the client.
+	// GiveUp is called when Records keeps failing for a connection, with the last error. It must detach the
+	// connection from the ring and notify the client.
 	GiveUp(o *Outlet, err error)
 }
 
-// Ring is a room's recent encoded events and the outlets that they go to. Each event is
-// encoded once, and written to all members from the ring's own memory.
+// Ring holds a room's recent encoded events and its subscribers. Each event is encoded once, and written to all
+// subscribers directly from the ring's memory.
 type Ring struct {
 	pool *Pool
 	src  Source
-	end  []byte // each event ends with it, and has it nowhere else
+	end  []byte // ends every event, and occurs nowhere else in it
 
-	mu            sync.Mutex // an Outlet's mu is locked before it
+	mu            sync.Mutex // acquired after Outlet.mu
 	events        recentEvents
 	members       []*cursor
-	membersShared bool // the walk under way reads the slice: copy it before a change
+	membersShared bool // the current walk is reading subscribers, so copy it before changing it
 	walk          walk
 }
 
-// NewRing makes a ring whose newest record is head. Each of its events is a line.
+// NewRing returns a ring of newline-terminated events, whose newest record has the sequence number head.
 func (p *Pool) NewRing(head uint64, src Source) *Ring { return p.NewRingOf("\n", head, src) }
 
-// NewRingOf is NewRing for events that end in another way.
+// NewRingOf is like NewRing, for events that are terminated by end.
 func (p *Pool) NewRingOf(end string, head uint64, src Source) *Ring {
 	r := &Ring{pool: p, src: src, end: []byte(end), events: recentEvents{head: head, dropped: head}}
 	r.walk.over.L = &r.mu
 	return r
 }
 
-// Append publishes the encoded event of record seq (always head+1). The bytes are copied.
+// Append publishes a copy of the encoded event for record seq, which must be the next sequence number.
 func (r *Ring) Append(seq uint64, event []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -55,15 +53,15 @@ func (r *Ring) Append(seq uint64, event []byte) {
 	r.add(seq, event)
 }
 
-// Notice publishes an event without a sequence (presence). The bytes are copied.
+// Notice publishes a copy of an event that has no sequence number, such as a presence change.
 func (r *Ring) Notice(event []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.add(0, event)
 }
 
-// add keeps an event for the members. Without members it keeps nothing: one that
-// comes later reads the log. The caller holds r.mu.
+// add buffers an event. A ring without subscribers buffers nothing, because later subscribers can read from the
+// Source. The caller holds r.mu.
 func (r *Ring) add(seq uint64, event []byte) {
 	if len(r.members) == 0 {
 		r.events.end += uint64(len(event))
@@ -73,9 +71,8 @@ func (r *Ring) add(seq uint64, event []byte) {
 	r.events.add(seq, event)
 }
 
-// Rest frees the ring's memory if nothing was published since the last call. In a quiet
-// room all members have read everything by then, but for slow ones, which read the
-// Source.
+// Rest frees the ring's buffer if nothing was published since the previous call. By then only slow subscribers still
+// need the events, and they can read from the Source.
 func (r *Ring) Rest() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -85,45 +82,44 @@ func (r *Ring) Rest() {
 	r.events.restedEnd = r.events.end
 }
 
-// Forget drops all events, since texts in them were changed or deleted. Members that have not got
-// them yet read the Source.
+// Forget drops all buffered events, for use after a message was edited or deleted. Subscribers that have not received
+// them read from the Source.
 func (r *Ring) Forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events.dropAll()
 }
 
-// headSeq is the sequence of the newest record.
+// headSeq returns the sequence number of the newest record.
 func (r *Ring) headSeq() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.events.head
 }
 
-// Members is the number of attached outlets.
+// Members returns the number of subscribed connections.
 func (r *Ring) Members() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.members)
 }
 
-// cursor is how far one outlet has read one ring. The outlet's mu guards it, except for
-// memberIndex. It takes 64 bytes, one line of the processor's cache, since a walk reads
-// every member's.
+// cursor is one connection's position in one ring. Outlet.mu guards all fields except subscriberIndex. A walk reads
+// every subscriber's cursor, so it is kept to 64 bytes, one cache line.
 type cursor struct {
 	ring          *Ring
 	out           *Outlet
-	place         uint64 // of the next byte to write
-	joinedAt      uint64 // the ring's end when the outlet joined: notices before it are skipped
-	lastSeq       uint64 // sequence of the last record written
-	memberIndex   int    // in ring.members, guarded by the ring's mu; below 0: not a member any more
-	attached      bool   // the reply to the join was written, so the ring's events may follow
-	placeUnknown  bool   // place must be looked up from lastSeq
-	missedNotices bool   // notices were dropped unread: a snapshot must be sent
-	retrying      bool   // the Source could not be read, and is asked again by retryPage
+	place         uint64 // offset of the next byte to write
+	joinedAt      uint64 // the buffer's end at subscription; earlier notices are skipped
+	lastSeq       uint64 // sequence number of the last record written
+	memberIndex   int    // index in ring.subscribers, or -1 once removed; guarded by Ring.mu
+	attached      bool   // the join reply was written, so ring events may follow
+	placeUnknown  bool   // offset must be recomputed from lastSeq
+	missedNotices bool   // notices were dropped before they were written, so a snapshot is needed
+	retrying      bool   // the Source failed, and retryPage is polling it
 }
 
-// enter makes the outlet a member. Its cursor begins after the record with sequence `after`.
+// subscribe adds a subscriber whose cursor starts after the record with the sequence number after.
 func (r *Ring) enter(o *Outlet, after uint64) *cursor {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -134,7 +130,7 @@ func (r *Ring) enter(o *Outlet, after uint64) *cursor {
 	return c
 }
 
-// leave removes the cursor from the members, if it is one.
+// unsubscribe removes the cursor from the ring, if it is still subscribed.
 func (r *Ring) leave(c *cursor) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -150,7 +146,7 @@ func (r *Ring) leave(c *cursor) {
 	c.memberIndex = -1
 }
 
-// unshareMembers copies the members before a change if a walk reads them.
+// unshareSubscribers copies the subscriber list if a walk is reading it. Call it before changing the list.
 func (r *Ring) unshareMembers() {
 	if r.membersShared {
 		r.members = append(make([]*cursor, 0, len(r.members)+1), r.members...)
@@ -158,8 +154,8 @@ func (r *Ring) unshareMembers() {
 	}
 }
 
-// nextPiece is what a cursor must write next, empty if it has written everything.
-// needsSource is true if the ring has dropped records that it needs.
+// nextSegment returns the next events to write for a cursor, or an empty segment if it is up to date. If the ring has
+// dropped records that the cursor needs, needsSource is true.
 func (r *Ring) nextPiece(c *cursor) (p piece, needsSource bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -171,10 +167,10 @@ func (r *Ring) nextPiece(c *cursor) (p piece, needsSource bool) {
 		c.placeUnknown, c.place = false, e.placeAfter(c.lastSeq)
 	}
 	if c.place < e.start {
-		c.missedNotices = c.missedNotices || e.start > c.joinedAt // notices from before the join do not count
+		c.missedNotices = c.missedNotices || e.start > c.joinedAt // Notices from before the join do not count.
 		c.place = e.start
 	}
-	for c.place < c.joinedAt { // records are written one by one here, and notices skipped
+	for c.place < c.joinedAt { // Before the join, write records one at a time and skip notices.
 		i := e.markAt(c.place)
 		if i == len(e.marks) {
 			c.place = e.end
@@ -192,20 +188,20 @@ func (r *Ring) nextPiece(c *cursor) (p piece, needsSource bool) {
 	return e.cut(c.place, e.end), false
 }
 
-// eventEnd is the index after the event to which the last of the first n bytes of b belongs.
+// eventEnd rounds n up to the end of an event in b.
 func (r *Ring) eventEnd(b []byte, n int) int {
 	if n == 0 || bytes.HasSuffix(b[:n], r.end) {
 		return n
 	}
-	from := max(0, n-len(r.end)+1) // n may lie within the event's last bytes
+	from := max(0, n-len(r.end)+1) // n may be inside the terminator.
 	if i := bytes.Index(b[from:], r.end); i >= 0 {
 		return from + i + len(r.end)
 	}
 	return len(b)
 }
 
-// wrote moves the cursor on after n bytes of p were written. If that ended inside an
-// event, it returns the rest of that event, which must be written before anything else.
+// advance moves the cursor after n bytes of p were written. If the write ended inside an event, advance returns the
+// remainder of that event, which must be written next.
 func (c *cursor) wrote(p piece, n int) (partial []byte) {
 	if n == len(p.data) {
 		c.place, c.lastSeq = p.place+uint64(n), max(c.lastSeq, p.lastSeq)

@@ -8,41 +8,37 @@ import (
 )
 
 const (
-	// From largeRing members on, threads do all walks of a ring. In smaller rings that would cost a
-	// quiet room time: its messages would first wait for the thread.
+	// largeRing is the number of subscribers from which a ring is always walked by a dedicated thread. In a smaller,
+	// quiet room, the handoff to a thread would only add latency.
 	largeRing = 256
-	// From mediumRing members on, threads do the walks of a ring while others of this size are
-	// being walked. More events then go with one write.
+	// mediumRing is the number of subscribers from which a ring is walked by a dedicated thread while other medium
+	// rings are being walked, so that more events share a write.
 	mediumRing = 64
 )
 
-// visitsPerTurn is how many members of a ring a thread visits before it goes on with the
-// next ring that waits.
+// visitsPerTurn is how many subscribers a thread visits before it moves on to the next waiting ring.
 const visitsPerTurn = 512
 
-// walkThreads are threads that do nothing but visit the members of rings: of large ones, of
-// medium ones if several are walked at a time, and of those that have newer events after each
-// of several walks.
+// walkThreads is a pool of OS threads dedicated to walks. It walks large rings, medium rings when several are active
+// at once, and rings that still have new events after several walks.
 //
-// A walk of a thousand members takes milliseconds. The kernel makes a thread that has
-// used its processor for so long wait when it wants one again (Linux: EEVDF, by its lag).
-// On an ordinary thread, on which the runtime continues any session, messages of small
-// rooms would wait with it. There are fewer of these threads than processors, if there
-// are two or more, so that one is always left for the sessions.
+// Walking a thousand subscribers takes milliseconds, and the kernel then delays that thread's next turn (on Linux,
+// through EEVDF lag). An ordinary runtime thread also runs sessions, so the delay would hit messages in small rooms.
+// On a multiprocessor there are fewer walk threads than processors, which leaves one for sessions.
 type walkThreads struct {
 	pool        *Pool
-	mediumWalks atomic.Int32 // medium rings that are being walked, or wait for a thread
+	mediumWalks atomic.Int32 // medium rings that are being walked or are queued
 
-	mu      sync.Mutex // a Ring's mu is locked before it, the pool's after it
-	wake    sync.Cond  // signalled when waiting gets a ring, or ended is set
-	waiting []*Ring    // each at most once
-	running int        // threads
-	idle    int        // of them, those that wait for a ring
-	ended   bool       // the threads must end
+	mu      sync.Mutex // acquired after Ring.mu and before Pool.mu
+	wake    sync.Cond  // signaled when a ring is queued or stopped is set
+	waiting []*Ring    // queue of rings, without duplicates
+	running int        // number of threads
+	idle    int        // number of threads waiting for a ring
+	ended   bool       // the threads must exit
 }
 
-// enqueue has a thread walk r, unless r waits for one already. It returns false if there
-// are no threads, since the pool has ended. The caller holds r.mu.
+// enqueue queues r for a thread, unless it is already queued. It returns false if the pool has stopped. The caller
+// holds r.mu.
 func (c *walkThreads) enqueue(r *Ring) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,15 +57,15 @@ func (c *walkThreads) enqueue(r *Ring) bool {
 	return true
 }
 
-// haveQueue reports whether rings wait for a thread.
+// hasWaiting reports whether any ring is queued.
 func (c *walkThreads) haveQueue() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.waiting) > 0
 }
 
-// next waits for a ring; it returns nil once the threads are to end. If again is not nil,
-// that ring is put at the end of the queue first.
+// next blocks until a ring is queued, and returns it, or nil if the threads must exit. If again is not nil, it is
+// first added to the end of the queue.
 func (c *walkThreads) next(again *Ring) *Ring {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,16 +85,16 @@ func (c *walkThreads) next(again *Ring) *Ring {
 	return r
 }
 
-// run is one thread.
+// run is the main loop of one thread.
 func (c *walkThreads) run() {
-	runtime.LockOSThread() // never unlocked, so the thread ends with this goroutine
+	runtime.LockOSThread() // Never unlocked, so the thread exits with this goroutine.
 	var again *Ring
 	for r := c.next(nil); r != nil; r = c.next(again) {
 		again = nil
 		r.mu.Lock()
 		r.walk.queued = false
 		if len(r.walk.left) >= visitsPerTurn+largeRing {
-			c.enqueue(r) // another thread can help
+			c.enqueue(r) // Let another thread help.
 		}
 		r.visitMembers(visitsPerTurn)
 		if len(r.walk.left) > 0 && !r.walk.queued {
@@ -108,7 +104,7 @@ func (c *walkThreads) run() {
 	}
 }
 
-// end ends the threads. Rings that wait are not walked any more.
+// stop makes the threads exit. Queued rings are not walked.
 func (c *walkThreads) end() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,35 +6,33 @@ import (
 	"positivity-exchange/comms/rawconn"
 )
 
-// visitBatch is how many members a goroutine visits before it looks whether there are
-// newer events, and whether another goroutine has visited the next members.
+// visitBatch is how many subscribers a goroutine visits before it takes the ring's lock again, to pick up newer
+// events and claim the next batch.
 const visitBatch = 8
 
-// walksByCaller is how many walks Wake's caller does of a ring that has newer events
-// after each, before a thread goes on. The caller has a session of its own, and would
-// keep other sessions from its processor (see walkThreads).
+// walksByCaller is how many consecutive walks the caller of Wake performs before it hands the ring to a thread. The
+// caller has its own session to serve, and would delay other sessions on its thread; see walkThreads.
 const walksByCaller = 4
 
-// walk is the present visit to all members of a ring, to write them what they have not
-// got. Several goroutines may do it together. The ring's mu guards it.
+// walk is the state of the current pass over a ring's subscribers, which writes the pending events to each. Several
+// goroutines may share the work. Ring.mu guards it.
 type walk struct {
-	underway bool      // it has begun, or waits for a thread
-	counted  bool      // it counts in walkThreads.mediumWalks
-	left     []*cursor // members not visited yet
-	begun    bool      // a member was visited
-	again    bool      // events came after it began: another walk must follow
-	queued   bool      // the ring waits for a thread
-	walkers  int       // goroutines that visit members now
-	over     sync.Cond // signalled when a walk has ended
+	underway bool      // the walk has started or is queued
+	counted  bool      // the walk is counted in walkThreads.mediumWalks
+	left     []*cursor // subscribers not yet visited
+	begun    bool      // at least one subscriber was visited
+	again    bool      // events arrived after the start, so another walk must follow
+	queued   bool      // the ring is queued for a thread
+	walkers  int       // goroutines currently visiting subscribers
+	over     sync.Cond // signaled when a walk ends
 
-	startEnd  uint64 // the ring's end when it began
-	startHead uint64 // the ring's newest record when it began
+	startEnd  uint64 // the buffer's end offset when the walk started
+	startHead uint64 // the newest sequence number when the walk started
 }
 
-// Wake writes to all members what was appended, as far as each takes it now. It is
-// called once per commit, without locks. A thread may go on in its place (see
-// walkThreads). If a walk is under way, that one is followed by another. Wake never waits
-// for a peer, but it waits for the walk if that is far behind.
+// Wake writes the appended events to all subscribers, or has a thread do so; see walkThreads. Call it once per
+// commit, without holding locks. If a walk is in progress, Wake schedules another. It never waits for a peer, but
+// does wait for a walk that is far behind.
 func (r *Ring) Wake() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -53,17 +51,16 @@ func (r *Ring) Wake() {
 	}
 }
 
-// helpIfFarBehind helps the goroutines that walk, and waits for the end of their walk, if
-// the ring would soon drop events that members have not got: each member would then read
-// them from the log. So a sender that floods a large room goes no faster than the room is
-// written to. The caller holds r.mu.
+// helpIfFarBehind joins the current walk and waits for it to finish, if the ring is about to drop undelivered events,
+// which every subscriber would then have to read from storage. This applies backpressure to a sender that floods a
+// large room. The caller holds r.mu.
 func (r *Ring) helpIfFarBehind() {
 	if r.events.end-r.walk.startEnd < ringBytes/4 && r.events.head-r.walk.startHead < ringEntries/4 {
 		return
 	}
 	r.visitMembers(len(r.walk.left))
 	for startEnd := r.walk.startEnd; r.walk.walkers > 0 && r.walk.startEnd == startEnd; {
-		if len(r.walk.left) > 0 { // more members have joined meanwhile
+		if len(r.walk.left) > 0 { // More subscribers have joined in the meantime.
 			r.visitMembers(len(r.walk.left))
 		} else {
 			r.walk.over.Wait()
@@ -74,8 +71,7 @@ func (r *Ring) helpIfFarBehind() {
 	}
 }
 
-// countMediumWalk has the present walk count in walkThreads.mediumWalks while it is one of a medium
-// ring. The caller holds r.mu.
+// countMediumWalk updates walkThreads.mediumWalks when a walk starts or ends. The caller holds r.mu.
 func (r *Ring) countMediumWalk() {
 	n := len(r.walk.left)
 	switch medium := n >= mediumRing && n < largeRing; {
@@ -88,7 +84,7 @@ func (r *Ring) countMediumWalk() {
 	}
 }
 
-// beginWalk begins a walk of all members. The caller holds r.mu.
+// beginWalk starts a walk over all subscribers. The caller holds r.mu.
 func (r *Ring) beginWalk() {
 	w := &r.walk
 	w.underway = len(r.members) > 0
@@ -97,15 +93,13 @@ func (r *Ring) beginWalk() {
 	r.countMediumWalk()
 }
 
-// visitMembers visits up to n of the members that are left. Events appended meanwhile
-// go with the same write. The last goroutine to return after all members were visited
-// ends the walk. If events came after the walk began it begins another one, and its
-// caller must see that somebody visits those members. The caller holds r.mu, which is
-// unlocked while writing.
+// visitSubscribers writes to up to n of the remaining subscribers, including any events appended in the meantime. The
+// last goroutine to finish ends the walk. If events arrived during the walk, it starts a new one, and the caller must
+// ensure that it is carried out. The caller holds r.mu, which is released during the writes.
 func (r *Ring) visitMembers(n int) {
 	w := &r.walk
 	if w.again && !w.begun {
-		r.beginWalk() // the ring waited for a thread: this walk takes the newer events, too
+		r.beginWalk() // The ring was queued, so this walk can include the newer events.
 	}
 	tail := r.tail()
 	w.walkers++
@@ -136,16 +130,15 @@ func (r *Ring) visitMembers(n int) {
 	}
 }
 
-// ringTail is the newest chunk of a ring's events. With it most members are written to
-// without the ring's lock.
+// ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
 type ringTail struct {
 	events     piece
-	start      uint64 // place of events.data[0]
-	end        uint64 // place after its last byte
-	othersWait bool   // other rings wait for a thread
+	start      uint64 // offset of events.data[0]
+	end        uint64 // offset after the last byte
+	othersWait bool   // other rings are queued for a thread
 }
 
-// tail returns the ring's present tail. The caller holds r.mu.
+// tail returns a snapshot of the newest chunk. The caller holds r.mu.
 func (r *Ring) tail() ringTail {
 	e := &r.events
 	last := e.newestChunk()
@@ -156,21 +149,21 @@ func (r *Ring) tail() ringTail {
 	return ringTail{events: e.cut(start, e.end), start: start, end: e.end, othersWait: r.pool.threads.haveQueue()}
 }
 
-// writeTo writes the member what it has not got of the tail. If it needs anything else,
-// too, the outlet's general way of writing does all.
+// writeTo is the fast path that writes the unsent part of the tail to one subscriber. If the connection has anything
+// else pending, it falls back to writeNow.
 func (t *ringTail) writeTo(c *cursor) {
 	o := c.out
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !c.attached || c.place >= t.end && !c.placeUnknown {
-		return // its reply must be written first, or it has everything
+		return // The join reply is still pending, or the subscriber is up to date.
 	}
 	o.lookAtRings = true
 	if !o.beginWriting() {
 		return
 	}
-	// What the rings that wait have for it goes with the same write. To look at very many rings would cost
-	// more than that saves.
+	// Include the events of queued rings in the same write, unless the connection has so many rings that scanning
+	// them costs more than it saves.
 	gathers := t.othersWait && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
 	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasOtherWork() && !c.placeUnknown && !c.missedNotices &&
 		c.place >= t.start && c.place >= c.joinedAt

@@ -9,31 +9,30 @@ import (
 	"positivity-exchange/comms/rawconn"
 )
 
-// sealSize is how much is encrypted at once: what a TLS record can hold.
+// sealSize is the amount encrypted at a time: the maximum payload of a TLS record.
 const sealSize = 16 << 10
 
-// Sealer is a connection that encrypts. Seal only returns the encrypted bytes, so that
-// the outlet can write them without waiting for the peer.
+// Sealer is an encrypted connection that can return ciphertext instead of writing it, so that the caller can write it
+// without blocking.
 type Sealer interface {
-	// Beneath is the connection that carries what Seal returns.
+	// Beneath returns the underlying connection, to which the ciphertext must be written.
 	Beneath() net.Conn
-	// Seal encrypts b and appends it to dst, after anything else that the connection
-	// must send first.
+	// Seal encrypts b and appends it to dst, after any other data that the connection must send first.
 	Seal(dst, b []byte) ([]byte, error)
 }
 
-// outcome is how an attempt to write everything ended.
+// writeResult is the result of an attempt to write all pending data.
 type outcome int
 
 const (
 	allWritten  outcome = iota
-	blocked             // the peer takes no more now
-	needsSource         // the Source must be read
-	failed              // writerState.err says why
+	blocked             // the socket's buffer is full
+	needsSource         // a ring must catch up from its Source
+	failed              // writerState.err holds the cause
 )
 
-// beginWriting makes the caller the writer. If there is one, it returns false, and that
-// one looks for more before it ends. The caller holds o.mu.
+// beginWriting makes the caller the active writer. If there already is one, it returns false, and that writer checks
+// for more data before it stops. The caller holds o.mu.
 func (o *Outlet) beginWriting() bool {
 	if o.ended {
 		return false
@@ -46,8 +45,8 @@ func (o *Outlet) beginWriting() bool {
 	return true
 }
 
-// writeNow writes as far as the peer takes it; a goroutine writes the rest. The caller is
-// the writer and holds o.mu, which is unlocked while writing.
+// writeNow writes as much as possible without blocking, and leaves the rest to a goroutine. The caller is the active
+// writer and holds o.mu, which is released during writes.
 func (o *Outlet) writeNow() {
 	if o.descriptor.raw != nil {
 		o.writer.mode = atOnce
@@ -64,7 +63,7 @@ func (o *Outlet) hasOtherWork() bool {
 	return len(o.partial) > 0 || len(o.writer.sealed) > 0 || len(o.replies) > 0 || o.writer.page.cursor != nil
 }
 
-// endWriting ends the caller's time as the writer.
+// endWriting gives up the role of active writer.
 func (o *Outlet) endWriting() {
 	o.writing = false
 	if o.notWriting != nil {
@@ -73,7 +72,7 @@ func (o *Outlet) endWriting() {
 	}
 }
 
-// finishWriting is endWriting after all was written: then a closing outlet ends.
+// finishWriting calls endWriting once everything is written, and completes a pending Close.
 func (o *Outlet) finishWriting() {
 	o.endWriting()
 	if o.closing && !o.ended {
@@ -83,15 +82,15 @@ func (o *Outlet) finishWriting() {
 	}
 }
 
-// writeInGoroutine passes the writing on to a goroutine, which may wait for the peer.
+// writeInGoroutine hands the role of active writer to a new goroutine, which may block.
 func (o *Outlet) writeInGoroutine() {
 	if !o.pool.start(o.writeSlowly) {
 		o.endWriting()
 	}
 }
 
-// writePending writes everything that is pending, piece by piece and in the order of the
-// cases below. The caller holds o.mu, which is unlocked while writing.
+// writePending writes all pending data, in the priority order of the cases below. The caller holds o.mu, which is
+// released during writes.
 func (o *Outlet) writePending() outcome {
 	for !o.ended {
 		var err error
@@ -108,7 +107,7 @@ func (o *Outlet) writePending() outcome {
 			n, err = o.write(b)
 			o.mu.Lock()
 			o.partial = b[n:]
-		case o.writer.page.cursor != nil: // it must not wait: texts in it may be deleted meanwhile
+		case o.writer.page.cursor != nil: // A page goes before replies, because its messages could be deleted while it waits.
 			err = o.writePage()
 		case len(o.replies)+len(o.attaching) > 0:
 			err = o.writeReplies()
@@ -138,8 +137,7 @@ func (o *Outlet) writePending() outcome {
 	return allWritten
 }
 
-// writeReplies writes the queued replies. Rings whose reply has gone out may be written from
-// then on.
+// writeReplies writes the queued replies, and attaches the rings whose join replies are now written.
 func (o *Outlet) writeReplies() (err error) {
 	b, n := o.replies, 0
 	if len(b) > 0 {
@@ -170,9 +168,8 @@ func (o *Outlet) writeReplies() (err error) {
 	return err
 }
 
-// write writes what the peer takes of b, encrypted if the connection needs that. Bytes
-// that were encrypted count as written: those that the peer did not take wait in
-// writer.sealed.
+// write writes as much of b as the socket accepts, encrypting it if necessary. Encrypted bytes count as written, and
+// any that do not fit are kept in writer.ciphertext.
 func (o *Outlet) write(b []byte) (n int, err error) {
 	if o.sealer == nil {
 		return o.writeRaw(b)
@@ -180,7 +177,7 @@ func (o *Outlet) write(b []byte) (n int, err error) {
 	if err := o.flushSealed(); err != nil {
 		return 0, err
 	}
-	// The buffers are shared: thousands of connections would otherwise keep one each.
+	// Pool the buffers, so that thousands of connections do not each keep one.
 	buf := o.pool.buffers.Get().(*[]byte)
 	defer o.pool.buffers.Put(buf)
 	for n < len(b) && err == nil {
@@ -196,7 +193,7 @@ func (o *Outlet) write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// flushSealed writes what was encrypted before.
+// flushCiphertext writes the ciphertext left over from an earlier write.
 func (o *Outlet) flushSealed() error {
 	if len(o.writer.sealed) == 0 {
 		return nil
@@ -208,17 +205,16 @@ func (o *Outlet) flushSealed() error {
 	return err
 }
 
-// writeMode is how writeRaw writes.
+// writeMode selects how writeRaw writes.
 type writeMode int
 
 const (
-	atOnce   writeMode = iota // what the peer takes at once
-	inPoller                  // the same, in a call by the runtime's poller, which holds the descriptor
-	blocking                  // everything
+	atOnce   writeMode = iota // one non-blocking write
+	inPoller                  // one non-blocking write, in a runtime poller callback that holds the descriptor
+	blocking                  // block until everything is written
 )
 
-// writeRaw writes b as it is. If the peer does not take all of it, the error is
-// ErrWouldBlock.
+// writeRaw writes b without encrypting it. A short write returns rawconn.ErrWouldBlock.
 func (o *Outlet) writeRaw(b []byte) (n int, err error) {
 	switch o.writer.mode {
 	case blocking:
@@ -235,8 +231,8 @@ func (o *Outlet) writeRaw(b []byte) (n int, err error) {
 	return n, err
 }
 
-// writeSlowly is the goroutine of an outlet whose peer takes no more, or that needs a
-// Source. It ends once everything is written.
+// writeLoop is the goroutine for a connection that is slow or must catch up from a Source. It exits once everything
+// is written.
 func (o *Outlet) writeSlowly() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -251,10 +247,10 @@ func (o *Outlet) writeSlowly() {
 		switch result {
 		case allWritten:
 			if o.writeAgain && !o.ended {
-				continue // something was queued after the poller's call, before we had o.mu again
+				continue // Data was queued between the poller callback and reacquiring o.mu.
 			}
 			if o.descriptor.raw != nil && !o.closing && !o.ended {
-				o.nc.SetWriteDeadline(time.Time{}) //nolint:errcheck // fails on what has ended
+				o.nc.SetWriteDeadline(time.Time{}) //nolint:errcheck // fails only on a closed connection
 			}
 			o.finishWriting()
 			return
@@ -267,11 +263,11 @@ func (o *Outlet) writeSlowly() {
 	}
 }
 
-// waitAndWrite waits until the peer takes something, and writes. The attempt and the
-// waiting are one call of the poller's: between two calls its signal could be lost.
+// waitAndWrite waits until the socket is writable, and writes. The attempt and the wait are a single poller call,
+// because a wakeup could be lost between two.
 func (o *Outlet) waitAndWrite() (result outcome) {
 	if !o.closing {
-		o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout)) //nolint:errcheck // fails on what has ended, as the write says better
+		o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout)) //nolint:errcheck // fails only on a closed connection, which the write reports
 	}
 	o.mu.Unlock()
 	err := o.descriptor.raw.Write(func(uintptr) bool {
@@ -286,7 +282,7 @@ func (o *Outlet) waitAndWrite() (result outcome) {
 	if err == nil {
 		return result
 	}
-	if o.closing { // the grace may have passed before the first attempt, if the machine stood still
+	if o.closing { // If the machine stalled, the grace period may have expired before the first attempt.
 		o.writer.mode = atOnce
 		if o.writePending() == allWritten {
 			return allWritten
@@ -296,14 +292,13 @@ func (o *Outlet) waitAndWrite() (result outcome) {
 	return failed
 }
 
-// writeBlocking writes all of b, which may take any time as long as the peer takes
-// something within each writeTimeout.
+// writeBlocking writes all of b. It has no overall deadline, as long as it makes progress within every writeTimeout.
 func (o *Outlet) writeBlocking(b []byte) (n int, err error) {
 	for n < len(b) {
 		var err error
 		o.mu.Lock()
 		closing := o.closing
-		if !closing { // with mu held, or it could replace the shorter deadline of Close
+		if !closing { // Hold mu, so as not to overwrite the shorter deadline set by Close.
 			err = o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout))
 		}
 		o.mu.Unlock()
@@ -319,7 +314,7 @@ func (o *Outlet) writeBlocking(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// failWriting ends the outlet after an error of writing. The caller is the writer.
+// failWriting closes the connection after a write error. The caller is the active writer.
 func (o *Outlet) failWriting(err error) {
 	o.endWriting()
 	if o.closing {

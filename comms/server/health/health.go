@@ -1,5 +1,5 @@
-// Package health holds what a member of a cluster knows of its own health. Probes put there
-// what they find, and the member's status tells it to others.
+// Package health collects the faults that a node detects in itself. Probes elsewhere record their findings here, and
+// the node includes them in its status reports.
 package health
 
 import (
@@ -11,23 +11,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxFaults is how many faults of one probe a member reports: its status must stay short.
+// maxFaults limits the faults reported per probe, to keep status reports short.
 const maxFaults = 20
 
-// Board has the faults that one member sees. Its zero value is ready.
+// Board holds the current faults of one node. The zero value is ready to use, and any of the function fields may be
+// nil.
 type Board struct {
-	Version         string               // of px
-	CertificateEnds func() time.Time     // when others begin to refuse the member's TLS certificate; zero: it has none. nil: the same
-	TLS             func() []comms.Fault // what is wrong with the member's TLS files. nil: it has none
-	Secrets         func() string        // comms.MemberStatus.Secrets. nil: it tells none
-	Memory          func() uint64        // comms.MemberStatus.Memory. nil: the same
+	Version         string               // px version
+	CertificateEnds func() time.Time     // when the TLS certificate or its chain expires; zero without a certificate
+	TLS             func() []comms.Fault // problems with the TLS files
+	Secrets         func() string        // see comms.MemberStatus.Secrets
+	Memory          func() uint64        // see comms.MemberStatus.Memory
 
 	mu     sync.Mutex
-	faults map[string][]comms.Fault // by the name of the probe that found them
+	faults map[string][]comms.Fault // by probe name
 }
 
-// Set replaces what a probe has found. A fault that the probe had found before keeps the time
-// since when it lasts.
+// Set replaces a probe's faults. A fault that the probe had already reported keeps its original Since time.
 func (b *Board) Set(probe string, found ...comms.Fault) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -48,7 +48,7 @@ func (b *Board) Set(probe string, found ...comms.Fault) {
 	b.faults[probe] = found
 }
 
-// Faults lists all that does not work.
+// Faults returns all current faults.
 func (b *Board) Faults() (all []comms.Fault) {
 	b.mu.Lock()
 	for _, probe := range slices.Sorted(maps.Keys(b.faults)) {
@@ -61,7 +61,7 @@ func (b *Board) Faults() (all []comms.Fault) {
 	return all
 }
 
-// certificateEnds is when the certificate expires, zero if there is none.
+// certificateExpiry returns when the certificate expires, or zero if there is none.
 func (b *Board) certificateEnds() time.Time {
 	if b.CertificateEnds == nil {
 		return time.Time{}
@@ -69,7 +69,7 @@ func (b *Board) certificateEnds() time.Time {
 	return b.CertificateEnds()
 }
 
-// Describe adds to a member's status what all members say of themselves.
+// Describe fills in the status fields that routers and shards have in common.
 func (b *Board) Describe(m *comms.MemberStatus) {
 	m.Version = b.Version
 	if ends := b.certificateEnds(); !ends.IsZero() {

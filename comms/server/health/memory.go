@@ -6,8 +6,8 @@ import (
 	"runtime/metrics"
 )
 
-// Memory returns how many bytes of the machine's memory this process uses. Only Linux tells that; elsewhere it is what Go's
-// runtime has, without the caches of SQLite.
+// Memory returns the process's resident memory in bytes. On systems other than Linux it returns the Go runtime's
+// memory, which excludes SQLite's caches.
 func Memory() uint64 {
 	var size, resident uint64
 	if pages, err := os.ReadFile("/proc/self/statm"); err == nil {

@@ -1,28 +1,21 @@
-// Package idle keeps silent connections without a goroutine for each. It does not
-// know what the connections are for: it tells their owners when there is something to
-// read, or when the time is over that they wanted to wait.
+// Package idle watches idle connections without a goroutine for each. It notifies a connection's owner when data
+// arrives or a timeout expires, and never reads from the connection itself. Start with watcher.go.
 //
-// Why: a goroutine that waits in the runtime's poller keeps its stack, 4 KiB once it has
-// done anything, since the runtime shrinks a stack only while less than a quarter of it
-// is used. That would be a large part of what a silent session costs.
+// A goroutine blocked in the runtime poller keeps its stack, typically 4 KiB, because the runtime shrinks a stack
+// only when less than a quarter is in use. That would be a large part of an idle session's memory.
 //
-// A silence walked through: a connection's reader finds that the peer has said nothing
-// for a while. It parks the connection's Place (Lot.Park) and ends. When a byte comes, the
-// connection ends or the time is over, the Lot calls the owner, which starts a reader
-// again. A busy connection is never parked and costs nothing here.
+// When a reader goroutine has received nothing for a while, it parks the connection (Lot.Park) and exits. When data
+// arrives, the connection closes or the timeout expires, the Lot calls the owner, which starts a new reader. Busy
+// connections are never parked, and cost nothing here.
 //
-// On Linux a Lot has an epoll descriptor of its own beside the runtime's. A parked
-// connection's descriptor is armed in it for one event. The epoll descriptor itself waits
-// in the runtime's poller, so a Lot costs no thread. Elsewhere Park refuses, and the
-// reader goes on to wait.
+// On Linux, a Lot has its own epoll instance, in which each parked descriptor is armed for one event. That instance
+// waits in the runtime poller, so it needs no thread. On other systems Park returns false, and the reader keeps
+// waiting.
 //
-// Descriptors are numbers that are used again. A connection's descriptor is armed only
-// while Go's net package holds it, so that it cannot be closed meanwhile; the kernel
-// forgets it when it is closed. An event that was on its way may meet another connection
-// under the same number, or one that is not parked any more. That does no harm: a reader
-// that was started for nothing reads nothing and parks again.
+// Descriptor numbers are reused. A descriptor is armed only while package net holds it open, and the kernel removes
+// it from epoll when it is closed. A late event may still reach another connection with the same number, or one that
+// is no longer parked. This is harmless: the reader finds no data and parks again.
 //
-// Goroutines: one, which calls Lot.Run. Owners start their readers themselves.
-//
-// Locks: no other lock is taken under a Lot's mu. Owners are called without it.
+// The only goroutine is the one that calls Lot.Run. No other lock is acquired under Lot.mu, and owners are called
+// without it.
 package idle

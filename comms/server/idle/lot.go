@@ -12,54 +12,50 @@ import (
 
 // Owner is called when its parked connection needs a reader again.
 type Owner interface {
-	// Wake is called once for each time that the connection was parked, maybe
-	// before Park has returned. due is true if the time is over and nothing
-	// else happened. It must not block.
+	// Wake is called exactly once for each successful Park, possibly before Park returns. The argument is true if the
+	// timeout expired and nothing else happened. Wake must not block.
 	Wake(due bool)
 }
 
-// wakeStep is the time between two rounds of calls to owners whose time is over. A thousand silent
-// connections would otherwise wake the process for each alone.
+// wakeStep is the resolution of timeouts. Rounding them lets many idle connections share one wakeup.
 const wakeStep = 100 * time.Millisecond
 
-// Place is what a Lot knows of one connection, which may be parked again and again. It is
-// part of the connection's owner, and made once by NewPlace.
+// Place is the state of one connection in a Lot. The owner creates it once with NewPlace and embeds it, and may park
+// it repeatedly.
 type Place struct {
 	owner       Owner
 	conn        syscall.RawConn
-	wakeAt      time.Duration // when the owner is called, within wakeStep, if nothing has come; since the Lot was made
-	fd          int32         // while parked
-	heapIndex   int32         // 1 + index in Lot.byWakeTime; 0: not parked
-	armedBefore bool          // the poller has had the descriptor before
+	wakeAt      time.Duration // timeout, relative to Lot.created; accurate to wakeStep
+	fd          int32         // valid while parked
+	heapIndex   int32         // 1 + index in Lot.byWakeTime; 0 if not parked
+	armedBefore bool          // the descriptor was previously added to the poller
 }
 
-// NewPlace makes the place of a connection that has a descriptor: conn must
-// not be nil.
+// NewPlace returns the state for a connection. The conn must not be nil.
 func NewPlace(owner Owner, conn syscall.RawConn) Place { return Place{owner: owner, conn: conn} }
 
-// Lot is where connections are parked. It parks while Run runs.
+// Lot watches parked connections. Parking works only while Run is running.
 type Lot struct {
 	madeAt      time.Time
 	firstParked chan struct{} // closed when a connection is parked for the first time
 
 	mu           sync.Mutex
-	running      bool          // Run runs, so connections can be parked
-	poller       *poller       // made for the first connection
-	pollerErr    error         // why there is none
-	byDescriptor []*Place      // those parked; nil for other descriptors
-	byWakeTime   placeHeap     // those parked, the next to be woken first
-	deadline     time.Duration // when the poller's wait ends, since the Lot was made; 0: never
+	running      bool          // Run is running, so connections can be parked
+	poller       *poller       // created at the first Park
+	pollerErr    error         // error from creating the poller
+	byDescriptor []*Place      // parked connections, indexed by descriptor; nil for others
+	byWakeTime   placeHeap     // parked connections, earliest timeout first
+	deadline     time.Duration // the poller's deadline, relative to created; 0 for none
 }
 
-// NewLot makes a Lot.
+// NewLot returns an empty Lot.
 func NewLot() *Lot { return &Lot{madeAt: time.Now(), firstParked: make(chan struct{})} }
 
-// Run calls the owners of connections that have something to read or whose time is over,
-// until ctx ends; then it calls all owners. It returns nil early where connections cannot
-// be parked.
+// Run wakes the owners of connections that are readable or have timed out. When ctx is canceled, it wakes all
+// remaining owners and returns. On systems that do not support parking, it returns nil early.
 //
-// It makes no system call before the first connection is parked: tests on virtual time
-// use connections without descriptors.
+// It makes no system calls until a connection is parked, so that tests can use it with virtual time and in-memory
+// connections.
 func (l *Lot) Run(ctx context.Context) error {
 	l.mu.Lock()
 	l.running = true
@@ -83,9 +79,9 @@ func (l *Lot) Run(ctx context.Context) error {
 	return err
 }
 
-// runPoller is Run once a connection was parked.
+// runPoller is the main loop of Run, which starts at the first Park.
 func (l *Lot) runPoller(ctx context.Context, p *poller) (err error) {
-	stop := context.AfterFunc(ctx, p.close) // ends the wait below
+	stop := context.AfterFunc(ctx, p.close) // interrupts the wait below
 	defer stop()
 	for ctx.Err() == nil && err == nil {
 		var ready []int32
@@ -106,34 +102,32 @@ func (l *Lot) runPoller(ctx context.Context, p *poller) (err error) {
 	return err
 }
 
-// Park leaves the connection until there is something to read, it has ended, Wake is
-// called or `until` has come. If it returns true the owner was or will be called, and the
-// caller must not read from the connection any more. If it returns false nothing has
-// happened.
+// Park watches the connection until it is readable or closed, Wake is called, or the time until is reached. If Park
+// returns true, the owner has been or will be woken, and the caller must stop reading. If it returns false, it has
+// had no effect.
 func (l *Lot) Park(p *Place, until time.Time) bool {
 	added, armed := false, false
-	p.conn.Control(func(fd uintptr) { //nolint:errcheck // what was closed is not armed
+	p.conn.Control(func(fd uintptr) { //nolint:errcheck // a closed connection is not armed
 		poller, armedBefore := l.add(p, int32(fd), until)
 		if added = poller != nil; added {
 			armed = poller.arm(int32(fd), armedBefore) == nil
 		}
 	})
 	if added && !armed {
-		return !l.remove(p) // unless the owner was called meanwhile
+		return !l.remove(p) // Parking failed, unless the owner has already been woken.
 	}
 	return added
 }
 
-// Wake calls the owner if the place is parked. It is for ends that the descriptor cannot
-// report, because it was closed here.
+// Wake wakes the owner if p is parked. Call it after closing the connection locally, which epoll does not report.
 func (l *Lot) Wake(p *Place) {
 	if l.remove(p) {
 		p.owner.Wake(false)
 	}
 }
 
-// add parks the place, before its descriptor is armed: an event may come before that call
-// returns. It returns the poller to arm it in, nil if there is none.
+// add registers p. It must precede arming the descriptor, because an event can arrive before arm returns. It returns
+// the poller to arm, or nil if parking is unavailable.
 func (l *Lot) add(p *Place, fd int32, until time.Time) (_ *poller, armedBefore bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -143,7 +137,7 @@ func (l *Lot) add(p *Place, fd int32, until time.Time) (_ *poller, armedBefore b
 	for int(fd) >= len(l.byDescriptor) {
 		l.byDescriptor = append(l.byDescriptor, nil)
 	}
-	// A place that is still there was closed; Wake will be called for it.
+	// Any previous entry belongs to a closed connection, for which Wake will be called.
 	l.byDescriptor[fd] = p
 	armedBefore, p.armedBefore = p.armedBefore, true
 	p.fd, p.wakeAt = fd, until.Sub(l.madeAt)
@@ -154,7 +148,7 @@ func (l *Lot) add(p *Place, fd int32, until time.Time) (_ *poller, armedBefore b
 	return l.poller, armedBefore
 }
 
-// ensurePoller makes the poller, once, and reports whether connections can be parked.
+// ensurePoller creates the poller on first use, and reports whether connections can be parked.
 func (l *Lot) ensurePoller() bool {
 	if l.running && l.poller == nil && l.pollerErr == nil {
 		l.poller, l.pollerErr = newPoller()
@@ -163,8 +157,8 @@ func (l *Lot) ensurePoller() bool {
 	return l.running && l.poller != nil
 }
 
-// remove ends the parking of a place, and reports whether it was parked. So if there are
-// several reasons to call an owner at once, only one call is made.
+// remove unparks p and reports whether it was parked. Only the caller that gets true wakes the owner, so concurrent
+// events cause a single wakeup.
 func (l *Lot) remove(p *Place) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -183,7 +177,7 @@ func (l *Lot) removeLocked(p *Place) bool {
 	return true
 }
 
-// wakeReady calls the owner of the connection that is parked under a descriptor.
+// wakeReady wakes the owner of the connection parked under fd.
 func (l *Lot) wakeReady(fd int32) {
 	l.mu.Lock()
 	var p *Place
@@ -197,7 +191,7 @@ func (l *Lot) wakeReady(fd int32) {
 	}
 }
 
-// wakeDue calls the owners whose time is over.
+// wakeDue wakes the owners whose timeouts have expired.
 func (l *Lot) wakeDue() {
 	for {
 		l.mu.Lock()
@@ -213,8 +207,7 @@ func (l *Lot) wakeDue() {
 	}
 }
 
-// setDeadline makes the poller's wait end when the next owner's time is over. The caller
-// holds l.mu.
+// setDeadline sets the poller's deadline to the earliest timeout. The caller holds l.mu.
 func (l *Lot) setDeadline() {
 	var next time.Duration
 	var at time.Time
@@ -228,7 +221,7 @@ func (l *Lot) setDeadline() {
 	}
 }
 
-// stop refuses new connections and calls the owners of those that are parked.
+// stop disables parking and wakes the owners of all parked connections.
 func (l *Lot) stop() {
 	l.mu.Lock()
 	l.running = false
@@ -243,7 +236,7 @@ func (l *Lot) stop() {
 	}
 }
 
-// placeHeap orders parked places by wakeAt, for container/heap.
+// wakeHeap implements heap.Interface, ordered by wakeAt.
 type placeHeap []*Place
 
 func (q placeHeap) Len() int           { return len(q) }

@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// wantedEvents makes the kernel report one event of a descriptor, then none until it is
-// armed again. The connection's end and errors are reported in any case.
+// wantedEvents requests a single event, after which the descriptor must be rearmed. Hangups and errors are always
+// reported.
 const wantedEvents = syscall.EPOLLIN | syscall.EPOLLRDHUP | syscall.EPOLLONESHOT
 
-const maxReady = 128 // events taken at once
+const maxReady = 128 // maximum events per epoll_wait
 
 // poller is an epoll descriptor that waits in the runtime's poller.
 type poller struct {
-	epoll     *os.File        // the epoll descriptor
-	epollConn syscall.RawConn // its raw connection, to call the system with it
+	epoll     *os.File
+	epollConn syscall.RawConn // for system calls on epoll
 
-	// Results of the wait under way, and what it needs to get them:
+	// State of the current wait.
 	readyEvents   [maxReady]syscall.EpollEvent
 	readyFDs      [maxReady]int32          // the descriptors of readyEvents
-	readyCount    int                      // of readyEvents
-	waitErr       error                    // of epoll_wait
-	takeReadyFunc func(epoll uintptr) bool // p.takeReady, made once to save an allocation for each wait
+	readyCount    int                      // valid entries in readyEvents
+	waitErr       error                    // error from epoll_wait
+	takeReadyFunc func(epoll uintptr) bool // p.takeReady, bound once to avoid an allocation per wait
 }
 
 // newPoller makes an epoll descriptor that the runtime's poller waits for.
@@ -33,14 +33,14 @@ func newPoller() (*poller, error) {
 	if err != nil {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
-	if err := syscall.SetNonblock(fd, true); err != nil { // otherwise the runtime's poller does not take it
+	if err := syscall.SetNonblock(fd, true); err != nil { // The runtime poller requires non-blocking mode.
 		syscall.Close(fd) //nolint:errcheck // nothing was done with it
 		return nil, os.NewSyscallError("fcntl", err)
 	}
 	p := &poller{epoll: os.NewFile(uintptr(fd), "epoll")}
 	p.takeReadyFunc = p.takeReady
 	if p.epollConn, err = p.epoll.SyscallConn(); err == nil {
-		err = p.epoll.SetReadDeadline(time.Time{}) // fails where it cannot be waited for
+		err = p.epoll.SetReadDeadline(time.Time{}) // fails if the file is not pollable
 	}
 	if err != nil {
 		p.close()
@@ -49,8 +49,8 @@ func newPoller() (*poller, error) {
 	return p, nil
 }
 
-// arm asks for one event of fd, which the caller keeps open meanwhile. armedBefore saves
-// a system call if it is right, and does no harm if it is not.
+// arm requests one event for fd, which the caller must keep open during the call. The armedBefore hint saves a system
+// call if it is right, and is harmless otherwise.
 func (p *poller) arm(fd int32, armedBefore bool) (err error) {
 	event := syscall.EpollEvent{Events: wantedEvents, Fd: fd}
 	closed := p.epollConn.Control(func(epoll uintptr) {
@@ -67,8 +67,8 @@ func (p *poller) arm(fd int32, armedBefore bool) (err error) {
 	return errors.Join(closed, os.NewSyscallError("epoll_ctl", err))
 }
 
-// wait returns descriptors that have something to read, valid until the next
-// call. Errors: os.ErrDeadlineExceeded, os.ErrClosed, or the system's.
+// wait blocks until descriptors are readable, and returns them in a slice that is valid until the next call. The
+// error is os.ErrDeadlineExceeded, os.ErrClosed or a system call error.
 func (p *poller) wait() ([]int32, error) {
 	p.readyCount, p.waitErr = 0, nil
 	if err := p.epollConn.Read(p.takeReadyFunc); err != nil {
@@ -80,8 +80,8 @@ func (p *poller) wait() ([]int32, error) {
 	return p.readyFDs[:p.readyCount], p.waitErr
 }
 
-// takeReady takes the events that are there. It never waits, since the runtime's poller
-// does that, and returns false if there are none.
+// takeReady collects pending events without blocking. It returns false if there are none, so that the runtime poller
+// waits.
 func (p *poller) takeReady(epoll uintptr) bool {
 	for {
 		n, err := syscall.EpollWait(int(epoll), p.readyEvents[:], 0)
@@ -97,12 +97,12 @@ func (p *poller) takeReady(epoll uintptr) bool {
 	}
 }
 
-// setDeadline makes a wait end at that time; zero: never.
+// setDeadline sets the deadline for wait. The zero time means none.
 func (p *poller) setDeadline(at time.Time) {
-	p.epoll.SetReadDeadline(at) //nolint:errcheck // fails on what was closed, as the wait says
+	p.epoll.SetReadDeadline(at) //nolint:errcheck // fails only after close, which wait reports
 }
 
-// close ends a wait. It may be called more than once.
+// close interrupts wait. It may be called more than once.
 func (p *poller) close() {
-	p.epoll.Close() //nolint:errcheck // likewise
+	p.epoll.Close() //nolint:errcheck // closing twice is harmless
 }

@@ -14,76 +14,75 @@ import (
 	"positivity-exchange/comms/server/ratelimit"
 )
 
-// Limits for one address, or one /64 of IPv6, at one process. A school of a thousand people
-// behind one address stays below them.
+// Per-process limits for one IPv4 address or IPv6 /64. They leave room for a school of a thousand users behind one
+// address.
 const (
-	maxConnections = 4000 // that are open
-	maxStrangers   = 500  // of those, without a login; the oldest is ended for the next one
+	maxConnections = 4000 // open connections
+	maxStrangers   = 500  // connections that have not logged in; the oldest is closed to admit a new one
 )
 
 var (
-	// connecting is how often somebody may connect. After a restart, all come back at once,
-	// and each needs a connection to every shard of its rooms.
+	// connectRate limits new connections per address. The burst is large, because after a restart all clients
+	// reconnect at once, each to every shard that has one of its rooms.
 	connecting = ratelimit.PerSecond(100, maxConnections)
-	// making is how much of each Made may be made.
+	// quotaRate limits each kind of Made per address.
 	making = ratelimit.Limit{Burst: 100, Every: time.Hour / 100}
 )
 
 const (
-	// forgetEvery is how often addresses are forgotten that nobody uses.
+	// pruneInterval is how often unused addresses are removed.
 	forgetEvery = time.Minute
-	// faultFor is how long the status tells that an address is refused.
+	// faultDuration is how long the status reports a rejected address.
 	faultFor = time.Minute
 )
 
-// Loopback are the addresses of this machine.
+// Loopback returns the IPv4 and IPv6 loopback networks.
 func Loopback() []netip.Prefix {
 	return []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 }
 
-// addresses knows what comes from each address.
+// addressLimiter enforces the per-address limits.
 type addresses struct {
-	shared []netip.Prefix // each used by many people, as that of a proxy is: they have no limits
-	board  *health.Board  // tells operators what is refused
+	shared []netip.Prefix // shared addresses, such as proxies, which have no limits
+	board  *health.Board  // receives a fault when an address is rejected
 	logger *slog.Logger
 
 	mu       sync.Mutex
 	byAddr   map[netip.Addr]*address
-	forgetAt time.Time   // when unused ones are forgotten next
-	toldAt   time.Time   // when operators were last told of a refusal
-	untell   *time.Timer // takes that back; nil: it was never told
+	forgetAt time.Time   // when unused addresses are next removed
+	toldAt   time.Time   // when a rejection was last reported
+	untell   *time.Timer // clears the fault; nil before the first report
 }
 
-// address is what one address does. The mu of addresses guards it.
+// addressUsage tracks one address. It is guarded by addressLimiter.mu.
 type address struct {
-	open      int                     // connections
-	connected ratelimit.Bucket        // how often it has connected lately
-	made      [kinds]ratelimit.Bucket // how much it has made lately, by Made
+	open      int                     // open connections
+	connected ratelimit.Bucket        // recent connections
+	made      [kinds]ratelimit.Bucket // indexed by Made
 }
 
-// Made is what people make that stays for ever.
+// Made is a kind of persistent resource whose creation is rate-limited per address.
 type Made int
 
 const (
 	MadeRoom  Made = iota // a new room
-	MadeName              // a name that was free and belongs to somebody now
-	MadeCode              // a device code, of which the names have a record
-	MadePhone             // a phone that somebody has named, where px posts a greeting
-	kinds                 // how many there are
+	MadeName              // a new account
+	MadeCode              // a device code, which adds a record to the accounts room
+	MadePhone             // a push notification target, to which px posts a greeting
+	kinds                 // number of kinds
 )
 
 func (m Made) String() string {
 	return [kinds]string{"new rooms", "new names", "new device codes", "new phones"}[m]
 }
 
-// Address returns an IP address as that of a connection, without a port.
+// Address converts an IP address to a net.Addr with port 0.
 func Address(ip string) net.Addr {
-	addr, _ := netip.ParseAddr(ip) //nolint:errcheck // it was checked, or has no limits
+	addr, _ := netip.ParseAddr(ip) //nolint:errcheck // already validated; an invalid address has no limits
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0))
 }
 
-// Source returns the address to which the limits of a connection from remote apply; the zero Addr if
-// there are no limits now.
+// Source is like Counted, but returns the zero Addr while limits are disabled.
 func (p *Places) Source(remote net.Addr) netip.Addr {
 	if !p.limited() {
 		return netip.Addr{}
@@ -91,8 +90,8 @@ func (p *Places) Source(remote net.Addr) netip.Addr {
 	return p.Counted(remote)
 }
 
-// Counted returns the address whose connections one from remote belongs to. They are counted while there are no
-// limits, too, as these may begin before the connection ends. The zero Addr never has limits.
+// Counted returns the address under which connections from remote are counted, or the zero Addr if it is exempt.
+// Connections are counted even while limits are disabled, because limits may be enabled before they close.
 func (p *Places) Counted(remote net.Addr) netip.Addr {
 	tcp, ok := remote.(*net.TCPAddr)
 	if !ok {
@@ -103,13 +102,13 @@ func (p *Places) Counted(remote net.Addr) netip.Addr {
 		return netip.Addr{}
 	}
 	if addr.Is6() {
-		network, _ := addr.Prefix(64) //nolint:errcheck // 64 is a length that it has
+		network, _ := addr.Prefix(64) //nolint:errcheck // 64 is a valid IPv6 prefix length
 		addr = network.Addr()
 	}
 	return addr
 }
 
-// find returns an address. The caller holds mu.
+// usage returns the entry for an address, creating it if necessary. The caller holds mu.
 func (a *addresses) find(addr netip.Addr, now time.Time) *address {
 	if now.After(a.forgetAt) {
 		a.forgetUnused(now)
@@ -122,7 +121,7 @@ func (a *addresses) find(addr netip.Addr, now time.Time) *address {
 	return from
 }
 
-// connect counts a connection, or returns why it is refused. limited is false if there are no limits now.
+// connect counts a new connection, or returns the error that rejects it. If limited is false, it never rejects.
 func (a *addresses) connect(addr netip.Addr, now time.Time, limited bool) *comms.Error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -140,7 +139,7 @@ func (a *addresses) connect(addr netip.Addr, now time.Time, limited bool) *comms
 	return nil
 }
 
-// make counts something new from an address, or returns why it is refused.
+// takeQuota charges one resource to an address, or returns an error if its quota is exhausted.
 func (a *addresses) make(addr netip.Addr, what Made, now time.Time) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -155,7 +154,7 @@ func (a *addresses) make(addr netip.Addr, what Made, now time.Time) error {
 	}
 }
 
-// unmake takes make back.
+// refundQuota reverses takeQuota.
 func (a *addresses) unmake(addr netip.Addr, what Made) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -164,14 +163,14 @@ func (a *addresses) unmake(addr netip.Addr, what Made) {
 	}
 }
 
-// disconnect counts that a connection has ended.
+// disconnect records that a connection has closed.
 func (a *addresses) disconnect(addr netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.byAddr[addr].open--
 }
 
-// forgetUnused forgets addresses without a connection that have made up for what they did.
+// prune removes addresses that have no connections and whose rate limits have fully recovered.
 func (a *addresses) forgetUnused(now time.Time) {
 	a.forgetAt = now.Add(forgetEvery)
 	at := now.UnixNano()
@@ -183,8 +182,8 @@ func (a *addresses) forgetUnused(now time.Time) {
 	}
 }
 
-// tell tells operators what an address is refused, since it may be one that many people share.
-// The caller holds mu.
+// reportRejection logs a rejection and raises a fault, because the address may be a shared one that an operator
+// should exempt. The caller holds mu.
 func (a *addresses) tell(addr netip.Addr, refused string) {
 	now := time.Now()
 	if now.Sub(a.toldAt) < faultFor/2 {
@@ -203,5 +202,5 @@ func (a *addresses) tell(addr netip.Addr, refused string) {
 	}
 }
 
-// probeAddresses is the name under which the health.Board knows what is refused.
+// probeAddresses is the probe name under which rejections are reported to the health.Board.
 const probeAddresses = "addresses"

@@ -1,14 +1,13 @@
-// Package limits bounds the connections without a login, in time and in number. A login is a
-// hello, or the first join of one of the original's clients. Each connection takes a file
-// descriptor. A process can have only so many, and a shard's store needs some of them.
+// Package limits protects a server from running out of file descriptors, some of which a shard's storage needs, and
+// from abuse by a single address. It does not limit message rates. Start with connections.go.
 //
-// A router or shard calls Enter for each new connection, and Leave after its login. When too
-// many connections are in the lobby, the oldest is ended.
+// Places counts all connections that a process has accepted, and rejects new clients before they use up the
+// descriptors reserved for storage. Clients are rejected at their Hello rather than earlier, because nodes and
+// operators use the same listener and must still be admitted.
 //
-// What comes from one address is limited, too: see addresses.go. An operator names the
-// addresses that many people share, which have no such limits.
+// Lobby limits the number and lifetime of connections that have not logged in, which means sending Hello or, for a
+// legacy client, joining a room. A server calls Enter for each new connection, and Leave after its login. If there
+// are too many, the oldest is closed.
 //
-// Places counts all connections that a process has accepted, and has new clients refused
-// while the store needs the other descriptors. Clients are refused when they say hello and
-// not before, since members and operators come to the same listener and are let in.
+// The per-address limits are in addresses.go. Operators can exempt addresses that many users share.
 package limits

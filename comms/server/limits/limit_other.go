@@ -4,6 +4,5 @@ package limits
 
 import "math"
 
-// descriptors is how many file descriptors this process may have. This system has no
-// limit.
+// descriptorLimit returns the maximum number of open files, which is unlimited on this system.
 func descriptors() int { return math.MaxInt32 }

@@ -7,11 +7,11 @@ import (
 	"syscall"
 )
 
-// descriptors is how many file descriptors this process may have.
+// descriptorLimit returns the maximum number of files that this process may open.
 func descriptors() int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return fewDescriptors
 	}
-	return int(min(uint64(limit.Cur), math.MaxInt32)) // "no limit" is a large number
+	return int(min(uint64(limit.Cur), math.MaxInt32)) // "Unlimited" is represented as a huge number.
 }

@@ -11,38 +11,37 @@ import (
 )
 
 const (
-	// share is the part of the process's descriptors that one lobby may use: 1/share.
-	// px up has several lobbies, one for its router and one for each shard.
+	// One Lobby may use 1/preLoginShare of the process's file descriptors. A process can have several: px up has one
+	// for its router and one for each shard.
 	share = 8
 
-	fewDescriptors  = 1024    // the limit if the system does not tell it
-	manyDescriptors = 1 << 20 // of a higher limit, or none, a lobby uses no more
+	fewDescriptors  = 1024    // assumed if the system does not report a limit
+	manyDescriptors = 1 << 20 // a higher limit is treated as this value
 )
 
-// Lobby holds those connections of a listener that have no login yet.
+// Lobby tracks a listener's connections that have not logged in yet.
 type Lobby struct {
-	limit      int           // of strangers
-	turnedAway atomic.Uint64 // connections that were refused or ended since there were too many
+	limit      int           // maximum number of pending connections
+	turnedAway atomic.Uint64 // connections rejected or closed because of a limit
 
 	mu        sync.Mutex
-	strangers list.List                 // of *Stranger, the oldest first
-	byAddr    map[netip.Addr]*list.List // the same for each address that has limits
+	strangers list.List                 // of *Stranger, oldest first
+	byAddr    map[netip.Addr]*list.List // pending connections per limited address, oldest first
 }
 
-// Stranger is one connection in the lobby.
+// Stranger is a connection that has not logged in yet.
 type Stranger struct {
 	lobby   *Lobby
 	expel   func(code string)
-	since   time.Time // when it entered
+	since   time.Time // when it was accepted
 	timeout *time.Timer
-	place   *list.Element // in the lobby's list; nil after it left; guarded by the Lobby's mu
+	place   *list.Element // in Lobby.pending, or nil once removed; guarded by Lobby.mu
 
-	from      netip.Addr    // address with limits; zero: there are none
-	neighbour *list.Element // place among the strangers from there; nil if there are no limits
+	from      netip.Addr    // remote address; zero if per-address limits do not apply
+	neighbour *list.Element // in Lobby.byAddr; nil if from is zero
 }
 
-// New makes a Lobby for at most limit strangers. 0 means a share of the descriptors
-// that this process may have.
+// New returns a Lobby for at most limit connections. A limit of 0 selects a share of the process's file descriptors.
 func New(limit int) *Lobby {
 	if limit == 0 {
 		limit = max(min(descriptors(), manyDescriptors)/share, 1)
@@ -50,10 +49,9 @@ func New(limit int) *Lobby {
 	return &Lobby{limit: limit, byAddr: map[netip.Addr]*list.List{}}
 }
 
-// Enter adds a connection from an address, as Places.Source returns it. The lobby calls
-// expel, which must end the connection and must not block, with comms.CodeTooMany when a
-// newer connection needs the place, or with comms.CodeIdle after comms.LobbyTimeout. It never
-// calls expel after Leave.
+// Enter adds a connection from the address returned by Places.Source. The evict callback must close the connection
+// without blocking. It is called with comms.CodeTooMany to make room for a newer connection, or with comms.CodeIdle
+// after comms.LobbyTimeout, but never after Leave.
 func (l *Lobby) Enter(from netip.Addr, expel func(code string)) *Stranger {
 	s := &Stranger{lobby: l, expel: expel, since: time.Now(), from: from}
 	l.mu.Lock()
@@ -80,10 +78,10 @@ func (l *Lobby) Enter(from netip.Addr, expel func(code string)) *Stranger {
 	return s
 }
 
-// TurnedAway returns how many connections were refused or ended since there were too many.
+// TurnedAway returns the number of connections rejected or closed because of a limit.
 func (l *Lobby) TurnedAway() uint64 { return l.turnedAway.Load() }
 
-// endSilent ends the oldest stranger if it had enough time for its hello.
+// evictOldest closes the oldest pending connection if it has had helloTimeout to log in.
 func (l *Lobby) endSilent() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,8 +92,7 @@ func (l *Lobby) endSilent() {
 	}
 }
 
-// Leave removes the connection from the lobby after its login, or its end. Later calls do
-// nothing.
+// Leave removes the connection once it has logged in or closed. Later calls do nothing.
 func (s *Stranger) Leave() {
 	s.lobby.mu.Lock()
 	defer s.lobby.mu.Unlock()

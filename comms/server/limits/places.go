@@ -12,43 +12,43 @@ import (
 )
 
 const (
-	// ownUse is how many descriptors a process needs besides its clients' connections and
-	// its store: for gossip, connections between members, HTTP and short reads of files.
+	// reservedDescriptors is the number of descriptors kept for purposes other than clients and storage: gossip,
+	// connections between nodes, HTTP and brief file reads.
 	ownUse = 128
-	// memberPlaces is how many connections are accepted beyond those of clients, so that
-	// members and operators can still say hello. They are part of ownUse.
+	// nodeConnections is the number of connections accepted above the client limit, so that nodes and operators can
+	// still connect. They count toward reservedDescriptors.
 	memberPlaces = 64
-	// leastShare is the part of the descriptors that clients may use however low the limit
-	// is: 1/leastShare. The store then has fewer than it asks for.
+	// Clients may always use at least 1/minClientShare of the descriptors, even if that leaves storage fewer than it
+	// asked for.
 	leastShare = 4
 
-	helloWithin = time.Second            // time that a stranger has for its hello while clients are refused
-	refuseIn    = 100 * time.Millisecond // bounds the write of a refusal; a new connection has room for it
-	tryAgainIn  = 5 * time.Second        // when a refused client may come again
+	helloWithin = time.Second            // time allowed for Hello while the server is full
+	refuseIn    = 100 * time.Millisecond // write timeout for a rejection, which fits in a new socket's buffer
+	tryAgainIn  = 5 * time.Second        // retry delay sent to rejected clients
 )
 
-// Places counts the connections that a process has accepted, so that it keeps descriptors
-// for its store. All listeners of a process share one.
+// Places limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
+// enforces the per-address limits. All listeners of a process share one.
 type Places struct {
-	descriptors int          // that the process may have
+	descriptors int          // the process's file descriptor limit
 	limited     func() bool  // see LimitWhile
-	besideStore bounds       // apply while limited returns true
-	withoutIt   bounds       // apply else: nothing is kept for the store, as in the first release
-	taken       atomic.Int64 // connections now
-	logged      atomic.Bool  // the log says that clients are refused
+	besideStore bounds       // used while limited returns true
+	withoutIt   bounds       // used otherwise; reserves nothing for storage, as in the first release
+	taken       atomic.Int64 // currently open connections
+	logged      atomic.Bool  // the warning about rejected clients has been logged
 
-	addresses addresses // limits what comes from one address
-	turns     turns     // spreads new connections over time
+	addresses addresses
+	turns     turns
 }
 
-// bounds are the numbers of connections up to which a process takes another one.
+// bounds holds the limits on the process's total connections, depending on who is connecting.
 type bounds struct {
-	clients int64 // of a client, at a shard
-	logins  int64 // of a client, at a router
-	all     int64 // of anybody
+	clients int64 // a client, at a shard
+	logins  int64 // a client, at a router
+	all     int64 // anyone, including nodes and operators
 }
 
-// NewPlaces makes Places for a process whose store may need so many descriptors.
+// NewPlaces returns a limiter that reserves the given number of descriptors for storage.
 func NewPlaces(store int) *Places { return placesWithin(descriptors(), store) }
 
 func placesWithin(limit, store int) *Places {
@@ -58,7 +58,7 @@ func placesWithin(limit, store int) *Places {
 	}
 }
 
-// boundsWithin returns the bounds for a process that may have so many descriptors, and keeps some for its store.
+// boundsWithin computes the bounds from a descriptor limit and the number reserved for storage.
 func boundsWithin(limit, store int) bounds {
 	clients := max(limit-store-ownUse, limit/leastShare, 1)
 	logins := clients
@@ -68,7 +68,7 @@ func boundsWithin(limit, store int) bounds {
 	return bounds{int64(clients), int64(logins), int64(clients + min(memberPlaces, clients/4+1))}
 }
 
-// bounds returns those that apply now.
+// bounds returns the bounds currently in effect.
 func (p *Places) bounds() *bounds {
 	if p.limited() {
 		return &p.besideStore
@@ -76,25 +76,24 @@ func (p *Places) bounds() *bounds {
 	return &p.withoutIt
 }
 
-// Share names the addresses that many people use, as that of a proxy: these have no limits. Without a
-// call, they are the Loopback addresses. Call it before Accept.
+// Share sets the networks that are exempt from per-address limits, such as those of proxies. The default is Loopback.
+// Call it before Accept.
 func (p *Places) Share(networks []netip.Prefix) { p.addresses.shared = networks }
 
-// LimitWhile has addresses be limited, and places be kept for the store, only while a function returns true.
-// Without a call, that is always so. Call it before Accept.
+// LimitWhile applies the per-address limits and the reserve for storage only while limited returns true. By default
+// they always apply. Call it before Accept.
 func (p *Places) LimitWhile(limited func() bool) { p.limited = limited }
 
-// Tell sets the board and the log on which refusals of an address are reported. Call it before Accept.
+// Tell sets where rejections of an address are reported. Call it before Accept.
 func (p *Places) Tell(board *health.Board, logger *slog.Logger) {
 	p.addresses.board, p.addresses.logger = board, logger
 }
 
-// Accept counts a new connection of the lobby's listener. Call Free once it is closed. If
-// there is no place, not even for a member, or too many come from its address, Accept refuses
-// and closes it, and returns false. With secure, the client expects TLS and could not read a
-// reason.
+// Accept counts a new connection to l's listener. The caller must call Free once it is closed. If the process has no
+// room even for a node, or the address has exceeded its limits, Accept closes the connection and returns false. It
+// first sends the reason, unless secure is true: a TLS client could not read it.
 //
-// Accept waits a moment if very many come at once.
+// Accept blocks briefly during a burst of connections.
 func (p *Places) Accept(nc net.Conn, l *Lobby, secure bool, logger *slog.Logger) bool {
 	p.turns.await()
 	if addr := p.Counted(nc.RemoteAddr()); addr.IsValid() {
@@ -117,17 +116,17 @@ func (p *Places) Accept(nc net.Conn, l *Lobby, secure bool, logger *slog.Logger)
 	return false
 }
 
-// refuse closes a new connection, and says why unless the client expects TLS.
+// reject closes a new connection, after sending the reason unless the client expects TLS.
 func refuse(nc net.Conn, why comms.Error, secure bool) {
 	if !secure {
-		nc.SetWriteDeadline(time.Now().Add(refuseIn))                                             //nolint:errcheck // the client learns it or not
-		nc.Write(comms.AppendEvent(comms.AppendEvent(nil, why), comms.Goodbye{Reason: why.Code})) //nolint:errcheck // likewise
+		nc.SetWriteDeadline(time.Now().Add(refuseIn))                                             //nolint:errcheck // best effort
+		nc.Write(comms.AppendEvent(comms.AppendEvent(nil, why), comms.Goodbye{Reason: why.Code})) //nolint:errcheck // best effort
 	}
 	nc.Close() //nolint:errcheck // it is over either way
 }
 
-// Make counts that somebody makes something new over a connection from an address, or returns
-// a *comms.Error if there was too much. Call Unmake if nothing was made after all.
+// Make charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted. Call
+// Unmake if the resource is not created after all.
 func (p *Places) Make(what Made, from net.Addr) error {
 	if addr := p.Source(from); addr.IsValid() {
 		return p.addresses.make(addr, what, time.Now())
@@ -135,17 +134,17 @@ func (p *Places) Make(what Made, from net.Addr) error {
 	return nil
 }
 
-// Unmake takes Make back.
+// Unmake refunds the quota charged by Make.
 func (p *Places) Unmake(what Made, from net.Addr) {
 	if addr := p.Source(from); addr.IsValid() {
 		p.addresses.unmake(addr, what)
 	}
 }
 
-// Add counts a connection that the process itself opens for a client.
+// Add counts an outgoing connection that the process opens on behalf of a client.
 func (p *Places) Add() { p.taken.Add(1) }
 
-// Free gives the place of a closed connection back. from is the address from which it came.
+// Free releases the slot of a closed connection whose remote address was from.
 func (p *Places) Free(from net.Addr) {
 	if addr := p.Counted(from); addr.IsValid() {
 		p.addresses.disconnect(addr)
@@ -155,15 +154,15 @@ func (p *Places) Free(from net.Addr) {
 	}
 }
 
-// Full reports whether a shard must refuse a client that says hello now.
+// Full reports whether a shard must currently reject a client's Hello.
 func (p *Places) Full() bool { return p.taken.Load() > p.bounds().clients }
 
-// FullForLogins is Full for a router. If its process has shards as well, it refuses clients
-// earlier: those who are logged in need a connection to each shard whose rooms they join.
+// FullForLogins is like Full, for a router. If the process also runs shards, it rejects clients earlier, because
+// logged-in users still need a connection to each shard that has one of their rooms.
 func (p *Places) FullForLogins() bool { return p.taken.Load() > p.bounds().logins }
 
-// Refuse returns what a client is told when there is no place for it, and counts it as turned away from the
-// lobby's listener. It logs what to do, once until half of the places are free again.
+// Refuse returns the error for a client that is rejected because the server is full, and counts it in l. It logs a
+// warning once, and again only after usage has fallen to half the limit.
 func (p *Places) Refuse(l *Lobby, logger *slog.Logger) comms.Error {
 	l.turnedAway.Add(1)
 	if p.logged.CompareAndSwap(false, true) {

@@ -7,17 +7,17 @@ import (
 	"positivity-exchange/comms/server/ratelimit"
 )
 
-// accepting is how fast a process accepts connections; the rest wait in the system's queue. Else thousands
-// that come at once would take a large part of a second, and open connections get no answers meanwhile.
+// acceptRate limits how fast a process accepts connections; the rest wait in the listen backlog. Otherwise a burst of
+// thousands would stall existing connections for much of a second.
 var accepting = ratelimit.Limit{Burst: 20, Every: time.Second / 4000}
 
-// turns spreads the new connections of all listeners of a process over time.
+// acceptLimiter applies acceptRate across all listeners of a process.
 type turns struct {
 	mu       sync.Mutex
 	accepted ratelimit.Bucket
 }
 
-// await waits until the next connection may be accepted.
+// wait blocks until the next connection may be accepted.
 func (t *turns) await() {
 	for {
 		now := time.Now().UnixNano()

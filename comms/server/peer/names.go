@@ -10,37 +10,37 @@ import (
 )
 
 const (
-	// decidedWithin is how long the decision about a name may take.
+	// ownerTimeout limits a request to a room's owning shard, including retries.
 	decidedWithin = 3 * time.Second
-	// decisionPause is the time between two attempts to reach the shard that decides.
+	// ownerRetryDelay is the delay between attempts to reach the owning shard.
 	decisionPause = 50 * time.Millisecond
 )
 
-// errUndecided refuses a change of a name for now.
+// errOwnerUnavailable is the retryable error returned after ownerTimeout.
 var errUndecided = &comms.Error{Code: comms.CodeNotReady, Message: "nobody decides about names just now; try again", Retry: 1000}
 
-// ChangeName has the shard decide about a change that serves the room of the names. owner returns the address at which
-// that shard is likely to be. The error is a *comms.Error.
+// ChangeName sends an account change to the shard that owns the accounts room. The owner function returns that
+// shard's likely address. The error is a *comms.Error.
 func (p *Pool) ChangeName(ctx context.Context, owner func() string, change comms.ChangeName) error {
 	change.Tag = comms.NewSessionID()
 	return p.askOwner(ctx, owner, change, func(error) bool { return true })
 }
 
-// SetFact has the shard that serves a room set a fact; owner is as for ChangeName.
+// SetFact sends set to the shard that owns its room. The owner function is as for ChangeName.
 func (p *Pool) SetFact(ctx context.Context, owner func() string, set comms.SetFact) error {
 	set.Tag = comms.NewSessionID()
 	return p.askOwner(ctx, owner, set, func(error) bool { return true })
 }
 
-// Tell has the shard note a call that serves the person's own room; owner is as for ChangeName. It repeats only what no
-// shard can have noted: nobody's phone is to hear of a message twice.
+// Tell sends a push notification request to the shard that owns the user's personal room. The owner function is as
+// for ChangeName. To avoid duplicate notifications, it retries only if no shard can have accepted the request.
 func (p *Pool) Tell(ctx context.Context, owner func() string, call comms.Call) error {
 	call.Tag = comms.NewSessionID()
 	return p.askOwner(ctx, owner, call, func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
 }
 
-// askOwner gives a command to the shard that serves a room, until that is done or refused for good. repeats tells whether
-// the command may be given again after an error that is no answer.
+// callOwner sends a command to the shard that owns a room, following redirects and retrying until it succeeds, fails
+// permanently or times out. After a transport error, it retries only if canRetry returns true.
 func (p *Pool) askOwner(ctx context.Context, owner func() string, command comms.Command, repeats func(error) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, decidedWithin)
 	defer cancel()
@@ -52,7 +52,7 @@ func (p *Pool) askOwner(ctx context.Context, owner func() string, command comms.
 		answer, err := p.Call(ctx, addr, command)
 		var refused *comms.Error
 		if errors.As(err, &refused) && !comms.Retryable(refused.Code) {
-			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry} // without what it repeats of this question
+			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry} // Omit this request's tag and room.
 		}
 		if _, done := answer.(comms.Done); done {
 			return nil

@@ -11,24 +11,24 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ErrOtherBoot means that another process answers at the shard's address.
+// ErrOtherBoot means that the process at the shard's address has an unexpected boot ID.
 var ErrOtherBoot = errors.New("another boot answers at this address")
 
 var errClosed = errors.New("the pool is closed")
 
 const (
-	// callTimeout bounds a Call whose context has no deadline.
+	// callTimeout limits each Call and each dial.
 	callTimeout = 2 * time.Second
-	// hungAfter is how long a connection may bring nothing while a question waits. Then
-	// the pool closes it: after a cut, TCP would wait about as long again before it
-	// resends, and a new connection works at once.
+	// stallTimeout is how long a connection may be silent while a request is pending before the pool closes it. After
+	// a network outage, TCP's backoff would delay retransmission for about as long again, whereas a new connection
+	// works immediately.
 	hungAfter = time.Second
 )
 
-// Dial connects to host:port; a refused dial wraps syscall.ECONNREFUSED.
+// Dial connects to host:port. If the connection is refused, the error must wrap syscall.ECONNREFUSED.
 type Dial func(ctx context.Context, addr string) (net.Conn, error)
 
-// Pool keeps one connection per address. Safe for concurrent use.
+// Pool keeps one connection per address. It is safe for concurrent use.
 type Pool struct {
 	keys       comms.Keys
 	name, boot string
@@ -37,10 +37,10 @@ type Pool struct {
 	mu     sync.Mutex
 	conns  map[string]*Conn // by address
 	closed bool
-	wg     sync.WaitGroup // the connections' readers
+	wg     sync.WaitGroup // tracks the reader goroutines
 }
 
-// NewPool makes a pool for the member with this name and boot id. A nil dial means TCP.
+// NewPool returns a pool for the node with the given name and boot ID. A nil dial uses plain TCP.
 func NewPool(keys comms.Keys, name, boot string, dial Dial) *Pool {
 	if dial == nil {
 		dial = func(ctx context.Context, addr string) (net.Conn, error) {
@@ -51,25 +51,24 @@ func NewPool(keys comms.Keys, name, boot string, dial Dial) *Pool {
 	return &Pool{keys: keys, name: name, boot: boot, connect: dial, conns: map[string]*Conn{}}
 }
 
-// Conn is the connection to one address. All callers that name the address share it.
+// Conn is the connection to one address, shared by all callers.
 type Conn struct {
 	conn *comms.Conn
-	boot string        // of the shard that answered
-	done chan struct{} // closed when the connection broke
+	boot string        // the remote shard's boot ID
+	done chan struct{} // closed when the connection breaks
 
-	asking sync.Mutex // held by ask, which locks mu after it
+	asking sync.Mutex // held by send; acquired before mu
 
 	mu        sync.Mutex
-	questions []question             // without an answer yet, the oldest first
-	heard     time.Time              // when the last event came
-	report    func(comms.RoomReport) // of the latest Watch
+	questions []question             // requests awaiting a response, oldest first
+	heard     time.Time              // when the last event arrived
+	report    func(comms.RoomReport) // callback of the most recent Watch
 }
 
-// question is a command that waits for its answer. Answers of one kind come in the
-// order of the commands.
+// request is a command that awaits its response. Responses of the same kind arrive in request order.
 type question struct {
-	matches func(comms.Event) bool // whether an event is the answer
-	answer  chan comms.Event       // nil: the caller gave up, and the answer is dropped
+	matches func(comms.Event) bool // reports whether an event is the response
+	answer  chan comms.Event       // nil if the caller gave up, in which case the response is dropped
 	asked   time.Time
 }
 
@@ -79,16 +78,15 @@ func (c *Conn) Done() <-chan struct{} { return c.done }
 // Close does nothing: the pool keeps the connection for other callers.
 func (c *Conn) Close() error { return nil }
 
-// Link returns the connection to addr, and opens it if there is none. It returns
-// ErrOtherBoot if another boot than this one answers; "" means any. The error of a
-// refused dial wraps syscall.ECONNREFUSED.
+// Link returns the connection to addr, dialing if necessary. Unless boot is "", it returns ErrOtherBoot if the shard
+// has a different boot ID. If the connection is refused, the error wraps syscall.ECONNREFUSED.
 func (p *Pool) Link(ctx context.Context, addr, boot string) (*Conn, error) {
 	p.mu.Lock()
 	c := p.conns[addr]
 	p.mu.Unlock()
 	if c != nil && c.boot < boot {
-		// Boot ids sort by start, so the shard was started again since. If its machine
-		// lost power, the connection to the earlier boot never broke.
+		// Boot IDs sort by start time, so the shard has restarted. If its host lost power, the old connection still
+		// appears open.
 		c.conn.Close() //nolint:errcheck // it is over either way
 		select {
 		case <-c.done:
@@ -109,7 +107,7 @@ func (p *Pool) Link(ctx context.Context, addr, boot string) (*Conn, error) {
 	return c, nil
 }
 
-// dial connects to addr, says hello, and adds the connection to the pool.
+// dial connects to addr, sends Hello, and adds the connection to the pool.
 func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -126,7 +124,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 		e, err = conn.ReadEvent()
 	}
 	if !stop() && err == nil {
-		err = ctx.Err() // the deadline that ctx set would end later reads, too
+		err = ctx.Err() // The expired deadline would also fail later reads.
 	}
 	welcome, ok := e.(comms.Welcome)
 	if err == nil && !ok {
@@ -166,7 +164,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 	return c, nil
 }
 
-// read gives each event to the question that it answers, until the connection breaks.
+// read dispatches events to the pending requests until the connection breaks.
 func (c *Conn) read() {
 	defer c.conn.Close() //nolint:errcheck // it broke
 	for {
@@ -206,8 +204,8 @@ func (c *Conn) read() {
 	}
 }
 
-// Call sends a command to the shard at addr and returns the answer. If that is a
-// comms.Error, Call returns it as an error.
+// Call sends a command to the shard at addr and returns the response. A comms.Error response is returned as the
+// error.
 func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -224,7 +222,7 @@ func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.
 	case answer = <-q.answer:
 	case <-c.done:
 		select {
-		case answer = <-q.answer: // it came before the end
+		case answer = <-q.answer: // The response arrived before the connection broke.
 		default:
 			return nil, fmt.Errorf("ask %s: the connection broke", addr)
 		}
@@ -238,7 +236,7 @@ func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.
 	return answer, nil
 }
 
-// ask adds a question and writes its command. No other comes between the two: their order tells whose an answer is.
+// send registers a request and writes its command in one step, because responses are matched by order.
 func (c *Conn) ask(q question, cmd comms.Command) error {
 	c.asking.Lock()
 	defer c.asking.Unlock()
@@ -248,9 +246,8 @@ func (c *Conn) ask(q question, cmd comms.Command) error {
 	return c.conn.WriteCommand(cmd)
 }
 
-// giveUp marks a question whose caller does not wait any more. The question stays in
-// the list: else its late answer would go to the next question of the same kind. If the
-// connection hangs, giveUp closes it.
+// abandon marks a request whose caller has stopped waiting. The request stays in the list, so that its late response
+// is not matched to the next request of the same kind. If the connection has stalled, abandon closes it.
 func (c *Conn) giveUp(q question) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -265,9 +262,9 @@ func (c *Conn) giveUp(q question) {
 	}
 }
 
-// answers returns a function that tells whether an event answers cmd.
+// responseMatcher returns a function that reports whether an event is the response to cmd.
 func answers(cmd comms.Command) func(comms.Event) bool {
-	tag := "" // most have none
+	tag := "" // Most commands have no tag.
 	switch cmd := cmd.(type) {
 	case comms.ChangeName:
 		tag = cmd.Tag
@@ -278,7 +275,7 @@ func answers(cmd comms.Command) func(comms.Event) bool {
 	}
 	return func(e comms.Event) bool {
 		switch refusal, refused := e.(comms.Error); {
-		case refused && refusal.Code == comms.CodeUnknownType: // of an earlier version, which knows all but calls, and repeats no tag
+		case refused && refusal.Code == comms.CodeUnknownType: // An older shard supports every command except Call, and does not echo the tag.
 			_, isCall := cmd.(comms.Call)
 			return isCall
 		case refused:
@@ -306,10 +303,10 @@ func answers(cmd comms.Command) func(comms.Event) bool {
 	}
 }
 
-// Watch asks the shard at addr to report its rooms, and calls report for every
-// RoomReport. It returns when ctx ends or the connection breaks. report must not block.
-// If several callers watch one address, only the latest gets reports: first perhaps the
-// rest of a partition that had begun, then all partitions.
+// Watch subscribes to the room lists of the shard at addr, and calls report, which must not block, for every
+// RoomReport. It returns when ctx is canceled or the connection breaks. If several callers watch one address, only
+// the most recent receives reports: possibly the rest of a partition's list that was in progress, and then all
+// partitions.
 func (p *Pool) Watch(ctx context.Context, addr string, report func(comms.RoomReport)) error {
 	c, err := p.Link(ctx, addr, "")
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package ratelimit limits how often somebody does something: so many times at once, and then at
-// a steady pace. What is over the limit is for the caller to delay or to refuse.
+// Package ratelimit implements a token bucket, which allows a burst followed by a steady rate. The caller decides
+// whether to delay or reject what exceeds the limit.
 package ratelimit

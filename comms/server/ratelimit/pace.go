@@ -2,15 +2,14 @@ package ratelimit
 
 import "time"
 
-// Limit says how often something may be done: Burst times at once, then once in each Every.
-// After a pause of Burst times Every, it may be done Burst times at once again.
+// Limit allows Burst actions at once, and then one per Every. The full burst is available again after Burst*Every
+// without any.
 type Limit struct {
 	Burst int           // at least 1
-	Every time.Duration // 0: there is no limit
+	Every time.Duration // 0 means unlimited
 }
 
-// PerSecond returns the limit of n times a second, after so many times at once. With an n of
-// 0 there is no limit.
+// PerSecond returns a limit of n actions per second with the given burst. An n of 0 means unlimited.
 func PerSecond(n, burst int) Limit {
 	if n <= 0 {
 		return Limit{Burst: 1}
@@ -18,16 +17,13 @@ func PerSecond(n, burst int) Limit {
 	return Limit{Burst: burst, Every: time.Second / time.Duration(n)}
 }
 
-// Bucket notes how often one person or address has done something. The zero value has noted
-// nothing. The caller sees to it that one goroutine at a time uses it.
+// Bucket tracks the usage of one user or address. The zero value is a full bucket. It is not safe for concurrent use.
 type Bucket struct {
-	// spentUntil is when all that was done will be forgotten: each time that something is
-	// done moves it on by Limit.Every. Unix time in ns.
+	// fullAt is when the bucket will be full again, in Unix nanoseconds. Each action advances it by Limit.Every.
 	spentUntil int64
 }
 
-// Take notes that something is done now, a Unix time in ns, if the limit allows it. Otherwise
-// it returns false.
+// Take consumes a token, and reports whether one was available. The time now is in Unix nanoseconds.
 func (b *Bucket) Take(l *Limit, now int64) bool {
 	if l.Every == 0 {
 		return true
@@ -41,19 +37,19 @@ func (b *Bucket) Take(l *Limit, now int64) bool {
 	return allowed
 }
 
-// Return takes one Take back, since nothing was done after all.
+// Return refunds a token for an action that did not happen.
 func (b *Bucket) Return(l *Limit) { b.spentUntil -= int64(l.Every) }
 
-// Wait returns how long it takes until the limit allows something again; 0: it does now.
+// Wait returns the time until a token is available, or 0 if one is available now.
 func (b *Bucket) Wait(l *Limit, now int64) time.Duration {
 	return time.Duration(max(0, b.spent(l, now)-int64(l.Every)*int64(l.Burst-1)))
 }
 
-// Idle reports whether all that was done is forgotten, so that the bucket is as good as a new one.
+// Idle reports whether the bucket is full, and so is equivalent to a new one.
 func (b *Bucket) Idle(now int64) bool { return b.spentUntil <= now }
 
-// spent returns the time that it takes to forget what was done. It is never more than a whole
-// burst: otherwise somebody would have to wait for very long after the clock was set back.
+// timeToFull returns the nanoseconds until the bucket is full. It is capped at one full burst, so that setting the
+// clock back cannot cause a long wait.
 func (b *Bucket) spent(l *Limit, now int64) int64 {
 	return min(max(b.spentUntil-now, 0), int64(l.Every)*int64(l.Burst))
 }

@@ -1,4 +1,3 @@
-// Package testcert makes certificates for tests and measurements: an authority, and
-// servers' certificates that it signs. Use them for nothing else: their keys are files
-// in a temporary directory.
+// Package testcert generates certificate authorities and server certificates for tests and benchmarks. Do not use
+// them in production: their keys are written to a temporary directory.
 package testcert

@@ -16,24 +16,24 @@ import (
 	"time"
 )
 
-// Files names the files of a certificate.
+// Files holds the paths of the generated PEM files.
 type Files struct {
 	Cert, Key string // the server's certificate and its key
 	CA        string // the certificate of the authority that signed it
 }
 
-// Authority signs certificates. Make it with NewAuthority.
+// Authority is a test certificate authority. Create one with NewAuthority.
 type Authority struct {
-	From time.Time // when the certificates begin that it signs; zero: an hour ago
+	From time.Time // NotBefore of issued certificates; zero means an hour ago
 
 	dir    string
 	cert   *x509.Certificate
 	key    *ecdsa.PrivateKey
 	serial int64
-	chain  []byte // PEM of the certificates between those that it signs and the one in Files.CA
+	chain  []byte // intermediate certificates in PEM
 }
 
-// NewAuthority makes an authority that writes its files to dir.
+// NewAuthority creates a root authority that writes its files to dir.
 func NewAuthority(dir string) (*Authority, error) {
 	a, der, err := (&Authority{dir: dir}).authority("a test's authority", time.Now().Add(24*time.Hour))
 	if err != nil {
@@ -42,8 +42,8 @@ func NewAuthority(dir string) (*Authority, error) {
 	return a, write(a.files().CA, encode("CERTIFICATE", der))
 }
 
-// Between makes an authority whose own certificate this one signs. It writes the same files, and puts the
-// chain behind each certificate.
+// Between creates an intermediate authority signed by a. It writes to the same files, and appends the chain to each
+// certificate that it issues.
 func (a *Authority) Between(until time.Time) (*Authority, error) {
 	between, der, err := a.authority("between", until)
 	if err != nil {
@@ -53,7 +53,7 @@ func (a *Authority) Between(until time.Time) (*Authority, error) {
 	return between, nil
 }
 
-// authority makes an authority and its certificate, which a signs or, if a has no key, the new one itself.
+// newCA creates an authority whose certificate is signed by a, or self-signed if a has no key.
 func (a *Authority) authority(name string, until time.Time) (made *Authority, der []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -79,8 +79,8 @@ func (a *Authority) files() Files {
 	return Files{Cert: filepath.Join(a.dir, "cert.pem"), Key: filepath.Join(a.dir, "key.pem"), CA: filepath.Join(a.dir, "ca.pem")}
 }
 
-// Sign writes a new certificate and key for the hosts (names or addresses). It
-// overwrites those of the call before.
+// Sign issues a certificate for the given host names or IP addresses, and overwrites the previous certificate and key
+// files.
 func (a *Authority) Sign(until time.Time, hosts ...string) (Files, error) {
 	files := a.files()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
