@@ -37,16 +37,16 @@ func (r Record) Answer() (to Answer, text string, ok bool) {
 	if err != nil {
 		return to, r.Content, false
 	}
-	raw, _ := find(members, fieldAnswers)
+	raw, _ := findMember(members, fieldAnswers)
 	seq, err := strconv.ParseUint(string(raw), 10, 64)
 	if err != nil {
 		return to, r.Content, false
 	}
-	return answerIn(r.Content, seq)
+	return parseReply(r.Content, seq)
 }
 
 // parseReply splits the content of a reply to message seq into its reference and its text.
-func answerIn(content string, seq uint64) (to Answer, text string, ok bool) {
+func parseReply(content string, seq uint64) (to Answer, text string, ok bool) {
 	user, text, found := strings.Cut(content, Answer{Seq: seq}.Content("")) // " #1234: "
 	if !found || seq == 0 || CheckUserName(user) != nil || IsBlank(text) {
 		return to, content, false
@@ -55,8 +55,8 @@ func answerIn(content string, seq uint64) (to Answer, text string, ok bool) {
 }
 
 // checkReply returns a *Error with CodeBadField if m is a reply whose content lacks the required prefix.
-func checkAnswer(m SendMessage) error {
-	if _, _, ok := answerIn(m.Content, m.Answers); m.Answers == 0 || ok {
+func checkReply(m SendMessage) error {
+	if _, _, ok := parseReply(m.Content, m.Answers); m.Answers == 0 || ok {
 		return nil
 	}
 	return errorf(CodeBadField, "the content of an answer to message %d begins with its author and number, as in %q", m.Answers, Answer{"ada", m.Answers}.Content("yes"))

@@ -41,7 +41,7 @@ func (f Fields) Change() string {
 
 // ChangesMessages reports whether a record with these fields edits or deletes messages, or reacts to one.
 func (f Fields) ChangesMessages() bool {
-	if strings.HasPrefix(string(f), changesStart) { // Fast path: clients check many records on every redraw.
+	if strings.HasPrefix(string(f), changeFieldsPrefix) { // Fast path: clients check many records on every redraw.
 		return true
 	}
 	fact, _ := f.Fact()
@@ -49,7 +49,7 @@ func (f Fields) ChangesMessages() bool {
 }
 
 // changeFieldsPrefix begins the fields of an edit, deletion or reaction, as Fact.Fields encodes them.
-const changesStart = `"kind":"` + KindSet + `","key":"` + FactMessage
+const changeFieldsPrefix = `"kind":"` + KindSet + `","key":"` + FactMessage
 
 // WithChange returns the fields with the message marked as ChangeEdited or ChangeDeleted.
 func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, change) }
@@ -59,7 +59,7 @@ func (f Fields) WithChange(change string) Fields { return f.With(fieldChange, ch
 func (r Record) WithText(text string) Record {
 	reactions, reacted := r.Fields.Reactions(), r.Fields.Reacted()
 	to, _, answers := r.Answer()
-	switch _, _, repeated := answerIn(text, to.Seq); {
+	switch _, _, repeated := parseReply(text, to.Seq); {
 	case text == "":
 		r.Content, r.Fields = DeletedWords, Fields("").WithChange(ChangeDeleted)
 		return r
@@ -118,7 +118,7 @@ func checkChange(f Fact) error {
 	case f.Key == FactMade:
 		return checkValue(f, []string{""})
 	case !ok:
-		return errorf(CodeBadField, "%q names no messages: behind %q stand the numbers of up to %d, in ascending order and with commas between them", clip(f.Key), FactMessage, MaxChanged)
+		return errorf(CodeBadField, "%q names no messages: behind %q stand the numbers of up to %d, in ascending order and with commas between them", truncate(f.Key), FactMessage, MaxChanged)
 	case f.Value == "":
 		return nil
 	case len(seqs) > 1:

@@ -31,7 +31,7 @@ func roomOK[T string | []byte](s T) bool {
 // CheckRoomName validates the name of a public or private room. It returns nil or a *Error with CodeBadRoom.
 func CheckRoomName(s string) error {
 	if !roomOK(s) {
-		return errorf(CodeBadRoom, "%q is no room name; use 1 to %d of a-z, 0-9 and '-'", clip(s), MaxRoomName)
+		return errorf(CodeBadRoom, "%q is no room name; use 1 to %d of a-z, 0-9 and '-'", truncate(s), MaxRoomName)
 	}
 	return nil
 }
@@ -39,13 +39,13 @@ func CheckRoomName(s string) error {
 // CheckUserName validates a username. It returns nil or a *Error with CodeBadUser.
 func CheckUserName(s string) error {
 	if !nameOK(s, MaxUserName) {
-		return errorf(CodeBadUser, "%q is no user name; use 1 to %d of a-z, 0-9 and '-'", clip(s), MaxUserName)
+		return errorf(CodeBadUser, "%q is no user name; use 1 to %d of a-z, 0-9 and '-'", truncate(s), MaxUserName)
 	}
 	return nil
 }
 
 // accountsUser cannot be registered, because its PersonalRoom stores all accounts. See package accounts.
-const nobody = "people"
+const accountsUser = "people"
 
 // NoticeUser is the author of the system notices that shards post to rooms. See CheckNotReserved.
 const NoticeUser = "px"
@@ -68,7 +68,7 @@ func CheckOwnName(s string) error {
 	if err := CheckNotReserved(s); err != nil {
 		return err
 	}
-	if s == nobody {
+	if s == accountsUser {
 		return errorf(CodeBadUser, "nobody can own the name %s; choose another", s)
 	}
 	if len(s) > MaxOwnName {
@@ -80,7 +80,7 @@ func CheckOwnName(s string) error {
 // CheckID validates a message ID, client ID or tag. It returns nil or a *Error with CodeBadID.
 func CheckID(s string) error {
 	if !idOK(s) {
-		return errorf(CodeBadID, "%q is no id; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", clip(s), MaxClientID)
+		return errorf(CodeBadID, "%q is no id; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", truncate(s), MaxClientID)
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func CheckCommand(c Command) error {
 	case LeaveRoom:
 		return CheckRoomName(c.Room)
 	case SendMessage:
-		return cmp.Or(CheckRoomName(c.Room), optionalID(c.ID), CheckContent(c.Content), checkAnswer(c))
+		return cmp.Or(CheckRoomName(c.Room), optionalID(c.ID), CheckContent(c.Content), checkReply(c))
 	case SetTopic:
 		return cmp.Or(CheckRoomName(c.Room), optionalID(c.ID), CheckDescription(c.Topic))
 	case History:
@@ -210,7 +210,7 @@ func CheckCommand(c Command) error {
 		return cmp.Or(CheckRoomName(c.Room), optionalID(c.Tag), CheckSearchText(c.Text))
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
-			return errorf(CodeBadRoom, "%q cannot be created: it is there as soon as one of its people enters it", clip(c.Room))
+			return errorf(CodeBadRoom, "%q cannot be created: it is there as soon as one of its people enters it", truncate(c.Room))
 		}
 		return cmp.Or(CheckRoomName(c.Room), CheckDescription(c.Description))
 	case ListRooms:
@@ -227,7 +227,7 @@ func CheckCommand(c Command) error {
 		return optionalID(c.Tag)
 	case SetFact:
 		if c.Live && c.Key != FactRead {
-			return errorf(CodeBadField, "%q is not told without being stored", clip(c.Key))
+			return errorf(CodeBadField, "%q is not told without being stored", truncate(c.Key))
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkFactOf(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), optionalID(c.Tag))
 	case ChangeName:
@@ -240,12 +240,12 @@ func CheckCommand(c Command) error {
 			return errorf(CodeBadField, "\"code\" is no hash of a device code")
 		}
 		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
-			return errorf(CodeBadField, "nothing that can be done to a name is called %q", clip(c.Do))
+			return errorf(CodeBadField, "nothing that can be done to a name is called %q", truncate(c.Do))
 		}
-		if lasts, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && lasts <= 0 { //nolint:errcheck // a parse error yields 0
-			return errorf(CodeBadField, "%q does not say for how long the name is blocked", clip(c.Value))
+		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { //nolint:errcheck // a parse error yields 0
+			return errorf(CodeBadField, "%q does not say for how long the name is blocked", truncate(c.Value))
 		}
-		if step, marks, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterLength || len(marks) < markLength || len(marks) > 2*markLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
+		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
 			return errorf(CodeBadField, "a change of the secret has the cluster's name, the step %q, %q or %q, and the secrets' marks", SecretNew, SecretUse, SecretDrop)
 		}
 		if c.Do == RemoveKey && c.Device == "" {
@@ -315,7 +315,7 @@ func optionalDevice(name string) error {
 	if name == "" || nameOK(name, MaxDeviceName) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is no device's name; use 1 to %d of a-z, 0-9 and '-'", clip(name), MaxDeviceName)
+	return errorf(CodeBadField, "%q is no device's name; use 1 to %d of a-z, 0-9 and '-'", truncate(name), MaxDeviceName)
 }
 
 func optionalID(id string) error {

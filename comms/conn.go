@@ -23,7 +23,7 @@ type Conn struct {
 // with Ping. FrameTimeout restarts whenever more of a line arrives, because a long line takes time on a slow network.
 func NewClientConn(nc net.Conn) *Conn {
 	c := newConn(nc, MaxEventFrame, 0)
-	c.reader.patient = true
+	c.reader.slidingTimeout = true
 	return c
 }
 

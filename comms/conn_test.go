@@ -177,15 +177,15 @@ func TestSilenceIsToldInSteps(t *testing.T) {
 				}
 				time.Sleep(step / 50) // of the bubble's time
 			}
-			if most := int(time.Since(busy)/step) + 1; nc.set > most {
-				t.Errorf("the deadline was set %d times in %d steps", nc.set, most)
+			if limit := int(time.Since(busy)/step) + 1; nc.set > limit {
+				t.Errorf("the deadline was set %d times in %d steps", nc.set, limit)
 			}
 			start := time.Now()
 			_, err := r.Next()
 			if took := time.Since(start); !errors.Is(err, os.ErrDeadlineExceeded) || took < idle || took > idle+step {
 				t.Errorf("got %v after %s", err, took)
 			}
-			if r.buf != nil || r.lent != nil {
+			if r.buf != nil || r.pooled != nil {
 				t.Error("a buffer is kept")
 			}
 			if !time.Now().Equal(time.Now().Truncate(step)) {

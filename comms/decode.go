@@ -20,8 +20,8 @@ func DecodeCommand(line []byte) (Command, error) {
 // DecodeRequest is like DecodeCommand, but also returns the command's tag, which the response must echo; see
 // AppendAnswer. A tag that fails CheckID is ignored.
 func DecodeRequest(line []byte) (c Command, tag string, err error) {
-	var space [16]member // large enough for any command, to avoid an allocation
-	members, err := split(line, space[:0])
+	var scratch [16]jsonMember // large enough for any command, to avoid an allocation
+	members, err := splitLine(line, scratch[:0])
 	if err != nil {
 		return nil, "", err
 	}
@@ -32,22 +32,22 @@ func DecodeRequest(line []byte) (c Command, tag string, err error) {
 }
 
 // decodeCommand builds and validates a command from the members of a JSON object.
-func decodeCommand(members []member) (Command, error) {
+func decodeCommand(members []jsonMember) (Command, error) {
 	name, err := typeName(members, "_ct")
 	if err != nil {
 		return nil, err
 	}
 	kind, known := commandTypes[name]
 	if !known {
-		return nil, errorf(CodeUnknownType, "no command is named %q; see PROTOCOL.md for those that are", clip(name))
+		return nil, errorf(CodeUnknownType, "no command is named %q; see PROTOCOL.md for those that are", truncate(name))
 	}
 	v := reflect.New(kind).Elem()
-	if err := fill(v, members); err != nil {
-		return nil, concerning(err, members)
+	if err := decodeStruct(v, members); err != nil {
+		return nil, withRequestInfo(err, members)
 	}
 	c := v.Interface().(Command)
 	if err := CheckCommand(c); err != nil {
-		return nil, concerning(err, members)
+		return nil, withRequestInfo(err, members)
 	}
 	return c, nil
 }
@@ -64,8 +64,8 @@ func DecodeEvent(line []byte) (Event, error) {
 
 // DecodeAnyEvent is like DecodeEvent, but returns an UnknownEvent for an unknown type.
 func DecodeAnyEvent(line []byte) (Event, error) {
-	var space [16]member
-	members, err := split(line, space[:0])
+	var scratch [16]jsonMember
+	members, err := splitLine(line, scratch[:0])
 	if err != nil {
 		return nil, err
 	}
@@ -76,23 +76,23 @@ func DecodeAnyEvent(line []byte) (Event, error) {
 	kind, known := eventTypes[name]
 	if !known {
 		unknown := UnknownEvent{Name: name}
-		if fill(reflect.ValueOf(&unknown).Elem(), members) != nil {
+		if decodeStruct(reflect.ValueOf(&unknown).Elem(), members) != nil {
 			return UnknownEvent{Name: name}, nil // The event uses these field names with other types.
 		}
 		return unknown, nil
 	}
 	v := reflect.New(kind).Elem()
-	if err := fill(v, members); err != nil {
-		return nil, concerning(err, members)
+	if err := decodeStruct(v, members); err != nil {
+		return nil, withRequestInfo(err, members)
 	}
 	return v.Interface().(Event), nil
 }
 
-func split(line []byte, space []member) ([]member, error) {
+func splitLine(line []byte, scratch []jsonMember) ([]jsonMember, error) {
 	if !utf8.Valid(line) {
 		return nil, errorf(CodeNotUTF8, "the line is not valid UTF-8; send UTF-8 only")
 	}
-	members, err := scanObject(line, space)
+	members, err := scanObject(line, scratch)
 	switch {
 	case err == errDepth:
 		return nil, errorf(CodeNotJSON, "the line has arrays and objects more than %d levels deep; nest them less", maxDepth)
@@ -105,8 +105,8 @@ func split(line []byte, space []member) ([]member, error) {
 }
 
 // typeName returns the object's type name, which is stored under the key tag.
-func typeName(members []member, tag string) (string, error) {
-	raw, err := find(members, tag)
+func typeName(members []jsonMember, tag string) (string, error) {
+	raw, err := findMember(members, tag)
 	if err != nil {
 		return "", err
 	}
@@ -122,7 +122,7 @@ func typeName(members []member, tag string) (string, error) {
 
 // findMember returns the raw value of a key, or nil if it is absent. It rejects duplicate keys, because parsers
 // disagree on which one wins.
-func find(members []member, key string) ([]byte, error) {
+func findMember(members []jsonMember, key string) ([]byte, error) {
 	var value []byte
 	for _, m := range members {
 		if string(m.key) != key {
@@ -137,15 +137,15 @@ func find(members []member, key string) ([]byte, error) {
 }
 
 // withRequestInfo adds the room, ID and tag of a rejected line to err.
-func concerning(err error, members []member) error {
+func withRequestInfo(err error, members []jsonMember) error {
 	e := AsError(err)
 	e.Room, e.ID, e.Tag = checkedText(members, "r", CheckRoomName), checkedText(members, "id", CheckID), checkedText(members, "tag", CheckID)
 	return e
 }
 
 // checkedText returns the named string member if it passes check, and "" otherwise.
-func checkedText(members []member, name string, check func(string) error) string {
-	s := text(members, name)
+func checkedText(members []jsonMember, name string, check func(string) error) string {
+	s := stringMember(members, name)
 	if check(s) != nil {
 		return ""
 	}
@@ -154,7 +154,7 @@ func checkedText(members []member, name string, check func(string) error) string
 
 // decodeStruct sets the fields of a struct from the members with matching JSON names. A field of type Fields, which
 // must come last, receives the remaining members.
-func fill(v reflect.Value, members []member) error {
+func decodeStruct(v reflect.Value, members []jsonMember) error {
 	t := v.Type()
 	found, known := 0, make([]string, 0, 16)
 	if len(members) > 0 && string(members[0].key) == "_et" {
@@ -169,7 +169,7 @@ func fill(v reflect.Value, members []member) error {
 		}
 		name := jsonName(t.Field(i))
 		known = append(known, name)
-		raw, err := find(members, name)
+		raw, err := findMember(members, name)
 		if err != nil {
 			return err
 		}
@@ -179,7 +179,7 @@ func fill(v reflect.Value, members []member) error {
 		if raw == nil || string(raw) == "null" {
 			continue
 		}
-		if err := set(v.Field(i), raw, name); err != nil {
+		if err := decodeValue(v.Field(i), raw, name); err != nil {
 			return err
 		}
 	}
@@ -192,7 +192,7 @@ func jsonName(field reflect.StructField) string {
 	return name
 }
 
-func set(v reflect.Value, raw []byte, name string) error {
+func decodeValue(v reflect.Value, raw []byte, name string) error {
 	wrong := func(want string) error {
 		return errorf(CodeBadField, "field %q must be %s", name, want)
 	}
@@ -227,7 +227,7 @@ func set(v reflect.Value, raw []byte, name string) error {
 		v.SetBool(raw[0] == 't')
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		return set(v.Elem(), raw, name)
+		return decodeValue(v.Elem(), raw, name)
 	case reflect.Struct:
 		if raw[0] != '{' {
 			return wrong("an object")
@@ -236,7 +236,7 @@ func set(v reflect.Value, raw []byte, name string) error {
 		if err != nil {
 			return wrong("an object")
 		}
-		return fill(v, members)
+		return decodeStruct(v, members)
 	case reflect.Slice, reflect.Array:
 		if raw[0] != '[' {
 			return wrong("an array")
@@ -251,7 +251,7 @@ func set(v reflect.Value, raw []byte, name string) error {
 			return wrong("an array of " + strconv.Itoa(v.Len()))
 		}
 		for i, e := range elements {
-			if err := set(v.Index(i), e, name); err != nil {
+			if err := decodeValue(v.Index(i), e, name); err != nil {
 				return err
 			}
 		}

@@ -4,11 +4,11 @@ import "time"
 
 // Delays is a histogram of the latency from accepting a message to storing it.
 type Delays struct {
-	Counts [delayClasses]uint64 `json:"counts"` // messages per bucket; see DelayLimit
+	Counts [delayBuckets]uint64 `json:"counts"` // messages per bucket; see DelayLimit
 	Micros uint64               `json:"us"`     // sum of all latencies, in microseconds
 }
 
-const delayClasses = 15
+const delayBuckets = 15
 
 // DelayLimit returns the upper bound of a histogram bucket: 0.2 ms, 0.5 ms, 1 ms, 2 ms and so on. The last bucket is
 // reported as 10 s, and holds everything above 5 s.
@@ -22,7 +22,7 @@ func DelayLimit(class int) time.Duration {
 
 // DelayClass returns the histogram bucket for a delay.
 func DelayClass(delay time.Duration) (class int) {
-	for class < delayClasses-1 && delay > DelayLimit(class) {
+	for class < delayBuckets-1 && delay > DelayLimit(class) {
 		class++
 	}
 	return class

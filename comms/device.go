@@ -36,28 +36,28 @@ type Device struct {
 // NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as
 // in "k7m2-9qxe-hz3t". Servers store only its HashDeviceCode.
 func NewDeviceCode() string {
-	code := draw(deviceCodeLetters, deviceCodeLength)
+	code := randomString(deviceCodeLetters, deviceCodeLength)
 	return code[:4] + "-" + code[4:8] + "-" + code[8:]
 }
 
 // randomString returns length characters chosen uniformly at random from letters.
-func draw(letters string, length int) string {
-	drawn := make([]byte, 0, length)
-	for len(drawn) < length {
+func randomString(letters string, length int) string {
+	result := make([]byte, 0, length)
+	for len(result) < length {
 		var b [1]byte
 		rand.Read(b[:]) //nolint:errcheck // never fails
 		if int(b[0]) < 256/len(letters)*len(letters) {
-			drawn = append(drawn, letters[int(b[0])%len(letters)])
+			result = append(result, letters[int(b[0])%len(letters)])
 		}
 	}
-	return string(drawn)
+	return string(result)
 }
 
 // DeviceName derives a device name from a host name. It returns "" if the host name has no usable characters.
 func DeviceName(host string) string {
 	host, _, _ = strings.Cut(strings.ToLower(host), ".")
 	name := strings.Map(func(r rune) rune {
-		if strings.ContainsRune(drawnLetters, r) {
+		if strings.ContainsRune(suffixLetters, r) {
 			return r
 		}
 		return '-'

@@ -115,11 +115,11 @@ func CheckFact(f Fact) error {
 		f.Value = strings.TrimPrefix(f.Value, "+")
 		return cmp.Or(CheckUserName(f.Key[len(FactUntil):]), checkNumber(f, MaxSeq))
 	case f.Key == FactSlow:
-		return checkNumber(f, maxSlow)
+		return checkNumber(f, maxSlowSeconds)
 	case f.Key == FactKeeps && f.Value == "0":
 		return nil
 	case f.Key == FactKeeps:
-		return checkNumber(f, maxKeeps)
+		return checkNumber(f, maxRetentionMillis)
 	case f.Key == FactTopics:
 		values = []string{"", RoleOwner + "s"}
 	case f.Key == FactGuests:
@@ -138,17 +138,17 @@ func CheckFact(f Fact) error {
 }
 
 // maxSlowSeconds is the largest value of FactSlow.
-const maxSlow = 3600
+const maxSlowSeconds = 3600
 
 // maxRetentionMillis is the largest value of FactKeeps: a hundred years.
-const maxKeeps = 100 * 365 * 24 * 60 * 60 * 1000
+const maxRetentionMillis = 100 * 365 * 24 * 60 * 60 * 1000
 
 // checkNumber returns nil if the value is empty or a number from 1 to limit.
-func checkNumber(f Fact, most uint64) error {
-	if n, err := strconv.ParseUint(f.Value, 10, 64); f.Value == "" || err == nil && n > 0 && n <= most {
+func checkNumber(f Fact, limit uint64) error {
+	if n, err := strconv.ParseUint(f.Value, 10, 64); f.Value == "" || err == nil && n > 0 && n <= limit {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", clip(f.Key), most, clip(f.Value))
+	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", truncate(f.Key), limit, truncate(f.Value))
 }
 
 // checkPersonalFact validates a fact for a PersonalRoom.
@@ -162,7 +162,7 @@ func checkPersonalFact(f Fact) error {
 	}
 	if room, is := strings.CutPrefix(f.Key, FactUnread); is {
 		if _, ok := parseMark(f.Value); !ok && f.Value != "" {
-			return errorf(CodeBadField, "%q does not say how far a room was read", clip(f.Value))
+			return errorf(CodeBadField, "%q does not say how far a room was read", truncate(f.Value))
 		}
 		return CheckRoomName(room)
 	}
@@ -182,9 +182,9 @@ func checkPersonalFact(f Fact) error {
 	room, isRoom := strings.CutPrefix(f.Key, FactRoom)
 	switch {
 	case !isInvitation && !isRoom:
-		return errorf(CodeBadField, "%q is nothing that can be set for a room; %s, %q and %q are", clip(f.Key), `"role.NAME"`, FactGuests, FactClosed)
+		return errorf(CodeBadField, "%q is nothing that can be set for a room; %s, %q and %q are", truncate(f.Key), `"role.NAME"`, FactGuests, FactClosed)
 	case !IsPrivate(invited+room) || IsPersonal(invited+room):
-		return errorf(CodeBadRoom, "%q is no private room", clip(invited+room))
+		return errorf(CodeBadRoom, "%q is no private room", truncate(invited+room))
 	case isInvitation && f.Value != "":
 		return cmp.Or(CheckRoomName(invited), CheckUserName(f.Value))
 	case isInvitation:
@@ -197,7 +197,7 @@ func checkValue(f Fact, values []string) error {
 	if slices.Contains(values, f.Value) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q cannot be %q; use one of %q", clip(f.Key), clip(f.Value), values)
+	return errorf(CodeBadField, "%q cannot be %q; use one of %q", truncate(f.Key), truncate(f.Value), values)
 }
 
 // checkFactOf is like CheckFact, but also checks that the fact can be set in the given room.
@@ -206,7 +206,7 @@ func checkFactOf(room string, f Fact) error {
 		return err
 	}
 	if IsPersonal(room) != (checkPersonalFact(f) == nil) && f.Key != FactClosed {
-		return errorf(CodeBadField, "%q cannot be set for #%s", clip(f.Key), clip(room))
+		return errorf(CodeBadField, "%q cannot be set for #%s", truncate(f.Key), truncate(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {
 		return errorf(CodeBadField, "a private room has no web page, which everybody could read")
@@ -230,9 +230,9 @@ func (f Fields) Fact() (fact Fact, ok bool) {
 // FactIn is like Fields.Fact, but takes a record's stored content, as built by JoinContent.
 func FactIn(content string) (fact Fact, ok bool) {
 	members, err := scanObject([]byte(content), nil)
-	if err != nil || text(members, "kind") != KindSet {
+	if err != nil || stringMember(members, "kind") != KindSet {
 		return fact, false
 	}
-	fact = Fact{Key: text(members, "key"), Value: text(members, "val")}
+	fact = Fact{Key: stringMember(members, "key"), Value: stringMember(members, "val")}
 	return fact, fact.Key != ""
 }

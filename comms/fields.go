@@ -24,7 +24,7 @@ func (f Fields) Text(name string) string {
 	if err != nil {
 		return ""
 	}
-	return text(members, name)
+	return stringMember(members, name)
 }
 
 // With returns f with a string field appended.
@@ -53,12 +53,12 @@ func SplitContent(content string) (words string, fields Fields, ok bool) {
 	if err != nil {
 		return "", "", false
 	}
-	words = text(members, "c")
+	words = stringMember(members, "c")
 	return words, fieldsWithout(members, func(name string) bool { return name == "c" }), words != ""
 }
 
 // fieldsWithout encodes the members for which known returns false.
-func fieldsWithout(members []member, known func(name string) bool) Fields {
+func fieldsWithout(members []jsonMember, known func(name string) bool) Fields {
 	var b strings.Builder
 	for _, m := range members {
 		if known(string(m.key)) {
@@ -76,8 +76,8 @@ func fieldsWithout(members []member, known func(name string) bool) Fields {
 }
 
 // stringMember returns the value of a string member, or "" if the member is absent or not a string.
-func text(members []member, name string) string {
-	raw, err := find(members, name)
+func stringMember(members []jsonMember, name string) string {
+	raw, err := findMember(members, name)
 	if err != nil || len(raw) < 2 || raw[0] != '"' {
 		return ""
 	}

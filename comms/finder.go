@@ -8,7 +8,7 @@ import (
 // Finder performs the substring search of SearchRoom. It is case-insensitive in every script, and treats the Turkish
 // ı and İ as i. It does no other folding: é does not match e, and ß does not match ss.
 type Finder struct {
-	characters    [][]string // case variants of each character of the query
+	variants      [][]string // case variants of each character of the query
 	first, second [256]bool  // possible first and second bytes of a match
 }
 
@@ -16,19 +16,19 @@ type Finder struct {
 func NewFinder(text string) *Finder {
 	f := &Finder{}
 	for _, r := range text {
-		f.characters = append(f.characters, sameCharacters(r))
+		f.variants = append(f.variants, caseVariants(r))
 	}
-	for _, c := range f.characters[0] {
+	for _, c := range f.variants[0] {
 		f.first[c[0]] = true
 		switch {
 		case len(c) > 1:
 			f.second[c[1]] = true
-		case len(f.characters) == 1: // any byte may follow
+		case len(f.variants) == 1: // any byte may follow
 			for b := range f.second {
 				f.second[b] = true
 			}
 		default:
-			for _, next := range f.characters[1] {
+			for _, next := range f.variants[1] {
 				f.second[next[0]] = true
 			}
 		}
@@ -37,7 +37,7 @@ func NewFinder(text string) *Finder {
 }
 
 // caseVariants returns r in all its letter cases.
-func sameCharacters(r rune) []string {
+func caseVariants(r rune) []string {
 	if strings.ContainsRune("iIıİ", r) {
 		return []string{"i", "I", "ı", "İ"}
 	}
@@ -52,7 +52,7 @@ func sameCharacters(r rune) []string {
 func (f *Finder) Find(s string) (from, to int) {
 	for from := range len(s) {
 		if f.first[s[from]] && (from+1 == len(s) || f.second[s[from+1]]) {
-			if to := f.endAt(s, from); to >= 0 {
+			if to := f.matchEnd(s, from); to >= 0 {
 				return from, to
 			}
 		}
@@ -67,9 +67,9 @@ func (f *Finder) In(s string) bool {
 }
 
 // matchEnd returns the end of the match that starts at s[at], or -1 if none starts there.
-func (f *Finder) endAt(s string, at int) int {
+func (f *Finder) matchEnd(s string, at int) int {
 next:
-	for _, same := range f.characters {
+	for _, same := range f.variants {
 		for _, c := range same {
 			if strings.HasPrefix(s[at:], c) {
 				at += len(c)

@@ -42,7 +42,7 @@ func (k Keys) CheckLogin(h Hello, session string, channel []byte, behindProxy bo
 	if h.From == "" {
 		return h.CheckSignature(session, channel, behindProxy)
 	}
-	if _, err := netip.ParseAddr(h.From); err != nil || !k.signed(h.vouchText(session), h.Sig) {
+	if _, err := netip.ParseAddr(h.From); err != nil || !k.verifyMAC(h.vouchText(session), h.Sig) {
 		return errorf(CodeBadKey, "the gateway has another cluster's secret, or vouches for another connection")
 	}
 	if h.Key != "" {

@@ -13,10 +13,10 @@ import (
 // Keys signs and verifies tickets and gateway logins. Its keys are derived from the cluster secret with HKDF-SHA256
 // (RFC 5869), so signatures reveal nothing about the secret. Copies of a Keys share their state: Replace affects all
 // of them.
-type Keys struct{ held *atomic.Pointer[heldKeys] }
+type Keys struct{ current *atomic.Pointer[keySet] }
 
 // keySet is an immutable snapshot of the derived keys.
-type heldKeys struct {
+type keySet struct {
 	accepted []string // the first key is used for signing
 	former   []string // keys that are no longer accepted
 	version  uint64   // see Keys.Version
@@ -24,8 +24,8 @@ type heldKeys struct {
 
 // NewKeys derives the keys from the cluster secret.
 func NewKeys(secret []byte) Keys {
-	k := Keys{&atomic.Pointer[heldKeys]{}}
-	k.held.Store(&heldKeys{})
+	k := Keys{&atomic.Pointer[keySet]{}}
+	k.current.Store(&keySet{})
 	k.Replace(secret)
 	return k
 }
@@ -33,8 +33,8 @@ func NewKeys(secret []byte) Keys {
 // Replace switches to signing with secret. Signatures made with others are also accepted, which allows secret
 // rotation. Calls must not be concurrent.
 func (k Keys) Replace(secret []byte, others ...[]byte) {
-	before := k.held.Load()
-	next := &heldKeys{version: before.version + 1}
+	before := k.current.Load()
+	next := &keySet{version: before.version + 1}
 	for _, secret := range append([][]byte{secret}, others...) {
 		key, err := hkdf.Key(sha256.New, secret, nil, "positivity-exchange ticket v1", sha256.Size)
 		if err != nil {
@@ -47,30 +47,30 @@ func (k Keys) Replace(secret []byte, others ...[]byte) {
 			next.former = append(next.former, key)
 		}
 	}
-	k.held.Store(next)
+	k.current.Store(next)
 }
 
 // Lengths of the name that Cluster returns, and of each fingerprint that Secrets returns.
 const (
-	clusterLength = 16
-	markLength    = 8
+	clusterNameLength = 16
+	fingerprintLength = 8
 )
 
 // Version returns a number that grows with each Replace.
-func (k Keys) Version() uint64 { return k.held.Load().version }
+func (k Keys) Version() uint64 { return k.current.Load().version }
 
 // Cluster returns a cluster name derived from the secret: 16 characters from letters, digits, '-' and '_'. It reveals
 // nothing about the secret. After a rotation the cluster keeps its previous name; see accounts.Directory.Cluster.
-func (k Keys) Cluster() string { return k.mac("cluster")[:clusterLength] }
+func (k Keys) Cluster() string { return k.mac("cluster")[:clusterNameLength] }
 
 // Secrets returns the space-separated fingerprints of the accepted secrets, with the signing secret first.
 // Fingerprints reveal nothing about the secrets.
 func (k Keys) Secrets() string {
-	var marks []string
-	for _, key := range k.held.Load().accepted {
-		marks = append(marks, macWith(key, "secret")[:markLength])
+	var fingerprints []string
+	for _, key := range k.current.Load().accepted {
+		fingerprints = append(fingerprints, macWith(key, "secret")[:fingerprintLength])
 	}
-	return strings.Join(marks, " ")
+	return strings.Join(fingerprints, " ")
 }
 
 // Signer identifies the secret that signed a ticket or a gateway login. The zero Signer means that no secret was
@@ -84,7 +84,7 @@ func (k Keys) SignerOf(h Hello, session string) Signer {
 	if h.Ticket != "" {
 		text, mac, _ = cutLast(h.Ticket)
 	}
-	if signer := signerAmong(k.held.Load().accepted, text, mac); signer != (Signer{}) {
+	if signer := findSigner(k.current.Load().accepted, text, mac); signer != (Signer{}) {
 		return signer
 	}
 	return Signer{"of no secret"} // The secret was dropped after h was verified.
@@ -92,20 +92,20 @@ func (k Keys) SignerOf(h Hello, session string) Signer {
 
 // CheckSigner returns a *Error with CodeExpired if the secret is no longer accepted.
 func (k Keys) CheckSigner(s Signer) error {
-	if s == (Signer{}) || slices.Contains(k.held.Load().accepted, s.key) {
+	if s == (Signer{}) || slices.Contains(k.current.Load().accepted, s.key) {
 		return nil
 	}
-	return errFormerSecret
+	return errStaleSecret
 }
 
-var errFormerSecret = errorf(CodeExpired, "the cluster has a new secret since; ask a router for a new ticket")
+var errStaleSecret = errorf(CodeExpired, "the cluster has a new secret since; ask a router for a new ticket")
 
 // verifyMAC reports whether mac is a signature of text by any accepted secret.
-func (k Keys) signed(text, mac string) bool {
-	return signerAmong(k.held.Load().accepted, text, mac) != Signer{}
+func (k Keys) verifyMAC(text, mac string) bool {
+	return findSigner(k.current.Load().accepted, text, mac) != Signer{}
 }
 
-func signerAmong(keys []string, text, mac string) Signer {
+func findSigner(keys []string, text, mac string) Signer {
 	for _, key := range keys {
 		if hmac.Equal([]byte(mac), []byte(macWith(key, text))) {
 			return Signer{key}
@@ -115,7 +115,7 @@ func signerAmong(keys []string, text, mac string) Signer {
 }
 
 // mac signs text with the current secret.
-func (k Keys) mac(text string) string { return macWith(k.held.Load().accepted[0], text) }
+func (k Keys) mac(text string) string { return macWith(k.current.Load().accepted[0], text) }
 
 func macWith(key, text string) string {
 	h := hmac.New(sha256.New, []byte(key))

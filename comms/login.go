@@ -56,7 +56,7 @@ func (h Hello) checkChannel(channel []byte, behindProxy bool) error {
 func decodeKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil || len(key) != ed25519.PublicKeySize {
-		return nil, errorf(CodeBadKey, "%q is no public key", clip(text))
+		return nil, errorf(CodeBadKey, "%q is no public key", truncate(text))
 	}
 	return key, nil
 }

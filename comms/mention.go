@@ -14,8 +14,8 @@ func Mentions(text, user string) bool {
 	if user == "" || !strings.Contains(text, user) { // the common case
 		return false
 	}
-	if !notSaid().MatchString(user) { // unless the keyword itself looks like an address
-		text = notSaid().ReplaceAllString(text, " ")
+	if !nonProse().MatchString(user) { // unless the keyword itself looks like an address
+		text = nonProse().ReplaceAllString(text, " ")
 	}
 	isShort := utf8.RuneCountInString(user) <= 2
 	for from := 0; ; {
@@ -25,20 +25,20 @@ func Mentions(text, user string) bool {
 		}
 		i += from
 		from = i + len(user)
-		if !goesOnBefore(text[:i], isShort) && !goesOnAfter(text[from:], isShort) {
+		if !continuesBefore(text[:i], isShort) && !continuesAfter(text[from:], isShort) {
 			return true
 		}
 	}
 }
 
 // lazyRegexp returns a regular expression that is compiled on first use, to keep program startup fast.
-func pattern(expression string) func() *regexp.Regexp {
+func lazyRegexp(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
 
 // nonProse matches the parts of lowercase text that cannot contain mentions: code, URLs, email addresses, hosts,
 // paths, file names, and references such as ada/project#12.
-var notSaid = pattern("(?s:```.*?(?:```|$))|`[^`\n]+`" +
+var nonProse = lazyRegexp("(?s:```.*?(?:```|$))|`[^`\n]+`" +
 	`|(?:[a-z][a-z0-9+.-]*://|www\.)[^\s<>"]+` +
 	`|[\pL\pN_.+%-]+@[\pL\pN][^\s<>"]*` +
 	`|(?:^|[\s("'=])(?:~|\.{1,2})?/[^\s<>"]+` +
@@ -47,25 +47,25 @@ var notSaid = pattern("(?s:```.*?(?:```|$))|`[^`\n]+`" +
 
 var (
 	// wordBefore matches text that ends in the middle of a word, such as "don'" before "t".
-	wordBefore = pattern(`(?:[\pL\pN-]|[\pL\pN]['’ʼ_])$`)
+	wordBefore = lazyRegexp(`(?:[\pL\pN-]|[\pL\pN]['’ʼ_])$`)
 
 	// elidedArticle matches text that ends in an elided article, as in "l'ada" and "dell'ada".
-	article = pattern(`(?:^|[^\pL])(?:d|l|\pL*qu|\pL*ll)['’ʼ]$`)
+	elidedArticle = lazyRegexp(`(?:^|[^\pL])(?:d|l|\pL*qu|\pL*ll)['’ʼ]$`)
 
 	// wordAfter matches text that continues the preceding word, such as "'t" after "don".
-	wordAfter = pattern(`^(?:[\pL\pN-]|_[\pL\pN]|['’ʼ][tn](?:[^\pL]|$))`)
+	wordAfter = lazyRegexp(`^(?:[\pL\pN-]|_[\pL\pN]|['’ʼ][tn](?:[^\pL]|$))`)
 
 	// For names of one or two letters, an apostrophe continues the word, as in "o'clock", except in a possessive 's.
-	shortBefore = pattern(`['’ʼ]$`)
-	shortAfter  = pattern(`^['’ʼ](?:[\pLs]\pL|[^\PLs])`)
+	shortBefore = lazyRegexp(`['’ʼ]$`)
+	shortAfter  = lazyRegexp(`^['’ʼ](?:[\pLs]\pL|[^\PLs])`)
 )
 
 // continuesBefore reports whether a name that directly follows text is only the end of a longer word.
-func goesOnBefore(text string, isShort bool) bool {
-	return (wordBefore().MatchString(text) || isShort && shortBefore().MatchString(text)) && !article().MatchString(text)
+func continuesBefore(text string, isShort bool) bool {
+	return (wordBefore().MatchString(text) || isShort && shortBefore().MatchString(text)) && !elidedArticle().MatchString(text)
 }
 
 // continuesAfter reports whether a name that directly precedes text is only the start of a longer word.
-func goesOnAfter(text string, isShort bool) bool {
+func continuesAfter(text string, isShort bool) bool {
 	return wordAfter().MatchString(text) || isShort && shortAfter().MatchString(text)
 }

@@ -20,9 +20,9 @@ type Person struct {
 }
 
 // AppendCommandFor is like AppendCommand, for a command that a router relays for a user. An empty tag is omitted.
-func AppendCommandFor(dst []byte, c Command, who Person, tag string) []byte {
+func AppendCommandFor(dst []byte, c Command, person Person, tag string) []byte {
 	dst = AppendCommand(dst, c)
-	dst = appendFields(dst[:len(dst)-len("}\r\n")], reflect.ValueOf(who), true)
+	dst = appendFields(dst[:len(dst)-len("}\r\n")], reflect.ValueOf(person), true)
 	if tag != "" {
 		dst = appendString(append(dst, `,"tag":`...), tag)
 	}
@@ -30,28 +30,28 @@ func AppendCommandFor(dst []byte, c Command, who Person, tag string) []byte {
 }
 
 // DecodeRequestFor is like DecodeRequest, but also returns the user for whom a router relayed the command.
-func DecodeRequestFor(line []byte) (c Command, who Person, tag string, err error) {
-	var space [16]member
-	members, err := split(line, space[:0])
+func DecodeRequestFor(line []byte) (c Command, person Person, tag string, err error) {
+	var scratch [16]jsonMember
+	members, err := splitLine(line, scratch[:0])
 	if err != nil {
-		return nil, who, "", err
+		return nil, person, "", err
 	}
 	if c, err = decodeCommand(members); err != nil {
-		return nil, who, "", err
+		return nil, person, "", err
 	}
-	if err = fill(reflect.ValueOf(&who).Elem(), members); err == nil && who.User != "" {
-		err = cmp.Or(CheckUserName(who.User), optionalID(who.Client))
+	if err = decodeStruct(reflect.ValueOf(&person).Elem(), members); err == nil && person.User != "" {
+		err = cmp.Or(CheckUserName(person.User), optionalID(person.Client))
 	}
 	if err != nil {
-		return nil, who, "", concerning(err, members)
+		return nil, person, "", withRequestInfo(err, members)
 	}
-	return c, who, checkedText(members, "tag", CheckID), nil
+	return c, person, checkedText(members, "tag", CheckID), nil
 }
 
 // TagOf returns the tag of an encoded response, or "" if it has none.
 func TagOf(answer string) string {
-	var space [16]member
-	members, err := scanObject([]byte(answer), space[:0])
+	var scratch [16]jsonMember
+	members, err := scanObject([]byte(answer), scratch[:0])
 	if err != nil {
 		return ""
 	}

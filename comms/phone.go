@@ -17,12 +17,12 @@ type Phone struct {
 const FactPushFailure = "push"
 
 // pushTextOption follows the URL when Phone.Text is set.
-const withText = "text"
+const pushTextOption = "text"
 
 // String formats the target for ChangeName and DeviceList: "https://ntfy.sh/topic", optionally followed by " text".
 func (p Phone) String() string {
 	if p.Text {
-		return p.URL + " " + withText
+		return p.URL + " " + pushTextOption
 	}
 	return p.URL
 }
@@ -61,11 +61,11 @@ func ParsePhone(text string) (Phone, error) {
 	case text == "":
 		return Phone{}, nil
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Host == "", !topicPath.MatchString(u.EscapedPath()), strings.ContainsFunc(address, foreign):
-		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", clip(redactURL(address)))
+		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", truncate(redactURL(address)))
 	case len(address) > MaxDescription:
 		return Phone{}, errorf(CodeTooLong, "the address of the topic has %d bytes; %d are allowed", len(address), MaxDescription)
-	case more != "" && more != withText:
-		return Phone{}, errorf(CodeBadField, "behind the address of a topic stands %q or nothing; an access token goes into the address: https://:TOKEN@ntfy.sh/TOPIC", withText)
+	case more != "" && more != pushTextOption:
+		return Phone{}, errorf(CodeBadField, "behind the address of a topic stands %q or nothing; an access token goes into the address: https://:TOKEN@ntfy.sh/TOPIC", pushTextOption)
 	}
 	return Phone{URL: address, Text: more != ""}, nil
 }

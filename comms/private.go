@@ -12,44 +12,44 @@ import (
 //   - ada+bob holds direct messages between ada and bob, and is created when either first joins it.
 //   - @ada holds the state that ada's clients share, and is created when she first joins it.
 const (
-	privateMark      = "~" // precedes the random suffix of a private room's name
-	conversationMark = "+" // separates two usernames, in sorted order
-	personalMark     = "@" // precedes a username
+	privateSeparator      = "~" // precedes the random suffix of a private room's name
+	conversationSeparator = "+" // separates two usernames, in sorted order
+	personalPrefix        = "@" // precedes a username
 )
 
 const (
-	drawnLetters = "abcdefghijklmnopqrstuvwxyz0123456789"
-	drawnLength  = 8 // length of the random suffix
+	suffixLetters = "abcdefghijklmnopqrstuvwxyz0123456789"
+	suffixLength  = 8 // length of the random suffix
 )
 
 // IsPrivate reports whether a room is private.
 func IsPrivate(room string) bool {
-	return strings.ContainsAny(room, privateMark+conversationMark+personalMark)
+	return strings.ContainsAny(room, privateSeparator+conversationSeparator+personalPrefix)
 }
 
 // NewPrivateRoom generates a name for a private room that is displayed as title.
 func NewPrivateRoom(title string) string {
-	return title + privateMark + draw(drawnLetters, drawnLength)
+	return title + privateSeparator + randomString(suffixLetters, suffixLength)
 }
 
 // Conversation returns the name of the room for direct messages between two users.
 func Conversation(one, other string) string {
-	return min(one, other) + conversationMark + max(one, other)
+	return min(one, other) + conversationSeparator + max(one, other)
 }
 
 // PersonalRoom returns the name of the room that holds a user's own state. Only that user can join it.
-func PersonalRoom(user string) string { return personalMark + user }
+func PersonalRoom(user string) string { return personalPrefix + user }
 
 // IsPersonal reports whether room is a PersonalRoom.
-func IsPersonal(room string) bool { return strings.HasPrefix(room, personalMark) }
+func IsPersonal(room string) bool { return strings.HasPrefix(room, personalPrefix) }
 
 // RoomPeople returns the users named by a Conversation or PersonalRoom, who are the only ones that can ever join it.
 // For other rooms it returns nil.
 func RoomPeople(room string) []string {
-	if user, is := strings.CutPrefix(room, personalMark); is {
+	if user, is := strings.CutPrefix(room, personalPrefix); is {
 		return []string{user}
 	}
-	if one, other, is := strings.Cut(room, conversationMark); is {
+	if one, other, is := strings.Cut(room, conversationSeparator); is {
 		return []string{one, other}
 	}
 	return nil
@@ -62,14 +62,14 @@ func RoomTitle(room, user string) string {
 			return people[1-i]
 		}
 	}
-	title, _, _ := strings.Cut(room, privateMark)
+	title, _, _ := strings.Cut(room, privateSeparator)
 	return title
 }
 
 // privateOK reports whether room is a valid name for a private room.
 func privateOK(room string) bool {
-	if title, end, is := strings.Cut(room, privateMark); is {
-		return len(room) <= MaxRoomName && nameOK(title, MaxRoomName) && len(end) == drawnLength && nameOK(end, drawnLength) && !strings.Contains(end, "-")
+	if title, end, is := strings.Cut(room, privateSeparator); is {
+		return len(room) <= MaxRoomName && nameOK(title, MaxRoomName) && len(end) == suffixLength && nameOK(end, suffixLength) && !strings.Contains(end, "-")
 	}
 	people := RoomPeople(room)
 	for _, user := range people {

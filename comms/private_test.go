@@ -50,9 +50,9 @@ func TestARoomsNameTellsWhoseItIs(t *testing.T) {
 			t.Errorf("%q: taken on the short way is %v", c.room, ok)
 		}
 	}
-	drawn := NewPrivateRoom("board")
-	if CheckRoomName(drawn) != nil || RoomTitle(drawn, "ada") != "board" || drawn == NewPrivateRoom("board") {
-		t.Errorf("drew %q", drawn)
+	result := NewPrivateRoom("board")
+	if CheckRoomName(result) != nil || RoomTitle(result, "ada") != "board" || result == NewPrivateRoom("board") {
+		t.Errorf("drew %q", result)
 	}
 }
 
@@ -91,7 +91,7 @@ func FuzzMarks(f *testing.F) {
 
 // TestNobodyOwnsTheNamesOfTheCluster: the owner could speak to a room as its shard.
 func TestNobodyOwnsTheNamesOfTheCluster(t *testing.T) {
-	for _, name := range []string{nobody, NoticeUser, "p-x", "-px-"} {
+	for _, name := range []string{accountsUser, NoticeUser, "p-x", "-px-"} {
 		if CheckOwnName(name) == nil {
 			t.Errorf("somebody can own the name %s", name)
 		}

@@ -66,9 +66,9 @@ func checkReaction(f Fact, r Reaction) error {
 	emoji, ok := ParseEmoji(r.Emoji)
 	switch {
 	case !ok:
-		return errorf(CodeBadContent, "%q is no emoji; answer the message to say it in words", clip(r.Emoji))
+		return errorf(CodeBadContent, "%q is no emoji; answer the message to say it in words", truncate(r.Emoji))
 	case emoji != r.Emoji:
-		return errorf(CodeBadField, "%q is written %q here, without skin tones and variation selectors", clip(r.Emoji), emoji)
+		return errorf(CodeBadField, "%q is written %q here, without skin tones and variation selectors", truncate(r.Emoji), emoji)
 	}
 	if r.Back && f.Value != "" {
 		return CheckUserName(f.Value)
@@ -82,7 +82,7 @@ var oneEmoji = func() func() *regexp.Regexp {
 		`\x{2934}\x{2935}\x{2b05}-\x{2b55}\x{3030}\x{303d}\x{3297}\x{3299}\x{1f000}-\x{1f1e5}\x{1f200}-\x{1faff}]`
 	const joined = symbol + `(?:\x{200d}` + symbol + `){0,3}`
 	const country, region, key = `[\x{1f1e6}-\x{1f1ff}]{2}`, `\x{1f3f4}[\x{e0061}-\x{e007a}]{4,5}\x{e007f}`, `[0-9#*]\x{20e3}`
-	return pattern("^(?:" + joined + "|" + country + "|" + region + "|" + key + ")$")
+	return lazyRegexp("^(?:" + joined + "|" + country + "|" + region + "|" + key + ")$")
 }()
 
 // ParseEmoji normalizes an emoji by removing skin tones and variation selectors, so that all its variants count as
@@ -106,7 +106,7 @@ func (f Fields) Reactions() (all []Reactions) {
 	if err != nil {
 		return nil
 	}
-	raw, _ := find(members, fieldReactions)
+	raw, _ := findMember(members, fieldReactions)
 	if members, err = scanObject(raw, nil); err != nil {
 		return nil
 	}
@@ -140,7 +140,7 @@ func (f Fields) Reacted() uint64 {
 	if err != nil {
 		return 0
 	}
-	raw, _ := find(members, fieldReacted)
+	raw, _ := findMember(members, fieldReacted)
 	seq, _ := strconv.ParseUint(string(raw), 10, 64)
 	return seq
 }

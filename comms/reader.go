@@ -15,29 +15,29 @@ import (
 )
 
 // initialBufferSize is large enough for most commands, and for many that arrive together.
-const firstBuffer = 4 << 10
+const initialBufferSize = 4 << 10
 
 // bufferPool holds read buffers. A Reader keeps one only while it has bytes that Next has not returned, so idle
 // connections use none.
-var buffers = sync.Pool{New: func() any { return new([firstBuffer]byte) }}
+var bufferPool = sync.Pool{New: func() any { return new([initialBufferSize]byte) }}
 
 // Reader reads frames (lines) from a connection.
 type Reader struct {
-	nc      net.Conn
-	raw     syscall.RawConn // for waiting without a buffer; if nil, reads go through nc
-	max     int             // maximum frame size in bytes
-	idle    time.Duration   // maximum time between frames; 0 means unlimited
-	patient bool            // restart FrameTimeout whenever more of a frame arrives
+	nc             net.Conn
+	raw            syscall.RawConn // for waiting without a buffer; if nil, reads go through nc
+	max            int             // maximum frame size in bytes
+	idle           time.Duration   // maximum time between frames; 0 means unlimited
+	slidingTimeout bool            // restart FrameTimeout whenever more of a frame arrives
 
-	buf     []byte             // buffered input; nil when empty
-	lent    *[firstBuffer]byte // the array behind buf, until buf outgrows it
-	start   int                // index of the first byte that Next has not returned
-	end     int                // index of the end of the buffered input
-	scanned int                // buf[start:scanned] contains no newline
-	reads   atomic.Uint64      // number of reads that returned data
+	buf     []byte                   // buffered input; nil when empty
+	pooled  *[initialBufferSize]byte // the array behind buf, until buf outgrows it
+	start   int                      // index of the first byte that Next has not returned
+	end     int                      // index of the end of the buffered input
+	scanned int                      // buf[start:scanned] contains no newline
+	reads   atomic.Uint64            // number of reads that returned data
 
-	begun    time.Time // when the first byte of the partial frame arrived
-	deadline time.Time // the read deadline currently set on nc
+	frameStart time.Time // when the first byte of the partial frame arrived
+	deadline   time.Time // the read deadline currently set on nc
 
 	readReadyFunc func(fd uintptr) bool // r.readReady, bound once so that no read allocates
 	n             int                   // bytes read by readReady
@@ -75,7 +75,7 @@ func (r *Reader) Next() ([]byte, error) {
 			line := r.buf[r.start : r.scanned+i]
 			r.start = r.scanned + i + 1
 			r.scanned = r.start
-			r.begun = time.Time{}
+			r.frameStart = time.Time{}
 			if len(line)+1 > r.max {
 				return nil, r.tooLong()
 			}
@@ -100,19 +100,19 @@ func (r *Reader) fill() error {
 	partial := r.end > r.start
 	switch {
 	case !partial:
-		r.release()
+		r.releaseBuffer()
 	case r.end == len(r.buf) && r.start > 0:
 		r.end = copy(r.buf, r.buf[r.start:r.end])
 		r.start, r.scanned = 0, r.end
 	case r.end == len(r.buf):
 		r.buf = append(r.buf, make([]byte, min(len(r.buf), r.max-len(r.buf)))...)
-		r.giveBack()
+		r.returnToPool()
 	}
 	r.setDeadline(partial)
 	n, err := r.readOnce()
 	r.end += n
 	if r.end == r.start {
-		r.release() // No data arrived, and the next read may be a long time away.
+		r.releaseBuffer() // No data arrived, and the next read may be a long time away.
 	}
 	first := n > 0 && r.reads.Add(1) == 1
 	switch {
@@ -139,15 +139,15 @@ func isTLS(first byte) bool { return first == 0x15 || first == 0x16 }
 func (r *Reader) setDeadline(partial bool) {
 	var at time.Time
 	switch {
-	case partial && r.patient:
-		at = inSteps(FrameTimeout)
+	case partial && r.slidingTimeout:
+		at = roundedDeadline(FrameTimeout)
 	case partial:
-		if r.begun.IsZero() {
-			r.begun = time.Now()
+		if r.frameStart.IsZero() {
+			r.frameStart = time.Now()
 		}
-		at = r.begun.Add(FrameTimeout)
+		at = r.frameStart.Add(FrameTimeout)
 	case r.idle > 0:
-		at = inSteps(r.idle)
+		at = roundedDeadline(r.idle)
 	}
 	if at.Equal(r.deadline) {
 		return
@@ -157,7 +157,7 @@ func (r *Reader) setDeadline(partial bool) {
 }
 
 // roundedDeadline returns the time d from now, rounded up by at most an eighth of d.
-func inSteps(d time.Duration) time.Time {
+func roundedDeadline(d time.Duration) time.Time {
 	step := max(min(time.Second, d/8), 1)
 	return time.Now().Add(d + step).Truncate(step)
 }
@@ -165,7 +165,7 @@ func inSteps(d time.Duration) time.Time {
 // readOnce reads the available data, blocking until there is some.
 func (r *Reader) readOnce() (int, error) {
 	if r.raw == nil {
-		r.borrow()
+		r.acquireBuffer()
 		n, err := r.nc.Read(r.buf[r.end:])
 		return n, err
 	}
@@ -179,35 +179,35 @@ func (r *Reader) readOnce() (int, error) {
 // readReady is the callback for raw.Read. If no data is available, it releases an empty buffer and returns false, so
 // that the connection waits in the poller without one.
 func (r *Reader) readReady(fd uintptr) bool {
-	r.borrow()
+	r.acquireBuffer()
 	r.n, r.err = rawconn.Read(fd, r.buf[r.end:])
 	if r.err != rawconn.ErrWouldBlock {
 		return true
 	}
 	if r.end == r.start {
-		r.release()
+		r.releaseBuffer()
 	}
 	return false
 }
 
 // acquireBuffer takes a buffer from the pool if the Reader has none.
-func (r *Reader) borrow() {
+func (r *Reader) acquireBuffer() {
 	if r.buf == nil {
-		r.lent = buffers.Get().(*[firstBuffer]byte)
-		r.buf = r.lent[:]
+		r.pooled = bufferPool.Get().(*[initialBufferSize]byte)
+		r.buf = r.pooled[:]
 	}
 }
 
 // releaseBuffer drops the buffer, all of which Next must have returned.
-func (r *Reader) release() {
-	r.giveBack()
+func (r *Reader) releaseBuffer() {
+	r.returnToPool()
 	r.buf, r.start, r.end, r.scanned = nil, 0, 0, 0
 }
 
 // returnToPool returns the pooled array, if any, to bufferPool.
-func (r *Reader) giveBack() {
-	if r.lent != nil {
-		buffers.Put(r.lent)
-		r.lent = nil
+func (r *Reader) returnToPool() {
+	if r.pooled != nil {
+		bufferPool.Put(r.pooled)
+		r.pooled = nil
 	}
 }

@@ -15,14 +15,14 @@ var (
 )
 
 // jsonMember is a key and value of a JSON object, both still encoded.
-type member struct {
+type jsonMember struct {
 	key   []byte // without quotes, but still escaped
 	value []byte
 }
 
 // scanObject splits one object into its members. Nothing but white space may
 // follow it.
-func scanObject(b []byte, members []member) ([]member, error) {
+func scanObject(b []byte, members []jsonMember) ([]jsonMember, error) {
 	i := skipSpace(b, 0)
 	end, members, err := scanMembers(b, i, members)
 	if err != nil {
@@ -34,7 +34,7 @@ func scanObject(b []byte, members []member) ([]member, error) {
 	return members, nil
 }
 
-func scanMembers(b []byte, i int, members []member) (int, []member, error) {
+func scanMembers(b []byte, i int, members []jsonMember) (int, []jsonMember, error) {
 	if i >= len(b) || b[i] != '{' {
 		return 0, nil, errSyntax
 	}
@@ -56,7 +56,7 @@ func scanMembers(b []byte, i int, members []member) (int, []member, error) {
 		if end, err = scanValue(b, i, 1); err != nil {
 			return 0, nil, err
 		}
-		members = append(members, member{key, b[i:end]})
+		members = append(members, jsonMember{key, b[i:end]})
 		i = skipSpace(b, end)
 		if i >= len(b) {
 			return 0, nil, errSyntax

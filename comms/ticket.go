@@ -54,11 +54,11 @@ func (k Keys) Check(ticket, role, user string, now time.Time) error {
 	}
 	expiry, err := strconv.ParseInt(parts[len(parts)-1], 10, 64)
 	late := now.Sub(time.UnixMilli(expiry))
-	if held := k.held.Load(); signerAmong(held.accepted, body, mac) == (Signer{}) {
+	if keys := k.current.Load(); findSigner(keys.accepted, body, mac) == (Signer{}) {
 		// The secret may have been rotated while the client was suspended. Report the ticket as expired, so that the
 		// client gets a new one from a router. If it were reported as forged, the client would abandon its rooms.
-		if role == AsClient && (err == nil && late > ClockSkew || signerAmong(held.former, body, mac) != Signer{}) {
-			return errFormerSecret
+		if role == AsClient && (err == nil && late > ClockSkew || findSigner(keys.former, body, mac) != Signer{}) {
+			return errStaleSecret
 		}
 		return errForged
 	}

@@ -18,9 +18,9 @@ type SendView struct {
 // ViewSend is the allocation-free fast path for decoding a SendMessage. It returns false if the line is another
 // command, is invalid, contains escapes or unknown fields, or has no ID. The caller must then use DecodeCommand.
 func ViewSend(line []byte) (v SendView, ok bool) {
-	var space [8]member
-	members, err := scanObject(line, space[:0])
-	if err != nil || len(members) > len(space) || !utf8.Valid(line) {
+	var scratch [8]jsonMember
+	members, err := scanObject(line, scratch[:0])
+	if err != nil || len(members) > len(scratch) || !utf8.Valid(line) {
 		return v, false
 	}
 	named, seen := false, uint(0)

@@ -17,7 +17,7 @@ import (
 var embedded []byte
 
 // maxFileSize is the size limit of a rooms file in bytes, enough for thousands of rooms.
-const maxFile = 1 << 20
+const maxFileSize = 1 << 20
 
 // Room is one entry of a rooms file.
 type Room struct {
@@ -35,7 +35,7 @@ func LoadRooms(path string) ([]Room, error) {
 		return nil, fmt.Errorf("rooms file: %w", err)
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(textfile.NewReader(f), maxFile+1))
+	b, err := io.ReadAll(io.LimitReader(textfile.NewReader(f), maxFileSize+1))
 	if err != nil {
 		return nil, fmt.Errorf("rooms file %s: %w", path, err)
 	}
@@ -49,14 +49,14 @@ func LoadRooms(path string) ([]Room, error) {
 // parseRooms parses a JSON array of {"name", "description"} objects, and strips a leading '#' from names. It rejects
 // duplicate names, unknown keys and an empty list. Errors identify the line or entry.
 func parseRooms(b []byte) ([]Room, error) {
-	if len(b) > maxFile {
-		return nil, fmt.Errorf("larger than %d bytes", maxFile)
+	if len(b) > maxFileSize {
+		return nil, fmt.Errorf("larger than %d bytes", maxFileSize)
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	var rooms []Room
 	if err := d.Decode(&rooms); err != nil {
-		return nil, fmt.Errorf("line %d: not a JSON array of {\"name\", \"description\"}: %w", lineOf(b, d, err), err)
+		return nil, fmt.Errorf("line %d: not a JSON array of {\"name\", \"description\"}: %w", errorLine(b, d, err), err)
 	}
 	if d.More() {
 		return nil, errors.New("something follows the array")
@@ -80,7 +80,7 @@ func parseRooms(b []byte) ([]Room, error) {
 }
 
 // errorLine returns the line of b on which decoding failed.
-func lineOf(b []byte, d *json.Decoder, err error) int {
+func errorLine(b []byte, d *json.Decoder, err error) int {
 	at := d.InputOffset()
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError

@@ -27,7 +27,7 @@ func TestBadRoomsFilesSayWhatIsWrong(t *testing.T) {
 		"line 3":      {"[\n{\"name\":\"a\"},\n{\"name\":}]", "line 3"},
 		"entry 2":     {`[{"name":"a"},{"name":"#a"}]`, "entry 2"},
 		"trailing":    {`[{"name":"a"}] x`, "follows"},
-		"too large":   {strings.Repeat(" ", maxFile+1), "larger"},
+		"too large":   {strings.Repeat(" ", maxFileSize+1), "larger"},
 	} {
 		if _, err := parseRooms([]byte(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want one that names %q", name, err, c.want)

@@ -13,11 +13,11 @@ import (
 )
 
 // minPlausibleTime is 1 January 2001 in Unix milliseconds. Clocks that were never set start in 1970, 1980 or 2000.
-const earliest = 978307200000
+const minPlausibleTime = 978307200000
 
 // IsUnset reports whether a record's time comes from a clock that was not set, in a search for the time since.
 // Both are Unix milliseconds.
-func IsUnset(at, since int64) bool { return at < earliest && since >= earliest }
+func IsUnset(at, since int64) bool { return at < minPlausibleTime && since >= minPlausibleTime }
 
 // IsFuture reports whether a time in Unix milliseconds is later than a correct clock can have shown.
 func IsFuture(at int64) bool { return at > time.Now().Add(comms.ClockSkew).UnixMilli() }
@@ -54,7 +54,7 @@ func (r *Recent[T]) Look(at int64, values ...T) (more bool) {
 }
 
 // sampleSize is the number of records that First reads at each step.
-const sample = 31
+const sampleSize = 31
 
 // First returns the sequence number of the first record at or after since, in Unix milliseconds, or last if there is
 // none. The read function returns up to limit records starting at from.
@@ -63,14 +63,14 @@ const sample = 31
 // or in the future.
 func First(since int64, last uint64, read func(from uint64, limit int) ([]comms.Record, error)) (seq uint64, err error) {
 	dated := func(from uint64) (records []comms.Record) { // returns the next records that have a plausible time
-		for limit := sample; err == nil && from <= last && len(records) == 0; limit = comms.MaxPage {
+		for limit := sampleSize; err == nil && from <= last && len(records) == 0; limit = comms.MaxPage {
 			if records, err = read(from, limit); len(records) == 0 {
 				break
 			}
 			from = records[len(records)-1].Seq + 1
 			records = slices.DeleteFunc(records, func(r comms.Record) bool { return IsUnset(r.Time, since) || IsFuture(r.Time) })
 		}
-		return records[:min(len(records), sample)]
+		return records[:min(len(records), sampleSize)]
 	}
 	isSince := func(r comms.Record) bool { return r.Time >= since }
 	near := 1 + uint64(sort.Search(int(last)-1, func(i int) bool {

@@ -58,7 +58,7 @@ func TestFirstIsNotMisledByMisdatedRecords(t *testing.T) {
 			}
 		}
 		for i := range records { // single plausible ones, away from the target
-			if i%50 == int(seed%50) && (i < target-sample || i > target+sample) && seed%2 == 0 {
+			if i%50 == int(seed%50) && (i < target-sampleSize || i > target+sampleSize) && seed%2 == 0 {
 				records[i].Time = start + int64(random.IntN(2)*1e6-1)
 			}
 		}

@@ -22,7 +22,7 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 	}
 	stop := context.AfterFunc(ctx, func() { nc.Close() }) //nolint:errcheck // ends the handshake
 	defer stop()
-	w := &wire{Conn: nc}
+	w := &transport{Conn: nc}
 	c := &Conn{tls.Server(w, config), w}
 	err := nc.SetDeadline(time.Now().Add(comms.FrameTimeout))
 	if err == nil {
@@ -37,8 +37,8 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 	if err == nil {
 		return c, nil
 	}
-	if isPlain(w, err) {
-		refusePlain(nc, role)
+	if isPlaintext(w, err) {
+		rejectPlaintext(nc, role)
 	}
 	nc.Close() //nolint:errcheck // the first error counts
 	return nil, fmt.Errorf("TLS handshake with %s: %w", nc.RemoteAddr(), err)
@@ -46,17 +46,17 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 
 // isPlaintext reports whether the handshake failed because the client does not use TLS. Such a client either sends
 // other data first or, like legacy clients, waits for the server's greeting.
-func isPlain(w *wire, err error) bool {
+func isPlaintext(w *transport, err error) bool {
 	var header tls.RecordHeaderError
 	if errors.As(err, &header) {
 		return header.Conn != nil
 	}
-	return errors.Is(err, os.ErrDeadlineExceeded) && !w.heard
+	return errors.Is(err, os.ErrDeadlineExceeded) && !w.received
 }
 
 // rejectPlaintext sends an explanatory error to a client that does not use TLS. It then drains the client's input,
 // because closing a socket with unread data resets the connection, and the error could be lost.
-func refusePlain(nc net.Conn, role string) {
+func rejectPlaintext(nc net.Conn, role string) {
 	nc.SetDeadline(time.Now().Add(time.Second)) //nolint:errcheck // the write reports any failure
 	e := comms.Error{Code: comms.CodeTLS, Message: "the " + role + " speaks TLS: use --tls or --tls-ca"}
 	if _, err := nc.Write(comms.AppendEvent(nil, e)); err != nil {

@@ -10,16 +10,16 @@ import (
 // Authorities holds the certificate authorities that a node trusts when it dials. If their file changes, later
 // connections use the new contents.
 type Authorities struct {
-	reloaded[tls.Config]
+	reloader[tls.Config]
 }
 
 // LoadAuthorities loads CA certificates from a PEM file. If caFile is empty, it uses the system roots, which are
 // never reloaded. The logger may be nil.
 func LoadAuthorities(caFile string, logger *slog.Logger) (*Authorities, error) {
 	a := &Authorities{}
-	a.what = "TLS authorities"
+	a.label = "TLS authorities"
 	a.read = func() (*tls.Config, error) { return Roots(caFile) }
-	a.about = func(*tls.Config) []any { return nil }
+	a.logAttrs = func(*tls.Config) []any { return nil }
 	if caFile != "" {
 		a.files = []string{caFile}
 	}
@@ -27,7 +27,7 @@ func LoadAuthorities(caFile string, logger *slog.Logger) (*Authorities, error) {
 }
 
 // Config returns the client configuration for a new connection.
-func (a *Authorities) Config() *tls.Config { return a.now() }
+func (a *Authorities) Config() *tls.Config { return a.get() }
 
 // Roots returns a client configuration that trusts the CA certificates in a PEM file, or the system roots if caFile
 // is empty.

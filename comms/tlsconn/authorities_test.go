@@ -30,7 +30,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.every = 0
+	a.interval = 0
 	dial := func() error {
 		nc, err := Dial(t.Context(), addr, a.Config())
 		if err == nil {

@@ -12,45 +12,45 @@ import (
 // Certificate is a server certificate that is reloaded when its files change. Reloading affects only later
 // handshakes. Once Check has been called, a certificate that peers would reject never replaces one that they accept.
 type Certificate struct {
-	reloaded[shown]
+	reloader[servedCert]
 	trusted []*Authorities // the CAs that peers are assumed to trust; empty before Check
 	hosts   []string       // see Check
 }
 
 // servedCert is a certificate and key, with the result of verifying them.
-type shown struct {
-	pair    *tls.Certificate
-	ends    time.Time // when the certificate or its chain expires
-	refused error     // why peers would reject it; nil if no reason is known
+type servedCert struct {
+	pair      *tls.Certificate
+	expires   time.Time // when the certificate or its chain expires
+	verifyErr error     // why peers would reject it; nil if no reason is known
 }
 
 // LoadCertificate loads a certificate chain and its key from PEM files. The logger may be nil.
 func LoadCertificate(certFile, keyFile string, logger *slog.Logger) (*Certificate, error) {
 	c := &Certificate{}
-	c.what, c.files = "TLS certificate", []string{certFile, keyFile}
-	c.read = func() (*shown, error) {
+	c.label, c.files = "TLS certificate", []string{certFile, keyFile}
+	c.read = func() (*servedCert, error) {
 		pair, err := ReadPair(certFile, keyFile)
 		if err != nil {
 			return nil, err
 		}
-		next, now := c.judge(&pair), c.current.Load()
-		switch isAccepted := now != nil && now.refused == nil && time.Now().Before(now.ends); {
+		next, now := c.evaluate(&pair), c.current.Load()
+		switch isAccepted := now != nil && now.verifyErr == nil && time.Now().Before(now.expires); {
 		case time.Now().After(pair.Leaf.NotAfter):
 			return nil, fmt.Errorf("TLS certificate %s expired on %s", certFile, pair.Leaf.NotAfter.Format(time.RFC3339))
 		case time.Now().Before(pair.Leaf.NotBefore):
 			return nil, fmt.Errorf("TLS certificate %s is not valid before %s; is this machine's clock right?", certFile, pair.Leaf.NotBefore.Format(time.RFC3339))
-		case isAccepted && next.refused != nil:
-			return nil, next.refused
+		case isAccepted && next.verifyErr != nil:
+			return nil, next.verifyErr
 		}
 		return next, nil
 	}
-	c.about = func(s *shown) []any { return []any{"expires", s.ends} }
+	c.logAttrs = func(s *servedCert) []any { return []any{"expires", s.expires} }
 	return c, c.load(logger)
 }
 
 // evaluate verifies a certificate as a peer would.
-func (c *Certificate) judge(pair *tls.Certificate) *shown {
-	s := &shown{pair: pair, ends: pair.Leaf.NotAfter}
+func (c *Certificate) evaluate(pair *tls.Certificate) *servedCert {
+	s := &servedCert{pair: pair, expires: pair.Leaf.NotAfter}
 	chain := []*x509.Certificate{pair.Leaf}
 	for _, der := range pair.Certificate[1:] {
 		if cert, err := x509.ParseCertificate(der); err == nil {
@@ -60,11 +60,11 @@ func (c *Certificate) judge(pair *tls.Certificate) *shown {
 	for _, a := range c.trusted {
 		ends, err := verify(chain, a.Config().RootCAs, c.hosts)
 		if err == nil {
-			s.ends, s.refused = ends, nil
+			s.expires, s.verifyErr = ends, nil
 			break
 		}
-		if s.refused == nil {
-			s.refused = explain(c.files[0], err)
+		if s.verifyErr == nil {
+			s.verifyErr = explain(c.files[0], err)
 		}
 	}
 	return s
@@ -81,23 +81,23 @@ func (c *Certificate) Check(trusted []*Authorities, hosts ...string) error {
 		}
 	}
 	c.trusted, c.hosts = trusted, hosts
-	s := c.judge(pair)
+	s := c.evaluate(pair)
 	c.current.Store(s)
-	return s.refused
+	return s.verifyErr
 }
 
 // Refused returns why peers would reject the current certificate, by the criteria of the last Check. It returns nil
 // if they accept it until it expires.
-func (c *Certificate) Refused() error { return c.now().refused }
+func (c *Certificate) Refused() error { return c.get().verifyErr }
 
 // Ends returns when the current certificate or its chain expires.
-func (c *Certificate) Ends() time.Time { return c.now().ends }
+func (c *Certificate) Ends() time.Time { return c.get().expires }
 
 // Config returns a server configuration that uses this certificate, with TLS 1.2 or later.
 func (c *Certificate) Config() *tls.Config {
 	return &tls.Config{
 		MinVersion:     tls.VersionTLS12,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.now().pair, nil },
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.get().pair, nil },
 		// Each TLS record costs a write, and dynamic sizing would make one record per packet.
 		DynamicRecordSizingDisabled: true,
 	}

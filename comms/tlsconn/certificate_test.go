@@ -32,7 +32,7 @@ func newRenewal(t *testing.T) *renewal {
 	if r.certificate, err = LoadCertificate(r.files.Cert, r.files.Key, nil); err != nil {
 		t.Fatal(err)
 	}
-	r.certificate.every = 0
+	r.certificate.interval = 0
 	trusted, err := LoadAuthorities(r.files.CA, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -156,7 +156,7 @@ func TestWhatOthersRefuseGivesWay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.every = 0
+	c.interval = 0
 	other, otherFiles := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	trusted, err := LoadAuthorities(otherFiles.CA, nil)
 	if err != nil {

@@ -64,7 +64,7 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 		config = withHosts(config, append([]string{config.ServerName}, others...))
 	}
 	stop := context.AfterFunc(ctx, func() { nc.Close() }) //nolint:errcheck // ends the handshake
-	w := &wire{Conn: nc}
+	w := &transport{Conn: nc}
 	c := &Conn{tls.Client(w, config), w}
 	err := nc.SetDeadline(time.Now().Add(comms.DialTimeout))
 	if err == nil {
@@ -96,16 +96,16 @@ func explain(addr string, err error) error {
 	switch {
 	case errors.As(err, &header):
 		return because("%s does not speak TLS: leave out --tls and --tls-ca, or give it a certificate", addr)
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && !isFirst(invalid.Cert, err):
-		return because("the certificate of %s is signed by %q, whose own certificate is valid from %s to %s alone: the server needs a chain that is valid now", addr, nameOf(invalid.Cert.Subject), invalid.Cert.NotBefore.Format(day), invalid.Cert.NotAfter.Format(day))
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && !isLeaf(invalid.Cert, err):
+		return because("the certificate of %s is signed by %q, whose own certificate is valid from %s to %s alone: the server needs a chain that is valid now", addr, authorityName(invalid.Cert.Subject), invalid.Cert.NotBefore.Format(day), invalid.Cert.NotAfter.Format(day))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && time.Now().Before(invalid.Cert.NotBefore):
 		return because("the certificate of %s is not valid before %s; is this machine's clock right?", addr, invalid.Cert.NotBefore.Format(day))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return because("the certificate of %s expired on %s", addr, invalid.Cert.NotAfter.Format(day))
 	case errors.As(err, &unknown):
-		return because("the certificate of %s is signed by nobody trusted here: name its authority's file with --tls-ca%s", addr, missingLink(err))
+		return because("the certificate of %s is signed by nobody trusted here: name its authority's file with --tls-ca%s", addr, missingChainHint(err))
 	case errors.As(err, &name):
-		return because("the certificate of %s is not for %s but for %s", addr, name.Host, namesOf(name.Certificate))
+		return because("the certificate of %s is not for %s but for %s", addr, name.Host, formatHosts(name.Certificate))
 	case errors.As(err, &invalid):
 		return because("the certificate of %s is not valid: %s", addr, invalid.Error())
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -115,14 +115,14 @@ func explain(addr string, err error) error {
 }
 
 // isLeaf reports whether cert is the server's own certificate rather than an issuer's.
-func isFirst(cert *x509.Certificate, err error) bool {
+func isLeaf(cert *x509.Certificate, err error) bool {
 	var refused *tls.CertificateVerificationError
 	return !errors.As(err, &refused) || refused.UnverifiedCertificates[0].Equal(cert)
 }
 
 // missingChainHint returns a hint for an unknown-authority error that a missing intermediate certificate could have
 // caused. Many issuers provide files both with and without the chain.
-func missingLink(err error) string {
+func missingChainHint(err error) string {
 	var refused *tls.CertificateVerificationError
 	if !errors.As(err, &refused) {
 		return ""
@@ -131,11 +131,13 @@ func missingLink(err error) string {
 	if bytes.Equal(last.RawIssuer, last.RawSubject) {
 		return ""
 	}
-	return fmt.Sprintf("; if that is done, the server's file lacks the chain, and the certificate of %q belongs into it as well", nameOf(last.Issuer))
+	return fmt.Sprintf("; if that is done, the server's file lacks the chain, and the certificate of %q belongs into it as well", authorityName(last.Issuer))
 }
 
 // authorityName returns the display name of a certificate authority.
-func nameOf(authority pkix.Name) string { return cmp.Or(authority.CommonName, authority.String()) }
+func authorityName(authority pkix.Name) string {
+	return cmp.Or(authority.CommonName, authority.String())
+}
 
 // hostsOf returns the DNS names and IP addresses that a certificate is valid for.
 func hostsOf(c *x509.Certificate) []string {
@@ -147,6 +149,6 @@ func hostsOf(c *x509.Certificate) []string {
 }
 
 // formatHosts formats the result of hostsOf for an error message.
-func namesOf(c *x509.Certificate) string {
+func formatHosts(c *x509.Certificate) string {
 	return cmp.Or(strings.Join(hostsOf(c), ", "), "nobody (it has no subjectAltName)")
 }

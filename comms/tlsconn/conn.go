@@ -15,58 +15,58 @@ const closeGrace = 50 * time.Millisecond
 // Write to it either with Write, or with Seal and Beneath, but never with both.
 type Conn struct {
 	*tls.Conn
-	wire *wire
+	transport *transport
 }
 
 // Beneath returns the underlying TCP connection, to which the result of Seal must be written.
-func (c *Conn) Beneath() net.Conn { return c.wire.Conn }
+func (c *Conn) Beneath() net.Conn { return c.transport.Conn }
 
 // Seal encrypts b and appends it to dst, after any data that TLS itself needs to send. After the first call, Conn
 // itself writes nothing to the underlying connection except the close_notify alert.
 func (c *Conn) Seal(dst, b []byte) ([]byte, error) {
-	w := c.wire
+	w := c.transport
 	w.mu.Lock()
 	w.sealing = true
-	w.gathered = append(dst, w.gathered...)
+	w.captured = append(dst, w.captured...)
 	w.mu.Unlock()
 	_, err := c.Conn.Write(b)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	out := w.gathered
-	w.gathered = nil
+	out := w.captured
+	w.captured = nil
 	return out, err
 }
 
 // Close sends the close_notify alert, if the socket's buffer has room, and closes the connection.
 func (c *Conn) Close() error {
-	c.wire.mu.Lock()
-	c.wire.closing = true
-	c.wire.mu.Unlock()
+	c.transport.mu.Lock()
+	c.transport.closing = true
+	c.transport.mu.Unlock()
 	return c.Conn.Close()
 }
 
 // transport sits between crypto/tls and the TCP connection, and captures the ciphertext for Seal.
-type wire struct {
+type transport struct {
 	net.Conn
-	heard bool // the peer has sent data; used only during the handshake
+	received bool // the peer has sent data; used only during the handshake
 
 	mu       sync.Mutex
 	sealing  bool   // Seal was called, so writes are captured instead of sent
 	closing  bool   // Close was called, so the close_notify alert is sent directly
-	gathered []byte // ciphertext for the current or next call of Seal
+	captured []byte // ciphertext for the current or next call of Seal
 }
 
-func (w *wire) Read(b []byte) (int, error) {
+func (w *transport) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
-	w.heard = w.heard || n > 0
+	w.received = w.received || n > 0
 	return n, err
 }
 
-func (w *wire) Write(b []byte) (int, error) {
+func (w *transport) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	if w.sealing && !w.closing {
 		defer w.mu.Unlock()
-		w.gathered = append(w.gathered, b...)
+		w.captured = append(w.captured, b...)
 		return len(b), nil
 	}
 	w.mu.Unlock()
@@ -74,7 +74,7 @@ func (w *wire) Write(b []byte) (int, error) {
 }
 
 // SetWriteDeadline shortens the 5 s deadline that crypto/tls sets for the close_notify alert.
-func (w *wire) SetWriteDeadline(t time.Time) error {
+func (w *transport) SetWriteDeadline(t time.Time) error {
 	w.mu.Lock()
 	closing := w.closing
 	w.mu.Unlock()

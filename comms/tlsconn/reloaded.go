@@ -10,56 +10,56 @@ import (
 )
 
 // checkInterval is the minimum time between checks for changed files.
-const checkEvery = 2 * time.Second
+const checkInterval = 2 * time.Second
 
 // reloader holds a value that is loaded from files and reloaded when they change.
-type reloaded[T any] struct {
-	what    string // describes the value in log messages
-	files   []string
-	read    func() (*T, error)
-	about   func(*T) []any // returns additional log attributes
-	logger  *slog.Logger
-	every   time.Duration // checkInterval, except in tests
-	current atomic.Pointer[T]
+type reloader[T any] struct {
+	label    string // describes the value in log messages
+	files    []string
+	read     func() (*T, error)
+	logAttrs func(*T) []any // returns additional log attributes
+	logger   *slog.Logger
+	interval time.Duration // checkInterval, except in tests
+	current  atomic.Pointer[T]
 
 	mu      sync.Mutex
-	checked time.Time // when the files were last checked
-	loaded  []stamp   // stamps of the files that current was loaded from
-	unused  error     // why the latest files could not be loaded; nil if they are in use
+	checked time.Time   // when the files were last checked
+	loaded  []fileStamp // stamps of the files that current was loaded from
+	loadErr error       // why the latest files could not be loaded; nil if they are in use
 }
 
 // fileStamp is compared to detect changes to a file.
-type stamp struct {
+type fileStamp struct {
 	time time.Time
 	size int64
 }
 
 // load reads the files for the first time.
-func (f *reloaded[T]) load(logger *slog.Logger) error {
+func (f *reloader[T]) load(logger *slog.Logger) error {
 	if logger == nil {
 		logger = slog.New(slog.DiscardHandler)
 	}
-	f.logger, f.every, f.checked, f.loaded = logger, checkEvery, time.Now(), f.stamps()
+	f.logger, f.interval, f.checked, f.loaded = logger, checkInterval, time.Now(), f.stamps()
 	first, err := f.read()
 	f.current.Store(first)
 	return err
 }
 
 // stamps returns the stamp of each file. A missing file has the zero stamp.
-func (f *reloaded[T]) stamps() []stamp {
-	s := make([]stamp, len(f.files))
+func (f *reloader[T]) stamps() []fileStamp {
+	s := make([]fileStamp, len(f.files))
 	for i, name := range f.files {
 		if info, err := os.Stat(name); err == nil {
-			s[i] = stamp{info.ModTime(), info.Size()}
+			s[i] = fileStamp{info.ModTime(), info.Size()}
 		}
 	}
 	return s
 }
 
 // get returns the current value. When a check is due, one caller performs it, and the others do not wait.
-func (f *reloaded[T]) now() *T {
+func (f *reloader[T]) get() *T {
 	if f.mu.TryLock() {
-		if time.Since(f.checked) >= f.every {
+		if time.Since(f.checked) >= f.interval {
 			f.checked = time.Now()
 			f.check()
 		}
@@ -70,22 +70,22 @@ func (f *reloaded[T]) now() *T {
 
 // check reloads the files if they have changed. If that fails, for example because a new certificate's key has not
 // been written yet, the next check tries again.
-func (f *reloaded[T]) check() {
-	now, before := f.stamps(), f.unused
+func (f *reloader[T]) check() {
+	now, before := f.stamps(), f.loadErr
 	if slices.Equal(now, f.loaded) {
-		f.unused = nil // The previous files may have been restored.
+		f.loadErr = nil // The previous files may have been restored.
 		return
 	}
 	switch err := f.replace(now); {
 	case err == nil:
-		f.logger.Info("took over new "+f.what, append([]any{"file", f.files[0]}, f.about(f.current.Load())...)...)
+		f.logger.Info("took over new "+f.label, append([]any{"file", f.files[0]}, f.logAttrs(f.current.Load())...)...)
 	case before == nil || before.Error() != err.Error():
-		f.logger.Warn(f.what+": the new file cannot be used, what was read before stays", "err", err)
+		f.logger.Warn(f.label+": the new file cannot be used, what was read before stays", "err", err)
 	}
 }
 
 // Reload reloads the files even if they appear unchanged. On error, the previous value stays in use.
-func (f *reloaded[T]) Reload() error {
+func (f *reloader[T]) Reload() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.checked = time.Now()
@@ -93,9 +93,9 @@ func (f *reloaded[T]) Reload() error {
 }
 
 // replace loads the files and records their stamps. The caller holds mu.
-func (f *reloaded[T]) replace(stamps []stamp) error {
+func (f *reloader[T]) replace(stamps []fileStamp) error {
 	read, err := f.read()
-	if f.unused = err; err != nil {
+	if f.loadErr = err; err != nil {
 		return err
 	}
 	f.current.Store(read)
@@ -104,9 +104,9 @@ func (f *reloaded[T]) replace(stamps []stamp) error {
 }
 
 // Unused returns the error that prevents the latest files from being used, or nil if they are in use.
-func (f *reloaded[T]) Unused() error {
-	f.now()
+func (f *reloader[T]) Unused() error {
+	f.get()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.unused
+	return f.loadErr
 }

@@ -12,14 +12,14 @@ import (
 // After a failed accept, Serve waits for acceptRetryDelay. It logs a recovery once no accept has failed for
 // recoveryPeriod.
 const (
-	againAfter = 10 * time.Millisecond
-	calmFor    = 3 * time.Second
+	acceptRetryDelay = 10 * time.Millisecond
+	recoveryPeriod   = 3 * time.Second
 )
 
 // Serve accepts connections until ctx is canceled, and then closes ln. It passes each connection to handle, which
 // must not block. If accepting fails, typically because the process is out of file descriptors, Serve logs one
 // warning and keeps retrying.
-func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, take func(net.Conn)) error {
+func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, handle func(net.Conn)) error {
 	stop := context.AfterFunc(ctx, func() { ln.Close() }) //nolint:errcheck // ends the accept below
 	defer stop()
 	var since, latest time.Time // first and latest failure of the current outage; since is zero if there is none
@@ -34,11 +34,11 @@ func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, take func(
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("accept: %w", err)
 		case err == nil:
-			if !since.IsZero() && time.Since(latest) >= calmFor {
+			if !since.IsZero() && time.Since(latest) >= recoveryPeriod {
 				logger.Info("connections are taken again", "away", latest.Sub(since).Round(time.Millisecond))
 				since = time.Time{}
 			}
-			take(nc)
+			handle(nc)
 			continue
 		}
 		level := slog.LevelDebug
@@ -48,7 +48,7 @@ func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, take func(
 		logger.Log(ctx, level, "no connection can be taken; it is tried on", "err", err)
 		select {
 		case <-ctx.Done():
-		case <-time.After(againAfter):
+		case <-time.After(acceptRetryDelay):
 		}
 	}
 }

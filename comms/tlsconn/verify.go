@@ -27,16 +27,16 @@ func verify(chain []*x509.Certificate, roots *x509.CertPool, hosts []string) (un
 	if len(hosts) > 0 && !slices.ContainsFunc(hosts, fits) {
 		return until, x509.HostnameError{Certificate: chain[0], Host: strings.Join(hosts, " or ")}
 	}
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {
-		between.AddCert(cert)
+		intermediates.AddCert(cert)
 	}
-	ways, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
+	paths, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
 	if err != nil {
 		return until, &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
 	}
-	for _, way := range ways {
-		first := slices.MinFunc(way, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	for _, path := range paths {
+		first := slices.MinFunc(path, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 		if first.NotAfter.After(until) {
 			until = first.NotAfter
 		}

@@ -57,7 +57,7 @@ func ReadPEM(path string) ([]byte, error) {
 
 // compressedFormats lists the signatures of compressed files that users may pass by mistake. Signatures have at most
 // three bytes, because waiting for more could block on interactive input.
-var packed = []struct{ start, is string }{
+var compressedFormats = []struct{ start, is string }{
 	{"\x1f\x8b", "is compressed with gzip: unpack it first, with gunzip"},
 	{"BZh", "is compressed with bzip2: unpack it first, with bunzip2"},
 	{"\xfd7z", "is compressed with xz: unpack it first, with unxz"},
@@ -68,12 +68,12 @@ var packed = []struct{ start, is string }{
 
 // NewReader returns a reader of r's text, in UTF-8 and without a byte-order mark.
 func NewReader(r io.Reader) io.Reader {
-	end := &endKeeper{r: r}
+	end := &tailReader{r: r}
 	first := bufio.NewReader(end)
 	start, _ := first.Peek(3) //nolint:errcheck // a shorter file has no byte-order mark, and the next read reports any error
-	for _, other := range packed {
+	for _, other := range compressedFormats {
 		if bytes.HasPrefix(start, []byte(other.start)) {
-			return failing{errors.New("the file " + other.is)}
+			return errorReader{errors.New("the file " + other.is)}
 		}
 	}
 	var decoder transform.Transformer = encoding.UTF8Validator
@@ -85,50 +85,50 @@ func NewReader(r io.Reader) io.Reader {
 	case bytes.HasPrefix(start, []byte("\xfe\xff")), len(start) > 1 && start[0] == 0 && start[1] != 0:
 		decoder = unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder()
 	}
-	return &reader{text: transform.NewReader(first, decoder), line: 1, end: end}
+	return &lineCounter{text: transform.NewReader(first, decoder), line: 1, end: end}
 }
 
 // errorReader is a reader that always fails.
-type failing struct{ error }
+type errorReader struct{ error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.error }
+func (f errorReader) Read([]byte) (int, error) { return 0, f.error }
 
 // lineCounter counts the lines read, so that an EncodingError can name its line.
-type reader struct {
+type lineCounter struct {
 	text io.Reader
 	line int
-	end  *endKeeper
+	end  *tailReader
 }
 
-func (r *reader) Read(b []byte) (int, error) {
+func (r *lineCounter) Read(b []byte) (int, error) {
 	n, err := r.text.Read(b)
 	r.line += bytes.Count(b[:n], []byte("\n"))
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
-		err = &EncodingError{r.line, r.end.cut()}
+		err = &EncodingError{r.line, r.end.truncated()}
 	}
 	return n, err
 }
 
 // tailReader remembers the last bytes read through it.
-type endKeeper struct {
+type tailReader struct {
 	r    io.Reader
 	last []byte // at most utf8.UTFMax bytes
-	over bool   // the input has ended
+	eof  bool   // the input has ended
 }
 
-func (e *endKeeper) Read(b []byte) (int, error) {
+func (e *tailReader) Read(b []byte) (int, error) {
 	n, err := e.r.Read(b)
 	e.last = append(e.last, b[max(0, n-utf8.UTFMax):n]...)
 	e.last = e.last[max(0, len(e.last)-utf8.UTFMax):]
-	e.over = err != nil
+	e.eof = err != nil
 	return n, err
 }
 
 // truncated reports whether the input ended in the middle of a character.
-func (e *endKeeper) cut() bool {
+func (e *tailReader) truncated() bool {
 	start := len(e.last) - 1
 	for start > 0 && !utf8.RuneStart(e.last[start]) {
 		start--
 	}
-	return e.over && start >= 0 && !utf8.FullRune(e.last[start:])
+	return e.eof && start >= 0 && !utf8.FullRune(e.last[start:])
 }

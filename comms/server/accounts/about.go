@@ -20,7 +20,7 @@ func (d *Directory) About(name string) (facts []comms.Fact) {
 			facts = append(facts, comms.Fact{Key: key, Value: value})
 		}
 	}
-	add("claimed", timeWords(e.Since))
+	add("claimed", formatTime(e.Since))
 	add("invited by", e.InvitedBy)
 	if e.Operator {
 		add("operator", "yes")
@@ -31,24 +31,24 @@ func (d *Directory) About(name string) (facts []comms.Fact) {
 		add("blocked", "yes")
 	}
 	if e.Leaves != 0 {
-		add("asks to be deleted since", timeWords(e.Leaves))
+		add("asks to be deleted since", formatTime(e.Leaves))
 	}
 	for _, device := range e.Devices {
-		add("computer "+device.Name, "added "+timeWords(device.Added))
+		add("computer "+device.Name, "added "+formatTime(device.Added))
 	}
 	for _, h := range e.Hooks {
 		does := "speaks"
 		if h.Reads {
 			does = "reads"
 		}
-		add("hook "+h.Device, does+" in #"+h.Room+", added "+timeWords(h.added))
+		add("hook "+h.Device, does+" in #"+h.Room+", added "+formatTime(h.added))
 	}
 	add("phone", e.Phone.Redacted().String())
 	return facts
 }
 
 // formatTime formats Unix milliseconds as RFC 3339. Zero means that the time is unknown.
-func timeWords(ms int64) string {
+func formatTime(ms int64) string {
 	if ms == 0 {
 		return "at a time that was not kept"
 	}

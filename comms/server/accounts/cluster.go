@@ -20,11 +20,11 @@ const clusterKey = "@cluster"
 func (d *Directory) Cluster(secrets string) string {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return d.clusterWith(secrets)
+	return d.clusterLocked(secrets)
 }
 
 // clusterLocked is Cluster for a caller that holds d.mu.
-func (d *Directory) clusterWith(secrets string) string {
+func (d *Directory) clusterLocked(secrets string) string {
 	words := strings.Fields(d.cluster) // cluster name, step, then fingerprints
 	if len(words) < 3 || !slices.ContainsFunc(strings.Fields(secrets), func(mark string) bool { return slices.Contains(words[2:], mark) }) {
 		return ""
@@ -42,9 +42,9 @@ func (d *Directory) HasMissedSecret(secrets string) bool {
 }
 
 // rotateSecret returns the fact that records a comms.ChangeSecret, or the zero Fact if nothing changes.
-func (d *Directory) changeSecret(c comms.ChangeName) (fact comms.Fact) {
+func (d *Directory) rotateSecret(c comms.ChangeName) (fact comms.Fact) {
 	_, secrets, _ := strings.Cut(c.Value, " ")
-	value := cmp.Or(d.clusterWith(secrets), c.Code) + " " + c.Value
+	value := cmp.Or(d.clusterLocked(secrets), c.Code) + " " + c.Value
 	if value != d.cluster {
 		fact = comms.Fact{Key: clusterKey, Value: value}
 	}

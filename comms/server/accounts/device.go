@@ -32,10 +32,10 @@ func nameFromKey(key string) string {
 }
 
 // hasName reports whether the device has a name other than the default.
-func (d *Device) named() bool { return d.Name != nameFromKey(d.Key) }
+func (d *Device) hasName() bool { return d.Name != nameFromKey(d.Key) }
 
 // parseDetails parses the "ADDED:NAME" part of a device token; see Entry.encode.
-func (d *Device) describe(text string) {
+func (d *Device) parseDetails(text string) {
 	added, name, _ := strings.Cut(text, ":")
 	d.Added, _ = strconv.ParseInt(added, 10, 64) //nolint:errcheck // 0: not known
 	if name != "" {
@@ -44,61 +44,61 @@ func (d *Device) describe(text string) {
 }
 
 // deviceIndex returns the index of the device with the key, or -1.
-func (e *Entry) indexOf(key string) int {
+func (e *Entry) deviceIndex(key string) int {
 	return slices.IndexFunc(e.Devices, func(d Device) bool { return d.Key == key })
 }
 
 // changeDevices applies a change to the account's devices or device code. The error is a *comms.Error.
 func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
-	known := e.indexOf(c.Key) >= 0
+	known := e.deviceIndex(c.Key) >= 0
 	adds := c.Do == comms.AddKey || c.Do == comms.AdmitKey
 	switch {
 	case !e.Claimed:
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
 	case e.isBlocked() && c.Key != "" && !adds: // The request is from the blocked user. Blocking voids the code, so only an operator's later one adds a device.
-		return e.refuse(c.User)
+		return e.rejection(c.User)
 	case c.Do == comms.AdmitKey && known: // Anyone can offer a public key, so success here would allow a login without a code.
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
-	case adds && c.Code != "" && (c.Code != e.code || now.After(e.codeUntil)):
+	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, was used, or is older than 10 minutes; have another one shown"}
 	case adds && len(e.Devices) >= maxDevices:
 		return &comms.Error{Code: comms.CodeTooMany, Message: "the name " + c.User + " has 16 devices, and no more fit; remove one first"}
 	case adds:
-		e.add(c.Key, c.Device, now)
+		e.addDevice(c.Key, c.Device, now)
 		if c.Code != "" {
-			e.code = ""
+			e.codeHash = ""
 		}
 	case c.Key != "" && !known: // The requesting device has just been removed.
-		return e.refuse(c.User)
+		return e.rejection(c.User)
 	case c.Do == comms.RemoveKey:
-		return e.remove(c.Device, c.Key)
+		return e.removeDevice(c.Device, c.Key)
 	case c.Do == comms.RecoverCode:
 		e.Devices, e.Hooks, e.Phone, e.Operator, e.Leaves = nil, nil, comms.Phone{}, false, 0 // The code's holder is not yet known to be the owner.
 		fallthrough
 	case c.Do == comms.AddCode:
-		e.code, e.codeUntil = c.Code, now.Add(comms.DeviceCodeLifetime)
+		e.codeHash, e.codeExpires = c.Code, now.Add(comms.DeviceCodeLifetime)
 	}
 	return nil
 }
 
 // addDevice adds a device and marks the name as registered. If the device already exists with a default name, it is
 // renamed.
-func (e *Entry) add(key, name string, now time.Time) {
-	i := e.indexOf(key)
+func (e *Entry) addDevice(key, name string, now time.Time) {
+	i := e.deviceIndex(key)
 	if i < 0 {
 		i = len(e.Devices)
 		e.Devices = append(e.Devices, newDevice(key))
 		e.Devices[i].Added = now.UnixMilli()
 	}
 	e.Tool = false
-	if e.Claimed = true; name != "" && !e.Devices[i].named() {
-		e.Devices[i].Name = e.unused(name)
+	if e.Claimed = true; name != "" && !e.Devices[i].hasName() {
+		e.Devices[i].Name = e.uniqueDeviceName(name)
 	}
 }
 
 // uniqueDeviceName returns name, with a numeric suffix if one of the account's devices or webhooks already uses it.
-func (e *Entry) unused(name string) string {
+func (e *Entry) uniqueDeviceName(name string) string {
 	free := name
 	taken := func() bool {
 		return slices.ContainsFunc(e.Devices, func(d Device) bool { return d.Name == free }) || slices.ContainsFunc(e.Hooks, func(h Hook) bool { return h.Device == free })
@@ -112,17 +112,17 @@ func (e *Entry) unused(name string) string {
 
 // removeDevice removes a device or webhook by name. The callerKey is the key with which the owner logged in, or ""
 // for an operator. Only operators can remove the last device.
-func (e *Entry) remove(name, asks string) error {
+func (e *Entry) removeDevice(name, callerKey string) error {
 	e.Hooks = slices.DeleteFunc(e.Hooks, func(h Hook) bool { return h.Device == name })
 	i := slices.IndexFunc(e.Devices, func(d Device) bool { return d.Name == name })
 	switch {
 	case i < 0: // It was a webhook, or this is a retry after a lost response.
 		return nil
-	case asks != "" && len(e.Devices) == 1:
+	case callerKey != "" && len(e.Devices) == 1:
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: name + " is the last device of " + e.Name + ", and without one you could not log in; an operator can remove it"}
 	}
 	e.Devices = slices.Delete(e.Devices, i, i+1)
-	e.code = "" // The removed device may know the code.
+	e.codeHash = "" // The removed device may know the code.
 	return nil
 }
 
@@ -132,8 +132,8 @@ func (d *Directory) Nameless(name, key string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	e := d.byFolded[Fold(name)]
-	i := e.indexOf(key)
-	return i >= 0 && !e.Devices[i].named()
+	i := e.deviceIndex(key)
+	return i >= 0 && !e.Devices[i].hasName()
 }
 
 // Since returns when a name was registered, in Unix milliseconds. If that was not recorded, it returns when the
@@ -150,17 +150,17 @@ func (d *Directory) Since(name string) int64 {
 
 // Devices lists an account's devices and webhooks. The callerKey is the key of the requesting device, or "" for an
 // operator.
-func (d *Directory) Devices(name, asks string) []comms.Device {
+func (d *Directory) Devices(name, callerKey string) []comms.Device {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	devices := []comms.Device{}
 	if e := d.byFolded[Fold(name)]; e.Name == name {
 		for _, known := range e.Devices {
-			devices = append(devices, comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == asks})
+			devices = append(devices, comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == callerKey})
 		}
 		for _, h := range e.Hooks {
 			room := h.Room
-			if asks == "" { // Operators must not learn who talks to whom.
+			if callerKey == "" { // Operators must not learn who talks to whom.
 				room = comms.HidePrivateRooms(room)
 			}
 			devices = append(devices, comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads})

@@ -40,11 +40,11 @@ func TestADeviceIsRemoved(t *testing.T) {
 	if got := d.Devices("ada", "B"); got[0].Asks || !got[1].Asks || got[1].Added != 5000 {
 		t.Errorf("got %+v", got)
 	}
-	remove := func(device, asks string) error {
-		return steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: device, Key: asks})
+	remove := func(device, callerKey string) error {
+		return steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: device, Key: callerKey})
 	}
-	code := func(asks string) error {
-		return steps(t, d, comms.ChangeName{User: "ada", Do: comms.AddCode, Code: "c", Key: asks})
+	code := func(callerKey string) error {
+		return steps(t, d, comms.ChangeName{User: "ada", Do: comms.AddCode, Code: "c", Key: callerKey})
 	}
 	if err := code("A"); err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestEntriesWithoutDeviceNames(t *testing.T) {
 	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B", Device: "desk"}); err != nil || devices(d) != "device-559aea desk" {
 		t.Errorf("%v, %s", err, devices(d))
 	}
-	if got := d.byFolded["ada"]; got.value() != "A B device:0:desk code:h:1700000000" {
-		t.Errorf("stored as %q", got.value())
+	if got := d.byFolded["ada"]; got.encode() != "A B device:0:desk code:h:1700000000" {
+		t.Errorf("stored as %q", got.encode())
 	}
 }

@@ -17,20 +17,20 @@ const Room = "@people"
 // Directory is an in-memory replica of all accounts, invitations and cluster-wide settings. It is safe for concurrent
 // use.
 type Directory struct {
-	given atomic.Bool          // see Given
-	door  atomic.Pointer[Door] // registration policy, or nil if never set; written with mu held
+	enabled atomic.Bool          // see Given
+	policy  atomic.Pointer[Door] // registration policy, or nil if never set; written with mu held
 
-	mu          sync.RWMutex
-	unread      bool                  // see Unread
-	upTo        comms.Position        // last applied record of Room
-	byFolded    map[string]Entry      // keyed by Fold(name)
-	hooks       map[string]Hook       // keyed by comms.HookKey
-	phones      map[string]bool       // set of users with a push notification target
-	operators   map[string]bool       // set of users with the operator role
-	invitations map[string]invitation // keyed by code hash; includes expired and revoked invitations
-	host        string                // comms.KeyList.Host
-	cluster     string                // value of the fact clusterKey, or ""
-	gone        int                   // see Gone
+	mu           sync.RWMutex
+	loading      bool                  // see Unread
+	applied      comms.Position        // last applied record of Room
+	byFolded     map[string]Entry      // keyed by Fold(name)
+	webhooks     map[string]Hook       // keyed by comms.HookKey
+	pushUsers    map[string]bool       // set of users with a push notification target
+	operators    map[string]bool       // set of users with the operator role
+	invitations  map[string]invitation // keyed by code hash; includes expired and revoked invitations
+	host         string                // comms.KeyList.Host
+	cluster      string                // value of the fact clusterKey, or ""
+	deletedCount int                   // see Gone
 }
 
 // New returns an empty directory that is ready for use, with accounts enabled.
@@ -44,21 +44,21 @@ func New() *Directory {
 // Unread returns an empty directory that has yet to be loaded. It rejects every name until NoteRead is called,
 // because any name might be registered. Accounts are disabled until Give is called.
 func Unread() *Directory {
-	return &Directory{byFolded: map[string]Entry{}, hooks: map[string]Hook{}, phones: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, unread: true}
+	return &Directory{byFolded: map[string]Entry{}, webhooks: map[string]Hook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
 }
 
 // NoteRead marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
 func (d *Directory) NoteRead() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.unread = false
+	d.loading = false
 }
 
 // WasRead reports whether the directory has been loaded.
 func (d *Directory) WasRead() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return !d.unread
+	return !d.loading
 }
 
 // ErrNotOperator rejects a request that requires the operator role.
@@ -73,22 +73,22 @@ var ErrUnread = &comms.Error{Code: comms.CodeNotReady, Message: "it is not known
 // Given reports whether accounts are enabled. They are disabled while storage has the format of the first release,
 // and the cluster then accepts everything that release did: the later limits and reserved names apply only after
 // Give.
-func (d *Directory) Given() bool { return d.given.Load() }
+func (d *Directory) Given() bool { return d.enabled.Load() }
 
 // Give enables accounts.
-func (d *Directory) Give() { d.given.Store(true) }
+func (d *Directory) Give() { d.enabled.Store(true) }
 
 // UpTo returns the position of the last applied record, or zero if there is none.
 func (d *Directory) UpTo() comms.Position {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return d.upTo
+	return d.applied
 }
 
 // State is a comparable version of the directory. If two States differ, accounts may have changed between them.
 type State struct {
-	given bool
-	upTo  comms.Position
+	enabled bool
+	applied comms.Position
 }
 
 // State returns the directory's current version.
@@ -99,8 +99,8 @@ func (d *Directory) State() State { return State{d.Given(), d.UpTo()} }
 func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.upTo, d.byFolded, d.hooks, d.phones, d.operators, d.invitations, d.host, d.cluster, d.gone = by.upTo, by.byFolded, by.hooks, by.phones, by.operators, by.invitations, by.host, by.cluster, by.gone
-	d.door.Store(by.door.Load())
+	d.applied, d.byFolded, d.webhooks, d.pushUsers, d.operators, d.invitations, d.host, d.cluster, d.deletedCount = by.applied, by.byFolded, by.webhooks, by.pushUsers, by.operators, by.invitations, by.host, by.cluster, by.deletedCount
+	d.policy.Store(by.policy.Load())
 }
 
 // Apply applies the next record of Room, and ignores any record that is not next in sequence. Pass ok as false for a
@@ -108,24 +108,24 @@ func (d *Directory) Replace(by *Directory) {
 func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if at.Seq != d.upTo.Seq+1 {
+	if at.Seq != d.applied.Seq+1 {
 		return
 	}
-	d.upTo = at
+	d.applied = at
 	if ok {
-		d.set(fact)
+		d.applyFact(fact)
 	}
 }
 
 // applyFact stores an account entry, invitation or cluster-wide setting. The caller holds d.mu.
-func (d *Directory) set(fact comms.Fact) {
-	code, isInvitation := strings.CutPrefix(fact.Key, invitationMark)
+func (d *Directory) applyFact(fact comms.Fact) {
+	code, isInvitation := strings.CutPrefix(fact.Key, invitationPrefix)
 	switch {
 	case isInvitation:
 		d.invitations[code] = parseInvitation(fact.Value)
-	case fact.Key == doorKey:
+	case fact.Key == policyKey:
 		door, _ := ParseDoor(fact.Value) // An unrecognized policy from a newer version counts as open.
-		d.door.Store(&door)
+		d.policy.Store(&door)
 	case fact.Key == hostKey:
 		d.host = fact.Value
 	case fact.Key == clusterKey:
@@ -134,10 +134,10 @@ func (d *Directory) set(fact comms.Fact) {
 		e := parseEntry(fact.Key, fact.Value)
 		before := d.byFolded[Fold(e.Name)]
 		if e.Gone && !before.Gone {
-			d.gone++
+			d.deletedCount++
 		}
-		d.setHooks(before.Hooks, e.Hooks)
-		d.setPhone(&e)
+		d.indexWebhooks(before.Hooks, e.Hooks)
+		d.indexPushTarget(&e)
 		d.byFolded[Fold(e.Name)] = e
 		if delete(d.operators, e.Name); e.Operator {
 			d.operators[e.Name] = true
@@ -151,11 +151,11 @@ func (d *Directory) set(fact comms.Fact) {
 func (d *Directory) Check(name, key string) (proven bool, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return d.check(name, key)
+	return d.checkLocked(name, key)
 }
 
 // checkLocked is Check for a caller that holds d.mu.
-func (d *Directory) check(name, key string) (proven bool, err error) {
+func (d *Directory) checkLocked(name, key string) (proven bool, err error) {
 	if d.Given() {
 		if err := CheckNotReserved(name); err != nil {
 			return false, err
@@ -163,18 +163,18 @@ func (d *Directory) check(name, key string) (proven bool, err error) {
 	}
 	e := d.byFolded[Fold(name)]
 	switch {
-	case d.unread:
+	case d.loading:
 		return false, ErrUnread
-	case e.free() && key == "" && d.Door().State == DoorShut:
-		return false, errNobodyNew(time.Now(), d.Door())
-	case e.free():
+	case e.isAvailable() && key == "" && d.Door().State == DoorShut:
+		return false, errRegistrationClosed(time.Now(), d.Door())
+	case e.isAvailable():
 		return false, nil
-	case !e.isBlocked() && name == e.Name && (e.indexOf(key) >= 0 || e.hasHook(key)):
+	case !e.isBlocked() && name == e.Name && (e.deviceIndex(key) >= 0 || e.hasWebhook(key)):
 		return true, nil
 	case !e.isBlocked() && name == e.Name && e.Keyless:
 		return false, nil
 	}
-	return false, e.refuse(name)
+	return false, e.rejection(name)
 }
 
 // CheckLogin returns nil if an existing login, with the given key or as a guest if key is "", is still valid. It
@@ -182,7 +182,7 @@ func (d *Directory) check(name, key string) (proven bool, err error) {
 func (d *Directory) CheckLogin(name, key string) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	proven, err := d.check(name, key)
+	proven, err := d.checkLocked(name, key)
 	if err == nil && !proven && key != "" && d.byFolded[Fold(name)].Claimed {
 		err = &comms.Error{Code: comms.CodeNameTaken, Message: "this device was taken off the name " + name}
 	}
@@ -205,11 +205,11 @@ func (d *Directory) IsOperator(name, key string) bool {
 }
 
 // Operators returns the sorted names of at most limit operators who can log in.
-func (d *Directory) Operators(most int) (names []string) {
+func (d *Directory) Operators(limit int) (names []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	names = slices.DeleteFunc(slices.Sorted(maps.Keys(d.operators)), func(name string) bool { return !d.canLogIn(name) })
-	return names[:min(most, len(names))]
+	return names[:min(limit, len(names))]
 }
 
 // OperatorsMay reports whether the operator role, without the cluster secret, permits a comms.ChangeName operation on
@@ -219,14 +219,14 @@ func OperatorsMay(do string) bool {
 }
 
 // checkOperator returns nil if the operator c.By may make the change without the cluster secret.
-func (d *Directory) checkBy(c comms.ChangeName, e *Entry) error {
-	aboutHooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, c.Do)
+func (d *Directory) checkOperator(c comms.ChangeName, e *Entry) error {
+	managesWebhooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, c.Do)
 	switch {
 	case !d.isOperator(c.By, c.Key):
 		return ErrNotOperator
 	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // A rogue operator must not be able to block the others.
 		return nil
-	case aboutHooks && (e.Tool || e.free()): // An operator must not be able to post as another user.
+	case managesWebhooks && (e.Tool || e.isAvailable()): // An operator must not be able to post as another user.
 		return nil
 	}
 	return ErrNeedsSecret
@@ -235,7 +235,7 @@ func (d *Directory) checkBy(c comms.ChangeName, e *Entry) error {
 // isOperator is IsOperator for a caller that holds d.mu.
 func (d *Directory) isOperator(name, key string) bool {
 	e := d.byFolded[Fold(name)]
-	return e.Operator && !e.isBlocked() && e.Name == name && e.indexOf(key) >= 0
+	return e.Operator && !e.isBlocked() && e.Name == name && e.deviceIndex(key) >= 0
 }
 
 // Change validates an account operation and returns the fact to store for it, without modifying the directory. The
@@ -244,21 +244,21 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	before := d.byFolded[Fold(c.User)]
-	e, free := before, before.free()
+	e, free := before, before.isAvailable()
 	e.Devices, e.Hooks = slices.Clone(before.Devices), slices.Clone(before.Hooks)
 	if free {
 		e.Name = c.User
 	}
 	if c.By != "" {
-		if err := d.checkBy(c, &e); err != nil {
+		if err := d.checkOperator(c, &e); err != nil {
 			return fact, err
 		}
 		c.Key = "" // The key is the operator's, not c.User's.
 	}
-	makesHook := c.Do == comms.AddHook || c.Do == comms.AddReader
+	addsWebhook := c.Do == comms.AddHook || c.Do == comms.AddReader
 	switch {
 	case c.Do == comms.SetDoor:
-		return changeDoor(c.Value, now)
+		return changePolicy(c.Value, now)
 	case c.Do == comms.Invite:
 		return d.invite(c, now)
 	case c.Do == comms.RevokeInvitation:
@@ -266,47 +266,47 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.SetHostKey:
 		return d.changeHostKey(c)
 	case c.Do == comms.ChangeSecret:
-		return d.changeSecret(c), nil
+		return d.rotateSecret(c), nil
 	case c.User != e.Name:
-		return fact, e.refuse(c.User)
+		return fact, e.rejection(c.User)
 	case e.Gone && (c.Do == comms.DeleteName || c.Do == comms.BlockName):
 		return fact, nil
 	case e.Gone:
-		return fact, e.refuse(c.User)
-	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || makesHook) && CheckNotReserved(c.User) != nil:
+		return fact, e.rejection(c.User)
+	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || addsWebhook) && CheckNotReserved(c.User) != nil:
 		return fact, CheckNotReserved(c.User)
-	case (c.Do == comms.ClaimName || makesHook) && free && isGuests(c.User):
+	case (c.Do == comms.ClaimName || addsWebhook) && free && isGuestName(c.User):
 		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + c.User + " are given to guests, and cannot be anybody's own"}
-	case c.Do == comms.ClaimName && !free && (e.isBlocked() || e.indexOf(c.Key) < 0):
-		return fact, e.refuse(c.User)
-	case makesHook:
-		err = e.addHook(c, now)
+	case c.Do == comms.ClaimName && !free && (e.isBlocked() || e.deviceIndex(c.Key) < 0):
+		return fact, e.rejection(c.User)
+	case addsWebhook:
+		err = e.addWebhook(c, now)
 	case c.Do == comms.SetPhone:
-		err = e.changePhone(c)
+		err = e.setPushTarget(c)
 	case c.Do == comms.LeaveName, c.Do == comms.StayName:
-		err = e.leave(c, now)
+		err = e.requestDeletion(c, now)
 	case c.Do == comms.DeleteName && !e.Claimed:
 		err = &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
 	case c.Do == comms.DeleteName:
-		e.delete(d.isLive(d.invitations[e.via], now))
+		e.delete(d.isLive(d.invitations[e.invitationHash], now))
 	case c.Do == comms.UseName:
-		err = e.use(c.Key)
+		err = e.markUsed(c.Key)
 	case c.Do == comms.UnclaimName:
-		err = e.giveBack(c.Key, now)
+		err = e.unregister(c.Key, now)
 	case c.Do == comms.ClaimName && free:
-		if err := d.checkNew(c.User, c.Code, now); err != nil {
+		if err := d.checkRegistration(c.User, c.Code, now); err != nil {
 			return fact, err
 		}
-		e.returnable = true
-		e.Since, e.InvitedBy, e.via = now.UnixMilli(), d.invitations[c.Code].by, c.Code
+		e.provisional = true
+		e.Since, e.InvitedBy, e.invitationHash = now.UnixMilli(), d.invitations[c.Code].author, c.Code
 		fallthrough
 	case c.Do == comms.ClaimName: // A retry after a lost response.
-		e.add(c.Key, c.Device, now)
+		e.addDevice(c.Key, c.Device, now)
 	case c.Do == comms.BlockName && c.Value != "":
 		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // validated by comms.CheckCommand
-		e.Closed, e.code = now.Add(lasts).UnixMilli(), ""
+		e.Closed, e.codeHash = now.Add(lasts).UnixMilli(), ""
 	case c.Do == comms.BlockName:
-		e.Blocked, e.code = true, ""
+		e.Blocked, e.codeHash = true, ""
 	case c.Do == comms.UnblockName:
 		e.Blocked, e.Closed = false, 0
 	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
@@ -318,7 +318,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.AppointName && len(e.Devices) == 0:
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is nobody's own: an operator needs a name with a key"}
 	case c.Do == comms.AppointName:
-		e.Operator, e.returnable = true, false
+		e.Operator, e.provisional = true, false
 	case c.Do == comms.DismissName:
 		e.Operator = false
 	default:
@@ -327,10 +327,10 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	if err != nil {
 		return fact, err
 	}
-	if e.value() == before.value() {
+	if e.encode() == before.encode() {
 		return fact, nil
 	}
-	return comms.Fact{Key: e.Name, Value: e.value()}, nil
+	return comms.Fact{Key: e.Name, Value: e.encode()}, nil
 }
 
 // All returns the entries of all registered, reserved and blocked names, sorted by name.
@@ -338,5 +338,5 @@ func (d *Directory) All() []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	all := slices.SortedFunc(maps.Values(d.byFolded), func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
-	return slices.DeleteFunc(all, func(e Entry) bool { return e.free() })
+	return slices.DeleteFunc(all, func(e Entry) bool { return e.isAvailable() })
 }

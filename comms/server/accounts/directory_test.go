@@ -207,10 +207,10 @@ func FuzzEntry(f *testing.F) {
 	f.Add("K1 device:1:desk " + hookKey("s") + " hook:5:hook-ops:ops " + hookKey("r") + " reader::: claimed tool")
 	f.Fuzz(func(t *testing.T, value string) {
 		e := parseEntry("ada", value)
-		written := e.value()
+		written := e.encode()
 		again := parseEntry("ada", written)
-		if again.value() != written {
-			t.Errorf("%q became %q, then %q", value, written, again.value())
+		if again.encode() != written {
+			t.Errorf("%q became %q, then %q", value, written, again.encode())
 		}
 	})
 }

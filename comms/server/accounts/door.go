@@ -19,7 +19,7 @@ const (
 )
 
 // defaultMinAge is the age at which an account stops being new, unless an operator sets another.
-const aDay = 24 * time.Hour
+const defaultMinAge = 24 * time.Hour
 
 // Door is the cluster's registration policy, which controls who can register and who can post. It relies on account
 // age, because a blocked user can get a new account within seconds but cannot get an old one.
@@ -31,88 +31,88 @@ type Door struct {
 }
 
 // policyKey is the key of the fact that holds the registration policy. It cannot collide with a username.
-const doorKey = "@door"
+const policyKey = "@door"
 
 // Prefixes of the tokens that follow the state in an encoded policy.
 const (
-	young = "young:" // milliseconds
-	until = "until:" // Unix milliseconds
-	lasts = "for:"   // milliseconds
+	tokenMinAge   = "young:" // milliseconds
+	tokenUntil    = "until:" // Unix milliseconds
+	tokenDuration = "for:"   // milliseconds
 )
 
 // String returns the stored form of the policy.
-func (door Door) String() string {
-	text := door.State
-	if door.Young != aDay {
-		text += fmt.Sprint(" ", young, door.Young.Milliseconds())
+func (policy Door) String() string {
+	text := policy.State
+	if policy.Young != defaultMinAge {
+		text += fmt.Sprint(" ", tokenMinAge, policy.Young.Milliseconds())
 	}
-	if !door.Until.IsZero() {
-		text += fmt.Sprint(" ", until, door.Until.UnixMilli())
+	if !policy.Until.IsZero() {
+		text += fmt.Sprint(" ", tokenUntil, policy.Until.UnixMilli())
 	}
-	if door.For != 0 {
-		text += fmt.Sprint(" ", lasts, door.For.Milliseconds())
+	if policy.For != 0 {
+		text += fmt.Sprint(" ", tokenDuration, policy.For.Milliseconds())
 	}
 	return text
 }
 
 // ParseDoor parses the format of String. For invalid input, ok is false.
-func ParseDoor(text string) (door Door, ok bool) {
+func ParseDoor(text string) (policy Door, ok bool) {
 	words := strings.Fields(text)
 	if len(words) == 0 || !slices.Contains([]string{DoorOpen, DoorKnown, DoorInvited, DoorShut}, words[0]) {
 		return Door{}, false
 	}
-	door = Door{State: words[0], Young: aDay}
+	policy = Door{State: words[0], Young: defaultMinAge}
 	for _, word := range words[1:] {
 		kind, rest, _ := strings.Cut(word, ":")
 		number, err := strconv.ParseInt(rest, 10, 64)
 		switch {
 		case err != nil || number < 0:
 			return Door{}, false
-		case kind+":" == young:
-			door.Young = time.Duration(number) * time.Millisecond
-		case kind+":" == until:
-			door.Until = time.UnixMilli(number)
-		case kind+":" == lasts:
-			door.For = time.Duration(number) * time.Millisecond
+		case kind+":" == tokenMinAge:
+			policy.Young = time.Duration(number) * time.Millisecond
+		case kind+":" == tokenUntil:
+			policy.Until = time.UnixMilli(number)
+		case kind+":" == tokenDuration:
+			policy.For = time.Duration(number) * time.Millisecond
 		}
 	}
-	return door, true
+	return policy, true
 }
 
 // changePolicy returns the fact that records a new registration policy.
-func changeDoor(value string, now time.Time) (fact comms.Fact, err error) {
-	door, ok := ParseDoor(value)
+func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
+	policy, ok := ParseDoor(value)
 	if !ok {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "no door is like that; px people --help says how one can be"}
 	}
-	if door.For != 0 {
-		door.Until, door.For = now.Add(door.For), 0
+	if policy.For != 0 {
+		policy.Until, policy.For = now.Add(policy.For), 0
 	}
-	return comms.Fact{Key: doorKey, Value: door.String()}, nil
+	return comms.Fact{Key: policyKey, Value: policy.String()}, nil
 }
 
 // at returns the policy in effect at the given time.
-func (door Door) at(now time.Time) Door {
-	if door.State == "" || !door.Until.IsZero() && now.After(door.Until) {
-		return Door{State: DoorOpen, Young: aDay}
+func (policy Door) at(now time.Time) Door {
+	if policy.State == "" || !policy.Until.IsZero() && now.After(policy.Until) {
+		return Door{State: DoorOpen, Young: defaultMinAge}
 	}
-	return door
+	return policy
 }
 
 // reopenHint returns the end of a rejection message, which says when the policy expires or who can change it.
-func (door Door) whenOpen(now time.Time) string {
-	if door.Until.IsZero() {
+func (policy Door) reopenHint(now time.Time) string {
+	if policy.Until.IsZero() {
 		return "; an operator could change that"
 	}
-	return " for the next " + comms.InWords(door.Until.Sub(now))
+	return " for the next " + comms.InWords(policy.Until.Sub(now))
 }
 
 // Door returns the current registration policy.
-func (d *Directory) Door() Door { return d.doorNow(time.Now()) }
+func (d *Directory) Door() Door { return d.policyAt(time.Now()) }
 
-func (d *Directory) doorNow(now time.Time) Door {
-	if door := d.door.Load(); door != nil {
-		return door.at(now)
+func (d *Directory) policyAt(now time.Time) Door {
+	if policy := d.policy.Load(); policy != nil {
+		return policy.at(now)
 	}
 	return Door{}.at(now)
 }
@@ -120,12 +120,12 @@ func (d *Directory) doorNow(now time.Time) Door {
 // CheckDoor returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for
 // every message, so the usual open policy takes no lock. The error is a *comms.Error.
 func (d *Directory) CheckDoor(name, key string) error {
-	if d.door.Load() == nil {
+	if d.policy.Load() == nil {
 		return nil
 	}
 	now := time.Now()
-	door := d.doorNow(now)
-	if door.State == DoorOpen {
+	policy := d.policyAt(now)
+	if policy.State == DoorOpen {
 		return nil
 	}
 	d.mu.RLock()
@@ -135,16 +135,16 @@ func (d *Directory) CheckDoor(name, key string) error {
 	switch {
 	case key == "" && !e.Keyless:
 		hint := "; /claim gives you a name, if you have an invitation"
-		if door.State == DoorKnown {
-			hint = "; /claim gives you a name, which speaks once it is " + comms.InWords(door.Young) + " old"
+		if policy.State == DoorKnown {
+			hint = "; /claim gives you a name, which speaks once it is " + comms.InWords(policy.Young) + " old"
 		}
-		return notAllowed("guests only read here" + door.whenOpen(now) + hint)
-	case key == "" || e.Operator || age >= door.Young || e.InvitedBy != "" && door.State == DoorInvited:
+		return notAllowed("guests only read here" + policy.reopenHint(now) + hint)
+	case key == "" || e.Operator || age >= policy.Young || e.InvitedBy != "" && policy.State == DoorInvited:
 		return nil
-	case door.State == DoorKnown:
-		return notAllowed("your name is new: you can speak here in " + comms.InWords(door.Young-age))
+	case policy.State == DoorKnown:
+		return notAllowed("your name is new: you can speak here in " + comms.InWords(policy.Young-age))
 	}
-	return notAllowed("your name is new, and only reads here" + door.whenOpen(now))
+	return notAllowed("your name is new, and only reads here" + policy.reopenHint(now))
 }
 
 // age returns the time since registration. An account without a registration time counts as very old.
@@ -164,20 +164,20 @@ func (d *Directory) Age(name string) time.Duration {
 func notAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllowed, Message: why} }
 
 // errRegistrationClosed returns the error for a user without an account under DoorShut.
-func errNobodyNew(now time.Time, door Door) error {
-	return &comms.Error{Code: comms.CodeNameTaken, Message: "nobody new comes in here" + door.whenOpen(now)}
+func errRegistrationClosed(now time.Time, policy Door) error {
+	return &comms.Error{Code: comms.CodeNameTaken, Message: "nobody new comes in here" + policy.reopenHint(now)}
 }
 
 // checkRegistration returns nil if the policy allows registering a new account. The code is the hash of an invitation
 // code, or "".
-func (d *Directory) checkNew(name, code string, now time.Time) error {
-	door := d.doorNow(now)
+func (d *Directory) checkRegistration(name, code string, now time.Time) error {
+	policy := d.policyAt(now)
 	switch {
-	case door.State == DoorShut:
-		return errNobodyNew(now, door)
+	case policy.State == DoorShut:
+		return errRegistrationClosed(now, policy)
 	case code != "":
 		return d.checkInvitation(code, now)
-	case door.State == DoorInvited:
+	case policy.State == DoorInvited:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is free, but new people need an invitation here: ask somebody who is in for a code"}
 	}
 	return nil

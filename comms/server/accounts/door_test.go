@@ -50,7 +50,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 		}
 		invited := fmt.Sprint("invited-", i)
 		got := claim(fmt.Sprint("new-", i), "", 0) + " " + claim(fmt.Sprint("late-", i), "long ago", 0) + " "
-		d.invitations["good"] = invitation{by: comms.OperatorUser, places: d.cameBy("good") + 1, until: now.Add(time.Hour)}
+		d.invitations["good"] = invitation{author: comms.OperatorUser, maxUses: d.countUses("good") + 1, expires: now.Add(time.Hour)}
 		if code := claim(invited, "good", 0); (code == "") == (test.door == DoorShut) {
 			t.Errorf("%s: a good invitation is answered %q", test.door, code)
 		}

@@ -24,20 +24,20 @@ type Entry struct {
 	Leaves int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
 	Gone   bool  // the account was deleted, and the entry is a permanent tombstone
 
-	Tool      bool   // the account exists only for webhooks, which any operator may manage
-	Operator  bool   // the account has the operator role
-	Since     int64  // registration time, Unix milliseconds; 0 if not recorded
-	InvitedBy string // the inviting user; "" if there was no invitation
-	via       string // hash of the invitation code used to register
+	Tool           bool   // the account exists only for webhooks, which any operator may manage
+	Operator       bool   // the account has the operator role
+	Since          int64  // registration time, Unix milliseconds; 0 if not recorded
+	InvitedBy      string // the inviting user; "" if there was no invitation
+	invitationHash string // hash of the invitation code used to register
 
-	returnable bool // nothing has been stored by or about the user; see InUse
+	provisional bool // nothing has been stored by or about the user; see InUse
 
-	code      string    // comms.HashDeviceCode of the pending device code, or ""
-	codeUntil time.Time // when the device code expires
+	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
+	codeExpires time.Time // when the device code expires
 }
 
 // isAvailable reports whether the name can be registered: it is not registered, blocked or reserved.
-func (e *Entry) free() bool { return !e.Claimed && !e.isBlocked() && !e.Keyless }
+func (e *Entry) isAvailable() bool { return !e.Claimed && !e.isBlocked() && !e.Keyless }
 
 // isBlocked reports whether the name is currently blocked or deleted.
 func (e *Entry) isBlocked() bool { return e.Blocked || e.Gone || e.Closed > time.Now().UnixMilli() }
@@ -45,83 +45,83 @@ func (e *Entry) isBlocked() bool { return e.Blocked || e.Gone || e.Closed > time
 // Tokens in an encoded entry. Those that end in a colon are prefixes. Public keys are longer than any token, so the
 // two cannot be confused.
 const (
-	claimed    = "claimed" // marks an account that has no device keys
-	blocked    = "blocked"
-	closed     = "closed:" // followed by Entry.Closed
-	keyless    = "keyless"
-	operator   = "operator"
-	gone       = "gone"
-	returnable = "returnable"
-	tool       = "tool"
-	leaves     = "leaves:"     // followed by Entry.Leaves
-	since      = "since:"      // followed by Entry.Since
-	via        = "via:"        // followed by Entry.invitationHash
-	device     = "device:"     // followed by ADDED:NAME; describes the preceding key
-	hook       = "hook:"       // describes the preceding webhook key; see Hook.tokens
-	reader     = "reader:"     // like tokenWebhook, for a read-only token
-	phone      = "phone:"      // followed by the push notification URL
-	phoneText  = "phone-text:" // like tokenPush, if notifications include the message text
-	code       = "code:"       // followed by HASH:EXPIRY, in Unix seconds
+	tokenClaimed           = "claimed" // marks an account that has no device keys
+	tokenBlocked           = "blocked"
+	tokenBlockedUntil      = "closed:" // followed by Entry.Closed
+	tokenKeyless           = "keyless"
+	tokenOperator          = "operator"
+	tokenDeleted           = "gone"
+	tokenProvisional       = "returnable"
+	tokenWebhookOnly       = "tool"
+	tokenDeletionRequested = "leaves:"     // followed by Entry.Leaves
+	tokenSince             = "since:"      // followed by Entry.Since
+	tokenInvitation        = "via:"        // followed by Entry.invitationHash
+	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
+	tokenWebhook           = "hook:"       // describes the preceding webhook key; see Hook.tokens
+	tokenReader            = "reader:"     // like tokenWebhook, for a read-only token
+	tokenPush              = "phone:"      // followed by the push notification URL
+	tokenPushText          = "phone-text:" // like tokenPush, if notifications include the message text
+	tokenCode              = "code:"       // followed by HASH:EXPIRY, in Unix seconds
 )
 
 // encode returns the stored form of the entry: space-separated keys and tokens.
-func (e *Entry) value() string {
-	var words []string
+func (e *Entry) encode() string {
+	var tokens []string
 	for _, d := range e.Devices {
-		words = append(words, d.Key)
-		if d.Added != 0 || d.named() {
-			words = append(words, fmt.Sprint(device, d.Added, ":", d.Name))
+		tokens = append(tokens, d.Key)
+		if d.Added != 0 || d.hasName() {
+			tokens = append(tokens, fmt.Sprint(tokenDevice, d.Added, ":", d.Name))
 		}
 	}
 	for _, h := range e.Hooks {
-		words = append(words, h.words()...)
+		tokens = append(tokens, h.tokens()...)
 	}
-	if kind := phone; e.Phone.URL != "" { // Older versions treat this token as a device key, and so preserve it.
+	if kind := tokenPush; e.Phone.URL != "" { // Older versions treat this token as a device key, and so preserve it.
 		if e.Phone.Text {
-			kind = phoneText
+			kind = tokenPushText
 		}
-		words = append(words, kind+e.Phone.URL)
+		tokens = append(tokens, kind+e.Phone.URL)
 	}
 	if e.Claimed && len(e.Devices) == 0 {
-		words = append(words, claimed)
+		tokens = append(tokens, tokenClaimed)
 	}
 	if e.Blocked {
-		words = append(words, blocked)
+		tokens = append(tokens, tokenBlocked)
 	}
 	if e.Closed != 0 {
-		words = append(words, fmt.Sprint(closed, e.Closed))
+		tokens = append(tokens, fmt.Sprint(tokenBlockedUntil, e.Closed))
 	}
 	if e.Keyless {
-		words = append(words, keyless)
+		tokens = append(tokens, tokenKeyless)
 	}
 	if e.Operator {
-		words = append(words, operator)
+		tokens = append(tokens, tokenOperator)
 	}
 	if e.Tool {
-		words = append(words, tool)
+		tokens = append(tokens, tokenWebhookOnly)
 	}
-	if e.returnable {
-		words = append(words, returnable)
+	if e.provisional {
+		tokens = append(tokens, tokenProvisional)
 	}
 	if e.Gone {
-		words = append(words, gone)
+		tokens = append(tokens, tokenDeleted)
 	}
 	if e.Leaves != 0 {
-		words = append(words, fmt.Sprint(leaves, e.Leaves))
+		tokens = append(tokens, fmt.Sprint(tokenDeletionRequested, e.Leaves))
 	}
 	if e.Since != 0 {
-		words = append(words, fmt.Sprint(since, e.Since))
+		tokens = append(tokens, fmt.Sprint(tokenSince, e.Since))
 	}
 	if e.InvitedBy != "" {
-		words = append(words, by+e.InvitedBy)
+		tokens = append(tokens, tokenInviter+e.InvitedBy)
 	}
-	if e.via != "" {
-		words = append(words, via+e.via)
+	if e.invitationHash != "" {
+		tokens = append(tokens, tokenInvitation+e.invitationHash)
 	}
-	if e.code != "" {
-		words = append(words, fmt.Sprint(code, e.code, ":", e.codeUntil.Unix()))
+	if e.codeHash != "" {
+		tokens = append(tokens, fmt.Sprint(tokenCode, e.codeHash, ":", e.codeExpires.Unix()))
 	}
-	return strings.Join(words, " ")
+	return strings.Join(tokens, " ")
 }
 
 // parseEntry parses the format of encode. Unknown tokens from newer versions are kept as device keys, which is
@@ -129,63 +129,63 @@ func (e *Entry) value() string {
 func parseEntry(name, value string) (e Entry) {
 	e.Name = name
 	before := "" // the previous token
-	for _, word := range strings.Fields(value) {
-		kind, rest, _ := strings.Cut(word, ":")
+	for _, token := range strings.Fields(value) {
+		kind, rest, _ := strings.Cut(token, ":")
 		switch kind += ":"; {
-		case word == claimed:
+		case token == tokenClaimed:
 			e.Claimed = true
-		case word == blocked:
+		case token == tokenBlocked:
 			e.Blocked = true
-		case word == keyless:
+		case token == tokenKeyless:
 			e.Keyless = true
-		case word == returnable:
-			e.returnable = true
-		case word == tool:
+		case token == tokenProvisional:
+			e.provisional = true
+		case token == tokenWebhookOnly:
 			e.Tool = true
-		case word == operator:
+		case token == tokenOperator:
 			e.Operator = true
-		case word == gone:
+		case token == tokenDeleted:
 			e.Gone = true
-		case kind == closed:
+		case kind == tokenBlockedUntil:
 			e.Closed, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not blocked
-		case kind == leaves:
+		case kind == tokenDeletionRequested:
 			e.Leaves, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: deletion not requested
-		case kind == since:
+		case kind == tokenSince:
 			e.Since, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not known
-		case kind == by:
+		case kind == tokenInviter:
 			e.InvitedBy = rest
-		case kind == via:
-			e.via = rest
-		case kind == code:
+		case kind == tokenInvitation:
+			e.invitationHash = rest
+		case kind == tokenCode:
 			hash, until, _ := strings.Cut(rest, ":")
 			seconds, _ := strconv.ParseInt(until, 10, 64) // An invalid expiry counts as expired.
-			e.code, e.codeUntil = hash, time.Unix(seconds, 0)
-		case kind == device:
+			e.codeHash, e.codeExpires = hash, time.Unix(seconds, 0)
+		case kind == tokenDevice:
 			if len(e.Devices) > 0 {
-				e.Devices[len(e.Devices)-1].describe(rest)
+				e.Devices[len(e.Devices)-1].parseDetails(rest)
 			}
-		case kind == hook, kind == reader:
-			if h, ok := parseHook(name, before, rest, kind == reader); ok {
+		case kind == tokenWebhook, kind == tokenReader:
+			if h, ok := parseWebhook(name, before, rest, kind == tokenReader); ok {
 				e.Hooks = append(e.Hooks, h)
 			}
-		case kind == phone, kind == phoneText:
-			e.Phone = comms.Phone{URL: rest, Text: kind == phoneText}
-		case comms.IsHookKey(word):
+		case kind == tokenPush, kind == tokenPushText:
+			e.Phone = comms.Phone{URL: rest, Text: kind == tokenPushText}
+		case comms.IsHookKey(token):
 			e.Claimed = true // Older versions omit tokenClaimed here.
 		default:
 			e.Claimed = true
-			e.Devices = append(e.Devices, newDevice(word))
+			e.Devices = append(e.Devices, newDevice(token))
 		}
-		before = word
+		before = token
 	}
 	return e
 }
 
 // Fold returns a canonical spelling shared by lookalike names. It maps 0 to o, maps 1 and i to l, and removes
 // hyphens.
-func Fold(name string) string { return folding.Replace(name) }
+func Fold(name string) string { return lookalikeReplacer.Replace(name) }
 
-var folding = strings.NewReplacer("0", "o", "1", "l", "i", "l", "-", "")
+var lookalikeReplacer = strings.NewReplacer("0", "o", "1", "l", "i", "l", "-", "")
 
 // CheckNotReserved returns a *comms.Error with CodeBadUser for comms.NoticeUser, comms.OperatorUser and their
 // lookalikes. Neither guests nor accounts may use them, so that messages under those names can be trusted.
@@ -198,15 +198,15 @@ func CheckNotReserved(name string) error {
 
 // Generated guest names consist of GuestPrefix and guestSuffixLength letters and digits.
 const (
-	GuestPrefix  = "guest-"
-	guestLetters = 5
+	GuestPrefix       = "guest-"
+	guestSuffixLength = 5
 )
 
 // NewGuestName generates a random name for a user who did not choose one. Such names and their lookalikes cannot be
 // registered, because that would disconnect the guest.
 func NewGuestName() string {
 	name := []byte(GuestPrefix)
-	for range guestLetters {
+	for range guestSuffixLength {
 		name = append(name, guestAlphabet[rand.IntN(len(guestAlphabet))])
 	}
 	return string(name)
@@ -215,13 +215,13 @@ func NewGuestName() string {
 const guestAlphabet = "abcdefghijklmnopqrstuvwxyz0123456789"
 
 // isGuestName reports whether name looks like one from NewGuestName.
-func isGuests(name string) bool {
+func isGuestName(name string) bool {
 	rest, given := strings.CutPrefix(Fold(name), Fold(GuestPrefix))
-	return given && len(rest) == guestLetters
+	return given && len(rest) == guestSuffixLength
 }
 
 // rejection returns the error that explains why a client may not use name, which folds to this entry.
-func (e *Entry) refuse(name string) error {
+func (e *Entry) rejection(name string) error {
 	switch {
 	case e.Gone:
 		return &comms.Error{Code: comms.CodeNameBlocked, Message: "whoever had the name " + e.Name + " was deleted, and nobody gets it again; choose another"}

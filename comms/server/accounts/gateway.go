@@ -9,7 +9,7 @@ const hostKey = "@ssh"
 func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	if d.unread {
+	if d.loading {
 		return list, ErrUnread
 	}
 	list.Host, list.Keys = d.host, []string{}

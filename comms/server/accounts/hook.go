@@ -11,7 +11,7 @@ import (
 )
 
 // maxWebhooks is the maximum number of webhooks per account, in addition to its devices.
-const maxHooks = 50
+const maxWebhooks = 50
 
 // Hook is a webhook. Anyone who has its secret can post to one room as the account or, if Reads is set, read the room
 // with the account's permissions. It is listed with the account's devices, but cannot be used to log in.
@@ -30,7 +30,7 @@ type Hook struct {
 func (d *Directory) Hook(key string) (h Hook, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	h, ok = d.hooks[key]
+	h, ok = d.webhooks[key]
 	if e := d.byFolded[Fold(h.User)]; !ok || e.isBlocked() {
 		return Hook{}, false
 	}
@@ -46,28 +46,28 @@ func (d *Directory) IsTool(name string) bool {
 }
 
 // indexWebhooks updates the webhook index after a change to an account.
-func (d *Directory) setHooks(before, after []Hook) {
+func (d *Directory) indexWebhooks(before, after []Hook) {
 	for _, h := range before {
-		delete(d.hooks, h.key)
+		delete(d.webhooks, h.key)
 	}
 	for _, h := range after {
-		d.hooks[h.key] = h
+		d.webhooks[h.key] = h
 	}
 }
 
 // tokens returns the webhook's part of an encoded entry: its key and a description. Versions without webhooks treat
 // both as device keys that nobody can log in with. They preserve the order, and list and count them as two devices.
 // Removing either one there disables the webhook.
-func (h *Hook) words() []string {
-	kind := hook
+func (h *Hook) tokens() []string {
+	kind := tokenWebhook
 	if h.Reads {
-		kind = reader
+		kind = tokenReader
 	}
 	return []string{h.key, fmt.Sprint(kind, h.added, ":", h.Device, ":", h.Room)}
 }
 
 // parseWebhook parses a webhook's description token, without its prefix.
-func parseHook(user, key, text string, reads bool) (h Hook, ok bool) {
+func parseWebhook(user, key, text string, reads bool) (h Hook, ok bool) {
 	parts := strings.SplitN(text, ":", 3)
 	if !comms.IsHookKey(key) || len(parts) != 3 {
 		return h, false
@@ -77,22 +77,22 @@ func parseHook(user, key, text string, reads bool) (h Hook, ok bool) {
 }
 
 // hasWebhook reports whether the account has a webhook with this key.
-func (e *Entry) hasHook(key string) bool {
+func (e *Entry) hasWebhook(key string) bool {
 	return slices.ContainsFunc(e.Hooks, func(h Hook) bool { return h.key == key })
 }
 
 // addWebhook adds a webhook to the account. An operator may use an unregistered name, which becomes a webhook-only
 // account. The error is a *comms.Error.
-func (e *Entry) addHook(c comms.ChangeName, now time.Time) error {
+func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 	switch {
-	case e.hasHook(c.Code): // A retry after a lost response.
+	case e.hasWebhook(c.Code): // A retry after a lost response.
 		return nil
-	case e.isBlocked(), c.Key != "" && e.indexOf(c.Key) < 0:
-		return e.refuse(c.User)
+	case e.isBlocked(), c.Key != "" && e.deviceIndex(c.Key) < 0:
+		return e.rejection(c.User)
 	case e.Keyless:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is kept for programs without a key, and hooks need one that is their own: px people unkeep " + c.User}
-	case len(e.Hooks) >= maxHooks:
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has %d hooks, and no more fit; remove one first", c.User, maxHooks)}
+	case len(e.Hooks) >= maxWebhooks:
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has %d hooks, and no more fit; remove one first", c.User, maxWebhooks)}
 	case !e.Claimed: // Since stays 0, so that the posting restrictions for new accounts do not apply.
 		e.Claimed, e.Tool = true, true
 	}
@@ -106,7 +106,7 @@ func (e *Entry) addHook(c comms.ChangeName, now time.Time) error {
 	} else {
 		name += h.Room
 	}
-	h.Device = e.unused(strings.TrimRight(name[:min(len(name), comms.MaxDeviceName)], "-"))
+	h.Device = e.uniqueDeviceName(strings.TrimRight(name[:min(len(name), comms.MaxDeviceName)], "-"))
 	e.Hooks = append(e.Hooks, h)
 	return nil
 }

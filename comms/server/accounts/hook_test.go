@@ -118,7 +118,7 @@ func TestHooksOfABlockedName(t *testing.T) {
 // TestFiftyHooks fit beside the devices of a name.
 func TestFiftyHooks(t *testing.T) {
 	d := New()
-	for i := range maxHooks {
+	for i := range maxWebhooks {
 		if err := steps(t, d, makeHook("alerts", "a-room-with-a-long-name", fmt.Sprint(i), "")); err != nil {
 			t.Fatal(err)
 		}
@@ -145,7 +145,7 @@ func TestHooksInAnEntry(t *testing.T) {
 		if test.again == "" {
 			test.again = test.stored
 		}
-		if got := e.value(); got != test.again {
+		if got := e.encode(); got != test.again {
 			t.Errorf("%s\nbecomes %s\nwant    %s", test.stored, got, test.again)
 		}
 		d := New()
@@ -161,7 +161,7 @@ func BenchmarkHook(b *testing.B) {
 	d := New()
 	for i := range 100_000 {
 		e := Entry{Name: fmt.Sprint("u-", i), Claimed: true, Hooks: []Hook{{Device: "hook-ops", Room: "ops", key: hookKey(fmt.Sprint(i)), added: time.Now().UnixMilli()}}}
-		d.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: e.Name, Value: e.value()}, true)
+		d.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: e.Name, Value: e.encode()}, true)
 	}
 	key := hookKey("77777")
 	for b.Loop() {

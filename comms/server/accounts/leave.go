@@ -10,10 +10,10 @@ import (
 // anyone who found a user's laptop could delete the account.
 
 // requestDeletion records or cancels the user's request for deletion. The error is a *comms.Error.
-func (e *Entry) leave(c comms.ChangeName, now time.Time) error {
+func (e *Entry) requestDeletion(c comms.ChangeName, now time.Time) error {
 	switch {
-	case e.isBlocked() || !e.Claimed || c.Key != "" && e.indexOf(c.Key) < 0:
-		return e.refuse(c.User)
+	case e.isBlocked() || !e.Claimed || c.Key != "" && e.deviceIndex(c.Key) < 0:
+		return e.rejection(c.User)
 	case c.Do == comms.StayName:
 		e.Leaves = 0
 	case e.Leaves == 0:
@@ -26,9 +26,9 @@ func (e *Entry) leave(c comms.ChangeName, now time.Time) error {
 // invitation is still live, the entry keeps counting as one of its uses; otherwise the code would work again.
 func (e *Entry) delete(invitationIsLive bool) {
 	if !invitationIsLive {
-		e.via = ""
+		e.invitationHash = ""
 	}
-	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Gone: true, via: e.via}
+	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Gone: true, invitationHash: e.invitationHash}
 }
 
 // IsGone reports whether the account was deleted.
@@ -49,7 +49,7 @@ func SaysGone(entry comms.Fact) bool {
 func (d *Directory) Gone() (n int) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return d.gone
+	return d.deletedCount
 }
 
 // Entry returns the entry for a name, and reports whether it is a current or deleted account.

@@ -9,13 +9,13 @@ import (
 )
 
 // maxNotified is the maximum number of users that one message can send push notifications to.
-const maxCalled = 20
+const maxNotified = 20
 
 // Phone returns a user's push notification target. It is zero if there is none or the account is blocked.
 func (d *Directory) Phone(name string) comms.Phone {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	if !d.phones[name] {
+	if !d.pushUsers[name] {
 		return comms.Phone{}
 	}
 	e := d.byFolded[Fold(name)]
@@ -29,7 +29,7 @@ func (d *Directory) Phone(name string) comms.Phone {
 func (d *Directory) HasPhones() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return len(d.phones) > 0
+	return len(d.pushUsers) > 0
 }
 
 // Called returns the users with push notifications whose names occur as words in text. It is a fast prefilter for
@@ -37,8 +37,8 @@ func (d *Directory) HasPhones() bool {
 func (d *Directory) Called(text string) (users []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	for word := range strings.FieldsFuncSeq(text, endsWord) {
-		if user := strings.ToLower(word); d.phones[user] && len(users) < maxCalled && !slices.Contains(users, user) {
+	for word := range strings.FieldsFuncSeq(text, isWordSeparator) {
+		if user := strings.ToLower(word); d.pushUsers[user] && len(users) < maxNotified && !slices.Contains(users, user) {
 			users = append(users, user)
 		}
 	}
@@ -46,19 +46,19 @@ func (d *Directory) Called(text string) (users []string) {
 }
 
 // isWordSeparator reports whether r cannot be part of a name, or of a longer word that contains one.
-func endsWord(r rune) bool { return r != '-' && !unicode.IsLetter(r) && !unicode.IsNumber(r) }
+func isWordSeparator(r rune) bool { return r != '-' && !unicode.IsLetter(r) && !unicode.IsNumber(r) }
 
 // indexPushTarget updates d.pushUsers after a change to an account.
-func (d *Directory) setPhone(e *Entry) {
-	if delete(d.phones, e.Name); e.Phone.URL != "" {
-		d.phones[e.Name] = true
+func (d *Directory) indexPushTarget(e *Entry) {
+	if delete(d.pushUsers, e.Name); e.Phone.URL != "" {
+		d.pushUsers[e.Name] = true
 	}
 }
 
 // setPushTarget sets or removes the account's push notification target. The error is a *comms.Error.
-func (e *Entry) changePhone(c comms.ChangeName) (err error) {
-	if e.isBlocked() || c.Key == "" || e.indexOf(c.Key) < 0 {
-		return e.refuse(c.User)
+func (e *Entry) setPushTarget(c comms.ChangeName) (err error) {
+	if e.isBlocked() || c.Key == "" || e.deviceIndex(c.Key) < 0 {
+		return e.rejection(c.User)
 	}
 	e.Phone, err = comms.ParsePhone(c.Value)
 	return err

@@ -70,7 +70,7 @@ func BenchmarkCalled(b *testing.B) {
 	d, now := New(), time.Now().UnixMilli()
 	for i := range 1000 {
 		e := Entry{Name: "user" + string(rune('a'+i/26/26)) + string(rune('a'+i/26%26)) + string(rune('a'+i%26)), Claimed: true, Since: now, Phone: comms.Phone{URL: "https://ntfy.sh/t"}}
-		d.set(comms.Fact{Key: e.Name, Value: e.value()})
+		d.applyFact(comms.Fact{Key: e.Name, Value: e.encode()})
 	}
 	const text = "the build of yesterday is green again, thanks to whoever has found that it was the clock of the second machine"
 	for b.Loop() {

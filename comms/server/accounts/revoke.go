@@ -34,18 +34,18 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	defer d.mu.RUnlock()
 	used := map[string]int{}
 	for _, e := range d.byFolded {
-		used[e.via]++
+		used[e.invitationHash]++
 	}
 	list := []comms.Invitation{}
 	for code, i := range d.invitations {
-		if author != "" && i.by != author || !d.isLive(i, now) || used[code] >= i.places {
+		if author != "" && i.author != author || !d.isLive(i, now) || used[code] >= i.maxUses {
 			continue
 		}
 		suspended := d.suspension(i, now)
-		if d.doorNow(now).State == DoorShut {
+		if d.policyAt(now).State == DoorShut {
 			suspended = cmp.Or(suspended, "registration is closed")
 		}
-		list = append(list, comms.Invitation{ID: invitationID(code), By: i.by, Uses: i.places, Used: used[code], Expires: i.until.UnixMilli(), Suspended: suspended})
+		list = append(list, comms.Invitation{ID: invitationID(code), By: i.author, Uses: i.maxUses, Used: used[code], Expires: i.expires.UnixMilli(), Suspended: suspended})
 	}
 	slices.SortFunc(list, func(a, b comms.Invitation) int {
 		return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ID, b.ID))
@@ -57,19 +57,19 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 // comes from an operator.
 func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err error) {
 	isOperator := c.Key == "" || d.isOperator(c.User, c.Key)
-	if e := d.byFolded[Fold(c.User)]; !isOperator && (e.Name != c.User || e.indexOf(c.Key) < 0 || e.isBlocked()) {
-		return fact, e.refuse(c.User)
+	if e := d.byFolded[Fold(c.User)]; !isOperator && (e.Name != c.User || e.deviceIndex(c.Key) < 0 || e.isBlocked()) {
+		return fact, e.rejection(c.User)
 	}
 	for code, i := range d.invitations {
-		if invitationID(code) != RevokedID(c) || !isOperator && i.by != c.User {
+		if invitationID(code) != RevokedID(c) || !isOperator && i.author != c.User {
 			continue
 		}
 		if i.revoked { // A retry after a lost response.
 			return fact, nil
 		}
 		// Older versions ignore the flag, and see an invitation without uses left.
-		i.revoked, i.places = true, d.cameBy(code)
-		return comms.Fact{Key: invitationMark + code, Value: i.String()}, nil
+		i.revoked, i.maxUses = true, d.countUses(code)
+		return comms.Fact{Key: invitationPrefix + code, Value: i.String()}, nil
 	}
 	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation that you may revoke has this ID or code; list the invitations to find the ID"}
 }

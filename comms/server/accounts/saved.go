@@ -11,7 +11,7 @@ import (
 
 // snapshotHeader is the format of a snapshot's first line: the storage identity, the position of the last applied
 // record, and a hash of the remaining lines. Change the first word whenever the snapshot format changes.
-const savedHeader = "px-names-1 %q %d %d %x\n"
+const snapshotHeader = "px-names-1 %q %d %d %x\n"
 
 // Save returns a snapshot of the directory, with one line per entry, for the storage identified by log. It can be
 // much smaller than Room, which has a record for every change.
@@ -20,13 +20,13 @@ func (d *Directory) Save(log string) []byte {
 	defer d.mu.RUnlock()
 	var entries bytes.Buffer
 	for _, e := range d.byFolded {
-		entries.WriteString(e.Name + " " + e.value() + "\n")
+		entries.WriteString(e.Name + " " + e.encode() + "\n")
 	}
 	for code, i := range d.invitations {
-		entries.WriteString(invitationMark + code + " " + i.String() + "\n")
+		entries.WriteString(invitationPrefix + code + " " + i.String() + "\n")
 	}
-	if door := d.door.Load(); door != nil {
-		entries.WriteString(doorKey + " " + door.String() + "\n")
+	if door := d.policy.Load(); door != nil {
+		entries.WriteString(policyKey + " " + door.String() + "\n")
 	}
 	if d.host != "" {
 		entries.WriteString(hostKey + " " + d.host + "\n")
@@ -34,7 +34,7 @@ func (d *Directory) Save(log string) []byte {
 	if d.cluster != "" {
 		entries.WriteString(clusterKey + " " + d.cluster + "\n")
 	}
-	header := fmt.Sprintf(savedHeader, log, d.upTo.Seq, d.upTo.Epoch, sha256.Sum256(entries.Bytes()))
+	header := fmt.Sprintf(snapshotHeader, log, d.applied.Seq, d.applied.Epoch, sha256.Sum256(entries.Bytes()))
 	return append([]byte(header), entries.Bytes()...)
 }
 
@@ -46,8 +46,8 @@ func (d *Directory) Load(saved []byte, log string) bool {
 	header, entries, _ := strings.Cut(string(saved), "\n")
 	var of string
 	var hash []byte
-	upTo := d.upTo
-	if _, err := fmt.Sscanf(header+"\n", savedHeader, &of, &upTo.Seq, &upTo.Epoch, &hash); err != nil || of != log || d.upTo.Seq != 0 {
+	upTo := d.applied
+	if _, err := fmt.Sscanf(header+"\n", snapshotHeader, &of, &upTo.Seq, &upTo.Epoch, &hash); err != nil || of != log || d.applied.Seq != 0 {
 		return false
 	}
 	if sum := sha256.Sum256([]byte(entries)); !bytes.Equal(sum[:], hash) {
@@ -56,8 +56,8 @@ func (d *Directory) Load(saved []byte, log string) bool {
 	d.byFolded = make(map[string]Entry, strings.Count(entries, "\n"))
 	for line := range strings.Lines(entries) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		d.set(comms.Fact{Key: name, Value: value})
+		d.applyFact(comms.Fact{Key: name, Value: value})
 	}
-	d.upTo = upTo
+	d.applied = upTo
 	return true
 }

@@ -36,7 +36,7 @@ func TestWhatIsSavedIsLoaded(t *testing.T) {
 		t.Fatalf("refused:\n%s", saved)
 	}
 	for folded, e := range d.byFolded {
-		if loaded := again.byFolded[folded]; loaded.value() != e.value() || loaded.Name != e.Name {
+		if loaded := again.byFolded[folded]; loaded.encode() != e.encode() || loaded.Name != e.Name {
 			t.Errorf("%+v became %+v", e, loaded)
 		}
 	}
@@ -69,7 +69,7 @@ func BenchmarkLoad(b *testing.B) {
 	d := New()
 	for n := range uint64(100_000) {
 		key := fmt.Sprintf("%043d", n)
-		d.Apply(comms.Position{Seq: n + 1, Epoch: 1}, comms.Fact{Key: fmt.Sprintf("name-%d", n), Value: key + " " + device + "1700000000000:laptop"}, true)
+		d.Apply(comms.Position{Seq: n + 1, Epoch: 1}, comms.Fact{Key: fmt.Sprintf("name-%d", n), Value: key + " " + tokenDevice + "1700000000000:laptop"}, true)
 	}
 	saved := d.Save("log")
 	for b.Loop() {

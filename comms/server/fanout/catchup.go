@@ -13,8 +13,8 @@ const (
 	catchUpSize = 64 << 10 // target size in bytes of a page read from a Source
 
 	// The backoff between attempts to read a page doubles from minBackoff to maxBackoff.
-	firstPause = 50 * time.Millisecond
-	lastPause  = 16 * firstPause
+	minBackoff = 50 * time.Millisecond
+	maxBackoff = 16 * minBackoff
 )
 
 // page holds the events that a Source returned for one cursor.
@@ -43,8 +43,8 @@ func (o *Outlet) writePage() error {
 	if whole > n {
 		o.partial = append([]byte(nil), b[n:whole]...)
 	}
-	p.lastSeq += uint64(bytes.Count(b[:whole], p.cursor.ring.end))
-	p.cursor.lastSeq, p.cursor.placeUnknown, p.cursor.missedNotices = p.lastSeq, true, true
+	p.lastSeq += uint64(bytes.Count(b[:whole], p.cursor.ring.terminator))
+	p.cursor.lastSeq, p.cursor.offsetUnknown, p.cursor.missedNotices = p.lastSeq, true, true
 	*p = page{}
 	return err
 }
@@ -52,13 +52,13 @@ func (o *Outlet) writePage() error {
 // catchUp reads from a Source what a ring has dropped: a page of records, or a snapshot that replaces missed notices.
 // The caller is the active writer and holds o.mu, which is released during the read.
 func (o *Outlet) catchUp() {
-	var memory [1]news
-	_, c := o.gather(memory[:])
+	var scratch [1]pendingSegment
+	_, c := o.gather(scratch[:])
 	if c == nil {
 		return // The ring was detached in the meantime.
 	}
 	src, last := c.ring.src, c.lastSeq
-	if _, dropped := c.ring.nextPiece(c); !dropped {
+	if _, dropped := c.ring.nextSegment(c); !dropped {
 		o.mu.Unlock()
 		snapshot := src.Snapshot() // It takes the Source's locks, which come before o.mu.
 		o.mu.Lock()
@@ -75,9 +75,9 @@ func (o *Outlet) catchUp() {
 	switch {
 	case !c.attached: // The connection's other rings continue.
 	case err == nil:
-		o.writer.page = page{cursor: c, data: events, lastSeq: upTo - uint64(bytes.Count(events, c.ring.end))}
+		o.writer.page = page{cursor: c, data: events, lastSeq: upTo - uint64(bytes.Count(events, c.ring.terminator))}
 	default:
-		c.retrying, c.placeUnknown = true, true
+		c.retrying, c.offsetUnknown = true, true
 		o.pool.start(func() { o.retryPage(c, last) }) // If the pool has stopped, only the goodbye remains to be sent.
 	}
 }
@@ -87,7 +87,7 @@ func (o *Outlet) catchUp() {
 func (o *Outlet) retryPage(c *cursor, last uint64) {
 	ctx, src := o.pool.ctx, c.ring.src
 	var err error
-	for pause := firstPause; pause <= lastPause; pause *= 2 {
+	for pause := minBackoff; pause <= maxBackoff; pause *= 2 {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -105,7 +105,7 @@ func (o *Outlet) retryPage(c *cursor, last uint64) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c.retrying, o.lookAtRings = false, true
+	c.retrying, o.ringsDirty = false, true
 	if o.beginWriting() {
 		o.writeInGoroutine()
 	}

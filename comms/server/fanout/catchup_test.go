@@ -67,7 +67,7 @@ func TestQuietRingKeepsNothing(t *testing.T) {
 		if r.Rest(); r.events.chunks == nil {
 			t.Errorf("%s was let go of as soon as it was there", word)
 		}
-		if r.Rest(); r.events.chunks != nil || r.events.marks != nil {
+		if r.Rest(); r.events.chunks != nil || r.events.index != nil {
 			t.Errorf("%s is kept", word)
 		}
 	}
@@ -119,7 +119,7 @@ func TestWhatWasReadDoesNotWait(t *testing.T) {
 	p, source := pool(t), &answering{book: book{events: []string{"a password\n"}}}
 	server, client := tcpPair(t)
 	o := p.NewOutlet(server, func(error) {})
-	source.meanwhile = func() { o.Queue([]byte(strings.Repeat("x", repliesHard-1) + "\n")) }
+	source.meanwhile = func() { o.Queue([]byte(strings.Repeat("x", repliesHardLimit-1) + "\n")) }
 	o.Attach(p.NewRing(1, source), 0, nil)
 	o.Flush()
 	if line, err := bufio.NewReader(client).ReadString('\n'); line != "a password\n" {

@@ -20,16 +20,16 @@ func Descriptor(nc net.Conn) syscall.RawConn {
 // must therefore prevent the connection from being closed during a write, when the descriptor's number could be
 // reused for another connection.
 type descriptor struct {
-	raw syscall.RawConn // nil if the connection has no descriptor
-	fd  uintptr         // the descriptor behind raw
-	use atomic.Int32    // fdIdle, fdWriting or fdClosed
+	raw   syscall.RawConn // nil if the connection has no descriptor
+	fd    uintptr         // the descriptor behind raw
+	state atomic.Int32    // fdIdle, fdWriting or fdClosed
 }
 
 // Values of descriptor.state.
 const (
-	free   int32 = iota
-	inUse        // a write is in progress
-	closed       // closed, or to be closed by the write in progress
+	fdIdle    int32 = iota
+	fdWriting       // a write is in progress
+	fdClosed        // closed, or to be closed by the write in progress
 )
 
 // open obtains the descriptor of nc. It returns false if nc has none or is closed.
@@ -46,11 +46,11 @@ func (d *descriptor) open(nc net.Conn) bool {
 
 // write performs one non-blocking write. If close was called during the write, it closes nc.
 func (d *descriptor) write(nc net.Conn, b []byte) (n int, err error) {
-	if !d.use.CompareAndSwap(free, inUse) {
+	if !d.state.CompareAndSwap(fdIdle, fdWriting) {
 		return 0, net.ErrClosed
 	}
 	n, err = rawconn.Write(d.fd, b)
-	if !d.use.CompareAndSwap(inUse, free) {
+	if !d.state.CompareAndSwap(fdWriting, fdIdle) {
 		nc.Close() //nolint:errcheck // deferred by close
 		return n, net.ErrClosed
 	}
@@ -59,7 +59,7 @@ func (d *descriptor) write(nc net.Conn, b []byte) (n int, err error) {
 
 // close closes nc, or defers that until the write in progress has finished.
 func (d *descriptor) close(nc net.Conn) {
-	if d.use.Swap(closed) != inUse {
+	if d.state.Swap(fdClosed) != fdWriting {
 		nc.Close() //nolint:errcheck // it is over either way
 	}
 }

@@ -12,15 +12,15 @@ const (
 
 // eventBuffer stores a ring's newest encoded events back to back. Offsets count bytes since the ring was created.
 // Bytes before end never change, so they can be read without the ring's lock.
-type recentEvents struct {
-	chunks []*chunk // oldest first; the last one is being filled
-	start  uint64   // offset of the oldest retained byte
-	end    uint64   // offset after the newest byte
-	marks  []mark   // one entry per retained event
+type eventBuffer struct {
+	chunks []*chunk     // oldest first; the last one is being filled
+	start  uint64       // offset of the oldest retained byte
+	end    uint64       // offset after the newest byte
+	index  []indexEntry // one entry per retained event
 
-	head      uint64 // sequence number of the newest record
-	dropped   uint64 // sequence number of the newest dropped record; all later ones are retained
-	restedEnd uint64 // value of end at the last call of Ring.Rest
+	head           uint64 // sequence number of the newest record
+	dropped        uint64 // sequence number of the newest dropped record; all later ones are retained
+	endAtLastCheck uint64 // value of end at the last call of Ring.Rest
 }
 
 // chunk is one allocation of an eventBuffer. An event never spans two chunks.
@@ -30,13 +30,13 @@ type chunk struct {
 }
 
 // indexEntry locates the start of an event.
-type mark struct {
-	seq   uint64 // sequence number, or 0 for a notice
-	place uint64 // offset of the first byte
+type indexEntry struct {
+	seq    uint64 // sequence number, or 0 for a notice
+	offset uint64 // offset of the first byte
 }
 
 // add appends an event, and drops the oldest events if a limit is exceeded. For a notice, seq is 0.
-func (e *recentEvents) add(seq uint64, event []byte) {
+func (e *eventBuffer) add(seq uint64, event []byte) {
 	last := e.newestChunk()
 	if last == nil || int(e.end-last.base)+len(event) > len(last.buf) {
 		size := minChunk
@@ -47,14 +47,14 @@ func (e *recentEvents) add(seq uint64, event []byte) {
 		e.chunks = append(e.chunks, last)
 	}
 	copy(last.buf[e.end-last.base:], event)
-	e.marks = append(e.marks, mark{seq, e.end})
+	e.index = append(e.index, indexEntry{seq, e.end})
 	e.end += uint64(len(event))
-	for len(e.marks) > 1 && (e.end-e.start > ringBytes || len(e.marks) > ringEntries) {
-		if old := e.marks[0]; old.seq != 0 {
+	for len(e.index) > 1 && (e.end-e.start > ringBytes || len(e.index) > ringEntries) {
+		if old := e.index[0]; old.seq != 0 {
 			e.dropped = old.seq
 		}
-		e.marks = e.marks[1:]
-		e.start = e.marks[0].place
+		e.index = e.index[1:]
+		e.start = e.index[0].offset
 	}
 	for len(e.chunks) > 1 && e.chunks[1].base <= e.start {
 		e.chunks[0] = nil
@@ -63,13 +63,13 @@ func (e *recentEvents) add(seq uint64, event []byte) {
 }
 
 // dropAll frees the memory of all events.
-func (e *recentEvents) dropAll() {
+func (e *eventBuffer) dropAll() {
 	e.start, e.dropped = e.end, e.head
-	e.chunks, e.marks = nil, nil
+	e.chunks, e.index = nil, nil
 }
 
 // newestChunk returns the chunk that is being filled, or nil.
-func (e *recentEvents) newestChunk() *chunk {
+func (e *eventBuffer) newestChunk() *chunk {
 	if len(e.chunks) == 0 {
 		return nil
 	}
@@ -78,54 +78,54 @@ func (e *recentEvents) newestChunk() *chunk {
 
 // offsetAfter returns the offset at which the records after seq begin, possibly preceded by notices. The binary
 // search skips notices, which have no sequence number.
-func (e *recentEvents) placeAfter(seq uint64) uint64 {
+func (e *eventBuffer) offsetAfter(seq uint64) uint64 {
 	if seq >= e.head {
 		return e.end
 	}
 	if seq <= e.dropped {
 		return e.start
 	}
-	i := sort.Search(len(e.marks), func(i int) bool {
-		for ; i < len(e.marks); i++ {
-			if e.marks[i].seq != 0 {
-				return e.marks[i].seq > seq
+	i := sort.Search(len(e.index), func(i int) bool {
+		for ; i < len(e.index); i++ {
+			if e.index[i].seq != 0 {
+				return e.index[i].seq > seq
 			}
 		}
 		return true
 	})
-	if i == len(e.marks) {
+	if i == len(e.index) {
 		return e.end
 	}
-	return e.marks[i].place
+	return e.index[i].offset
 }
 
 // indexAt returns the position in e.index of the event at offset.
-func (e *recentEvents) markAt(place uint64) int {
-	return sort.Search(len(e.marks), func(i int) bool { return e.marks[i].place >= place })
+func (e *eventBuffer) indexAt(offset uint64) int {
+	return sort.Search(len(e.index), func(i int) bool { return e.index[i].offset >= offset })
 }
 
 // segment is a contiguous run of whole events, to be sent in one write.
-type piece struct {
+type segment struct {
 	data    []byte
-	place   uint64 // offset of data[0]
-	lastSeq uint64 // sequence number of the newest record in or before the segment
-	marks   []mark // the buffer's index, which starts at or before offset
+	offset  uint64       // offset of data[0]
+	lastSeq uint64       // sequence number of the newest record in or before the segment
+	index   []indexEntry // the buffer's index, which starts at or before offset
 }
 
 // slice returns the events from offset up to until, or to the end of their chunk if that comes first.
-func (e *recentEvents) cut(place, until uint64) piece {
-	if place >= until {
-		return piece{}
+func (e *eventBuffer) slice(offset, until uint64) segment {
+	if offset >= until {
+		return segment{}
 	}
 	i := len(e.chunks) - 1
-	for e.chunks[i].base > place {
+	for e.chunks[i].base > offset {
 		i--
 	}
 	c := e.chunks[i]
 	if i+1 < len(e.chunks) {
 		until = min(until, e.chunks[i+1].base)
 	}
-	p := piece{data: c.buf[place-c.base : until-c.base], place: place, lastSeq: e.head, marks: e.marks}
+	p := segment{data: c.buf[offset-c.base : until-c.base], offset: offset, lastSeq: e.head, index: e.index}
 	if until != e.end {
 		p.lastSeq = p.seqBefore(until, e.dropped)
 	}
@@ -134,12 +134,12 @@ func (e *recentEvents) cut(place, until uint64) piece {
 
 // seqBefore returns the sequence number of the newest record that starts before offset, or fallback if the index has
 // only notices there.
-func (p *piece) seqBefore(place, otherwise uint64) uint64 {
-	i := sort.Search(len(p.marks), func(i int) bool { return p.marks[i].place >= place })
+func (p *segment) seqBefore(offset, fallback uint64) uint64 {
+	i := sort.Search(len(p.index), func(i int) bool { return p.index[i].offset >= offset })
 	for i--; i >= 0; i-- {
-		if p.marks[i].seq != 0 {
-			return p.marks[i].seq
+		if p.index[i].seq != 0 {
+			return p.index[i].seq
 		}
 	}
-	return otherwise
+	return fallback
 }

@@ -9,32 +9,32 @@ const (
 )
 
 // pendingSegment is the unwritten data that one ring has for a connection.
-type news struct {
-	cursor *cursor
-	piece  piece
+type pendingSegment struct {
+	cursor  *cursor
+	segment segment
 }
 
 // gather collects the pending events of the connection's rings into scratch, up to the limits of one write. If the
 // next ring must first catch up from its Source, gather returns that ring's cursor instead.
-func (o *Outlet) gather(memory []news) (gathered []news, behind *cursor) {
-	gathered = memory[:0]
+func (o *Outlet) gather(scratch []pendingSegment) (gathered []pendingSegment, behind *cursor) {
+	gathered = scratch[:0]
 	size := 0
 	for i := range o.cursors {
 		c := o.cursors[(o.nextCursor+i)%len(o.cursors)]
 		if c.retrying {
 			continue
 		}
-		p, fromSource := c.ring.nextPiece(c)
+		p, fromSource := c.ring.nextSegment(c)
 		fromSource = fromSource || c.missedNotices
 		if fromSource && len(gathered) == 0 {
 			return nil, c
 		}
 		size += len(p.data)
-		if fromSource || len(gathered) == len(memory) || len(gathered) > 0 && size > maxGatheredSize {
+		if fromSource || len(gathered) == len(scratch) || len(gathered) > 0 && size > maxGatheredSize {
 			break
 		}
 		if len(p.data) > 0 {
-			gathered = append(gathered, news{c, p})
+			gathered = append(gathered, pendingSegment{c, p})
 		}
 	}
 	return gathered, nil
@@ -42,26 +42,26 @@ func (o *Outlet) gather(memory []news) (gathered []news, behind *cursor) {
 
 // writeGathered writes the result of gather. Segments from several rings are copied into one buffer, because a copy
 // is much cheaper than another system call. The caller holds o.mu, which is released during the write.
-func (o *Outlet) writeNews(gathered []news) error {
+func (o *Outlet) writeGathered(gathered []pendingSegment) error {
 	o.mu.Unlock()
-	b := gathered[0].piece.data
+	b := gathered[0].segment.data
 	if len(gathered) > 1 {
 		buf := o.pool.buffers.Get().(*[]byte)
 		defer o.pool.buffers.Put(buf)
 		*buf = (*buf)[:0]
 		for _, n := range gathered {
-			*buf = append(*buf, n.piece.data...)
+			*buf = append(*buf, n.segment.data...)
 		}
 		b = *buf
 	}
 	written, err := o.write(b)
 	o.mu.Lock()
 	for _, n := range gathered {
-		ofThis := min(written, len(n.piece.data))
+		ofThis := min(written, len(n.segment.data))
 		if ofThis == 0 {
 			break // The socket is full, and this ring goes first next time.
 		}
-		o.partial = n.cursor.wrote(n.piece, ofThis)
+		o.partial = n.cursor.advance(n.segment, ofThis)
 		o.nextCursor = slices.Index(o.cursors, n.cursor) + 1
 		written -= ofThis
 	}

@@ -11,7 +11,7 @@ type Lag struct {
 func (o *Outlet) Lags() (lags []Lag) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !o.writing || o.writer.mode == atOnce {
+	if !o.writing || o.writer.mode == modeNonBlocking {
 		return nil
 	}
 	for _, c := range o.cursors {

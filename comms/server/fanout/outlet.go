@@ -11,8 +11,8 @@ import (
 
 // Limits on the bytes of replies queued for one connection.
 const (
-	repliesSoft = 256 << 10 // above this, Wait blocks
-	repliesHard = 8 << 20   // above this, the connection is closed
+	repliesSoftLimit = 256 << 10 // above this, Wait blocks
+	repliesHardLimit = 8 << 20   // above this, the connection is closed
 )
 
 // ErrSlow means that the connection was closed because the peer did not read its replies.
@@ -30,36 +30,36 @@ type Outlet struct {
 	sealer     Sealer      // nil if the data needs no encryption
 	onClosed   func(error) // called once nc is closed; see Pool.NewOutlet
 
-	mu         sync.Mutex  // acquired after the caller's locks and before Ring.mu
-	partial    []byte      // remainder of a partly written event, which must be sent next
-	replies    []byte      // queued replies
-	attaching  []attaching // rings whose join reply is still in replies
-	cursors    []*cursor   // one per attached ring
-	nextCursor int         // index of the cursor to try first, so that a busy ring cannot starve the others
-	closing    bool        // close after writing what is queued
-	ended      bool        // closed; nothing more is written
+	mu         sync.Mutex      // acquired after the caller's locks and before Ring.mu
+	partial    []byte          // remainder of a partly written event, which must be sent next
+	replies    []byte          // queued replies
+	attaching  []pendingAttach // rings whose join reply is still in replies
+	cursors    []*cursor       // one per attached ring
+	nextCursor int             // index of the cursor to try first, so that a busy ring cannot starve the others
+	closing    bool            // close after writing what is queued
+	closed     bool            // closed; nothing more is written
 
-	writing     bool // there is an active writer
-	writeAgain  bool // more data was queued during the current write
-	lookAtRings bool // a ring may have unwritten events; cleared when the writer finds none
-	writer      writerState
+	writing    bool // there is an active writer
+	writeAgain bool // more data was queued during the current write
+	ringsDirty bool // a ring may have unwritten events; cleared when the writer finds none
+	writer     writerState
 
 	// These channels are closed when their condition becomes true, and are nil while nothing waits.
 	repliesLow chan struct{} // at most repliesSoftLimit bytes of replies are unwritten
-	notWriting chan struct{} // the active writer has stopped
+	writerDone chan struct{} // the active writer has stopped
 }
 
 // writerState is accessed only by the active writer.
 type writerState struct {
-	mode     writeMode
-	page     page   // read from a Source but not yet written
-	sealed   []byte // encrypted but not yet written; must be sent first
-	progress uint64 // bytes written in modePoller
-	err      error  // the cause of writeFailed
+	mode       writeMode
+	page       page   // read from a Source but not yet written
+	ciphertext []byte // encrypted but not yet written; must be sent first
+	progress   uint64 // bytes written in modePoller
+	err        error  // the cause of writeFailed
 }
 
 // pendingAttach is a ring whose events must wait until the join reply has been written.
-type attaching struct {
+type pendingAttach struct {
 	replyEnd int // end of the join reply in Outlet.replies
 	cursor   *cursor
 }
@@ -69,7 +69,7 @@ type attaching struct {
 func (o *Outlet) Queue(event []byte) {
 	o.mu.Lock()
 	o.queueLocked(event)
-	over := len(o.replies) > repliesHard
+	over := len(o.replies) > repliesHardLimit
 	o.mu.Unlock()
 	if over {
 		o.fail(ErrSlow)
@@ -81,7 +81,7 @@ func (o *Outlet) Queue(event []byte) {
 func (o *Outlet) Flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.lookAtRings = true
+	o.ringsDirty = true
 	if o.beginWriting() {
 		o.writeNow()
 	}
@@ -101,7 +101,7 @@ func (o *Outlet) FlushReplies() {
 // ring whose Source is currently failing. It also returns nil if the connection has closed.
 func (o *Outlet) Written(ctx context.Context) error {
 	o.mu.Lock()
-	o.lookAtRings = true
+	o.ringsDirty = true
 	if o.beginWriting() {
 		o.writeNow()
 	}
@@ -110,10 +110,10 @@ func (o *Outlet) Written(ctx context.Context) error {
 		return nil
 	}
 	// The writer checks for more data before it stops, so waiting for it to stop once is enough.
-	if o.notWriting == nil {
-		o.notWriting = make(chan struct{})
+	if o.writerDone == nil {
+		o.writerDone = make(chan struct{})
 	}
-	idle := o.notWriting
+	idle := o.writerDone
 	o.mu.Unlock()
 	select {
 	case <-idle:
@@ -135,7 +135,7 @@ func (o *Outlet) Send(event []byte) {
 
 // queueLocked is Queue without the size limit. The caller holds o.mu.
 func (o *Outlet) queueLocked(event []byte) {
-	if o.ended || o.closing {
+	if o.closed || o.closing {
 		return
 	}
 	o.replies = append(o.replies, event...)
@@ -146,14 +146,14 @@ func (o *Outlet) queueLocked(event []byte) {
 func (o *Outlet) Full() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return len(o.replies)+len(o.partial) > repliesSoft && !o.ended
+	return len(o.replies)+len(o.partial) > repliesSoftLimit && !o.closed
 }
 
 // Wait blocks while more than 256 KiB of replies are unwritten.
 func (o *Outlet) Wait(ctx context.Context) error {
 	for {
 		o.mu.Lock()
-		if len(o.replies)+len(o.partial) <= repliesSoft || o.ended {
+		if len(o.replies)+len(o.partial) <= repliesSoftLimit || o.closed {
 			o.mu.Unlock()
 			return ctx.Err()
 		}
@@ -175,7 +175,7 @@ func (o *Outlet) Wait(ctx context.Context) error {
 
 // signalRepliesLow unblocks Wait if the reply queue is below its soft limit. The caller holds o.mu.
 func (o *Outlet) signalRepliesLow() {
-	if o.repliesLow != nil && (len(o.replies)+len(o.partial) <= repliesSoft || o.ended) {
+	if o.repliesLow != nil && (len(o.replies)+len(o.partial) <= repliesSoftLimit || o.closed) {
 		close(o.repliesLow)
 		o.repliesLow = nil
 	}
@@ -185,15 +185,15 @@ func (o *Outlet) signalRepliesLow() {
 // a sequence number above after follows in order, from the ring or its Source.
 func (o *Outlet) Attach(r *Ring, after uint64, reply []byte) {
 	o.Detach(r, nil)
-	c := r.enter(o, after)
+	c := r.subscribe(o, after)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.ended || o.closing {
-		r.leave(c)
+	if o.closed || o.closing {
+		r.unsubscribe(c)
 		return
 	}
 	o.queueLocked(reply)
-	o.attaching = append(o.attaching, attaching{len(o.replies), c})
+	o.attaching = append(o.attaching, pendingAttach{len(o.replies), c})
 }
 
 // Detach unsubscribes the connection from r, so that no more of its events are written. It queues reply, which may be
@@ -206,14 +206,14 @@ func (o *Outlet) Detach(r *Ring, reply []byte) {
 		if c.ring == r {
 			c.attached = false
 			o.cursors = slices.Delete(o.cursors, i, i+1)
-			r.leave(c)
+			r.unsubscribe(c)
 			return
 		}
 	}
 	for i, a := range o.attaching {
 		if a.cursor.ring == r {
 			o.attaching = slices.Delete(o.attaching, i, i+1)
-			r.leave(a.cursor)
+			r.unsubscribe(a.cursor)
 			return
 		}
 	}
@@ -223,7 +223,7 @@ func (o *Outlet) Detach(r *Ring, reply []byte) {
 // connection.
 func (o *Outlet) Close(goodbye []byte, grace time.Duration) {
 	o.mu.Lock()
-	o.leaveAll()
+	o.detachAll()
 	o.queueLocked(goodbye)
 	o.closing = true
 	if o.beginWriting() {
@@ -238,23 +238,23 @@ func (o *Outlet) Close(goodbye []byte, grace time.Duration) {
 
 // sendGoodbye sends the Pool's goodbye, after any write in progress, and waits briefly for it to be written. Slow
 // peers get no extra time.
-func (o *Outlet) farewell() {
+func (o *Outlet) sendGoodbye() {
 	o.mu.Lock()
 	o.queueLocked(o.pool.goodbye)
 	o.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), farewellFor)
+	ctx, cancel := context.WithTimeout(context.Background(), goodbyeTimeout)
 	defer cancel()
 	o.Written(ctx) //nolint:errcheck // the connection is closed either way
 }
 
 // detachAll unsubscribes from all rings. The caller holds o.mu.
-func (o *Outlet) leaveAll() {
+func (o *Outlet) detachAll() {
 	for _, a := range o.attaching {
 		o.cursors = append(o.cursors, a.cursor)
 	}
 	for _, c := range o.cursors {
 		c.attached = false
-		c.ring.leave(c)
+		c.ring.unsubscribe(c)
 	}
 	o.cursors, o.attaching = nil, nil
 }
@@ -262,16 +262,16 @@ func (o *Outlet) leaveAll() {
 // fail closes the connection immediately, and passes err to onClosed.
 func (o *Outlet) fail(err error) {
 	o.mu.Lock()
-	if o.ended {
+	if o.closed {
 		o.mu.Unlock()
 		return
 	}
-	o.ended = true
-	o.leaveAll()
+	o.closed = true
+	o.detachAll()
 	o.replies, o.partial = nil, nil
 	o.signalRepliesLow()
 	o.mu.Unlock()
-	o.pool.forget(o)
+	o.pool.remove(o)
 	o.descriptor.close(o.nc)
 	o.onClosed(err)
 }

@@ -9,8 +9,8 @@ import (
 
 // At shutdown, a Pool closes closeConcurrency connections at a time, and waits up to goodbyeTimeout for each goodbye.
 const (
-	endWidth    = 100
-	farewellFor = 10 * time.Millisecond
+	closeConcurrency = 100
+	goodbyeTimeout   = 10 * time.Millisecond
 )
 
 // Pool owns the Outlet of each of a server's connections, and the goroutines that write to slow peers and large
@@ -49,23 +49,23 @@ func (p *Pool) Run(ctx context.Context) error {
 	p.outlets = map[*Outlet]struct{}{}
 	p.mu.Unlock()
 	p.cancel()
-	p.threads.end()
-	p.endAll(outlets, ctx.Err())
+	p.threads.stop()
+	p.closeAll(outlets, ctx.Err())
 	p.wg.Wait()
 	return ctx.Err()
 }
 
 // closeAll closes connections concurrently, because with TLS each close can block briefly on a peer that does not
 // read.
-func (p *Pool) endAll(outlets map[*Outlet]struct{}, err error) {
+func (p *Pool) closeAll(outlets map[*Outlet]struct{}, err error) {
 	var ending sync.WaitGroup
 	defer ending.Wait()
-	width := make(chan struct{}, endWidth)
+	semaphore := make(chan struct{}, closeConcurrency)
 	for o := range outlets {
-		width <- struct{}{}
+		semaphore <- struct{}{}
 		ending.Go(func() {
-			defer func() { <-width }()
-			o.farewell()
+			defer func() { <-semaphore }()
+			o.sendGoodbye()
 			o.fail(err)
 		})
 	}
@@ -93,7 +93,7 @@ func (p *Pool) NewOutlet(nc net.Conn, closed func(error)) *Outlet {
 }
 
 // remove unregisters a closed connection.
-func (p *Pool) forget(o *Outlet) {
+func (p *Pool) remove(o *Outlet) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.outlets, o)

@@ -24,15 +24,15 @@ type Source interface {
 // Ring holds a room's recent encoded events and its subscribers. Each event is encoded once, and written to all
 // subscribers directly from the ring's memory.
 type Ring struct {
-	pool *Pool
-	src  Source
-	end  []byte // ends every event, and occurs nowhere else in it
+	pool       *Pool
+	src        Source
+	terminator []byte // ends every event, and occurs nowhere else in it
 
-	mu            sync.Mutex // acquired after Outlet.mu
-	events        recentEvents
-	members       []*cursor
-	membersShared bool // the current walk is reading subscribers, so copy it before changing it
-	walk          walk
+	mu                sync.Mutex // acquired after Outlet.mu
+	events            eventBuffer
+	subscribers       []*cursor
+	subscribersShared bool // the current walk is reading subscribers, so copy it before changing it
+	walk              walk
 }
 
 // NewRing returns a ring of newline-terminated events, whose newest record has the sequence number head.
@@ -40,8 +40,8 @@ func (p *Pool) NewRing(head uint64, src Source) *Ring { return p.NewRingOf("\n",
 
 // NewRingOf is like NewRing, for events that are terminated by end.
 func (p *Pool) NewRingOf(end string, head uint64, src Source) *Ring {
-	r := &Ring{pool: p, src: src, end: []byte(end), events: recentEvents{head: head, dropped: head}}
-	r.walk.over.L = &r.mu
+	r := &Ring{pool: p, src: src, terminator: []byte(end), events: eventBuffer{head: head, dropped: head}}
+	r.walk.done.L = &r.mu
 	return r
 }
 
@@ -63,7 +63,7 @@ func (r *Ring) Notice(event []byte) {
 // add buffers an event. A ring without subscribers buffers nothing, because later subscribers can read from the
 // Source. The caller holds r.mu.
 func (r *Ring) add(seq uint64, event []byte) {
-	if len(r.members) == 0 {
+	if len(r.subscribers) == 0 {
 		r.events.end += uint64(len(event))
 		r.events.dropAll()
 		return
@@ -76,10 +76,10 @@ func (r *Ring) add(seq uint64, event []byte) {
 func (r *Ring) Rest() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.events.end == r.events.restedEnd && !r.walk.underway {
+	if r.events.end == r.events.endAtLastCheck && !r.walk.active {
 		r.events.dropAll()
 	}
-	r.events.restedEnd = r.events.end
+	r.events.endAtLastCheck = r.events.end
 }
 
 // Forget drops all buffered events, for use after a message was edited or deleted. Subscribers that have not received
@@ -101,115 +101,115 @@ func (r *Ring) headSeq() uint64 {
 func (r *Ring) Members() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.members)
+	return len(r.subscribers)
 }
 
 // cursor is one connection's position in one ring. Outlet.mu guards all fields except subscriberIndex. A walk reads
 // every subscriber's cursor, so it is kept to 64 bytes, one cache line.
 type cursor struct {
-	ring          *Ring
-	out           *Outlet
-	place         uint64 // offset of the next byte to write
-	joinedAt      uint64 // the buffer's end at subscription; earlier notices are skipped
-	lastSeq       uint64 // sequence number of the last record written
-	memberIndex   int    // index in ring.subscribers, or -1 once removed; guarded by Ring.mu
-	attached      bool   // the join reply was written, so ring events may follow
-	placeUnknown  bool   // offset must be recomputed from lastSeq
-	missedNotices bool   // notices were dropped before they were written, so a snapshot is needed
-	retrying      bool   // the Source failed, and retryPage is polling it
+	ring            *Ring
+	out             *Outlet
+	offset          uint64 // offset of the next byte to write
+	joinedAt        uint64 // the buffer's end at subscription; earlier notices are skipped
+	lastSeq         uint64 // sequence number of the last record written
+	subscriberIndex int    // index in ring.subscribers, or -1 once removed; guarded by Ring.mu
+	attached        bool   // the join reply was written, so ring events may follow
+	offsetUnknown   bool   // offset must be recomputed from lastSeq
+	missedNotices   bool   // notices were dropped before they were written, so a snapshot is needed
+	retrying        bool   // the Source failed, and retryPage is polling it
 }
 
 // subscribe adds a subscriber whose cursor starts after the record with the sequence number after.
-func (r *Ring) enter(o *Outlet, after uint64) *cursor {
+func (r *Ring) subscribe(o *Outlet, after uint64) *cursor {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	c := &cursor{ring: r, out: o, lastSeq: after, place: r.events.placeAfter(after), joinedAt: r.events.end}
-	r.unshareMembers()
-	c.memberIndex = len(r.members)
-	r.members = append(r.members, c)
+	c := &cursor{ring: r, out: o, lastSeq: after, offset: r.events.offsetAfter(after), joinedAt: r.events.end}
+	r.unshareSubscribers()
+	c.subscriberIndex = len(r.subscribers)
+	r.subscribers = append(r.subscribers, c)
 	return c
 }
 
 // unsubscribe removes the cursor from the ring, if it is still subscribed.
-func (r *Ring) leave(c *cursor) {
+func (r *Ring) unsubscribe(c *cursor) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if c.memberIndex < 0 {
+	if c.subscriberIndex < 0 {
 		return
 	}
-	r.unshareMembers()
-	n := len(r.members) - 1
-	moved := r.members[n]
-	r.members[c.memberIndex], moved.memberIndex = moved, c.memberIndex
-	r.members[n] = nil
-	r.members = r.members[:n]
-	c.memberIndex = -1
+	r.unshareSubscribers()
+	n := len(r.subscribers) - 1
+	moved := r.subscribers[n]
+	r.subscribers[c.subscriberIndex], moved.subscriberIndex = moved, c.subscriberIndex
+	r.subscribers[n] = nil
+	r.subscribers = r.subscribers[:n]
+	c.subscriberIndex = -1
 }
 
 // unshareSubscribers copies the subscriber list if a walk is reading it. Call it before changing the list.
-func (r *Ring) unshareMembers() {
-	if r.membersShared {
-		r.members = append(make([]*cursor, 0, len(r.members)+1), r.members...)
-		r.membersShared = false
+func (r *Ring) unshareSubscribers() {
+	if r.subscribersShared {
+		r.subscribers = append(make([]*cursor, 0, len(r.subscribers)+1), r.subscribers...)
+		r.subscribersShared = false
 	}
 }
 
 // nextSegment returns the next events to write for a cursor, or an empty segment if it is up to date. If the ring has
 // dropped records that the cursor needs, needsSource is true.
-func (r *Ring) nextPiece(c *cursor) (p piece, needsSource bool) {
+func (r *Ring) nextSegment(c *cursor) (p segment, needsSource bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e := &r.events
 	if c.lastSeq < e.dropped {
-		return piece{}, true
+		return segment{}, true
 	}
-	if c.placeUnknown {
-		c.placeUnknown, c.place = false, e.placeAfter(c.lastSeq)
+	if c.offsetUnknown {
+		c.offsetUnknown, c.offset = false, e.offsetAfter(c.lastSeq)
 	}
-	if c.place < e.start {
+	if c.offset < e.start {
 		c.missedNotices = c.missedNotices || e.start > c.joinedAt // Notices from before the join do not count.
-		c.place = e.start
+		c.offset = e.start
 	}
-	for c.place < c.joinedAt { // Before the join, write records one at a time and skip notices.
-		i := e.markAt(c.place)
-		if i == len(e.marks) {
-			c.place = e.end
+	for c.offset < c.joinedAt { // Before the join, write records one at a time and skip notices.
+		i := e.indexAt(c.offset)
+		if i == len(e.index) {
+			c.offset = e.end
 			break
 		}
 		until := e.end
-		if i+1 < len(e.marks) {
-			until = e.marks[i+1].place
+		if i+1 < len(e.index) {
+			until = e.index[i+1].offset
 		}
-		if e.marks[i].seq != 0 {
-			return e.cut(c.place, until), false
+		if e.index[i].seq != 0 {
+			return e.slice(c.offset, until), false
 		}
-		c.place = until
+		c.offset = until
 	}
-	return e.cut(c.place, e.end), false
+	return e.slice(c.offset, e.end), false
 }
 
 // eventEnd rounds n up to the end of an event in b.
 func (r *Ring) eventEnd(b []byte, n int) int {
-	if n == 0 || bytes.HasSuffix(b[:n], r.end) {
+	if n == 0 || bytes.HasSuffix(b[:n], r.terminator) {
 		return n
 	}
-	from := max(0, n-len(r.end)+1) // n may be inside the terminator.
-	if i := bytes.Index(b[from:], r.end); i >= 0 {
-		return from + i + len(r.end)
+	from := max(0, n-len(r.terminator)+1) // n may be inside the terminator.
+	if i := bytes.Index(b[from:], r.terminator); i >= 0 {
+		return from + i + len(r.terminator)
 	}
 	return len(b)
 }
 
 // advance moves the cursor after n bytes of p were written. If the write ended inside an event, advance returns the
 // remainder of that event, which must be written next.
-func (c *cursor) wrote(p piece, n int) (partial []byte) {
+func (c *cursor) advance(p segment, n int) (partial []byte) {
 	if n == len(p.data) {
-		c.place, c.lastSeq = p.place+uint64(n), max(c.lastSeq, p.lastSeq)
+		c.offset, c.lastSeq = p.offset+uint64(n), max(c.lastSeq, p.lastSeq)
 		return nil
 	}
 	whole := c.ring.eventEnd(p.data, n)
 	partial = append(partial, p.data[n:whole]...)
-	c.place = p.place + uint64(whole)
-	c.lastSeq = max(c.lastSeq, p.seqBefore(c.place, c.lastSeq))
+	c.offset = p.offset + uint64(whole)
+	c.lastSeq = max(c.lastSeq, p.seqBefore(c.offset, c.lastSeq))
 	return partial
 }

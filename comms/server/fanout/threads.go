@@ -34,7 +34,7 @@ type walkThreads struct {
 	waiting []*Ring    // queue of rings, without duplicates
 	running int        // number of threads
 	idle    int        // number of threads waiting for a ring
-	ended   bool       // the threads must exit
+	stopped bool       // the threads must exit
 }
 
 // enqueue queues r for a thread, unless it is already queued. It returns false if the pool has stopped. The caller
@@ -42,8 +42,8 @@ type walkThreads struct {
 func (c *walkThreads) enqueue(r *Ring) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.ended || r.walk.queued {
-		return !c.ended
+	if c.stopped || r.walk.queued {
+		return !c.stopped
 	}
 	if len(c.waiting) >= c.idle && c.running < max(1, runtime.GOMAXPROCS(0)-1) && c.pool.start(c.run) {
 		c.running++
@@ -58,7 +58,7 @@ func (c *walkThreads) enqueue(r *Ring) bool {
 }
 
 // hasWaiting reports whether any ring is queued.
-func (c *walkThreads) haveQueue() bool {
+func (c *walkThreads) hasWaiting() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.waiting) > 0
@@ -72,12 +72,12 @@ func (c *walkThreads) next(again *Ring) *Ring {
 	if again != nil {
 		c.waiting = append(c.waiting, again)
 	}
-	for len(c.waiting) == 0 && !c.ended {
+	for len(c.waiting) == 0 && !c.stopped {
 		c.idle++
 		c.wake.Wait()
 		c.idle--
 	}
-	if c.ended {
+	if c.stopped {
 		return nil
 	}
 	r := c.waiting[0]
@@ -93,11 +93,11 @@ func (c *walkThreads) run() {
 		again = nil
 		r.mu.Lock()
 		r.walk.queued = false
-		if len(r.walk.left) >= visitsPerTurn+largeRing {
+		if len(r.walk.remaining) >= visitsPerTurn+largeRing {
 			c.enqueue(r) // Let another thread help.
 		}
-		r.visitMembers(visitsPerTurn)
-		if len(r.walk.left) > 0 && !r.walk.queued {
+		r.visitSubscribers(visitsPerTurn)
+		if len(r.walk.remaining) > 0 && !r.walk.queued {
 			r.walk.queued, again = true, r
 		}
 		r.mu.Unlock()
@@ -105,9 +105,9 @@ func (c *walkThreads) run() {
 }
 
 // stop makes the threads exit. Queued rings are not walked.
-func (c *walkThreads) end() {
+func (c *walkThreads) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ended = true
+	c.stopped = true
 	c.wake.Broadcast()
 }

@@ -71,7 +71,7 @@ func TestWalkIsHeldUp(t *testing.T) {
 	alone := func() bool {
 		large.mu.Lock()
 		defer large.mu.Unlock()
-		return large.walk.walkers == 1 && len(large.walk.left) == 0
+		return large.walk.walkers == 1 && len(large.walk.remaining) == 0
 	}
 	for !alone() {
 		runtime.Gosched()
@@ -145,7 +145,7 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 	for seq := uint64(2); seq < 2+walksByCaller; seq++ {
 		end := last.hold(t)
 		begin()
-		wait(func() bool { return len(r.walk.left) == 0 }) // the first were visited
+		wait(func() bool { return len(r.walk.remaining) == 0 }) // the first were visited
 		r.Append(seq, fmt.Appendln(nil, seq))
 		r.Wake()
 		select {
@@ -203,7 +203,7 @@ func TestThreadWalksMediumRingsWhileOthersAreWalked(t *testing.T) {
 	default:
 	}
 	for _, m := range members {
-		alone.leave(m.cursors[0])
+		alone.unsubscribe(m.cursors[0])
 	}
 	alone.Append(2, []byte("two\n"))
 	alone.Wake() // another walk must follow, and finds no members
@@ -246,7 +246,7 @@ func TestWhatComesBeforeAWalkGoesWithIt(t *testing.T) {
 	members[0].hears(t, "two")
 	for at := false; !at; runtime.Gosched() {
 		r.mu.Lock()
-		at = r.walk.walkers == 1 && len(r.walk.left) < visitBatch
+		at = r.walk.walkers == 1 && len(r.walk.remaining) < visitBatch
 		again := r.walk.again
 		r.mu.Unlock()
 		if at && again {
@@ -397,7 +397,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	}()
 	until(r, func() bool { return r.walk.walkers == 1 }) // the helper, at the first one
 	elsewhere()
-	until(r, func() bool { return r.walk.walkers == 2 && len(r.walk.left) <= len(members)-visitBatch-largeRing }) // the thread, at the other
+	until(r, func() bool { return r.walk.walkers == 2 && len(r.walk.remaining) <= len(members)-visitBatch-largeRing }) // the thread, at the other
 	first()
 	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpIfFarBehind") {
 		runtime.Gosched()
@@ -406,7 +406,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	until(r, func() bool { // no thread has another turn
 		p.threads.mu.Lock()
 		defer p.threads.mu.Unlock()
-		return p.threads.ended
+		return p.threads.stopped
 	})
 	other()
 	<-ended

@@ -17,14 +17,14 @@ const walksByCaller = 4
 // walk is the state of the current pass over a ring's subscribers, which writes the pending events to each. Several
 // goroutines may share the work. Ring.mu guards it.
 type walk struct {
-	underway bool      // the walk has started or is queued
-	counted  bool      // the walk is counted in walkThreads.mediumWalks
-	left     []*cursor // subscribers not yet visited
-	begun    bool      // at least one subscriber was visited
-	again    bool      // events arrived after the start, so another walk must follow
-	queued   bool      // the ring is queued for a thread
-	walkers  int       // goroutines currently visiting subscribers
-	over     sync.Cond // signaled when a walk ends
+	active    bool      // the walk has started or is queued
+	counted   bool      // the walk is counted in walkThreads.mediumWalks
+	remaining []*cursor // subscribers not yet visited
+	visited   bool      // at least one subscriber was visited
+	again     bool      // events arrived after the start, so another walk must follow
+	queued    bool      // the ring is queued for a thread
+	walkers   int       // goroutines currently visiting subscribers
+	done      sync.Cond // signaled when a walk ends
 
 	startEnd  uint64 // the buffer's end offset when the walk started
 	startHead uint64 // the newest sequence number when the walk started
@@ -36,18 +36,18 @@ type walk struct {
 func (r *Ring) Wake() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.walk.underway {
+	if r.walk.active {
 		r.walk.again = true
 		r.helpIfFarBehind()
 		return
 	}
 	r.beginWalk()
-	for walks := 0; len(r.walk.left) > 0; walks++ {
+	for walks := 0; len(r.walk.remaining) > 0; walks++ {
 		othersWalk := r.walk.counted && r.pool.threads.mediumWalks.Load() > 1
-		if (len(r.walk.left) >= largeRing || othersWalk || walks >= walksByCaller) && r.pool.threads.enqueue(r) {
+		if (len(r.walk.remaining) >= largeRing || othersWalk || walks >= walksByCaller) && r.pool.threads.enqueue(r) {
 			return
 		}
-		r.visitMembers(len(r.walk.left))
+		r.visitSubscribers(len(r.walk.remaining))
 	}
 }
 
@@ -58,22 +58,22 @@ func (r *Ring) helpIfFarBehind() {
 	if r.events.end-r.walk.startEnd < ringBytes/4 && r.events.head-r.walk.startHead < ringEntries/4 {
 		return
 	}
-	r.visitMembers(len(r.walk.left))
+	r.visitSubscribers(len(r.walk.remaining))
 	for startEnd := r.walk.startEnd; r.walk.walkers > 0 && r.walk.startEnd == startEnd; {
-		if len(r.walk.left) > 0 { // More subscribers have joined in the meantime.
-			r.visitMembers(len(r.walk.left))
+		if len(r.walk.remaining) > 0 { // More subscribers have joined in the meantime.
+			r.visitSubscribers(len(r.walk.remaining))
 		} else {
-			r.walk.over.Wait()
+			r.walk.done.Wait()
 		}
 	}
-	if len(r.walk.left) > 0 {
+	if len(r.walk.remaining) > 0 {
 		r.pool.threads.enqueue(r)
 	}
 }
 
 // countMediumWalk updates walkThreads.mediumWalks when a walk starts or ends. The caller holds r.mu.
 func (r *Ring) countMediumWalk() {
-	n := len(r.walk.left)
+	n := len(r.walk.remaining)
 	switch medium := n >= mediumRing && n < largeRing; {
 	case medium && !r.walk.counted:
 		r.walk.counted = true
@@ -87,26 +87,26 @@ func (r *Ring) countMediumWalk() {
 // beginWalk starts a walk over all subscribers. The caller holds r.mu.
 func (r *Ring) beginWalk() {
 	w := &r.walk
-	w.underway = len(r.members) > 0
-	w.again, w.begun, r.membersShared = false, false, w.underway
-	w.left, w.startEnd, w.startHead = r.members, r.events.end, r.events.head
+	w.active = len(r.subscribers) > 0
+	w.again, w.visited, r.subscribersShared = false, false, w.active
+	w.remaining, w.startEnd, w.startHead = r.subscribers, r.events.end, r.events.head
 	r.countMediumWalk()
 }
 
 // visitSubscribers writes to up to n of the remaining subscribers, including any events appended in the meantime. The
 // last goroutine to finish ends the walk. If events arrived during the walk, it starts a new one, and the caller must
 // ensure that it is carried out. The caller holds r.mu, which is released during the writes.
-func (r *Ring) visitMembers(n int) {
+func (r *Ring) visitSubscribers(n int) {
 	w := &r.walk
-	if w.again && !w.begun {
+	if w.again && !w.visited {
 		r.beginWalk() // The ring was queued, so this walk can include the newer events.
 	}
 	tail := r.tail()
 	w.walkers++
-	w.begun = true
-	for n > 0 && len(w.left) > 0 {
-		batch := w.left[:min(visitBatch, n, len(w.left))]
-		w.left = w.left[len(batch):]
+	w.visited = true
+	for n > 0 && len(w.remaining) > 0 {
+		batch := w.remaining[:min(visitBatch, n, len(w.remaining))]
+		w.remaining = w.remaining[len(batch):]
 		n -= len(batch)
 		if r.events.end != tail.end {
 			tail = r.tail()
@@ -119,20 +119,20 @@ func (r *Ring) visitMembers(n int) {
 	}
 	w.walkers--
 	switch {
-	case w.walkers > 0 || len(w.left) > 0:
+	case w.walkers > 0 || len(w.remaining) > 0:
 	case w.again:
 		r.beginWalk()
-		w.over.Broadcast()
+		w.done.Broadcast()
 	default:
-		w.underway, r.membersShared, w.left = false, false, nil
+		w.active, r.subscribersShared, w.remaining = false, false, nil
 		r.countMediumWalk()
-		w.over.Broadcast()
+		w.done.Broadcast()
 	}
 }
 
 // ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
 type ringTail struct {
-	events     piece
+	events     segment
 	start      uint64 // offset of events.data[0]
 	end        uint64 // offset after the last byte
 	othersWait bool   // other rings are queued for a thread
@@ -146,7 +146,7 @@ func (r *Ring) tail() ringTail {
 		return ringTail{start: e.end, end: e.end}
 	}
 	start := max(last.base, e.start)
-	return ringTail{events: e.cut(start, e.end), start: start, end: e.end, othersWait: r.pool.threads.haveQueue()}
+	return ringTail{events: e.slice(start, e.end), start: start, end: e.end, othersWait: r.pool.threads.hasWaiting()}
 }
 
 // writeTo is the fast path that writes the unsent part of the tail to one subscriber. If the connection has anything
@@ -155,32 +155,32 @@ func (t *ringTail) writeTo(c *cursor) {
 	o := c.out
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !c.attached || c.place >= t.end && !c.placeUnknown {
+	if !c.attached || c.offset >= t.end && !c.offsetUnknown {
 		return // The join reply is still pending, or the subscriber is up to date.
 	}
-	o.lookAtRings = true
+	o.ringsDirty = true
 	if !o.beginWriting() {
 		return
 	}
 	// Include the events of queued rings in the same write, unless the connection has so many rings that scanning
 	// them costs more than it saves.
 	gathers := t.othersWait && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
-	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasOtherWork() && !c.placeUnknown && !c.missedNotices &&
-		c.place >= t.start && c.place >= c.joinedAt
+	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasOtherWork() && !c.offsetUnknown && !c.missedNotices &&
+		c.offset >= t.start && c.offset >= c.joinedAt
 	if !onlyTail {
 		o.writeNow()
 		return
 	}
 	p := t.events
-	p.data, p.place = p.data[c.place-t.start:], c.place
-	o.writeAgain, o.lookAtRings, o.writer.mode = false, false, atOnce
+	p.data, p.offset = p.data[c.offset-t.start:], c.offset
+	o.writeAgain, o.ringsDirty, o.writer.mode = false, false, modeNonBlocking
 	o.mu.Unlock()
 	n, err := o.write(p.data)
 	o.mu.Lock()
-	o.partial = c.wrote(p, n)
+	o.partial = c.advance(p, n)
 	switch {
 	case err == rawconn.ErrWouldBlock:
-		o.lookAtRings = true
+		o.ringsDirty = true
 		o.writeInGoroutine()
 	case err != nil:
 		o.failWriting(err)

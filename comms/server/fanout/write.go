@@ -22,19 +22,19 @@ type Sealer interface {
 }
 
 // writeResult is the result of an attempt to write all pending data.
-type outcome int
+type writeResult int
 
 const (
-	allWritten  outcome = iota
-	blocked             // the socket's buffer is full
-	needsSource         // a ring must catch up from its Source
-	failed              // writerState.err holds the cause
+	allWritten   writeResult = iota
+	writeBlocked             // the socket's buffer is full
+	needsSource              // a ring must catch up from its Source
+	writeFailed              // writerState.err holds the cause
 )
 
 // beginWriting makes the caller the active writer. If there already is one, it returns false, and that writer checks
 // for more data before it stops. The caller holds o.mu.
 func (o *Outlet) beginWriting() bool {
-	if o.ended {
+	if o.closed {
 		return false
 	}
 	if o.writing {
@@ -49,7 +49,7 @@ func (o *Outlet) beginWriting() bool {
 // writer and holds o.mu, which is released during writes.
 func (o *Outlet) writeNow() {
 	if o.descriptor.raw != nil {
-		o.writer.mode = atOnce
+		o.writer.mode = modeNonBlocking
 		if o.writePending() == allWritten {
 			o.finishWriting()
 			return
@@ -60,22 +60,22 @@ func (o *Outlet) writeNow() {
 
 // hasOtherWork reports whether something must be written before the rings' events.
 func (o *Outlet) hasOtherWork() bool {
-	return len(o.partial) > 0 || len(o.writer.sealed) > 0 || len(o.replies) > 0 || o.writer.page.cursor != nil
+	return len(o.partial) > 0 || len(o.writer.ciphertext) > 0 || len(o.replies) > 0 || o.writer.page.cursor != nil
 }
 
 // endWriting gives up the role of active writer.
 func (o *Outlet) endWriting() {
 	o.writing = false
-	if o.notWriting != nil {
-		close(o.notWriting)
-		o.notWriting = nil
+	if o.writerDone != nil {
+		close(o.writerDone)
+		o.writerDone = nil
 	}
 }
 
 // finishWriting calls endWriting once everything is written, and completes a pending Close.
 func (o *Outlet) finishWriting() {
 	o.endWriting()
-	if o.closing && !o.ended {
+	if o.closing && !o.closed {
 		o.mu.Unlock()
 		o.fail(nil)
 		o.mu.Lock()
@@ -84,21 +84,21 @@ func (o *Outlet) finishWriting() {
 
 // writeInGoroutine hands the role of active writer to a new goroutine, which may block.
 func (o *Outlet) writeInGoroutine() {
-	if !o.pool.start(o.writeSlowly) {
+	if !o.pool.start(o.writeLoop) {
 		o.endWriting()
 	}
 }
 
 // writePending writes all pending data, in the priority order of the cases below. The caller holds o.mu, which is
 // released during writes.
-func (o *Outlet) writePending() outcome {
-	for !o.ended {
+func (o *Outlet) writePending() writeResult {
+	for !o.closed {
 		var err error
 		o.writeAgain = false
 		switch {
-		case len(o.writer.sealed) > 0:
+		case len(o.writer.ciphertext) > 0:
 			o.mu.Unlock()
-			err = o.flushSealed()
+			err = o.flushCiphertext()
 			o.mu.Lock()
 		case len(o.partial) > 0:
 			b := o.partial
@@ -111,27 +111,27 @@ func (o *Outlet) writePending() outcome {
 			err = o.writePage()
 		case len(o.replies)+len(o.attaching) > 0:
 			err = o.writeReplies()
-		case !o.lookAtRings:
+		case !o.ringsDirty:
 			return allWritten
 		default:
-			var memory [maxGathered]news
-			gathered, behind := o.gather(memory[:])
+			var scratch [maxGathered]pendingSegment
+			gathered, behind := o.gather(scratch[:])
 			if behind != nil {
 				return needsSource
 			}
 			if len(gathered) == 0 {
-				o.lookAtRings = false
+				o.ringsDirty = false
 				return allWritten
 			}
-			err = o.writeNews(gathered)
+			err = o.writeGathered(gathered)
 		}
 		o.signalRepliesLow()
 		if err == rawconn.ErrWouldBlock {
-			return blocked
+			return writeBlocked
 		}
 		if err != nil {
 			o.writer.err = err
-			return failed
+			return writeFailed
 		}
 	}
 	return allWritten
@@ -145,7 +145,7 @@ func (o *Outlet) writeReplies() (err error) {
 		n, err = o.write(b)
 		o.mu.Lock()
 	}
-	if o.ended {
+	if o.closed {
 		return err
 	}
 	o.replies = o.replies[n:]
@@ -158,7 +158,7 @@ func (o *Outlet) writeReplies() (err error) {
 		if a.replyEnd -= n; a.replyEnd <= 0 {
 			a.cursor.attached = true
 			o.cursors = append(o.cursors, a.cursor)
-			o.lookAtRings = true
+			o.ringsDirty = true
 			attached++
 		}
 	}
@@ -174,7 +174,7 @@ func (o *Outlet) write(b []byte) (n int, err error) {
 	if o.sealer == nil {
 		return o.writeRaw(b)
 	}
-	if err := o.flushSealed(); err != nil {
+	if err := o.flushCiphertext(); err != nil {
 		return 0, err
 	}
 	// Pool the buffers, so that thousands of connections do not each keep one.
@@ -186,21 +186,21 @@ func (o *Outlet) write(b []byte) (n int, err error) {
 			return n, err
 		}
 		n = end
-		var went int
-		went, err = o.writeRaw(*buf)
-		o.writer.sealed = append(o.writer.sealed[:0], (*buf)[went:]...)
+		var sent int
+		sent, err = o.writeRaw(*buf)
+		o.writer.ciphertext = append(o.writer.ciphertext[:0], (*buf)[sent:]...)
 	}
 	return n, err
 }
 
 // flushCiphertext writes the ciphertext left over from an earlier write.
-func (o *Outlet) flushSealed() error {
-	if len(o.writer.sealed) == 0 {
+func (o *Outlet) flushCiphertext() error {
+	if len(o.writer.ciphertext) == 0 {
 		return nil
 	}
-	n, err := o.writeRaw(o.writer.sealed)
-	if o.writer.sealed = o.writer.sealed[n:]; len(o.writer.sealed) == 0 {
-		o.writer.sealed = nil
+	n, err := o.writeRaw(o.writer.ciphertext)
+	if o.writer.ciphertext = o.writer.ciphertext[n:]; len(o.writer.ciphertext) == 0 {
+		o.writer.ciphertext = nil
 	}
 	return err
 }
@@ -209,17 +209,17 @@ func (o *Outlet) flushSealed() error {
 type writeMode int
 
 const (
-	atOnce   writeMode = iota // one non-blocking write
-	inPoller                  // one non-blocking write, in a runtime poller callback that holds the descriptor
-	blocking                  // block until everything is written
+	modeNonBlocking writeMode = iota // one non-blocking write
+	modePoller                       // one non-blocking write, in a runtime poller callback that holds the descriptor
+	modeBlocking                     // block until everything is written
 )
 
 // writeRaw writes b without encrypting it. A short write returns rawconn.ErrWouldBlock.
 func (o *Outlet) writeRaw(b []byte) (n int, err error) {
 	switch o.writer.mode {
-	case blocking:
+	case modeBlocking:
 		return o.writeBlocking(b)
-	case inPoller:
+	case modePoller:
 		n, err = rawconn.Write(o.descriptor.fd, b)
 		o.writer.progress += uint64(n)
 	default:
@@ -233,30 +233,30 @@ func (o *Outlet) writeRaw(b []byte) (n int, err error) {
 
 // writeLoop is the goroutine for a connection that is slow or must catch up from a Source. It exits once everything
 // is written.
-func (o *Outlet) writeSlowly() {
+func (o *Outlet) writeLoop() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for {
-		var result outcome
+		var result writeResult
 		if o.descriptor.raw != nil {
 			result = o.waitAndWrite()
 		} else {
-			o.writer.mode = blocking
+			o.writer.mode = modeBlocking
 			result = o.writePending()
 		}
 		switch result {
 		case allWritten:
-			if o.writeAgain && !o.ended {
+			if o.writeAgain && !o.closed {
 				continue // Data was queued between the poller callback and reacquiring o.mu.
 			}
-			if o.descriptor.raw != nil && !o.closing && !o.ended {
+			if o.descriptor.raw != nil && !o.closing && !o.closed {
 				o.nc.SetWriteDeadline(time.Time{}) //nolint:errcheck // fails only on a closed connection
 			}
 			o.finishWriting()
 			return
 		case needsSource:
 			o.catchUp()
-		case failed:
+		case writeFailed:
 			o.failWriting(o.writer.err)
 			return
 		}
@@ -265,7 +265,7 @@ func (o *Outlet) writeSlowly() {
 
 // waitAndWrite waits until the socket is writable, and writes. The attempt and the wait are a single poller call,
 // because a wakeup could be lost between two.
-func (o *Outlet) waitAndWrite() (result outcome) {
+func (o *Outlet) waitAndWrite() (result writeResult) {
 	if !o.closing {
 		o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout)) //nolint:errcheck // fails only on a closed connection, which the write reports
 	}
@@ -273,23 +273,23 @@ func (o *Outlet) waitAndWrite() (result outcome) {
 	err := o.descriptor.raw.Write(func(uintptr) bool {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.writer.mode = inPoller
+		o.writer.mode = modePoller
 		before := o.writer.progress
 		result = o.writePending()
-		return result != blocked || o.writer.progress != before
+		return result != writeBlocked || o.writer.progress != before
 	})
 	o.mu.Lock()
 	if err == nil {
 		return result
 	}
 	if o.closing { // If the machine stalled, the grace period may have expired before the first attempt.
-		o.writer.mode = atOnce
+		o.writer.mode = modeNonBlocking
 		if o.writePending() == allWritten {
 			return allWritten
 		}
 	}
 	o.writer.err = err
-	return failed
+	return writeFailed
 }
 
 // writeBlocking writes all of b. It has no overall deadline, as long as it makes progress within every writeTimeout.

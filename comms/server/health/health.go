@@ -62,7 +62,7 @@ func (b *Board) Faults() (all []comms.Fault) {
 }
 
 // certificateExpiry returns when the certificate expires, or zero if there is none.
-func (b *Board) certificateEnds() time.Time {
+func (b *Board) certificateExpiry() time.Time {
 	if b.CertificateEnds == nil {
 		return time.Time{}
 	}
@@ -72,7 +72,7 @@ func (b *Board) certificateEnds() time.Time {
 // Describe fills in the status fields that routers and shards have in common.
 func (b *Board) Describe(m *comms.MemberStatus) {
 	m.Version = b.Version
-	if ends := b.certificateEnds(); !ends.IsZero() {
+	if ends := b.certificateExpiry(); !ends.IsZero() {
 		m.CertificateEnds = ends.UnixMilli()
 	}
 	if b.Secrets != nil {

@@ -36,7 +36,7 @@ func NewPlace(owner Owner, conn syscall.RawConn) Place { return Place{owner: own
 
 // Lot watches parked connections. Parking works only while Run is running.
 type Lot struct {
-	madeAt      time.Time
+	created     time.Time
 	firstParked chan struct{} // closed when a connection is parked for the first time
 
 	mu           sync.Mutex
@@ -44,12 +44,12 @@ type Lot struct {
 	poller       *poller       // created at the first Park
 	pollerErr    error         // error from creating the poller
 	byDescriptor []*Place      // parked connections, indexed by descriptor; nil for others
-	byWakeTime   placeHeap     // parked connections, earliest timeout first
+	byWakeTime   wakeHeap      // parked connections, earliest timeout first
 	deadline     time.Duration // the poller's deadline, relative to created; 0 for none
 }
 
 // NewLot returns an empty Lot.
-func NewLot() *Lot { return &Lot{madeAt: time.Now(), firstParked: make(chan struct{})} }
+func NewLot() *Lot { return &Lot{created: time.Now(), firstParked: make(chan struct{})} }
 
 // Run wakes the owners of connections that are readable or have timed out. When ctx is canceled, it wakes all
 // remaining owners and returns. On systems that do not support parking, it returns nil early.
@@ -140,7 +140,7 @@ func (l *Lot) add(p *Place, fd int32, until time.Time) (_ *poller, armedBefore b
 	// Any previous entry belongs to a closed connection, for which Wake will be called.
 	l.byDescriptor[fd] = p
 	armedBefore, p.armedBefore = p.armedBefore, true
-	p.fd, p.wakeAt = fd, until.Sub(l.madeAt)
+	p.fd, p.wakeAt = fd, until.Sub(l.created)
 	heap.Push(&l.byWakeTime, p)
 	if p.heapIndex == 1 {
 		l.setDeadline()
@@ -195,7 +195,7 @@ func (l *Lot) wakeReady(fd int32) {
 func (l *Lot) wakeDue() {
 	for {
 		l.mu.Lock()
-		if len(l.byWakeTime) == 0 || l.byWakeTime[0].wakeAt > time.Since(l.madeAt) {
+		if len(l.byWakeTime) == 0 || l.byWakeTime[0].wakeAt > time.Since(l.created) {
 			l.setDeadline()
 			l.mu.Unlock()
 			return
@@ -213,7 +213,7 @@ func (l *Lot) setDeadline() {
 	var at time.Time
 	if len(l.byWakeTime) > 0 {
 		next = (max(l.byWakeTime[0].wakeAt, 0)/wakeStep + 1) * wakeStep
-		at = l.madeAt.Add(next)
+		at = l.created.Add(next)
 	}
 	if next != l.deadline && l.running {
 		l.deadline = next
@@ -237,23 +237,23 @@ func (l *Lot) stop() {
 }
 
 // wakeHeap implements heap.Interface, ordered by wakeAt.
-type placeHeap []*Place
+type wakeHeap []*Place
 
-func (q placeHeap) Len() int           { return len(q) }
-func (q placeHeap) Less(i, j int) bool { return q[i].wakeAt < q[j].wakeAt }
+func (q wakeHeap) Len() int           { return len(q) }
+func (q wakeHeap) Less(i, j int) bool { return q[i].wakeAt < q[j].wakeAt }
 
-func (q placeHeap) Swap(i, j int) {
+func (q wakeHeap) Swap(i, j int) {
 	q[i], q[j] = q[j], q[i]
 	q[i].heapIndex, q[j].heapIndex = int32(i+1), int32(j+1)
 }
 
-func (q *placeHeap) Push(x any) {
+func (q *wakeHeap) Push(x any) {
 	p := x.(*Place)
 	*q = append(*q, p)
 	p.heapIndex = int32(len(*q))
 }
 
-func (q *placeHeap) Pop() any {
+func (q *wakeHeap) Pop() any {
 	last := len(*q) - 1
 	p := (*q)[last]
 	(*q)[last] = nil

@@ -17,23 +17,23 @@ import (
 // Per-process limits for one IPv4 address or IPv6 /64. They leave room for a school of a thousand users behind one
 // address.
 const (
-	maxConnections = 4000 // open connections
-	maxStrangers   = 500  // connections that have not logged in; the oldest is closed to admit a new one
+	maxConnections       = 4000 // open connections
+	maxPendingPerAddress = 500  // connections that have not logged in; the oldest is closed to admit a new one
 )
 
 var (
 	// connectRate limits new connections per address. The burst is large, because after a restart all clients
 	// reconnect at once, each to every shard that has one of its rooms.
-	connecting = ratelimit.PerSecond(100, maxConnections)
+	connectRate = ratelimit.PerSecond(100, maxConnections)
 	// quotaRate limits each kind of Made per address.
-	making = ratelimit.Limit{Burst: 100, Every: time.Hour / 100}
+	quotaRate = ratelimit.Limit{Burst: 100, Every: time.Hour / 100}
 )
 
 const (
 	// pruneInterval is how often unused addresses are removed.
-	forgetEvery = time.Minute
+	pruneInterval = time.Minute
 	// faultDuration is how long the status reports a rejected address.
-	faultFor = time.Minute
+	faultDuration = time.Minute
 )
 
 // Loopback returns the IPv4 and IPv6 loopback networks.
@@ -42,38 +42,38 @@ func Loopback() []netip.Prefix {
 }
 
 // addressLimiter enforces the per-address limits.
-type addresses struct {
-	shared []netip.Prefix // shared addresses, such as proxies, which have no limits
+type addressLimiter struct {
+	exempt []netip.Prefix // shared addresses, such as proxies, which have no limits
 	board  *health.Board  // receives a fault when an address is rejected
 	logger *slog.Logger
 
-	mu       sync.Mutex
-	byAddr   map[netip.Addr]*address
-	forgetAt time.Time   // when unused addresses are next removed
-	toldAt   time.Time   // when a rejection was last reported
-	untell   *time.Timer // clears the fault; nil before the first report
+	mu         sync.Mutex
+	byAddr     map[netip.Addr]*addressUsage
+	nextPrune  time.Time   // when unused addresses are next removed
+	lastReport time.Time   // when a rejection was last reported
+	clearFault *time.Timer // clears the fault; nil before the first report
 }
 
 // addressUsage tracks one address. It is guarded by addressLimiter.mu.
-type address struct {
-	open      int                     // open connections
-	connected ratelimit.Bucket        // recent connections
-	made      [kinds]ratelimit.Bucket // indexed by Made
+type addressUsage struct {
+	open      int                          // open connections
+	connected ratelimit.Bucket             // recent connections
+	quotas    [quotaKinds]ratelimit.Bucket // indexed by Made
 }
 
 // Made is a kind of persistent resource whose creation is rate-limited per address.
 type Made int
 
 const (
-	MadeRoom  Made = iota // a new room
-	MadeName              // a new account
-	MadeCode              // a device code, which adds a record to the accounts room
-	MadePhone             // a push notification target, to which px posts a greeting
-	kinds                 // number of kinds
+	MadeRoom   Made = iota // a new room
+	MadeName               // a new account
+	MadeCode               // a device code, which adds a record to the accounts room
+	MadePhone              // a push notification target, to which px posts a greeting
+	quotaKinds             // number of kinds
 )
 
 func (m Made) String() string {
-	return [kinds]string{"new rooms", "new names", "new device codes", "new phones"}[m]
+	return [quotaKinds]string{"new rooms", "new names", "new device codes", "new phones"}[m]
 }
 
 // Address converts an IP address to a net.Addr with port 0.
@@ -98,7 +98,7 @@ func (p *Places) Counted(remote net.Addr) netip.Addr {
 		return netip.Addr{}
 	}
 	addr := tcp.AddrPort().Addr().Unmap().WithZone("")
-	if slices.ContainsFunc(p.addresses.shared, func(n netip.Prefix) bool { return n.Contains(addr) }) {
+	if slices.ContainsFunc(p.addresses.exempt, func(n netip.Prefix) bool { return n.Contains(addr) }) {
 		return netip.Addr{}
 	}
 	if addr.Is6() {
@@ -109,73 +109,73 @@ func (p *Places) Counted(remote net.Addr) netip.Addr {
 }
 
 // usage returns the entry for an address, creating it if necessary. The caller holds mu.
-func (a *addresses) find(addr netip.Addr, now time.Time) *address {
-	if now.After(a.forgetAt) {
-		a.forgetUnused(now)
+func (a *addressLimiter) usage(addr netip.Addr, now time.Time) *addressUsage {
+	if now.After(a.nextPrune) {
+		a.prune(now)
 	}
 	from := a.byAddr[addr]
 	if from == nil {
-		from = &address{}
+		from = &addressUsage{}
 		a.byAddr[addr] = from
 	}
 	return from
 }
 
 // connect counts a new connection, or returns the error that rejects it. If limited is false, it never rejects.
-func (a *addresses) connect(addr netip.Addr, now time.Time, limited bool) *comms.Error {
+func (a *addressLimiter) connect(addr netip.Addr, now time.Time, limited bool) *comms.Error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	from := a.find(addr, now)
+	from := a.usage(addr, now)
 	switch {
 	case !limited:
 	case from.open >= maxConnections:
-		a.tell(addr, "connections")
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("there are %d connections from your address, and no more are taken", maxConnections), Retry: tryAgainIn.Milliseconds()}
-	case !from.connected.Take(&connecting, now.UnixNano()):
-		a.tell(addr, "new connections")
-		return &comms.Error{Code: comms.CodeTooMany, Message: "there are too many new connections from your address; try again later", Retry: tryAgainIn.Milliseconds()}
+		a.reportRejection(addr, "connections")
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("there are %d connections from your address, and no more are taken", maxConnections), Retry: retryDelay.Milliseconds()}
+	case !from.connected.Take(&connectRate, now.UnixNano()):
+		a.reportRejection(addr, "new connections")
+		return &comms.Error{Code: comms.CodeTooMany, Message: "there are too many new connections from your address; try again later", Retry: retryDelay.Milliseconds()}
 	}
 	from.open++
 	return nil
 }
 
 // takeQuota charges one resource to an address, or returns an error if its quota is exhausted.
-func (a *addresses) make(addr netip.Addr, what Made, now time.Time) error {
+func (a *addressLimiter) takeQuota(addr netip.Addr, what Made, now time.Time) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	made := &a.find(addr, now).made[what]
-	if made.Take(&making, now.UnixNano()) {
+	made := &a.usage(addr, now).quotas[what]
+	if made.Take(&quotaRate, now.UnixNano()) {
 		return nil
 	}
-	a.tell(addr, what.String())
+	a.reportRejection(addr, what.String())
 	return &comms.Error{
-		Code: comms.CodeTooMany, Message: fmt.Sprintf("there were %d %s from your address within an hour; try again in a minute", making.Burst, what),
-		Retry: made.Wait(&making, now.UnixNano()).Milliseconds() + 1,
+		Code: comms.CodeTooMany, Message: fmt.Sprintf("there were %d %s from your address within an hour; try again in a minute", quotaRate.Burst, what),
+		Retry: made.Wait(&quotaRate, now.UnixNano()).Milliseconds() + 1,
 	}
 }
 
 // refundQuota reverses takeQuota.
-func (a *addresses) unmake(addr netip.Addr, what Made) {
+func (a *addressLimiter) refundQuota(addr netip.Addr, what Made) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if from := a.byAddr[addr]; from != nil {
-		from.made[what].Return(&making)
+		from.quotas[what].Return(&quotaRate)
 	}
 }
 
 // disconnect records that a connection has closed.
-func (a *addresses) disconnect(addr netip.Addr) {
+func (a *addressLimiter) disconnect(addr netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.byAddr[addr].open--
 }
 
 // prune removes addresses that have no connections and whose rate limits have fully recovered.
-func (a *addresses) forgetUnused(now time.Time) {
-	a.forgetAt = now.Add(forgetEvery)
+func (a *addressLimiter) prune(now time.Time) {
+	a.nextPrune = now.Add(pruneInterval)
 	at := now.UnixNano()
 	for addr, from := range a.byAddr {
-		busy := slices.ContainsFunc(from.made[:], func(b ratelimit.Bucket) bool { return !b.Idle(at) })
+		busy := slices.ContainsFunc(from.quotas[:], func(b ratelimit.Bucket) bool { return !b.Idle(at) })
 		if from.open == 0 && from.connected.Idle(at) && !busy {
 			delete(a.byAddr, addr)
 		}
@@ -184,21 +184,21 @@ func (a *addresses) forgetUnused(now time.Time) {
 
 // reportRejection logs a rejection and raises a fault, because the address may be a shared one that an operator
 // should exempt. The caller holds mu.
-func (a *addresses) tell(addr netip.Addr, refused string) {
+func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	now := time.Now()
-	if now.Sub(a.toldAt) < faultFor/2 {
+	if now.Sub(a.lastReport) < faultDuration/2 {
 		return
 	}
-	a.toldAt = now
+	a.lastReport = now
 	what := refused + " from " + addr.String() + " are refused, since there were too many"
 	const remedy = "if many people share the address, as behind a proxy, name it with --shared-address"
 	// The log is stored, so only the fault, which is in memory, contains the address.
 	a.logger.Warn(refused + " from one address are refused, since there were too many; px status shows the address for a minute; " + remedy)
 	a.board.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
-	if a.untell == nil {
-		a.untell = time.AfterFunc(faultFor, func() { a.board.Set(probeAddresses) })
+	if a.clearFault == nil {
+		a.clearFault = time.AfterFunc(faultDuration, func() { a.board.Set(probeAddresses) })
 	} else {
-		a.untell.Reset(faultFor)
+		a.clearFault.Reset(faultDuration)
 	}
 }
 

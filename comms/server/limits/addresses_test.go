@@ -21,7 +21,7 @@ func from(addr string) net.Addr {
 }
 
 func TestWhoseLimitsCount(t *testing.T) {
-	p := placesWithin(100, 0)
+	p := newLimiter(100, 0)
 	p.Share(append(Loopback(), netip.MustParsePrefix("10.0.0.0/8")))
 	for remote, want := range map[string]string{
 		"127.0.0.1":              "",
@@ -48,7 +48,7 @@ func TestWhoseLimitsCount(t *testing.T) {
 // TestOneAddressHasLimits, and others do not notice. Operators are told while it lasts.
 func TestOneAddressHasLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := placesWithin(100, 0)
+		p := newLimiter(100, 0)
 		var log bytes.Buffer
 		board := &health.Board{}
 		p.Tell(board, slog.New(slog.NewTextHandler(&log, nil)))
@@ -84,7 +84,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 		for range maxConnections {
 			p.Free(from(eve.String()))
 		}
-		time.Sleep(2 * faultFor)
+		time.Sleep(2 * faultDuration)
 		if faults := board.Faults(); len(faults) != 0 {
 			t.Errorf("later, operators still see %+v", faults)
 		}
@@ -98,7 +98,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 // TestLimitsMayBeginLater: connections that came before count from then on.
 func TestLimitsMayBeginLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, limited := placesWithin(100, 0), false
+		p, limited := newLimiter(100, 0), false
 		p.LimitWhile(func() bool { return limited })
 		eve := from("203.0.113.7")
 		connect := func() *comms.Error { return p.addresses.connect(p.Counted(eve), time.Now(), limited) }
@@ -128,9 +128,9 @@ func TestLimitsMayBeginLater(t *testing.T) {
 
 func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := placesWithin(100, 0)
+		p := newLimiter(100, 0)
 		eve := from("203.0.113.7")
-		for i := range making.Burst + 10 {
+		for i := range quotaRate.Burst + 10 {
 			if err := p.Make(MadeName, eve); err != nil {
 				t.Fatalf("name %d: %s", i, err)
 			}
@@ -158,12 +158,12 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 // TestStrangersOfOneAddress: the oldest of them must leave, and nobody else.
 func TestStrangersOfOneAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := New(10 * maxStrangers)
+		l := New(10 * maxPendingPerAddress)
 		var expelled []int
 		eve, ada := netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("203.0.113.8")
 		adas := l.Enter(ada, func(string) { expelled = append(expelled, -1) })
 		var all []*Stranger
-		for i := range maxStrangers + 3 {
+		for i := range maxPendingPerAddress + 3 {
 			all = append(all, l.Enter(eve, func(string) { expelled = append(expelled, i) }))
 		}
 		if !slices.Equal(expelled, []int{0, 1, 2}) || l.TurnedAway() != 3 {
@@ -172,8 +172,8 @@ func TestStrangersOfOneAddress(t *testing.T) {
 		for _, s := range append(all, adas) {
 			s.Leave()
 		}
-		if len(l.byAddr) != 0 || l.strangers.Len() != 0 {
-			t.Errorf("%d addresses and %d strangers are left", len(l.byAddr), l.strangers.Len())
+		if len(l.byAddr) != 0 || l.pending.Len() != 0 {
+			t.Errorf("%d addresses and %d strangers are left", len(l.byAddr), l.pending.Len())
 		}
 	})
 }

@@ -5,4 +5,4 @@ package limits
 import "math"
 
 // descriptorLimit returns the maximum number of open files, which is unlimited on this system.
-func descriptors() int { return math.MaxInt32 }
+func descriptorLimit() int { return math.MaxInt32 }

@@ -13,38 +13,38 @@ import (
 const (
 	// One Lobby may use 1/preLoginShare of the process's file descriptors. A process can have several: px up has one
 	// for its router and one for each shard.
-	share = 8
+	preLoginShare = 8
 
-	fewDescriptors  = 1024    // assumed if the system does not report a limit
-	manyDescriptors = 1 << 20 // a higher limit is treated as this value
+	defaultDescriptors = 1024    // assumed if the system does not report a limit
+	maxDescriptors     = 1 << 20 // a higher limit is treated as this value
 )
 
 // Lobby tracks a listener's connections that have not logged in yet.
 type Lobby struct {
-	limit      int           // maximum number of pending connections
-	turnedAway atomic.Uint64 // connections rejected or closed because of a limit
+	limit    int           // maximum number of pending connections
+	rejected atomic.Uint64 // connections rejected or closed because of a limit
 
-	mu        sync.Mutex
-	strangers list.List                 // of *Stranger, oldest first
-	byAddr    map[netip.Addr]*list.List // pending connections per limited address, oldest first
+	mu      sync.Mutex
+	pending list.List                 // of *Stranger, oldest first
+	byAddr  map[netip.Addr]*list.List // pending connections per limited address, oldest first
 }
 
 // Stranger is a connection that has not logged in yet.
 type Stranger struct {
-	lobby   *Lobby
-	expel   func(code string)
-	since   time.Time // when it was accepted
-	timeout *time.Timer
-	place   *list.Element // in Lobby.pending, or nil once removed; guarded by Lobby.mu
+	preLogin *Lobby
+	evict    func(code string)
+	since    time.Time // when it was accepted
+	timeout  *time.Timer
+	element  *list.Element // in Lobby.pending, or nil once removed; guarded by Lobby.mu
 
-	from      netip.Addr    // remote address; zero if per-address limits do not apply
-	neighbour *list.Element // in Lobby.byAddr; nil if from is zero
+	from        netip.Addr    // remote address; zero if per-address limits do not apply
+	addrElement *list.Element // in Lobby.byAddr; nil if from is zero
 }
 
 // New returns a Lobby for at most limit connections. A limit of 0 selects a share of the process's file descriptors.
 func New(limit int) *Lobby {
 	if limit == 0 {
-		limit = max(min(descriptors(), manyDescriptors)/share, 1)
+		limit = max(min(descriptorLimit(), maxDescriptors)/preLoginShare, 1)
 	}
 	return &Lobby{limit: limit, byAddr: map[netip.Addr]*list.List{}}
 }
@@ -52,73 +52,73 @@ func New(limit int) *Lobby {
 // Enter adds a connection from the address returned by Places.Source. The evict callback must close the connection
 // without blocking. It is called with comms.CodeTooMany to make room for a newer connection, or with comms.CodeIdle
 // after comms.LobbyTimeout, but never after Leave.
-func (l *Lobby) Enter(from netip.Addr, expel func(code string)) *Stranger {
-	s := &Stranger{lobby: l, expel: expel, since: time.Now(), from: from}
+func (l *Lobby) Enter(from netip.Addr, evict func(code string)) *Stranger {
+	s := &Stranger{preLogin: l, evict: evict, since: time.Now(), from: from}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.strangers.Len() >= l.limit {
-		l.strangers.Front().Value.(*Stranger).endLocked(comms.CodeTooMany)
+	if l.pending.Len() >= l.limit {
+		l.pending.Front().Value.(*Stranger).evictLocked(comms.CodeTooMany)
 	}
-	s.place = l.strangers.PushBack(s)
+	s.element = l.pending.PushBack(s)
 	if from.IsValid() {
 		if l.byAddr[from] == nil {
 			l.byAddr[from] = list.New()
 		}
-		neighbours := l.byAddr[from]
-		s.neighbour = neighbours.PushBack(s)
-		if neighbours.Len() > maxStrangers {
-			neighbours.Front().Value.(*Stranger).endLocked(comms.CodeTooMany)
+		sameAddr := l.byAddr[from]
+		s.addrElement = sameAddr.PushBack(s)
+		if sameAddr.Len() > maxPendingPerAddress {
+			sameAddr.Front().Value.(*Stranger).evictLocked(comms.CodeTooMany)
 		}
 	}
 	s.timeout = time.AfterFunc(comms.LobbyTimeout, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		s.endLocked(comms.CodeIdle)
+		s.evictLocked(comms.CodeIdle)
 	})
 	return s
 }
 
 // TurnedAway returns the number of connections rejected or closed because of a limit.
-func (l *Lobby) TurnedAway() uint64 { return l.turnedAway.Load() }
+func (l *Lobby) TurnedAway() uint64 { return l.rejected.Load() }
 
 // evictOldest closes the oldest pending connection if it has had helloTimeout to log in.
-func (l *Lobby) endSilent() {
+func (l *Lobby) evictOldest() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if oldest := l.strangers.Front(); oldest != nil {
-		if s := oldest.Value.(*Stranger); time.Since(s.since) > helloWithin {
-			s.endLocked(comms.CodeTooMany)
+	if oldest := l.pending.Front(); oldest != nil {
+		if s := oldest.Value.(*Stranger); time.Since(s.since) > helloTimeout {
+			s.evictLocked(comms.CodeTooMany)
 		}
 	}
 }
 
 // Leave removes the connection once it has logged in or closed. Later calls do nothing.
 func (s *Stranger) Leave() {
-	s.lobby.mu.Lock()
-	defer s.lobby.mu.Unlock()
+	s.preLogin.mu.Lock()
+	defer s.preLogin.mu.Unlock()
 	s.leaveLocked()
 }
 
 func (s *Stranger) leaveLocked() {
-	if s.place != nil {
+	if s.element != nil {
 		s.timeout.Stop()
-		s.lobby.strangers.Remove(s.place)
-		s.place = nil
-		if neighbours := s.lobby.byAddr[s.from]; neighbours != nil {
-			neighbours.Remove(s.neighbour)
-			if neighbours.Len() == 0 {
-				delete(s.lobby.byAddr, s.from)
+		s.preLogin.pending.Remove(s.element)
+		s.element = nil
+		if sameAddr := s.preLogin.byAddr[s.from]; sameAddr != nil {
+			sameAddr.Remove(s.addrElement)
+			if sameAddr.Len() == 0 {
+				delete(s.preLogin.byAddr, s.from)
 			}
 		}
 	}
 }
 
-func (s *Stranger) endLocked(code string) {
-	if s.place != nil {
+func (s *Stranger) evictLocked(code string) {
+	if s.element != nil {
 		if code == comms.CodeTooMany {
-			s.lobby.turnedAway.Add(1)
+			s.preLogin.rejected.Add(1)
 		}
 		s.leaveLocked()
-		s.expel(code)
+		s.evict(code)
 	}
 }

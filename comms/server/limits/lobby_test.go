@@ -49,7 +49,7 @@ func TestLobbyHasRoomForSoMany(t *testing.T) {
 }
 
 func TestLobbyIsAPartOfTheDescriptors(t *testing.T) {
-	if n := New(0).limit; n < 1 || n > manyDescriptors/share {
+	if n := New(0).limit; n < 1 || n > maxDescriptors/preLoginShare {
 		t.Errorf("room for %d", n)
 	}
 }

@@ -14,31 +14,31 @@ import (
 const (
 	// reservedDescriptors is the number of descriptors kept for purposes other than clients and storage: gossip,
 	// connections between nodes, HTTP and brief file reads.
-	ownUse = 128
+	reservedDescriptors = 128
 	// nodeConnections is the number of connections accepted above the client limit, so that nodes and operators can
 	// still connect. They count toward reservedDescriptors.
-	memberPlaces = 64
+	nodeConnections = 64
 	// Clients may always use at least 1/minClientShare of the descriptors, even if that leaves storage fewer than it
 	// asked for.
-	leastShare = 4
+	minClientShare = 4
 
-	helloWithin = time.Second            // time allowed for Hello while the server is full
-	refuseIn    = 100 * time.Millisecond // write timeout for a rejection, which fits in a new socket's buffer
-	tryAgainIn  = 5 * time.Second        // retry delay sent to rejected clients
+	helloTimeout  = time.Second            // time allowed for Hello while the server is full
+	rejectTimeout = 100 * time.Millisecond // write timeout for a rejection, which fits in a new socket's buffer
+	retryDelay    = 5 * time.Second        // retry delay sent to rejected clients
 )
 
 // Places limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
 // enforces the per-address limits. All listeners of a process share one.
 type Places struct {
-	descriptors int          // the process's file descriptor limit
-	limited     func() bool  // see LimitWhile
-	besideStore bounds       // used while limited returns true
-	withoutIt   bounds       // used otherwise; reserves nothing for storage, as in the first release
-	taken       atomic.Int64 // currently open connections
-	logged      atomic.Bool  // the warning about rejected clients has been logged
+	descriptors    int          // the process's file descriptor limit
+	limited        func() bool  // see LimitWhile
+	withReserve    bounds       // used while limited returns true
+	withoutReserve bounds       // used otherwise; reserves nothing for storage, as in the first release
+	open           atomic.Int64 // currently open connections
+	logged         atomic.Bool  // the warning about rejected clients has been logged
 
-	addresses addresses
-	turns     turns
+	addresses     addressLimiter
+	acceptLimiter acceptLimiter
 }
 
 // bounds holds the limits on the process's total connections, depending on who is connecting.
@@ -49,36 +49,36 @@ type bounds struct {
 }
 
 // NewPlaces returns a limiter that reserves the given number of descriptors for storage.
-func NewPlaces(store int) *Places { return placesWithin(descriptors(), store) }
+func NewPlaces(store int) *Places { return newLimiter(descriptorLimit(), store) }
 
-func placesWithin(limit, store int) *Places {
+func newLimiter(limit, store int) *Places {
 	return &Places{
-		descriptors: limit, limited: func() bool { return true }, besideStore: boundsWithin(limit, store), withoutIt: boundsWithin(limit, 0),
-		addresses: addresses{shared: Loopback(), board: &health.Board{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*address{}},
+		descriptors: limit, limited: func() bool { return true }, withReserve: boundsWithin(limit, store), withoutReserve: boundsWithin(limit, 0),
+		addresses: addressLimiter{exempt: Loopback(), board: &health.Board{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
 	}
 }
 
 // boundsWithin computes the bounds from a descriptor limit and the number reserved for storage.
 func boundsWithin(limit, store int) bounds {
-	clients := max(limit-store-ownUse, limit/leastShare, 1)
+	clients := max(limit-store-reservedDescriptors, limit/minClientShare, 1)
 	logins := clients
 	if store > 0 {
 		logins -= clients / 4
 	}
-	return bounds{int64(clients), int64(logins), int64(clients + min(memberPlaces, clients/4+1))}
+	return bounds{int64(clients), int64(logins), int64(clients + min(nodeConnections, clients/4+1))}
 }
 
 // bounds returns the bounds currently in effect.
 func (p *Places) bounds() *bounds {
 	if p.limited() {
-		return &p.besideStore
+		return &p.withReserve
 	}
-	return &p.withoutIt
+	return &p.withoutReserve
 }
 
 // Share sets the networks that are exempt from per-address limits, such as those of proxies. The default is Loopback.
 // Call it before Accept.
-func (p *Places) Share(networks []netip.Prefix) { p.addresses.shared = networks }
+func (p *Places) Share(networks []netip.Prefix) { p.addresses.exempt = networks }
 
 // LimitWhile applies the per-address limits and the reserve for storage only while limited returns true. By default
 // they always apply. Call it before Accept.
@@ -95,31 +95,31 @@ func (p *Places) Tell(board *health.Board, logger *slog.Logger) {
 //
 // Accept blocks briefly during a burst of connections.
 func (p *Places) Accept(nc net.Conn, l *Lobby, secure bool, logger *slog.Logger) bool {
-	p.turns.await()
+	p.acceptLimiter.wait()
 	if addr := p.Counted(nc.RemoteAddr()); addr.IsValid() {
 		if refusal := p.addresses.connect(addr, time.Now(), p.limited()); refusal != nil {
-			l.turnedAway.Add(1)
-			refuse(nc, *refusal, secure)
+			l.rejected.Add(1)
+			reject(nc, *refusal, secure)
 			return false
 		}
 	}
-	taken, bounds := p.taken.Add(1), p.bounds()
+	taken, bounds := p.open.Add(1), p.bounds()
 	if taken <= bounds.clients {
 		return true
 	}
-	l.endSilent()
+	l.evictOldest()
 	if taken <= bounds.all {
 		return true
 	}
-	refuse(nc, p.Refuse(l, logger), secure)
+	reject(nc, p.Refuse(l, logger), secure)
 	p.Free(nc.RemoteAddr())
 	return false
 }
 
 // reject closes a new connection, after sending the reason unless the client expects TLS.
-func refuse(nc net.Conn, why comms.Error, secure bool) {
+func reject(nc net.Conn, why comms.Error, secure bool) {
 	if !secure {
-		nc.SetWriteDeadline(time.Now().Add(refuseIn))                                             //nolint:errcheck // best effort
+		nc.SetWriteDeadline(time.Now().Add(rejectTimeout))                                        //nolint:errcheck // best effort
 		nc.Write(comms.AppendEvent(comms.AppendEvent(nil, why), comms.Goodbye{Reason: why.Code})) //nolint:errcheck // best effort
 	}
 	nc.Close() //nolint:errcheck // it is over either way
@@ -129,7 +129,7 @@ func refuse(nc net.Conn, why comms.Error, secure bool) {
 // Unmake if the resource is not created after all.
 func (p *Places) Make(what Made, from net.Addr) error {
 	if addr := p.Source(from); addr.IsValid() {
-		return p.addresses.make(addr, what, time.Now())
+		return p.addresses.takeQuota(addr, what, time.Now())
 	}
 	return nil
 }
@@ -137,37 +137,37 @@ func (p *Places) Make(what Made, from net.Addr) error {
 // Unmake refunds the quota charged by Make.
 func (p *Places) Unmake(what Made, from net.Addr) {
 	if addr := p.Source(from); addr.IsValid() {
-		p.addresses.unmake(addr, what)
+		p.addresses.refundQuota(addr, what)
 	}
 }
 
 // Add counts an outgoing connection that the process opens on behalf of a client.
-func (p *Places) Add() { p.taken.Add(1) }
+func (p *Places) Add() { p.open.Add(1) }
 
 // Free releases the slot of a closed connection whose remote address was from.
 func (p *Places) Free(from net.Addr) {
 	if addr := p.Counted(from); addr.IsValid() {
 		p.addresses.disconnect(addr)
 	}
-	if p.taken.Add(-1) <= p.bounds().clients/2 && p.logged.Load() {
+	if p.open.Add(-1) <= p.bounds().clients/2 && p.logged.Load() {
 		p.logged.Store(false)
 	}
 }
 
 // Full reports whether a shard must currently reject a client's Hello.
-func (p *Places) Full() bool { return p.taken.Load() > p.bounds().clients }
+func (p *Places) Full() bool { return p.open.Load() > p.bounds().clients }
 
 // FullForLogins is like Full, for a router. If the process also runs shards, it rejects clients earlier, because
 // logged-in users still need a connection to each shard that has one of their rooms.
-func (p *Places) FullForLogins() bool { return p.taken.Load() > p.bounds().logins }
+func (p *Places) FullForLogins() bool { return p.open.Load() > p.bounds().logins }
 
 // Refuse returns the error for a client that is rejected because the server is full, and counts it in l. It logs a
 // warning once, and again only after usage has fallen to half the limit.
 func (p *Places) Refuse(l *Lobby, logger *slog.Logger) comms.Error {
-	l.turnedAway.Add(1)
+	l.rejected.Add(1)
 	if p.logged.CompareAndSwap(false, true) {
 		logger.Warn("new clients are refused, as the process may open too few files: raise the limit (LimitNOFILE in systemd, ulimit -n in a shell)",
 			"limit", p.descriptors, "clients", p.bounds().clients)
 	}
-	return comms.Error{Code: comms.CodeTooMany, Message: "the server has no place for another connection; try again later", Retry: tryAgainIn.Milliseconds()}
+	return comms.Error{Code: comms.CodeTooMany, Message: "the server has no place for another connection; try again later", Retry: retryDelay.Milliseconds()}
 }

@@ -17,15 +17,15 @@ import (
 func TestPlacesLeaveDescriptorsForTheStore(t *testing.T) {
 	const store = 271 * 8
 	for name, c := range map[string]struct{ limit, store, clients, logins int }{
-		"a high limit":            {65536, store, 65536 - store - ownUse, 47430},
+		"a high limit":            {65536, store, 65536 - store - reservedDescriptors, 47430},
 		"a low one":               {1024, store, 256, 192},
 		"a very low one":          {16, store, 4, 3},
 		"none to speak of":        {1, store, 1, 1},
-		"a router":                {1024, 0, 1024 - ownUse, 1024 - ownUse},
+		"a router":                {1024, 0, 1024 - reservedDescriptors, 1024 - reservedDescriptors},
 		"a router with a low one": {64, 0, 16, 16},
 	} {
 		p := boundsWithin(c.limit, c.store)
-		if p.clients != int64(c.clients) || p.logins != int64(c.logins) || p.all <= p.clients || p.all > p.clients+memberPlaces {
+		if p.clients != int64(c.clients) || p.logins != int64(c.logins) || p.all <= p.clients || p.all > p.clients+nodeConnections {
 			t.Errorf("%s: %d clients, %d logins, %d connections; want %d, %d and some more", name, p.clients, p.logins, p.all, c.clients, c.logins)
 		}
 	}
@@ -33,8 +33,8 @@ func TestPlacesLeaveDescriptorsForTheStore(t *testing.T) {
 
 // TestNothingIsKeptForTheStore while there are no limits.
 func TestNothingIsKeptForTheStore(t *testing.T) {
-	p := placesWithin(1024, 271*8)
-	p.taken.Store(600)
+	p := newLimiter(1024, 271*8)
+	p.open.Store(600)
 	if !p.Full() || !p.FullForLogins() {
 		t.Error("600 clients leave no place for the store")
 	}
@@ -50,7 +50,7 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // where a busy machine delays nothing: what is told must be read soon
 		var log bytes.Buffer
 		logger := slog.New(slog.NewTextHandler(&log, nil))
-		p, l := placesWithin(16, 1000), New(4)
+		p, l := newLimiter(16, 1000), New(4)
 		come := func(secure bool) (accepted bool, heard string) {
 			ours, theirs := net.Pipe()
 			defer ours.Close()
@@ -66,7 +66,7 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 		}
 		for range p.bounds().all {
 			if ok, _ := come(false); !ok {
-				t.Fatalf("refused with %d connections", p.taken.Load())
+				t.Fatalf("refused with %d connections", p.open.Load())
 			}
 		}
 		for range 2 {
@@ -87,8 +87,8 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 		for range p.bounds().all + 1 {
 			come(false)
 		}
-		if n := strings.Count(log.String(), "LimitNOFILE"); n != 2 || p.taken.Load() != p.bounds().all {
-			t.Errorf("logged %d times, with %d connections at the end:\n%s", n, p.taken.Load(), &log)
+		if n := strings.Count(log.String(), "LimitNOFILE"); n != 2 || p.open.Load() != p.bounds().all {
+			t.Errorf("logged %d times, with %d connections at the end:\n%s", n, p.open.Load(), &log)
 		}
 	})
 }
@@ -97,17 +97,17 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 // had time for its hello.
 func TestSilentStrangerMakesPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, l := placesWithin(16, 1000), New(4)
+		p, l := newLimiter(16, 1000), New(4)
 		var ended []string
 		l.Enter(netip.Addr{}, func(code string) { ended = append(ended, code) })
-		p.taken.Store(p.bounds().clients)
+		p.open.Store(p.bounds().clients)
 		ours, theirs := net.Pipe()
 		defer ours.Close()
 		defer theirs.Close()
 		if !p.Accept(theirs, l, false, slog.New(slog.DiscardHandler)) || len(ended) != 0 {
 			t.Errorf("at once: %v", ended)
 		}
-		time.Sleep(2 * helloWithin)
+		time.Sleep(2 * helloTimeout)
 		p.Free(nil)
 		if !p.Accept(theirs, l, false, slog.New(slog.DiscardHandler)) || len(ended) != 1 || ended[0] != comms.CodeTooMany {
 			t.Errorf("later: %v", ended)

@@ -9,20 +9,20 @@ import (
 
 // acceptRate limits how fast a process accepts connections; the rest wait in the listen backlog. Otherwise a burst of
 // thousands would stall existing connections for much of a second.
-var accepting = ratelimit.Limit{Burst: 20, Every: time.Second / 4000}
+var acceptRate = ratelimit.Limit{Burst: 20, Every: time.Second / 4000}
 
 // acceptLimiter applies acceptRate across all listeners of a process.
-type turns struct {
+type acceptLimiter struct {
 	mu       sync.Mutex
 	accepted ratelimit.Bucket
 }
 
 // wait blocks until the next connection may be accepted.
-func (t *turns) await() {
+func (t *acceptLimiter) wait() {
 	for {
 		now := time.Now().UnixNano()
 		t.mu.Lock()
-		taken, wait := t.accepted.Take(&accepting, now), t.accepted.Wait(&accepting, now)
+		taken, wait := t.accepted.Take(&acceptRate, now), t.accepted.Wait(&acceptRate, now)
 		t.mu.Unlock()
 		if taken {
 			return

@@ -11,61 +11,61 @@ import (
 
 const (
 	// ownerTimeout limits a request to a room's owning shard, including retries.
-	decidedWithin = 3 * time.Second
+	ownerTimeout = 3 * time.Second
 	// ownerRetryDelay is the delay between attempts to reach the owning shard.
-	decisionPause = 50 * time.Millisecond
+	ownerRetryDelay = 50 * time.Millisecond
 )
 
 // errOwnerUnavailable is the retryable error returned after ownerTimeout.
-var errUndecided = &comms.Error{Code: comms.CodeNotReady, Message: "nobody decides about names just now; try again", Retry: 1000}
+var errOwnerUnavailable = &comms.Error{Code: comms.CodeNotReady, Message: "nobody decides about names just now; try again", Retry: 1000}
 
 // ChangeName sends an account change to the shard that owns the accounts room. The owner function returns that
 // shard's likely address. The error is a *comms.Error.
 func (p *Pool) ChangeName(ctx context.Context, owner func() string, change comms.ChangeName) error {
 	change.Tag = comms.NewSessionID()
-	return p.askOwner(ctx, owner, change, func(error) bool { return true })
+	return p.callOwner(ctx, owner, change, func(error) bool { return true })
 }
 
 // SetFact sends set to the shard that owns its room. The owner function is as for ChangeName.
 func (p *Pool) SetFact(ctx context.Context, owner func() string, set comms.SetFact) error {
 	set.Tag = comms.NewSessionID()
-	return p.askOwner(ctx, owner, set, func(error) bool { return true })
+	return p.callOwner(ctx, owner, set, func(error) bool { return true })
 }
 
 // Tell sends a push notification request to the shard that owns the user's personal room. The owner function is as
 // for ChangeName. To avoid duplicate notifications, it retries only if no shard can have accepted the request.
 func (p *Pool) Tell(ctx context.Context, owner func() string, call comms.Call) error {
 	call.Tag = comms.NewSessionID()
-	return p.askOwner(ctx, owner, call, func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
+	return p.callOwner(ctx, owner, call, func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
 }
 
 // callOwner sends a command to the shard that owns a room, following redirects and retrying until it succeeds, fails
 // permanently or times out. After a transport error, it retries only if canRetry returns true.
-func (p *Pool) askOwner(ctx context.Context, owner func() string, command comms.Command, repeats func(error) bool) error {
-	ctx, cancel := context.WithTimeout(ctx, decidedWithin)
+func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms.Command, canRetry func(error) bool) error {
+	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 	addr := ""
 	for {
 		if addr == "" {
 			addr = owner()
 		}
-		answer, err := p.Call(ctx, addr, command)
+		response, err := p.Call(ctx, addr, command)
 		var refused *comms.Error
 		if errors.As(err, &refused) && !comms.Retryable(refused.Code) {
 			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry} // Omit this request's tag and room.
 		}
-		if _, done := answer.(comms.Done); done {
+		if _, done := response.(comms.Done); done {
 			return nil
 		}
-		if err != nil && refused == nil && addr != "" && !repeats(err) {
+		if err != nil && refused == nil && addr != "" && !canRetry(err) {
 			return err
 		}
-		redirect, _ := answer.(comms.Redirect)
+		redirect, _ := response.(comms.Redirect)
 		addr = redirect.Addr
 		select {
 		case <-ctx.Done():
-			return errUndecided
-		case <-time.After(decisionPause):
+			return errOwnerUnavailable
+		case <-time.After(ownerRetryDelay):
 		}
 	}
 }

@@ -22,7 +22,7 @@ const (
 	// stallTimeout is how long a connection may be silent while a request is pending before the pool closes it. After
 	// a network outage, TCP's backoff would delay retransmission for about as long again, whereas a new connection
 	// works immediately.
-	hungAfter = time.Second
+	stallTimeout = time.Second
 )
 
 // Dial connects to host:port. If the connection is refused, the error must wrap syscall.ECONNREFUSED.
@@ -57,19 +57,19 @@ type Conn struct {
 	boot string        // the remote shard's boot ID
 	done chan struct{} // closed when the connection breaks
 
-	asking sync.Mutex // held by send; acquired before mu
+	sendMu sync.Mutex // held by send; acquired before mu
 
 	mu        sync.Mutex
-	questions []question             // requests awaiting a response, oldest first
-	heard     time.Time              // when the last event arrived
+	pending   []request              // requests awaiting a response, oldest first
+	lastEvent time.Time              // when the last event arrived
 	report    func(comms.RoomReport) // callback of the most recent Watch
 }
 
 // request is a command that awaits its response. Responses of the same kind arrive in request order.
-type question struct {
-	matches func(comms.Event) bool // reports whether an event is the response
-	answer  chan comms.Event       // nil if the caller gave up, in which case the response is dropped
-	asked   time.Time
+type request struct {
+	matches  func(comms.Event) bool // reports whether an event is the response
+	response chan comms.Event       // nil if the caller gave up, in which case the response is dropped
+	sent     time.Time
 }
 
 // Done returns a channel that is closed when the connection breaks.
@@ -173,7 +173,7 @@ func (c *Conn) read() {
 			return
 		}
 		c.mu.Lock()
-		c.heard = time.Now()
+		c.lastEvent = time.Now()
 		c.mu.Unlock()
 		switch e := e.(type) {
 		case comms.PingEvent:
@@ -191,11 +191,11 @@ func (c *Conn) read() {
 			continue
 		}
 		c.mu.Lock()
-		for i, q := range c.questions {
-			if q.matches(e) {
-				c.questions = append(c.questions[:i], c.questions[i+1:]...)
-				if q.answer != nil {
-					q.answer <- e
+		for i, req := range c.pending {
+			if req.matches(e) {
+				c.pending = append(c.pending[:i], c.pending[i+1:]...)
+				if req.response != nil {
+					req.response <- e
 				}
 				break
 			}
@@ -213,57 +213,57 @@ func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.
 	if err != nil {
 		return nil, err
 	}
-	q := question{matches: answers(cmd), answer: make(chan comms.Event, 1), asked: time.Now()}
-	if err := c.ask(q, cmd); err != nil {
+	req := request{matches: responseMatcher(cmd), response: make(chan comms.Event, 1), sent: time.Now()}
+	if err := c.send(req, cmd); err != nil {
 		return nil, fmt.Errorf("ask %s: %w", addr, err)
 	}
-	var answer comms.Event
+	var response comms.Event
 	select {
-	case answer = <-q.answer:
+	case response = <-req.response:
 	case <-c.done:
 		select {
-		case answer = <-q.answer: // The response arrived before the connection broke.
+		case response = <-req.response: // The response arrived before the connection broke.
 		default:
 			return nil, fmt.Errorf("ask %s: the connection broke", addr)
 		}
 	case <-ctx.Done():
-		c.giveUp(q)
+		c.abandon(req)
 		return nil, fmt.Errorf("ask %s: %w", addr, ctx.Err())
 	}
-	if refusal, ok := answer.(comms.Error); ok {
+	if refusal, ok := response.(comms.Error); ok {
 		return nil, &refusal
 	}
-	return answer, nil
+	return response, nil
 }
 
 // send registers a request and writes its command in one step, because responses are matched by order.
-func (c *Conn) ask(q question, cmd comms.Command) error {
-	c.asking.Lock()
-	defer c.asking.Unlock()
+func (c *Conn) send(req request, cmd comms.Command) error {
+	c.sendMu.Lock()
+	defer c.sendMu.Unlock()
 	c.mu.Lock()
-	c.questions = append(c.questions, q)
+	c.pending = append(c.pending, req)
 	c.mu.Unlock()
 	return c.conn.WriteCommand(cmd)
 }
 
 // abandon marks a request whose caller has stopped waiting. The request stays in the list, so that its late response
 // is not matched to the next request of the same kind. If the connection has stalled, abandon closes it.
-func (c *Conn) giveUp(q question) {
+func (c *Conn) abandon(req request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.questions) > 0 && time.Since(c.questions[0].asked) > hungAfter && time.Since(c.heard) > hungAfter {
+	if len(c.pending) > 0 && time.Since(c.pending[0].sent) > stallTimeout && time.Since(c.lastEvent) > stallTimeout {
 		c.conn.Close() //nolint:errcheck // the reader ends with an error
 	}
-	for i := range c.questions {
-		if c.questions[i].answer == q.answer {
-			c.questions[i].answer = nil
+	for i := range c.pending {
+		if c.pending[i].response == req.response {
+			c.pending[i].response = nil
 			return
 		}
 	}
 }
 
 // responseMatcher returns a function that reports whether an event is the response to cmd.
-func answers(cmd comms.Command) func(comms.Event) bool {
+func responseMatcher(cmd comms.Command) func(comms.Event) bool {
 	tag := "" // Most commands have no tag.
 	switch cmd := cmd.(type) {
 	case comms.ChangeName:

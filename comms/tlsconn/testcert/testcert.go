@@ -35,7 +35,7 @@ type Authority struct {
 
 // NewAuthority creates a root authority that writes its files to dir.
 func NewAuthority(dir string) (*Authority, error) {
-	a, der, err := (&Authority{dir: dir}).authority("a test's authority", time.Now().Add(24*time.Hour))
+	a, der, err := (&Authority{dir: dir}).newCA("a test's authority", time.Now().Add(24*time.Hour))
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func NewAuthority(dir string) (*Authority, error) {
 // Between creates an intermediate authority signed by a. It writes to the same files, and appends the chain to each
 // certificate that it issues.
 func (a *Authority) Between(until time.Time) (*Authority, error) {
-	between, der, err := a.authority("between", until)
+	between, der, err := a.newCA("between", until)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (a *Authority) Between(until time.Time) (*Authority, error) {
 }
 
 // newCA creates an authority whose certificate is signed by a, or self-signed if a has no key.
-func (a *Authority) authority(name string, until time.Time) (made *Authority, der []byte, err error) {
+func (a *Authority) newCA(name string, until time.Time) (made *Authority, der []byte, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, err
