@@ -5,6 +5,18 @@ import (
 	"fmt"
 )
 
+// Error rejects a command. The connection stays open unless Goodbye follows.
+type Error struct {
+	Code    string `json:"code"`              // one of the Code constants
+	Message string `json:"m"`                 // one sentence for users: what went wrong and how to fix it
+	Room    string `json:"r,omitempty"`       // room of the rejected command
+	ID      string `json:"id,omitempty"`      // ID of the rejected message
+	Tag     string `json:"tag,omitempty"`     // tag of the rejected request
+	Retry   int64  `json:"retry,omitempty"`   // milliseconds to wait before retrying; 0 means do not retry
+	Seat    uint64 `json:"seat,omitempty"`    // relayed commands only: the seat; with CodeReplaced and no ID, the seat has ended
+	Cluster string `json:"cluster,omitempty"` // set when a router rejects a login; see Welcome.Cluster
+}
+
 // Codes used in Error and Goodbye. Codes may be added, but their meanings never change. The code "slow" is reserved.
 const (
 	CodeFrameTooLong = "frame_too_long" // the line exceeds the size limit; the connection is closed

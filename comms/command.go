@@ -15,13 +15,6 @@ const (
 	AsOperator = "operator" // a holder of the cluster secret
 )
 
-// Position identifies the last record that a client has received in a room, by its sequence number and the epoch in
-// which it was written. Seq 0 is the start of the room, before any record.
-type Position struct {
-	Seq   uint64 `json:"seq"`
-	Epoch uint64 `json:"epoch,omitempty"` // 0 if unknown, in which case only Seq is checked
-}
-
 // Hello starts a session. It must be the first command sent to a shard. A router treats a connection without it as a
 // legacy client. The response is Welcome, or Error followed by Goodbye.
 type Hello struct {

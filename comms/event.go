@@ -296,18 +296,6 @@ type RoomMoved struct {
 	Expires   int64    `json:"expires,omitempty"` // when Ticket expires by the sender's clock, Unix milliseconds
 }
 
-// Error rejects a command. The connection stays open unless Goodbye follows.
-type Error struct {
-	Code    string `json:"code"`              // one of the Code constants
-	Message string `json:"m"`                 // one sentence for users: what went wrong and how to fix it
-	Room    string `json:"r,omitempty"`       // room of the rejected command
-	ID      string `json:"id,omitempty"`      // ID of the rejected message
-	Tag     string `json:"tag,omitempty"`     // tag of the rejected request
-	Retry   int64  `json:"retry,omitempty"`   // milliseconds to wait before retrying; 0 means do not retry
-	Seat    uint64 `json:"seat,omitempty"`    // relayed commands only: the seat; with CodeReplaced and no ID, the seat has ended
-	Cluster string `json:"cluster,omitempty"` // set when a router rejects a login; see Welcome.Cluster
-}
-
 // PingEvent ("_et":"ping") requests a Pong command.
 type PingEvent struct {
 	N uint64 `json:"n"`

@@ -7,6 +7,13 @@ import (
 	"strings"
 )
 
+// Position identifies the last record that a client has received in a room, by its sequence number and the epoch in
+// which it was written. Seq 0 is the start of the room, before any record.
+type Position struct {
+	Seq   uint64 `json:"seq"`
+	Epoch uint64 `json:"epoch,omitempty"` // 0 if unknown, in which case only Seq is checked
+}
+
 // String formats the position as SEQ@EPOCH, for scripts to save.
 func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Seq, p.Epoch) }
 

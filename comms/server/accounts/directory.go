@@ -61,12 +61,6 @@ func (d *Directory) WasRead() bool {
 	return !d.loading
 }
 
-// ErrNotOperator rejects a request that requires the operator role.
-var ErrNotOperator = &comms.Error{Code: comms.CodeNotAllowed, Message: "only operators may do that; px people appoint makes somebody one"}
-
-// ErrNeedsSecret rejects a request that requires the cluster secret, not just the operator role.
-var ErrNeedsSecret = &comms.Error{Code: comms.CodeNotAllowed, Message: "that takes the cluster's secret"}
-
 // ErrUnread is the retryable error for requests made before the directory is loaded.
 var ErrUnread = &comms.Error{Code: comms.CodeNotReady, Message: "it is not known yet to whom names belong; px status may say why", Retry: 1000}
 
@@ -197,146 +191,53 @@ func (d *Directory) Claimed(name string) bool {
 	return e.Name == name && e.Claimed
 }
 
-// IsOperator reports whether the user who logged in with this name and key has the operator role.
-func (d *Directory) IsOperator(name, key string) bool {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	return d.isOperator(name, key)
-}
-
-// Operators returns the sorted names of at most limit operators who can log in.
-func (d *Directory) Operators(limit int) (names []string) {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	names = slices.DeleteFunc(slices.Sorted(maps.Keys(d.operators)), func(name string) bool { return !d.canLogIn(name) })
-	return names[:min(limit, len(names))]
-}
-
-// OperatorsMay reports whether the operator role, without the cluster secret, permits a comms.ChangeName operation on
-// other users' names.
-func OperatorsMay(do string) bool {
-	return slices.Contains([]string{comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.SetDoor}, do)
-}
-
-// checkOperator returns nil if the operator c.By may make the change without the cluster secret.
-func (d *Directory) checkOperator(c comms.ChangeName, e *Entry) error {
-	managesWebhooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, c.Do)
-	switch {
-	case !d.isOperator(c.By, c.Key):
-		return ErrNotOperator
-	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // A rogue operator must not be able to block the others.
-		return nil
-	case managesWebhooks && (e.Tool || e.isAvailable()): // An operator must not be able to post as another user.
-		return nil
-	}
-	return ErrNeedsSecret
-}
-
-// isOperator is IsOperator for a caller that holds d.mu.
-func (d *Directory) isOperator(name, key string) bool {
-	e := d.byFolded[Fold(name)]
-	return e.Operator && !e.isBlocked() && e.Name == name && e.deviceIndex(key) >= 0
-}
-
-// Change validates an account operation and returns the fact to store for it, without modifying the directory. The
-// fact's key is "" if nothing would change. The error is a *comms.Error.
-func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	before := d.byFolded[Fold(c.User)]
-	e, free := before, before.isAvailable()
-	e.Devices, e.Hooks = slices.Clone(before.Devices), slices.Clone(before.Hooks)
-	if free {
-		e.Name = c.User
-	}
-	if c.By != "" {
-		if err := d.checkOperator(c, &e); err != nil {
-			return fact, err
-		}
-		c.Key = "" // The key is the operator's, not c.User's.
-	}
-	addsWebhook := c.Do == comms.AddHook || c.Do == comms.AddReader
-	switch {
-	case c.Do == comms.SetDoor:
-		return changePolicy(c.Value, now)
-	case c.Do == comms.Invite:
-		return d.invite(c, now)
-	case c.Do == comms.RevokeInvitation:
-		return d.revokeInvitation(c)
-	case c.Do == comms.SetHostKey:
-		return d.changeHostKey(c)
-	case c.Do == comms.ChangeSecret:
-		return d.rotateSecret(c), nil
-	case c.User != e.Name:
-		return fact, e.rejection(c.User)
-	case e.Gone && (c.Do == comms.DeleteName || c.Do == comms.BlockName):
-		return fact, nil
-	case e.Gone:
-		return fact, e.rejection(c.User)
-	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || addsWebhook) && CheckNotReserved(c.User) != nil:
-		return fact, CheckNotReserved(c.User)
-	case (c.Do == comms.ClaimName || addsWebhook) && free && isGuestName(c.User):
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + c.User + " are given to guests, and cannot be anybody's own"}
-	case c.Do == comms.ClaimName && !free && (e.isBlocked() || e.deviceIndex(c.Key) < 0):
-		return fact, e.rejection(c.User)
-	case addsWebhook:
-		err = e.addWebhook(c, now)
-	case c.Do == comms.SetPhone:
-		err = e.setPushTarget(c)
-	case c.Do == comms.LeaveName, c.Do == comms.StayName:
-		err = e.requestDeletion(c, now)
-	case c.Do == comms.DeleteName && !e.Claimed:
-		err = &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
-	case c.Do == comms.DeleteName:
-		e.delete(d.isLive(d.invitations[e.invitationHash], now))
-	case c.Do == comms.UseName:
-		err = e.markUsed(c.Key)
-	case c.Do == comms.UnclaimName:
-		err = e.unregister(c.Key, now)
-	case c.Do == comms.ClaimName && free:
-		if err := d.checkRegistration(c.User, c.Code, now); err != nil {
-			return fact, err
-		}
-		e.provisional = true
-		e.Since, e.InvitedBy, e.invitationHash = now.UnixMilli(), d.invitations[c.Code].author, c.Code
-		fallthrough
-	case c.Do == comms.ClaimName: // A retry after a lost response.
-		e.addDevice(c.Key, c.Device, now)
-	case c.Do == comms.BlockName && c.Value != "":
-		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // validated by comms.CheckCommand
-		e.Closed, e.codeHash = now.Add(lasts).UnixMilli(), ""
-	case c.Do == comms.BlockName:
-		e.Blocked, e.codeHash = true, ""
-	case c.Do == comms.UnblockName:
-		e.Blocked, e.Closed = false, 0
-	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " belongs to somebody, whose programs need a key of it"}
-	case c.Do == comms.KeepName:
-		e.Keyless = true
-	case c.Do == comms.UnkeepName:
-		e.Keyless = false
-	case c.Do == comms.AppointName && len(e.Devices) == 0:
-		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is nobody's own: an operator needs a name with a key"}
-	case c.Do == comms.AppointName:
-		e.Operator, e.provisional = true, false
-	case c.Do == comms.DismissName:
-		e.Operator = false
-	default:
-		err = e.changeDevices(c, now)
-	}
-	if err != nil {
-		return fact, err
-	}
-	if e.encode() == before.encode() {
-		return fact, nil
-	}
-	return comms.Fact{Key: e.Name, Value: e.encode()}, nil
-}
-
 // All returns the entries of all registered, reserved and blocked names, sorted by name.
 func (d *Directory) All() []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	all := slices.SortedFunc(maps.Values(d.byFolded), func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
 	return slices.DeleteFunc(all, func(e Entry) bool { return e.isAvailable() })
+}
+
+// Entry returns the entry for a name, and reports whether it is a current or deleted account.
+func (d *Directory) Entry(name string) (e Entry, claimed bool) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	e = d.byFolded[Fold(name)]
+	return e, e.Name == name && e.Claimed
+}
+
+// IsBlocked reports whether a name, or one that looks like it, is blocked or belongs to a deleted user.
+func (d *Directory) IsBlocked(name string) bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	e := d.byFolded[Fold(name)]
+	return e.isBlocked()
+}
+
+// CanLogIn reports whether a name is an account that is not blocked or deleted, and has a device.
+func (d *Directory) CanLogIn(name string) bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.canLogIn(name)
+}
+
+// canLogIn is CanLogIn for a caller that holds d.mu.
+func (d *Directory) canLogIn(name string) bool {
+	e := d.byFolded[Fold(name)]
+	return e.Name == name && !e.isBlocked() && len(e.Devices) > 0
+}
+
+// Registered returns the users with an account among those present in a room, for the Own field of presence events.
+// It returns nil for a private room, which admits no guests.
+func (d *Directory) Registered(room string, present []string) (registered []string) {
+	if comms.IsPrivate(room) {
+		return nil
+	}
+	for _, user := range present {
+		if d.Claimed(user) {
+			registered = append(registered, user)
+		}
+	}
+	return registered
 }

@@ -2,7 +2,6 @@ package accounts
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"time"
@@ -179,45 +178,6 @@ func parseEntry(name, value string) (e Entry) {
 		before = token
 	}
 	return e
-}
-
-// Fold returns a canonical spelling shared by lookalike names. It maps 0 to o, maps 1 and i to l, and removes
-// hyphens.
-func Fold(name string) string { return lookalikeReplacer.Replace(name) }
-
-var lookalikeReplacer = strings.NewReplacer("0", "o", "1", "l", "i", "l", "-", "")
-
-// CheckNotReserved returns a *comms.Error with CodeBadUser for comms.NoticeUser, comms.OperatorUser and their
-// lookalikes. Neither guests nor accounts may use them, so that messages under those names can be trusted.
-func CheckNotReserved(name string) error {
-	if Fold(name) == Fold(comms.OperatorUser) {
-		return &comms.Error{Code: comms.CodeBadUser, Message: "under the name " + comms.OperatorUser + " rooms tell what the cluster's operators have done; choose another than " + name}
-	}
-	return comms.CheckNotReserved(name)
-}
-
-// Generated guest names consist of GuestPrefix and guestSuffixLength letters and digits.
-const (
-	GuestPrefix       = "guest-"
-	guestSuffixLength = 5
-)
-
-// NewGuestName generates a random name for a user who did not choose one. Such names and their lookalikes cannot be
-// registered, because that would disconnect the guest.
-func NewGuestName() string {
-	name := []byte(GuestPrefix)
-	for range guestSuffixLength {
-		name = append(name, guestAlphabet[rand.IntN(len(guestAlphabet))])
-	}
-	return string(name)
-}
-
-const guestAlphabet = "abcdefghijklmnopqrstuvwxyz0123456789"
-
-// isGuestName reports whether name looks like one from NewGuestName.
-func isGuestName(name string) bool {
-	rest, given := strings.CutPrefix(Fold(name), Fold(GuestPrefix))
-	return given && len(rest) == guestSuffixLength
 }
 
 // rejection returns the error that explains why a client may not use name, which folds to this entry.

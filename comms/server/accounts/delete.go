@@ -51,11 +51,3 @@ func (d *Directory) Gone() (n int) {
 	defer d.mu.RUnlock()
 	return d.deletedCount
 }
-
-// Entry returns the entry for a name, and reports whether it is a current or deleted account.
-func (d *Directory) Entry(name string) (e Entry, claimed bool) {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	e = d.byFolded[Fold(name)]
-	return e, e.Name == name && e.Claimed
-}

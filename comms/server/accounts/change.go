@@ -1,0 +1,103 @@
+package accounts
+
+import (
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// Change validates an account operation and returns the fact to store for it, without modifying the directory. The
+// fact's key is "" if nothing would change. The error is a *comms.Error.
+func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	before := d.byFolded[Fold(c.User)]
+	e, free := before, before.isAvailable()
+	e.Devices, e.Hooks = slices.Clone(before.Devices), slices.Clone(before.Hooks)
+	if free {
+		e.Name = c.User
+	}
+	if c.By != "" {
+		if err := d.checkOperator(c, &e); err != nil {
+			return fact, err
+		}
+		c.Key = "" // The key is the operator's, not c.User's.
+	}
+	addsWebhook := c.Do == comms.AddHook || c.Do == comms.AddReader
+	switch {
+	case c.Do == comms.SetDoor:
+		return changePolicy(c.Value, now)
+	case c.Do == comms.Invite:
+		return d.invite(c, now)
+	case c.Do == comms.RevokeInvitation:
+		return d.revokeInvitation(c)
+	case c.Do == comms.SetHostKey:
+		return d.changeHostKey(c)
+	case c.Do == comms.ChangeSecret:
+		return d.rotateSecret(c), nil
+	case c.User != e.Name:
+		return fact, e.rejection(c.User)
+	case e.Gone && (c.Do == comms.DeleteName || c.Do == comms.BlockName):
+		return fact, nil
+	case e.Gone:
+		return fact, e.rejection(c.User)
+	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || addsWebhook) && CheckNotReserved(c.User) != nil:
+		return fact, CheckNotReserved(c.User)
+	case (c.Do == comms.ClaimName || addsWebhook) && free && isGuestName(c.User):
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + c.User + " are given to guests, and cannot be anybody's own"}
+	case c.Do == comms.ClaimName && !free && (e.isBlocked() || e.deviceIndex(c.Key) < 0):
+		return fact, e.rejection(c.User)
+	case addsWebhook:
+		err = e.addWebhook(c, now)
+	case c.Do == comms.SetPhone:
+		err = e.setPushTarget(c)
+	case c.Do == comms.LeaveName, c.Do == comms.StayName:
+		err = e.requestDeletion(c, now)
+	case c.Do == comms.DeleteName && !e.Claimed:
+		err = &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
+	case c.Do == comms.DeleteName:
+		e.delete(d.isLive(d.invitations[e.invitationHash], now))
+	case c.Do == comms.UseName:
+		err = e.markUsed(c.Key)
+	case c.Do == comms.UnclaimName:
+		err = e.unregister(c.Key, now)
+	case c.Do == comms.ClaimName && free:
+		if err := d.checkRegistration(c.User, c.Code, now); err != nil {
+			return fact, err
+		}
+		e.provisional = true
+		e.Since, e.InvitedBy, e.invitationHash = now.UnixMilli(), d.invitations[c.Code].author, c.Code
+		fallthrough
+	case c.Do == comms.ClaimName: // A retry after a lost response.
+		e.addDevice(c.Key, c.Device, now)
+	case c.Do == comms.BlockName && c.Value != "":
+		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // validated by comms.CheckCommand
+		e.Closed, e.codeHash = now.Add(lasts).UnixMilli(), ""
+	case c.Do == comms.BlockName:
+		e.Blocked, e.codeHash = true, ""
+	case c.Do == comms.UnblockName:
+		e.Blocked, e.Closed = false, 0
+	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " belongs to somebody, whose programs need a key of it"}
+	case c.Do == comms.KeepName:
+		e.Keyless = true
+	case c.Do == comms.UnkeepName:
+		e.Keyless = false
+	case c.Do == comms.AppointName && len(e.Devices) == 0:
+		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is nobody's own: an operator needs a name with a key"}
+	case c.Do == comms.AppointName:
+		e.Operator, e.provisional = true, false
+	case c.Do == comms.DismissName:
+		e.Operator = false
+	default:
+		err = e.changeDevices(c, now)
+	}
+	if err != nil {
+		return fact, err
+	}
+	if e.encode() == before.encode() {
+		return fact, nil
+	}
+	return comms.Fact{Key: e.Name, Value: e.encode()}, nil
+}
