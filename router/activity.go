@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// status answers with the state of the cluster, and operators also with what goes on in it.
+// status returns the cluster's status. A request with a focus requires an operator, and also returns live activity.
 func (c *conn) status(command comms.Status) comms.Event {
 	if command.Focus == nil {
 		return c.router.Status(c.ctx)
@@ -27,7 +27,7 @@ func (c *conn) status(command comms.Status) comms.Event {
 	r.addOwnActivity(report.Activity, focus)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.hasSecret { // it names files and servers
+	if !c.hasSecret { // the start command contains file paths and server addresses
 		for i := range report.Activity.Shards {
 			report.Activity.Shards[i].Start = ""
 		}
@@ -35,7 +35,7 @@ func (c *conn) status(command comms.Status) comms.Event {
 	return report
 }
 
-// addOwnActivity adds what the router knows to what the shards have said.
+// addOwnActivity adds the router's own data to the activity that the shards reported.
 func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 	a.Missing = r.missingShards()
 	table := r.opts.Gossip.Table()
@@ -68,7 +68,7 @@ func (r *Router) hasRoom(name string) bool {
 	return len(rooms) > 0 && rooms[0].Name == name
 }
 
-// readersBehind lists the people who are in rooms through this router, and do not take what they are sent.
+// slowReaders lists the relayed clients that have fallen behind the records sent to them.
 func (r *Router) readersBehind() (readers []comms.ReaderActivity) {
 	r.mu.Lock()
 	conns := slices.Collect(maps.Keys(r.conns))
@@ -85,5 +85,5 @@ func (r *Router) readersBehind() (readers []comms.ReaderActivity) {
 	return readers
 }
 
-// roomName tells the room of both rings of an audience.
+// roomName returns the room's name. slowReaders calls it on the fanout.Source of a ring.
 func (a *audience) roomName() string { return a.room }

@@ -8,11 +8,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// goodbyeWithin is how long a client has to read its last events.
+// goodbyeTimeout is how long a client has to read its last events.
 const goodbyeWithin = time.Second
 
-// send sends events, from any goroutine, and does not wait. If too much is unread, the connection
-// is ended.
+// send queues events without blocking, and is safe for concurrent use. The connection is closed if too much output is
+// unread.
 func (c *conn) send(events ...comms.Event) {
 	var lines []byte
 	for _, e := range events {
@@ -22,19 +22,19 @@ func (c *conn) send(events ...comms.Event) {
 	c.out.Flush()
 }
 
-// answer sends the answer to a command, which repeats the command's tag.
+// reply sends the response to a command, with the command's tag.
 func (c *conn) answer(e comms.Event, tag string) {
 	c.out.Queue(comms.AppendAnswer(nil, e, tag))
 	c.out.Flush()
 }
 
-// refuse answers a command with an error.
+// reject responds to a command with an error.
 func (c *conn) refuse(tag, code, message string) {
 	c.answer(comms.Error{Code: code, Message: message}, tag)
 }
 
-// refusalOf returns the event for an error of the relay's session. If that is no refusal, the room's
-// owner did not answer, and the event has the code late.
+// errorEvent converts an error of the relay's session to an error event. Any error other than a rejection means that
+// the room's shard did not respond, and gets timeoutCode.
 func refusalOf(err error, late, room string) comms.Error {
 	var refused *client.RefusedError
 	if errors.As(err, &refused) {
@@ -43,7 +43,7 @@ func refusalOf(err error, late, room string) comms.Error {
 	return comms.Error{Code: late, Message: "the room's shard does not answer just now; try again", Room: room, Retry: 200}
 }
 
-// ticket issues a ticket to the connection's user: all that the router gives out.
+// ticket issues a ticket to the connection's user. Every client ticket of the router comes from here.
 func (c *conn) ticket() comms.Ticket {
 	c.mu.Lock()
 	defer c.mu.Unlock()

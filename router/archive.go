@@ -9,20 +9,20 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// pageWithin is how long a room's owner has for each page of records.
+// historyTimeout is how long a shard has to return one page of records.
 const pageWithin = 10 * time.Second
 
-// archive has the records of a room, as far as somebody may read them. The room's owner decides that at each question.
+// historyReader reads a room's records on behalf of a user. The shard checks the user's access on every request.
 type archive struct {
 	relay *client.Relay
 	room  string
-	who   comms.Person // a guest, or the name of a hook
+	who   comms.Person // a guest, or a webhook's user
 }
 
-// guest returns somebody who reads what everybody may.
+// guest returns an anonymous user, who can read public rooms only.
 func guest() comms.Person { return comms.Person{User: accounts.NewGuestName()} }
 
-// page returns some of the records.
+// page returns the records that q selects.
 func (a *archive) page(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 	ctx, cancel := context.WithTimeout(ctx, pageWithin)
 	defer cancel()
@@ -30,12 +30,12 @@ func (a *archive) page(ctx context.Context, q comms.History) (comms.HistoryPage,
 	return a.relay.History(ctx, a.who, q)
 }
 
-// newest returns the newest records, up to a number of them.
+// newest returns up to limit of the newest records.
 func (a *archive) newest(ctx context.Context, most int) (comms.HistoryPage, error) {
 	return a.page(ctx, comms.History{Before: comms.MaxSeq, Limit: most})
 }
 
-// record returns the record with a sequence, an empty one if the room has none.
+// record returns the record with the given sequence, or a zero record if there is none.
 func (a *archive) record(ctx context.Context, seq uint64) (r comms.Record, err error) {
 	if seq == 0 {
 		return r, nil

@@ -13,28 +13,28 @@ import (
 )
 
 const (
-	// arrivalsKept is how long a router knows who has logged in from where.
+	// loginRetention is how long a router remembers a login and its address.
 	arrivalsKept = 24 * time.Hour
-	// maxArrivals is of how many names it knows that.
+	// maxLogins is the number of users whose last login is remembered.
 	maxArrivals = 100_000
 )
 
-// arrivals are the names under which people have logged in lately, so that operators find those of a raid. They are in
-// memory alone: addresses of people are in no file.
+// recentLogins records who has logged in recently, so that operators can find the users of a raid. It is kept in
+// memory only, because users' addresses are never written to disk.
 type arrivals struct {
 	mu            sync.Mutex
-	newest, older map[string]arrival // by name
-	began         time.Time          // when newest took the place of older
+	newest, older map[string]arrival // two generations, by user name
+	began         time.Time          // when the newest generation was started
 }
 
 type arrival struct {
 	at   time.Time
-	from netip.Addr // zero: many people share the address, as behind a proxy
-	own  bool       // the name belongs to who came
+	from netip.Addr // zero if many users share the address, as behind a proxy
+	own  bool       // the user authenticated with a key
 }
 
-// note notes that somebody has logged in. To forget the older half at once costs less than to look for the oldest
-// name each time: in a raid, many come.
+// record adds a login. It drops a whole generation at once, which is cheaper than evicting the oldest entry on each
+// login during a raid.
 func (a *arrivals) note(user string, came arrival) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -44,7 +44,7 @@ func (a *arrivals) note(user string, came arrival) {
 	a.newest[user] = came
 }
 
-// list returns a page of who has come since some time, sorted by name.
+// list returns a page of the logins since q.Since, sorted by user name.
 func (a *arrivals) list(q comms.ListArrivals) (page []comms.Arrival) {
 	since, all := max(q.Since, time.Now().Add(-arrivalsKept).UnixMilli()), map[string]arrival{}
 	a.mu.Lock()
@@ -64,7 +64,7 @@ func (a *arrivals) list(q comms.ListArrivals) (page []comms.Arrival) {
 	return page[:min(len(page), q.Limit)]
 }
 
-// noteArrival notes that the connection's user has logged in, with a key or as a guest with "".
+// recordLogin records the login of the connection's user. key is empty for a guest.
 func (c *conn) noteArrival(user, key string) {
 	if c.isOwn || user == "" {
 		return
@@ -72,7 +72,7 @@ func (c *conn) noteArrival(user, key string) {
 	c.router.arrivals.note(user, arrival{at: time.Now(), from: c.router.places.Counted(c.userAt), own: key != ""})
 }
 
-// listArrivals answers an operator with who has come through this router.
+// listLogins returns this router's recent logins. It requires an operator.
 func (c *conn) listArrivals(command comms.ListArrivals) comms.Event {
 	if !c.isOperator() {
 		return *accounts.ErrNotOperator
@@ -80,14 +80,14 @@ func (c *conn) listArrivals(command comms.ListArrivals) comms.Event {
 	return comms.ArrivalList{Arrivals: c.router.arrivals.list(command)}
 }
 
-// isOperator reports whether the client is an operator, by the cluster's secret or by its name.
+// isOperator reports whether the client has the cluster secret or an account with the operator role.
 func (c *conn) isOperator() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.hasSecret || c.router.opts.Names.IsOperator(c.user, c.key)
 }
 
-// operate lets somebody in who has the cluster's secret, and asks what a router alone knows.
+// operatorHello logs in a client that has the cluster secret, so that it can query data that only a router has.
 func (c *conn) operate(hello comms.Hello, tag string) {
 	err := c.router.opts.Keys.Check(hello.Ticket, comms.AsOperator, hello.User, time.Now())
 	if err == nil {
@@ -101,6 +101,6 @@ func (c *conn) operate(hello comms.Hello, tag string) {
 	c.aware, c.hasSecret = true, true
 	c.mu.Unlock()
 	c.leave()
-	c.leave = func() {} // forgets the place in the lobby
+	c.leave = func() {} // releases the lobby entry
 	c.answer(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }

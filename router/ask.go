@@ -9,26 +9,27 @@ import (
 )
 
 const (
-	// answerWithin is how long a command waits for the room's owner. After 3 s without an answer,
-	// px's clients give up the connection that all their rooms share.
+	// queryTimeout is how long a command waits for the room's shard. It must stay below 3 s, after which px clients
+	// drop the connection that all their rooms share.
 	answerWithin = 1800 * time.Millisecond
-	// maxQuestions is how many commands of a visitor wait for owners at the same time. The next one
-	// is read after that.
+	// maxQueries limits how many commands of one proxy wait for shards concurrently. At the limit, no more commands
+	// are read.
 	maxQuestions = 32
 )
 
-// ask answers a command with what the room's owner says, or with late if it says nothing in time.
+// forward runs a query in the background and replies with its result, or with timeoutCode if the shard does not
+// respond in time.
 func (v *visitor) ask(room, tag, late string, question func(context.Context) (comms.Event, error)) {
 	v.inBackground(func(ctx context.Context) { v.conn.answer(answerTo(ctx, room, late, question), tag) })
 }
 
-// askPage is ask for a page of a room's records. The client gets it in order with the room's changes: never
-// a former text after the news that it has changed. If such news was passed on while the page was on its way,
-// the owner is asked again. A search may take long, so that its page loses the changed messages instead.
+// forwardPage is like forward for queries that return records. It orders the reply with the room's edits, so that the
+// client never receives a message's old text after the edit. If an edit was relayed while the query was in flight,
+// the query is repeated. Searches can be slow, so the edited messages are removed from their result instead.
 func (v *visitor) askPage(room, tag string, question func(context.Context) (comms.Event, error)) {
 	v.inBackground(func(ctx context.Context) {
 		r := v.relay
-		var asked *change // the last one as the question was asked; only relay.run uses it
+		var asked *change // the last edit before the query; used only by relay.run
 		passedOn := make(chan bool, 1)
 		for done := false; !done; {
 			r.do(func() { asked = r.lastChange(room) })
@@ -58,8 +59,8 @@ func (v *visitor) askPage(room, tag string, question func(context.Context) (comm
 	})
 }
 
-// inBackground runs a function that waits for a room's owner, while the client's next commands are read. Its
-// context ends when the client has to have an answer.
+// inBackground runs f in a goroutine, so that the client's next commands can be read while f waits for a shard. The
+// context expires after queryTimeout.
 func (v *visitor) inBackground(f func(context.Context)) {
 	v.questions <- struct{}{}
 	v.conn.router.wg.Go(func() {
@@ -70,12 +71,11 @@ func (v *visitor) inBackground(f func(context.Context)) {
 	})
 }
 
-// answerTo returns what a room's owner says to a question, or a refusal with the code late if it says nothing
-// in time.
+// runQuery returns the result of a query, or an error event. A timeout gets timeoutCode.
 func answerTo(ctx context.Context, room, late string, question func(context.Context) (comms.Event, error)) comms.Event {
 	answer, err := question(ctx)
 	switch {
-	case ctx.Err() != nil: // err may also have an earlier refusal
+	case ctx.Err() != nil: // ignore err, which may wrap an earlier rejection
 		return refusalOf(nil, late, room)
 	case err != nil:
 		return refusalOf(err, late, room)

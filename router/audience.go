@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// newAudience makes the audience of a room that the relay has just joined.
+// newRelayRoom creates the state for a room that the relay has just joined.
 func newAudience(r *relay, e client.Joined) *audience {
 	a := &audience{relay: r, room: e.Room, lastChange: &change{}, followers: map[holder]func(comms.Record){}, present: map[string]bool{}, here: map[string]presence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
 	a.past = newPast(r.session, e.Room)
@@ -21,8 +21,8 @@ func newAudience(r *relay, e client.Joined) *audience {
 	return a
 }
 
-// enter lets one of the original's clients into the room. It first gets the list of users, as from
-// the original, and then all that the others get: first, that it has joined.
+// addLegacy adds a legacy client to the room. As on the legacy server, the client first receives the user list and
+// then the room's events, starting with its own join.
 func (a *audience) enter(s *stay) {
 	c, user := s.client.conn, s.client.user
 	defer c.out.Flush()
@@ -35,17 +35,17 @@ func (a *audience) enter(s *stay) {
 	users := slices.Sorted(maps.Keys(a.present))
 	welcome := comms.AppendEvent(nil, comms.UserJoinedRoom{Room: a.room, Users: users[:min(len(users), comms.MaxUsersListed)]})
 	joined := comms.RoomParticipation{Room: a.room, User: user, Status: "joined"}
-	if known { // the others have been told
+	if known { // the other clients were already notified
 		welcome = comms.AppendEvent(welcome, joined)
 	}
-	c.leave() // it may be silent from now on: TCP's keep-alive detects when it is gone
+	c.leave() // the client may now stay idle; TCP keep-alive detects when it is gone
 	c.out.Attach(a.ring, a.numbers.newest, welcome)
 	if !known {
 		a.publish(0, joined)
 	}
 }
 
-// admit lets one of px's clients into the room. It gets the records after those that it has.
+// addProxy adds a px client to the room, and sends it the records after its last position.
 func (a *audience) admit(s *visit, answer comms.UserJoinedRoom) {
 	c := s.visitor.conn
 	defer c.out.Flush()
@@ -68,7 +68,7 @@ func (a *audience) admit(s *visit, answer comms.UserJoinedRoom) {
 	c.out.Attach(a.records, after, events)
 }
 
-// exit takes one of the original's clients out of the room, if it is in it.
+// removeLegacy removes a legacy client from the room, if it was added.
 func (a *audience) exit(s *stay) {
 	if !s.entered {
 		return
@@ -85,11 +85,11 @@ func (a *audience) exit(s *stay) {
 	}
 }
 
-// hear passes a record on. The original's clients get messages alone, and learn that a user has joined
-// before they get the user's first one.
+// handleRecord relays a record to all subscribers. Legacy clients receive only chat messages, and always see a user's
+// join before that user's first message.
 func (a *audience) hear(m client.Message) {
 	fact, sets := m.Fields.Fact()
-	if seqs, changes := fact.Messages(); changes { // nobody gets the former texts any more
+	if seqs, changes := fact.Messages(); changes { // drop cached copies of the old text
 		a.lastChange.next = &change{seqs: seqs}
 		a.lastChange = a.lastChange.next
 		a.past.changes.Add(1)
@@ -115,7 +115,7 @@ func (a *audience) hear(m client.Message) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known := sets || a.present[m.User] || a.isOwn(m.User) // one needs no seat in the room to set a fact
+	known := sets || a.present[m.User] || a.isOwn(m.User) // setting a fact requires no seat in the room
 	if !known {
 		a.show(m.User, true)
 	}
@@ -125,16 +125,16 @@ func (a *audience) hear(m client.Message) {
 	}
 }
 
-// cut follows the loss of the records after a sequence: others have their sequences from now on. No
-// client of px is in the room at that time, since it has just got another owner.
+// truncate handles storage having lost the records after at, whose sequences will be reused. No px client is in the
+// room at this point, because the room has just moved to another shard.
 func (a *audience) cut(at uint64) {
 	a.records = a.relay.router.pool.NewRing(at, recordSource{a})
 	a.past.forget()
 	a.feeds, a.head = nil, comms.Position{Seq: at}
-	a.endReaders() // they come back, and are told
+	a.endReaders() // they are told of the loss when they reconnect
 }
 
-// rest releases memory if nothing was said for a while.
+// releaseIdle releases memory if the room has been idle.
 func (a *audience) rest() {
 	a.ring.Rest()
 	a.records.Rest()

@@ -8,13 +8,13 @@ import (
 	"positivity-exchange/comms/server/fanout"
 )
 
-// toOriginal returns a message as the original's clients get it: on one line. They show no line feed, so that
-// the words around it would stand as one.
+// legacyMessage formats a message for legacy clients, on one line. They do not display line feeds, so adjacent words
+// would run together.
 func (a *audience) toOriginal(user, content string) comms.UserMessage {
 	return comms.UserMessage{Room: a.room, User: user, Content: strings.ReplaceAll(content, "\n", " / ")}
 }
 
-// Records implements fanout.Source for the original's clients.
+// Records implements fanout.Source for legacy clients.
 func (a *audience) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
 	sequence := func(number uint64) uint64 {
 		a.mu.Lock()
@@ -46,8 +46,8 @@ func (a *audience) Records(ctx context.Context, after, upTo uint64, maxBytes int
 	return events, last, nil
 }
 
-// Snapshot implements fanout.Source. These clients know no list that replaces another, so they are
-// told again of everybody who is present.
+// Snapshot implements fanout.Source. The legacy protocol cannot replace a user list, so the snapshot repeats the join
+// of every present user.
 func (a *audience) Snapshot() (events []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -57,15 +57,15 @@ func (a *audience) Snapshot() (events []byte) {
 	return events
 }
 
-// GiveUp implements fanout.Source. The client could not be told that it has missed something, so the
-// connection ends.
+// GiveUp implements fanout.Source. It closes the connection, because the client cannot be told that it has missed
+// records.
 func (a *audience) GiveUp(o *fanout.Outlet, err error) {
 	room, why := logWords(a.room, err)
 	a.relay.router.logger.Warn("a client that is behind is disconnected, as the room's owner does not give what it missed", "room", room, "err", why)
 	o.Close(nil, 0)
 }
 
-// recordSource gives px's clients what their ring has dropped, or never had.
+// recordSource is the fanout.Source for px clients. It supplies the records that are not in their ring.
 type recordSource struct{ *audience }
 
 // Records implements fanout.Source.

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// handle answers a command that is about no room, or asks where a room is.
+// handle executes the commands that the router serves itself, without a room's shard.
 func (c *conn) handle(command comms.Command, tag string) {
 	switch command := command.(type) {
 	case comms.Hello:
@@ -51,8 +51,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 	}
 }
 
-// hello lets a client in under the name that it wishes for, and gives it a ticket for
-// the shards.
+// hello logs a client in under the requested name, and issues its ticket for the shards.
 func (c *conn) hello(command comms.Hello, tag string) {
 	visits := command.Ticket != "" && c.router.opts.Public != ""
 	var key string
@@ -67,7 +66,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		return
 	case command.As != "" && command.As != comms.AsClient:
 		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
-	case !c.router.opts.Names.WasRead() && command.User != "": // others may ask for px status, which says why
+	case !c.router.opts.Names.WasRead() && command.User != "": // a client without a name may still run px status, which reports the cause
 		err = accounts.ErrUnread
 	case visits:
 		key, err = comms.TicketKey(command.Ticket), c.router.opts.Keys.Check(command.Ticket, comms.AsClient, command.User, time.Now())
@@ -80,10 +79,10 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	default:
 		key, err = c.checkName(command)
 		if names := c.router.opts.Names; names.WasRead() && !names.Given() {
-			err = nil // all are guests, as in the first release
+			err = nil // accounts are not enabled, so every user is a guest
 		}
 	}
-	guest := "" // why the client is one, though it has claimed a free name
+	guest := "" // why the client stays a guest although it tried to register
 	if err != nil && comms.AsError(err).Code == comms.CodeTooMany {
 		guest, err = comms.AsError(err).Message, nil
 	}
@@ -93,9 +92,9 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	if err == nil {
 		claims := command.Claim && !visits
 		if err = c.introduce(command.User, key); err != nil && (key != "" || claims) {
-			c.router.readNames(c.ctx) // the key may belong to the name since a moment ago
+			c.router.readNames(c.ctx) // the key may just have been added to the account
 			if proven, _ := c.router.opts.Names.Check(command.User, command.Key); claims && proven {
-				key = command.Key // the claim was carried out, though perhaps nobody has answered it
+				key = command.Key // the registration succeeded, but its response may have been lost
 			}
 			err = c.introduce(command.User, key)
 		}
@@ -111,19 +110,19 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		c.visitor = newVisitor(c, command)
 	}
 	c.leave()
-	c.leave = func() {} // forgets the place in the lobby
+	c.leave = func() {} // releases the lobby entry
 	c.letBeSilent()
 	router, ticket := c.router.opts, c.ticket()
 	own := key != ""
 	c.answer(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
-		Names: own || router.Names.Given(), // the owner of the names' room knows it up to a second before the router
+		Names: own || router.Names.Given(), // the shard that owns the accounts room is up to a second ahead of the router
 	}, tag)
 }
 
-// introduce notes under which name and with which key the client has said hello, unless the name is
-// another's. endForbidden holds the same lock: it misses no client that was checked with older names.
+// setIdentity records the client's user name and key, unless they may not log in. closeUnauthorized takes the same
+// lock, so it cannot miss a client that was checked against outdated accounts.
 func (c *conn) introduce(user, key string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -151,8 +150,8 @@ func (c *conn) endIfShardsReject() bool {
 	return true
 }
 
-// locate answers where a room should be served by now, and has the connection told when the shard
-// that serves it is gone: the one in the answer, or the one that the client named.
+// locate returns the node that should serve a room. It also subscribes the connection to failover notices for that
+// node, or for the one that the client named in command.At.
 func (c *conn) locate(command comms.Locate) comms.Event {
 	c.mu.Lock()
 	m, found := c.router.placement().serving(c, command.Room)

@@ -14,9 +14,9 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// serve greets one connection and answers it until it ends, or is parked. isOwn is true for that
-// of the router's own relay, which needs no lobby and no TLS. The TLS handshake is done here and not
-// where connections are accepted, since others would wait for it there.
+// serve greets a connection and handles its commands until it ends or is parked. isRelay marks the connection of the
+// router's own relay, which skips the lobby and TLS. The TLS handshake runs here so that it does not block the accept
+// loop.
 func (r *Router) serve(nc net.Conn, isOwn bool) {
 	c := &conn{
 		router: r, isOwn: isOwn, from: nc.RemoteAddr(), userAt: nc.RemoteAddr(), leave: func() {}, closed: make(chan struct{}), located: map[string]located{},
@@ -44,7 +44,7 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 			c.place, c.canPark = idle.NewPlace(c, descriptor), true
 		}
 	}
-	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle time yet: the lobby limits the time until the hello
+	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the lobby limits the time until the hello
 	c.out = r.pool.NewOutlet(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
 			r.logger.Debug("a connection does not read")
@@ -61,15 +61,15 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 	c.runReader(false)
 }
 
-// runReader answers commands until the connection ends, or is parked. pingDue: it was parked, and has
-// been silent for so long that it gets a ping.
+// runReader handles commands until the connection ends or is parked. pingDue means that the connection was parked and
+// has been idle long enough to need a ping.
 func (c *conn) runReader(pingDue bool) {
 	if reason, tag := c.read(pingDue); reason != "" {
 		c.end(reason, tag)
 	}
 }
 
-// Wake implements idle.Owner: the connection gets a reader again.
+// Wake implements idle.Owner. It starts a new reader goroutine.
 func (c *conn) Wake(pingDue bool) {
 	go func() {
 		defer c.router.wg.Done()
@@ -77,14 +77,14 @@ func (c *conn) Wake(pingDue bool) {
 	}()
 }
 
-// read is runReader's loop. It returns the reason to end the connection, and the tag of the quit that
-// ended it, if one did. Without a reason the connection goes on without this goroutine.
+// read is the loop of runReader. It returns the reason for closing the connection and, after a quit command, that
+// command's tag. An empty reason means that the connection was parked.
 func (c *conn) read(pingDue bool) (reason, tag string) {
 	if pingDue {
 		reason = c.handleSilence()
 	}
 	for reason == "" {
-		// Else a client could make the router hold any number of answers.
+		// Apply backpressure, or a client could make the router buffer any number of replies.
 		if c.out.Wait(c.ctx) != nil {
 			if c.router.ctx.Err() != nil {
 				return comms.CodeShutdown, ""
@@ -109,24 +109,24 @@ func (c *conn) read(pingDue bool) (reason, tag string) {
 	return reason, tag
 }
 
-// handleReadError returns why a connection has to end from which nothing more can be read.
+// handleReadError returns the reason for closing the connection after a read error.
 func (c *conn) handleReadError(err error) (reason string) {
 	var e *comms.Error
 	if !errors.As(err, &e) {
 		return comms.CodeQuit
 	}
-	c.send(*e) // where the next line begins is not known
+	c.send(*e) // the start of the next line is unknown
 	return e.Code
 }
 
-// handleLine answers one command. A reason ends the connection; tag is then the command's.
+// handleLine executes one command. A non-empty reason closes the connection; tag is then the command's tag.
 func (c *conn) handleLine(line []byte) (reason, tag string) {
 	command, tag, err := comms.DecodeRequest(line)
 	if err != nil {
 		refused := comms.AsError(err)
 		c.send(*refused)
-		// A web page can make a browser send commands after the lines of its request, which are none. So
-		// before a login the first bad line ends the connection.
+		// A web page can make a browser send commands in the body of an HTTP request. The request's header lines are
+		// not JSON, so the first invalid line before login closes the connection.
 		if (refused.Code == comms.CodeNotJSON || refused.Code == comms.CodeNotUTF8) && !c.aware && c.original == nil {
 			return refused.Code, ""
 		}
@@ -159,8 +159,8 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 	return "", ""
 }
 
-// refusedForPlace refuses a login if the process has no place for another client. The original's clients
-// get no goodbye, since they do not know it.
+// rejectIfFull rejects a login if the process is at its connection limit, and reports whether it did. Legacy clients
+// get no goodbye event, which they do not support.
 func (c *conn) refusedForPlace(command comms.Command, tag string) bool {
 	if c.isOwn || c.aware || c.original != nil || !c.router.places.FullForLogins() {
 		return false
@@ -177,7 +177,7 @@ func (c *conn) refusedForPlace(command comms.Command, tag string) bool {
 	return true
 }
 
-// end forgets the connection and closes it. It runs once, in the last reader.
+// end unregisters and closes the connection. It runs once, in the last reader goroutine.
 func (c *conn) end(reason, tag string) {
 	switch {
 	case c.original != nil:
@@ -201,8 +201,8 @@ func (c *conn) end(reason, tag string) {
 	}
 }
 
-// hangUp closes the connection while its reader may wait for a command. If the router is
-// ending, a client that knows goodbye gets one.
+// hangUp closes the connection, even while its reader is blocked. If the router is shutting down, a client that has
+// sent hello gets a goodbye event.
 func (c *conn) hangUp() {
 	if c.router.ctx.Err() != nil && c.isAware() {
 		c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.CodeShutdown}), goodbyeWithin)
@@ -211,7 +211,7 @@ func (c *conn) hangUp() {
 	c.out.Close(nil, 0)
 }
 
-// isAware tells whether the client said hello.
+// isHelloDone reports whether the client has logged in with hello.
 func (c *conn) isAware() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -13,8 +13,9 @@ import (
 // maxIndexed is how many rooms a router keeps a dayIndex for.
 const maxIndexed = 4096
 
-// dayIndex tells which records of a room are dated on which day. Times need not ascend with sequences, so no search can
-// replace it. It is built by reading the room once, and then extended with new records. A record's time never changes.
+// dayIndex maps days to the records of a room. Timestamps need not ascend with sequences, so a binary search cannot
+// replace it. It is built by reading the room once, and then extended with new records. A record's time never
+// changes.
 type dayIndex struct {
 	lock chan struct{} // holds a value while a request uses the fields below
 	runs []dayRun      // ascending by sequence
@@ -118,7 +119,7 @@ type dayPart struct {
 	ranges []seqRange
 }
 
-// partsOf deals records out to pages, ordered by day and number.
+// partsOf splits the runs into pages, ordered by day and number.
 func partsOf(runs []dayRun) (parts []dayPart) {
 	var space uint64 // left in the last part
 	for _, run := range slices.SortedStableFunc(slices.Values(runs), func(a, b dayRun) int { return a.day.Compare(b.day) }) {

@@ -17,13 +17,13 @@ const (
 	maxSkipped  = 100 // pages of records without a message, such as reactions, that one request passes over
 )
 
-// roomPages makes the web pages of one room.
+// roomPages builds the web pages of one room.
 type roomPages struct {
 	read  history
 	index *dayIndex
 }
 
-// linkTo returns the link to a part of a day, from 0.
+// linkTo returns the link to a part of a day. Parts are numbered from 0.
 func linkTo(folder string, day time.Time, part int) page.Link {
 	link := page.Link{To: folder + day.Format(time.DateOnly), Text: page.DayText(day)}
 	if part > 0 {
@@ -36,8 +36,8 @@ func linkTo(folder string, day time.Time, part int) page.Link {
 // link returns the link to the part, as seen from the room's other day pages.
 func (p dayPart) link() page.Link { return linkTo("", p.day, p.number) }
 
-// fill fills the page at an address: which is empty for the newest messages, a day, or a message's sequence. It returns a
-// relative address instead if the content is on another page.
+// fill fills in the page that which selects: the newest messages if it is empty, or else a date or a message's
+// sequence. If the content is on another page, fill returns that page's relative URL instead.
 func (r roomPages) fill(ctx context.Context, p *page.Page, which, part string) (redirect string, err error) {
 	if which == "" {
 		return "", r.fillNewest(ctx, p)
@@ -62,7 +62,7 @@ func (r roomPages) fill(ctx context.Context, p *page.Page, which, part string) (
 	return r.fillDay(ctx, p, parts, at)
 }
 
-// fillNewest gives a page the newest messages, however many reactions, edits and deletions have followed them.
+// fillNewest fills p with the newest messages, however many reactions, edits and deletions follow them.
 func (r roomPages) fillNewest(ctx context.Context, p *page.Page) error {
 	var shown []comms.Record // newest first
 	q, more := comms.History{Before: comms.MaxSeq, Limit: newestShown + 1}, true
@@ -92,8 +92,8 @@ func (r roomPages) fillNewest(ctx context.Context, p *page.Page) error {
 	return nil
 }
 
-// fillDay gives a page one of the parts, and links to the nearest parts that have messages. If the part has none, it
-// returns the address of another part of the day that has.
+// fillDay fills p with parts[at], and links to the nearest parts that contain messages. If the part contains none,
+// fillDay returns the URL of another part of the same day that does.
 func (r roomPages) fillDay(ctx context.Context, p *page.Page, parts []dayPart, at int) (redirect string, err error) {
 	records, err := r.readPart(ctx, parts[at])
 	if err != nil {
@@ -123,7 +123,7 @@ func (r roomPages) fillDay(ctx context.Context, p *page.Page, parts []dayPart, a
 	return "", nil
 }
 
-// readPart returns the records of a part. One answer serves all ranges that it covers.
+// readPart returns the records of a part. One history response is reused for all ranges that it covers.
 func (r roomPages) readPart(ctx context.Context, part dayPart) (records []comms.Record, err error) {
 	var buffered []comms.Record
 	end := part.ranges[len(part.ranges)-1].last

@@ -12,16 +12,16 @@ import (
 	"positivity-exchange/router/hooks"
 )
 
-// A room's owner recognises a repeated message by its id, and searches the log for it from the sequence that the sender
+// A shard recognises a repeated message by its id, and searches the log for it from the last sequence that the sender
 // has seen. A webhook's sender has seen nothing, and searching a day of records for each new delivery would stall the
-// router's connection to the shard. So the router reads each record once, and tells the owner where to search. The index
-// holds nothing that is not in the room, so it works across routers, restarts and failover.
+// router's connection to the shard. So the router reads each record once, and tells the shard where to search. The
+// index holds nothing that is not in the room, so it works across routers, restarts and failover.
 
 const (
-	deliveriesKept = 24 * time.Hour // how long a delivery's id is recognised at least
-	maxDeliveries  = 100_000        // unless the same name has posted this many others to the room since
-	// oldRun is how many consecutive records must be older than deliveriesKept to end the search. One is not enough,
-	// because a clock may have been wrong.
+	deliveriesKept = 24 * time.Hour // minimum time for which a delivery's id is recognised
+	maxDeliveries  = 100_000        // a delivery is forgotten earlier after this many more by the same user in the room
+	// oldRun is how many consecutive records must be older than deliveryRetention to end the search. One is not
+	// enough, because a clock may have been wrong.
 	oldRun = 2000
 )
 
@@ -53,12 +53,12 @@ func (d *deliveryIndexes) of(room, user string) *deliveryIndex {
 // historyFunc returns a page of one room's records.
 type historyFunc func(context.Context, comms.History) (comms.HistoryPage, error)
 
-// deliveryIndex knows at which sequences a user's deliveries are in a room.
+// deliveryIndex maps the ids of one user's webhook deliveries in a room to their sequences.
 type deliveryIndex struct {
 	user   string
 	limit  int // size of a generation
 	seed   maphash.Seed
-	usedAt time.Time // deliveryIndexes.mu guards it
+	usedAt time.Time // guarded by deliveryIndexes.mu
 
 	turn         chan struct{}     // holds a value while the fields below are in use
 	newer, older map[uint64]uint64 // two generations of sequences, by the hash of the id; newer is nil before the first read
@@ -108,7 +108,7 @@ func (x *deliveryIndex) update(ctx context.Context, history historyFunc) error {
 			}
 			x.upTo = positionOf(r)
 		}
-		if !page.More || len(page.Records) == 1 { // The owner searches whatever follows upTo.
+		if !page.More || len(page.Records) == 1 { // The shard searches whatever follows upTo.
 			return nil
 		}
 	}

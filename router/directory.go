@@ -7,15 +7,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// directory lists all rooms. It never changes: a change makes a new one. So greeting a
-// client takes no lock, which matters when another router dies and all its clients
-// come.
+// directory is an immutable snapshot of all rooms. Greeting a client therefore takes no lock, which matters when
+// another router fails and all its clients reconnect at once.
 type directory struct {
 	rooms    []comms.Room // sorted by name
-	greeting []comms.Room // the rooms that a new client is shown: those of the rooms file, then others
+	greeting []comms.Room // shown to new clients: the rooms from the rooms file, then others
 }
 
-// newDirectory makes a directory of sorted rooms; its greeting begins with first.
+// newDirectory creates a directory from sorted rooms. Its greeting starts with the rooms in first.
 func newDirectory(rooms, first []comms.Room) *directory {
 	d := &directory{rooms: rooms}
 	shown := map[string]bool{}
@@ -39,19 +38,19 @@ func newDirectory(rooms, first []comms.Room) *directory {
 
 func byName(a, b comms.Room) int { return strings.Compare(a.Name, b.Name) }
 
-// sorted returns the rooms sorted by name, without repeated names.
+// sortedRooms returns a copy of rooms that is sorted by name and has no duplicates.
 func sorted(rooms []comms.Room) []comms.Room {
 	rooms = slices.Clone(rooms)
 	slices.SortFunc(rooms, byName)
 	return slices.CompactFunc(rooms, func(a, b comms.Room) bool { return a.Name == b.Name })
 }
 
-// find returns the index of the room, or that at which it would stand.
+// find returns the index of the room, or the index at which it would be inserted.
 func (d *directory) find(name string) (i int, ok bool) {
 	return slices.BinarySearchFunc(d.rooms, comms.Room{Name: name}, byName)
 }
 
-// replaced returns rooms without those in was and with those in now. All three are
+// replaceRooms returns rooms with the entries of removed taken out and those of added merged in. All three must be
 // sorted.
 func replaced(rooms, was, now []comms.Room) []comms.Room {
 	list := make([]comms.Room, 0, len(rooms)+len(now))

@@ -1,58 +1,49 @@
-// Package router tells a client which shard serves a room. It keeps no rooms itself, and loses
-// nothing at a restart: gossip and the shards tell it again what it knows.
+// Package router logs clients in and tells them which shard serves a room. It stores nothing, and rebuilds its state
+// from gossip and the shards after a restart. The rules of rooms are enforced by shards, not here.
 //
-// The router also serves unmodified clients of the original Positivity Exchange, a single Rust
-// server. Code and comments call them the original's clients.
+// The router greets each connection at once. The client sends hello and receives a ticket for the shards. It then
+// asks where a room is, and the router answers from the partition table. The router remembers the rooms that a
+// connection has located, and notifies it when their shard fails.
 //
-// A client walked through: the router greets each connection at once, as the original did. The
-// client says hello and gets a ticket. It asks where a room is, and the router answers from the
-// table. The router remembers for which rooms a connection asked, and tells it when the shard of
-// such a room is gone.
+// The router also relays rooms for three kinds of users that do not connect to shards: legacy clients (unmodified
+// clients of the original Positivity Exchange, a single Rust server), px clients that can reach only the router (see
+// Options.Public), and HTTP clients.
 //
-// # The files
+// # Files
 //
-// Begin with router.go: it has the types, which know one another. The other files use one another in
-// one direction, so they can be read in this order:
+// Start with router.go, then read conn.go and commands.go.
 //
-//   - placement.go, directory.go, rooms.go: where rooms are, and which there are.
-//   - health.go, status.go, http.go: how the cluster is.
-//   - answers.go, silence.go, secret.go, names.go, gone.go: what a client is sent, how long it may be silent,
-//     which secret has let it in, whose its name is, and how it hears that a room's shard is gone.
-//   - notices.go, behind.go, audience.go, relay.go: rooms, as they are passed on to the people who are in
-//     them through this router.
-//   - archive.go, feed.go, reader.go, reading.go: the same rooms, for people who read them by HTTP.
-//   - days.go, publishing.go: rooms as web pages, which package page writes.
-//   - toolrooms.go, tools.go: tools that post by HTTP into rooms. Package hooks decides about them.
-//   - original.go, and ask.go, visit.go, visitor.go: these people, with the original's clients or px's.
-//   - commands.go, conn.go, start.go: a connection's commands, its reader, and the start of everything.
+//   - login.go, accounts.go, rotation.go: authentication, account commands and secret rotation.
+//   - placement.go, failover.go: which node serves a room, and notices when that changes.
+//   - directory*.go: the list of all rooms.
+//   - status.go, health.go, metrics.go, ops_http.go: monitoring.
+//   - relay*.go: relayed rooms, for legacy clients, px clients and HTTP streams.
+//   - http_*.go: the webhook port, which serves webhooks, room streams and published pages.
 //
-// # The original's clients
+// # The relay
 //
-// A connection that sends join_room without a hello belongs to one of the original's clients. All
-// of them share one session of the SDK, the relay, which has one connection to each shard. It
-// connects to the same router over a pipe, to learn where rooms are. The files in the order in which
-// a message passes them:
+// A connection that sends join_room without a hello belongs to a legacy client. All relayed clients share one SDK
+// session, which has one connection to each shard. The session locates rooms through an in-memory connection to this
+// router. A legacy client's message takes this path:
 //
-//   - conn.go: the connection's reader decodes a command, and original.go gives the message to the
-//     relay's session. That sends it to the room's owner in the client's name.
-//   - relay.go: the owner's answer is the stored message, which comes back to the relay once for
-//     all people of the room. One goroutine takes all events in their order.
-//   - audience.go translates it into the room's ring, from which package fanout writes to all
-//     connections. A client that is far behind gets the rest from past.go, which asks the owner.
+//   - conn.go decodes the command, and relay_legacy.go posts the message through the session on behalf of the user.
+//   - relay.go receives the stored message from the shard, once for all local users of the room. One goroutine handles
+//     all events in order.
+//   - relay_room.go encodes it into the room's ring, from which package fanout writes to all connections. A client
+//     that is far behind catches up through relay_pagecache.go.
 //
-// Once it is in a room, one of the original's clients may be silent for as long as it likes. The
-// router pings all other clients, and closes their connections if they do not answer.
+// A legacy client that has joined a room may stay idle indefinitely. The router pings all other clients, and
+// disconnects those that do not respond.
 //
-// # Limits
+// # Backpressure
 //
-// A connection's next commands wait while many answers to it are unwritten. The commands of the
-// original's clients also wait while the shards have much of their messages left to store. When such
-// a client disconnects, the router still carries out the commands that came before, unless nothing
-// gets stored for a second.
+// The router stops reading a connection's commands while many replies to it are unwritten, or while many of its
+// relayed messages are not stored yet. When a legacy client disconnects, the router still executes the commands that
+// it has received, unless nothing is stored for a second.
 //
 // # Goroutines
 //
-// A reader for each connection; the relay and its session; those of package fanout; one for each
-// shard, which reports its rooms; one that looks for gone shards; the HTTP servers, and one that asks
-// all shards how they are, so that /readyz answers at once. Run waits for all.
+// There is a reader for each connection that is not parked, and a watcher for each shard's room list. Others run the
+// relay and its session, package fanout, failover detection, the HTTP servers, and a status poll that lets /readyz
+// respond at once. Run waits for all of them.
 package router

@@ -10,19 +10,20 @@ import (
 	"positivity-exchange/comms/server/fanout"
 )
 
-// feed is a room as its readers get it by HTTP: the objects that px tail --json prints, a line each, or as
-// server-sent events. Each record is encoded once for all. It implements fanout.Source.
+// feed is a room's stream for HTTP readers: the objects that px tail --json prints, as lines or as server-sent
+// events. Each record is encoded once for all readers. It implements fanout.Source.
 type feed struct {
 	*audience
-	events bool           // it has server-sent events
+	events bool           // the format is server-sent events
 	ring   *fanout.Ring   // numbered by the records' sequences
-	newest comms.Position // of the ring's newest record
+	newest comms.Position // position of the ring's newest record
 	gate   *tokenGate     // nil if the feed is for anonymous readers
-	early  []*reader      // have read on elsewhere: they wait for a record that this router has yet to get
-	rested comms.Position // audience.head at the last call of rest
+	early  []*reader      // readers that are ahead of this router and wait for it to catch up
+	rested comms.Position // relayRoom.head at the last call of releaseIdle
 }
 
-// feedOf returns the room's feed of a form, for readers with or without tokens. Only relay.run calls it.
+// feedOf returns the room's feed for the given format and kind of reader, and creates it if necessary. Only relay.run
+// calls it.
 func (a *audience) feedOf(events, tokens bool) *feed {
 	for _, f := range a.feeds {
 		if f.events == events && (f.gate != nil) == tokens {
@@ -42,7 +43,7 @@ func (a *audience) feedOf(events, tokens bool) *feed {
 	return f
 }
 
-// hear passes a record on, through the gate if the feed has one.
+// handleRecord publishes a record, through the gate if the feed has one.
 func (f *feed) hear(r comms.Record) {
 	if f.gate != nil {
 		f.gate.hold(r)
@@ -51,7 +52,7 @@ func (f *feed) hear(r comms.Record) {
 	}
 }
 
-// publish gives a record to the readers.
+// publish appends a record to the ring.
 func (f *feed) publish(r comms.Record) {
 	var event []byte
 	if f.ring.Members() > 0 {
@@ -66,7 +67,8 @@ func (f *feed) publish(r comms.Record) {
 	}
 }
 
-// admit lets a reader have the records after those that it has.
+// attach starts sending a reader the records after its position, or defers that until the feed has reached the
+// position.
 func (f *feed) admit(l *reader) {
 	if l.after.Seq > f.newest.Seq {
 		f.early = append(f.early, l)
@@ -76,9 +78,9 @@ func (f *feed) admit(l *reader) {
 	l.out.Flush()
 }
 
-// encode appends a record as readers get it.
+// encode appends a record in the feed's format.
 func (f *feed) encode(to []byte, r comms.Record) []byte {
-	if r.Kind == "" { // it came with a later version, and shows nothing
+	if r.Kind == "" { // unknown record kind from a newer version: send a keep-alive instead
 		return append(to, f.beat()...)
 	}
 	return appendObject(to, r.Object(f.room), f.events)
@@ -88,7 +90,7 @@ func (f *feed) encode(to []byte, r comms.Record) []byte {
 func appendObject(to []byte, o comms.RecordObject, event bool) []byte {
 	text, err := json.Marshal(o)
 	if err != nil {
-		panic(err) // it has nothing but texts and numbers
+		panic(err) // the object contains only strings and numbers
 	}
 	if event {
 		return append(append(append(to, "id: "+o.Pos+"\ndata: "...), text...), "\n\n"...)
@@ -104,18 +106,18 @@ func startEvent(room string, after comms.Position) []byte {
 	return appendObject([]byte("event: start\n"), start, true)
 }
 
-// cutObject tells a reader why the room goes on after a position.
+// cutObject returns the object that tells a reader of a gap: the stream continues after at, for the reason why.
 func cutObject(room string, at comms.Position, why string) comms.RecordObject {
 	return comms.RecordObject{Kind: "cut", Room: room, Seq: at.Seq, Epoch: at.Epoch, Pos: at.String(), Time: time.Now().UnixMilli(), Content: why}
 }
 
-// removedObject tells a reader who lacks some records that those up to a sequence are removed.
+// removedObject returns the object that tells a reader that retention has removed the records up to upTo.
 func removedObject(room string, upTo uint64) comms.RecordObject {
 	return cutObject(room, comms.Position{Seq: upTo}, fmt.Sprintf("the messages up to #%d are removed", upTo))
 }
 
-// beat is what readers get while nothing is said, so that neither they nor proxies take the connection for
-// broken: an empty line, or a comment.
+// keepAlive returns what an idle stream sends so that clients and proxies do not time out: an empty line, or an SSE
+// comment.
 func (f *feed) beat() string {
 	if f.events {
 		return ":\n\n"
@@ -123,7 +125,7 @@ func (f *feed) beat() string {
 	return "\n"
 }
 
-// rest releases memory if nothing was said for a while, and tells the readers that the room is only silent.
+// releaseIdle releases memory if the room has been idle, and sends the readers a keep-alive.
 func (f *feed) rest() {
 	if f.rested == f.head {
 		f.ring.Forget()
@@ -139,10 +141,10 @@ func (f *feed) Records(ctx context.Context, after, upTo uint64, maxBytes int) (e
 	return f.past.encoded(ctx, after, upTo, maxBytes, f.encode, removed)
 }
 
-// Snapshot implements fanout.Source. Whoever has missed comments has missed nothing.
+// Snapshot implements fanout.Source. The only notices are keep-alives, which need no replay.
 func (f *feed) Snapshot() []byte { return nil }
 
-// GiveUp implements fanout.Source. The reader comes back with the position of the last record that it has got.
+// GiveUp implements fanout.Source. It disconnects the reader, which can resume from its last position.
 func (f *feed) GiveUp(o *fanout.Outlet, err error) {
 	room, why := logWords(f.room, err)
 	f.relay.router.logger.Warn("a reader by HTTP who is behind is disconnected, as the room's owner does not give what is missing", "room", room, "err", why)

@@ -9,15 +9,16 @@ import (
 	"positivity-exchange/membership"
 )
 
-// crashSpread is within how many milliseconds the clients of a dead shard connect to
-// others: the more clients, the longer.
+// reconnectSpread returns the time, in milliseconds, over which the clients of a failed shard spread their
+// reconnects.
 func crashSpread(clients int) int64 { return min(int64(clients)/5, 2000) }
 
-// maxLocated is the number of rooms that a connection is told of when their shard is gone.
+// maxLocated limits the rooms for which a connection receives failover notices.
 const maxLocated = 1000
 
-// watchGone tells connections when the shard of a room that they asked for is gone. It looks at them only
-// while something has changed, or the roll has still to show who is gone: there may be thousands, all silent.
+// watchFailover notifies connections when the shard of a room that they have located is gone. There may be thousands
+// of idle connections, so it scans them only after a change, or while the heartbeat registry has yet to confirm a
+// failure.
 func (r *Router) watchGone(ctx context.Context) {
 	changed, stop := r.opts.Gossip.Watch()
 	defer stop()
@@ -40,8 +41,8 @@ func (r *Router) watchGone(ctx context.Context) {
 		gone := map[string]bool{}
 		var moving []*conn
 		for _, c := range r.connections() {
-			// Gone may read the room log, which can take long. So c.mu is not held
-			// here: the connection's reader needs it.
+			// Gone may read from storage, which can be slow. It is called without c.mu, which the connection's reader
+			// needs.
 			moves := false
 			for _, boot := range c.superseded(now) {
 				due = true
@@ -60,8 +61,8 @@ func (r *Router) watchGone(ctx context.Context) {
 	}
 }
 
-// watch remembers the shard of a room. If there are too many rooms, it forgets
-// another, but not for the relay, which serves many people.
+// watchRoom records which node serves a room. At maxLocated it evicts another room, except on the relay's connection,
+// which serves many users.
 func (c *conn) watch(room, boot string, served bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,8 +75,8 @@ func (c *conn) watch(room, boot string, served bool) {
 	c.router.locatedAnew.Store(true)
 }
 
-// leastNeeded returns the room to forget: one that the client has only asked for, if there is one, and
-// among these the one with the oldest question. The caller holds mu.
+// roomToEvict returns the least recently located room, preferring rooms to whose shard the client is not known to be
+// connected. The caller holds mu.
 func (c *conn) leastNeeded() (room string) {
 	var least located
 	for name, l := range c.located {
@@ -86,8 +87,7 @@ func (c *conn) leastNeeded() (room string) {
 	return room
 }
 
-// superseded lists the boots that served the connection's rooms, where another boot is to
-// serve them now.
+// superseded returns the boot IDs of nodes that served the connection's rooms but are no longer assigned to them.
 func (c *conn) superseded(now placement) (boots []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,7 +99,7 @@ func (c *conn) superseded(now placement) (boots []string) {
 	return boots
 }
 
-// move tells the connection where its rooms are now, if their shards are gone.
+// notifyMoved sends RoomMoved events for the connection's rooms whose nodes are gone.
 func (c *conn) move(next placement, gone map[string]bool, spread int64) {
 	moved := map[int]*comms.RoomMoved{}
 	c.mu.Lock()

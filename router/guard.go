@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// guard is a mutex for what other goroutines wait for.
+// cond is a mutex with a condition variable whose waits support timeouts and cancellation.
 type guard struct {
 	sync.Mutex
-	changed chan struct{} // closed by the next call of change; nil while no goroutine waits
+	changed chan struct{} // closed by the next broadcast; nil while no goroutine waits
 }
 
-// change wakes those that wait, since something has changed. The caller holds the mutex.
+// broadcast wakes all waiters. The caller holds the mutex.
 func (g *guard) change() {
 	if g.changed != nil {
 		close(g.changed)
@@ -20,8 +20,8 @@ func (g *guard) change() {
 	}
 }
 
-// await blocks until condition, which is called with the mutex held, returns true. It returns false if
-// ctx ends before, or if nothing changes for as long as patience.
+// await blocks until condition, which is called with the mutex held, returns true. It returns false if ctx ends
+// first, or if timeout passes without a broadcast.
 func (g *guard) await(ctx context.Context, patience time.Duration, condition func() bool) bool {
 	for {
 		g.Lock()

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// faults lists what does not work now, as far as this router and the shards know. What
-// several members have seen is listed once.
+// faults lists the current faults known to this router and the shards. A fault that several nodes report is listed
+// once.
 func (r *Router) faults() []comms.Fault {
 	all := r.failedPartitions()
 	add := func(name string, found []comms.Fault) {
@@ -33,8 +33,8 @@ func (r *Router) faults() []comms.Fault {
 	return all
 }
 
-// failedPartitions returns a fault for each partition if no shard can list its rooms. The text of a fault
-// stays as it is, since programs may read it.
+// failedPartitions returns a fault for each partition whose rooms cannot be listed. Do not reword the text: programs
+// may match it.
 func (r *Router) failedPartitions() (faults []comms.Fault) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -44,7 +44,7 @@ func (r *Router) failedPartitions() (faults []comms.Fault) {
 	return faults
 }
 
-// missing lists the shards that ended without a goodbye and are not back.
+// missingShards lists the shards that stopped without a clean shutdown and have not returned.
 func (r *Router) missingShards() []string {
 	if r.opts.Missing == nil {
 		return nil
@@ -57,13 +57,13 @@ func (r *Router) missingShards() []string {
 	return slices.Compact(names)
 }
 
-// expired says whose TLS certificates have expired if that keeps new clients out: this router's, or those of
-// all these shards. Connections that are open go on.
+// expiredCertificates returns a message if expired TLS certificates keep new clients out: this router's, or those of
+// all the given shards. Otherwise it returns "". Open connections are not affected.
 func (r *Router) expired(shards []membership.Member) string {
 	var own comms.MemberStatus
 	r.opts.Health.Describe(&own)
 	switch {
-	case hasExpired(own) && !r.opts.BehindProxy: // a proxy may accept any
+	case hasExpired(own) && !r.opts.BehindProxy: // a proxy may accept an expired certificate
 		return "the TLS certificate of this router has expired"
 	case !slices.ContainsFunc(shards, func(m membership.Member) bool { return !hasExpired(r.shards.last(m.Boot)) }):
 		return "the TLS certificates of all shards have expired"
@@ -75,8 +75,8 @@ func hasExpired(m comms.MemberStatus) bool {
 	return m.CertificateEnds != 0 && time.Now().UnixMilli() > m.CertificateEnds
 }
 
-// unready says why a new client could not talk now, "" if it could. A router that was
-// ready can become unready: all shards may die, or lose the room log.
+// notReadyReason returns why a new client could not chat now, or "" if it could. A router can lose readiness, for
+// example when all shards fail or lose their storage.
 func (r *Router) unready() string {
 	shards := r.opts.Gossip.Table().Shards()
 	if len(shards) == 0 {
@@ -106,10 +106,10 @@ func (r *Router) unready() string {
 	}
 }
 
-// namedMissing is how many missing partitions the text of missing names.
+// maxListedPartitions is how many partitions describeUnreported lists by number.
 const namedMissing = 8
 
-// missing names the partitions that no shard has reported yet.
+// describeUnreported describes the partitions that no shard has reported yet.
 func (r *Router) missing() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms/server/redact"
 )
 
-// serveHTTP answers health checks, status and metrics until ctx ends.
+// serveOps serves health checks, status and metrics over HTTP until ctx ends.
 func (r *Router) serveHTTP(ctx context.Context) {
 	r.wg.Go(func() { r.watchHealth(ctx) })
 	mux := http.NewServeMux()
@@ -34,7 +34,7 @@ func (r *Router) serveHTTP(ctx context.Context) {
 	}
 }
 
-// answerReady answers /readyz from what is known: it asks nobody.
+// serveReady serves /readyz from cached state, without contacting the shards.
 func (r *Router) answerReady(w http.ResponseWriter, _ *http.Request) {
 	answer, before := "ready\n", "but "
 	why := r.unready()

@@ -6,7 +6,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// listInvitations answers with the user's own invitations, or with all of them if the user is an operator.
+// listInvitations returns the user's own invitations, or all invitations if the user is an operator.
 func (c *conn) listInvitations() comms.Event {
 	c.mu.Lock()
 	user, key := c.user, c.key

@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/membership"
 )
 
-// escape escapes a label's value, as Prometheus' text format wants it.
+// labelEscaper escapes a label value for the Prometheus text format.
 var escape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// metrics are the values of each member that answered.
+// metrics are exported for each node that responded to the status request.
 var metrics = []struct {
 	name, kind, help string
 	shards           bool                            // only shards have it
-	value            func(m *comms.MemberStatus) any // a number; nil: the member has none
+	value            func(m *comms.MemberStatus) any // returns a number, or nil if the node has no value
 }{
 	{"px_sessions", "gauge", "Sessions of clients; of a router all connections.", false, func(m *comms.MemberStatus) any { return m.Sessions }},
 	{"px_partitions_owned", "gauge", "Partitions that the shard holds.", true, func(m *comms.MemberStatus) any { return m.Owned }},
@@ -33,7 +33,7 @@ var metrics = []struct {
 	{"px_disk_free_bytes", "gauge", "Bytes free on the disk that has the rooms.", true, func(m *comms.MemberStatus) any { return ofDisk(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size of that disk.", true, func(m *comms.MemberStatus) any { return ofDisk(m, m.DiskSize) }},
 	{"px_memory_bytes", "gauge", "Memory that the process uses.", false, func(m *comms.MemberStatus) any {
-		if m.Memory == 0 { // of an earlier version
+		if m.Memory == 0 { // an older version, which does not report it
 			return nil
 		}
 		return m.Memory
@@ -46,7 +46,7 @@ var metrics = []struct {
 	}},
 }
 
-// ofDisk is a number about the disk with the rooms, if the shard knows that disk.
+// diskValue returns bytes, or nil if the shard has no information about the storage disk.
 func ofDisk(m *comms.MemberStatus, bytes uint64) any {
 	if m.DiskSize == 0 {
 		return nil
@@ -54,10 +54,9 @@ func ofDisk(m *comms.MemberStatus, bytes uint64) any {
 	return bytes
 }
 
-// writeMetrics writes the cluster's state in Prometheus' text format, version 0.0.4. A
-// member that did not answer only has the values that gossip knows. The boot is a label
-// since two members can have the same name for a moment. missing names the shards that are
-// gone without a goodbye.
+// writeMetrics writes the cluster's state in the Prometheus text format, version 0.0.4. A node that did not respond
+// has only the values known from gossip. The boot ID is a label because two nodes can briefly have the same name.
+// missing lists the shards that stopped without a clean shutdown.
 func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, ready bool) {
 	begin := func(name, kind, help string) { fmt.Fprintf(w, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, kind) }
 	tell := func(name string, m *comms.MemberStatus, more string, value any) {
@@ -76,7 +75,7 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	}
 	begin("px_fault", "gauge", "1 for each thing that does not work, by the member that has seen it.")
 	for _, f := range report.Faults {
-		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] { // one without a name if no member has seen it
+		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] { // one series with an empty name if no node reported the fault
 			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\"} 1\n", escape.Replace(name), escape.Replace(f.What), escape.Replace(f.Remedy))
 		}
 	}

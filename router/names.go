@@ -12,15 +12,14 @@ import (
 )
 
 const (
-	// guessPause is how long a client waits for the refusal of a wrong device code.
+	// badCodeDelay delays the rejection of a wrong device code.
 	guessPause = time.Second
-	// namesEvery is how often the router looks whether names have changed hands.
+	// accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
 	namesEvery = 250 * time.Millisecond
 )
 
-// checkName decides whether a client may use the name in its hello. It returns the key with
-// which the client has shown that the name is its own, "" for a guest. If the client claims a
-// free name, that becomes its own.
+// authenticate checks whether a client may use the name in its hello. It returns the key with which the client has
+// authenticated, or "" for a guest. If the client asks to register an unregistered name, authenticate registers it.
 func (c *conn) checkName(h comms.Hello) (key string, err error) {
 	if c.unbound && h.Key != "" && !c.router.opts.BehindProxy {
 		return "", errUnbound
@@ -31,7 +30,7 @@ func (c *conn) checkName(h comms.Hello) (key string, err error) {
 	names := c.router.opts.Names
 	proven, err := names.Check(h.User, h.Key)
 	if !proven && h.Key != "" && (!h.Claim || h.Code != "") {
-		c.router.readNames(c.ctx) // the key may have got the name just now through another router, or somebody else has
+		c.router.readNames(c.ctx) // the name may just have been registered through another router
 		proven, err = names.Check(h.User, h.Key)
 	}
 	change := comms.ChangeName{User: h.User, Do: comms.ClaimName, Key: h.Key, Device: h.Device}
@@ -41,7 +40,7 @@ func (c *conn) checkName(h comms.Hello) (key string, err error) {
 			c.router.nameDevice(change)
 		}
 		return h.Key, nil
-	case claims && h.Code != "" && err == nil: // the name is free
+	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
 		change.Code = comms.HashInvitation(h.Code)
 	case claims && h.Code != "":
 		change.Do, change.Code = comms.AddKey, comms.HashDeviceCode(h.User, h.Code)
@@ -65,12 +64,12 @@ func (c *conn) checkName(h comms.Hello) (key string, err error) {
 	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
 		return "", err
 	}
-	// The cluster gives no names yet, or nobody decides in time: the client is a guest for now.
+	// Accounts are not enabled yet, or the shard did not respond in time. The client is a guest for now.
 	c.router.logger.Debug("a name cannot be claimed", "user", h.User, "err", err)
 	return "", nil
 }
 
-// checkLogin checks the signature of a hello, or a gateway's word for its user.
+// checkLogin verifies the signature of a hello, made by the user or by a gateway on the user's behalf.
 func (c *conn) checkLogin(h comms.Hello) error {
 	err := c.router.opts.Keys.CheckLogin(h, c.session, c.binding, c.router.opts.BehindProxy)
 	if err == nil {
@@ -79,25 +78,25 @@ func (c *conn) checkLogin(h comms.Hello) error {
 	return err
 }
 
-// noteAddress notes where a user is who comes through a gateway. The hello was checked.
+// recordAddress records the user's address as reported by a gateway. The hello must have been verified.
 func (c *conn) noteAddress(h comms.Hello) {
 	if h.From != "" {
 		c.userAt = limits.Address(h.From)
 	}
 }
 
-// errUnbound refuses a login with a key over a connection to which it cannot be tied.
+// errUnbound rejects a key login over a TLS connection that has no channel binding.
 var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not safe enough for a login with a key: it needs TLS 1.3, or 1.2 with Extended Master Secret"}
 
-// useCode gives a key a name, perhaps with a code that the client's user has typed, and returns the key.
+// registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
 func (c *conn) useCode(change comms.ChangeName) (key string, err error) {
 	if err = c.router.changeName(c.ctx, change); err == nil {
 		if change.Do != comms.ClaimName {
-			c.router.readNames(c.ctx) // else the key would be refused until then
+			c.router.readNames(c.ctx) // otherwise the key is rejected until the next poll
 		}
 		return change.Key, nil
 	}
-	if comms.AsError(err).Code == comms.CodeBadCode { // the pause makes guessing slow
+	if comms.AsError(err).Code == comms.CodeBadCode { // the delay slows down guessing
 		select {
 		case <-time.After(guessPause):
 		case <-c.ctx.Done():
@@ -106,7 +105,7 @@ func (c *conn) useCode(change comms.ChangeName) (key string, err error) {
 	return "", err
 }
 
-// readNames brings the names up to date.
+// refreshAccounts brings the account directory up to date.
 func (r *Router) readNames(ctx context.Context) {
 	if r.opts.ReadNames == nil {
 		return
@@ -116,7 +115,7 @@ func (r *Router) readNames(ctx context.Context) {
 	}
 }
 
-// changeName has the owner of the names' room decide about a change. The error is a *comms.Error.
+// changeAccount submits a change to the shard that owns the accounts room. The error is a *comms.Error.
 func (r *Router) changeName(ctx context.Context, change comms.ChangeName) error {
 	return r.opts.Peers.ChangeName(ctx, func() string {
 		m, _ := r.opts.Gossip.Table().Owner(membership.Partition(accounts.Room))
@@ -124,8 +123,8 @@ func (r *Router) changeName(ctx context.Context, change comms.ChangeName) error 
 	}, change)
 }
 
-// nameDevice has the name of a device stored in the background, which earlier versions did not ask for.
-// It names one at a time: after an upgrade many come at once. The next login of the others tries again.
+// nameDevice stores, in the background, the name of a device that was registered without one. Many such devices log
+// in at once after an upgrade, so only one update runs at a time. Skipped devices are retried at their next login.
 func (r *Router) nameDevice(change comms.ChangeName) {
 	if !r.namingDevice.CompareAndSwap(false, true) {
 		return
@@ -136,11 +135,12 @@ func (r *Router) nameDevice(change comms.ChangeName) {
 	})
 }
 
-// errNotOwnName refuses what only the owner of a name may do.
+// errNotAccountOwner rejects a command that only the account's owner may send.
 var errNotOwnName = comms.Error{Code: comms.CodeNotAllowed, Message: "only somebody with a name of their own can add and remove its devices, hooks and phone"}
 
-// changeName makes a code good with which the client's user brings another device in, removes one, adds a hook, names a
-// phone, or gives the name back. For an operator it keeps and blocks names, and changes the hooks of others.
+// changeAccount handles comms.ChangeName. Users can create device codes, remove devices, and manage their own
+// webhooks, invitations, push notifications and account. Operators can also reserve and block names, and change other
+// users' webhooks.
 func (c *conn) changeName(command comms.ChangeName) comms.Event {
 	c.mu.Lock()
 	user, key, hasSecret := c.user, c.key, c.hasSecret
@@ -153,7 +153,7 @@ func (c *conn) changeName(command comms.ChangeName) comms.Event {
 		return comms.Done{}
 	}
 	aboutHooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, command.Do)
-	forOperators := accounts.OperatorsMay(command.Do) || aboutHooks && key != "" && command.User != user // Directory.Change decides whose hooks
+	forOperators := accounts.OperatorsMay(command.Do) || aboutHooks && key != "" && command.User != user // Directory.Change checks whose webhooks may be changed
 	switch {
 	case forOperators && !c.router.opts.Names.IsOperator(user, key):
 		return *accounts.ErrNotOperator
@@ -173,13 +173,13 @@ func (c *conn) changeName(command comms.ChangeName) comms.Event {
 		return *comms.AsError(err)
 	}
 	if command.Do == comms.UnclaimName {
-		c.router.readNames(c.ctx) // else the name would be refused to the next one until then
+		c.router.readNames(c.ctx) // otherwise the name stays unavailable until the next poll
 	}
 	return comms.Done{}
 }
 
-// listDevices answers with the devices that log in under the name of the client's user, and with its hooks. Operators get
-// those of names that were made for hooks, too.
+// listDevices returns the user's devices and webhooks. Operators can also list those of accounts that were created
+// for webhooks.
 func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	c.mu.Lock()
 	user, key := c.user, c.key
@@ -197,7 +197,7 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	return comms.DeviceList{Devices: names.Devices(command.User, "")}
 }
 
-// listKeys tells a gateway how it can let somebody in.
+// listKeys returns the keys that a gateway needs to authenticate a user. It requires the cluster secret.
 func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 	c.mu.Lock()
 	hasSecret := c.hasSecret
@@ -213,7 +213,7 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 	return list
 }
 
-// listActs answers an operator with what operators have done.
+// listAudit returns a page of the audit log. It requires an operator.
 func (c *conn) listActs(command comms.ListActs) comms.Event {
 	if !c.isOperator() || c.router.opts.ReadActs == nil {
 		return *accounts.ErrNotOperator
@@ -225,7 +225,8 @@ func (c *conn) listActs(command comms.ListActs) comms.Event {
 	return comms.ActList{Acts: acts}
 }
 
-// watchNames calls endForbidden whenever names have changed, and endFormer whenever the secret has, until ctx ends.
+// watchAccounts calls closeUnauthorized when the accounts change, and closeStaleSecret when the cluster secret
+// changes, until ctx ends.
 func (r *Router) watchNames(ctx context.Context) {
 	tick := time.NewTicker(namesEvery)
 	defer tick.Stop()
@@ -250,7 +251,7 @@ func (r *Router) watchNames(ctx context.Context) {
 	}
 }
 
-// endForbidden ends each connection with a user name that may not be used with its key any more.
+// closeUnauthorized closes every connection whose user name and key may no longer log in.
 func (r *Router) endForbidden() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -264,7 +265,7 @@ func (r *Router) endForbidden() {
 		case aware:
 			refused := comms.AsError(err)
 			c.out.Close(comms.AppendEvent(comms.AppendEvent(nil, *refused), comms.Goodbye{Reason: refused.Code}), goodbyeWithin)
-		default: // one of the original's clients, which get another name when they connect again
+		default: // a legacy client, which gets a new name when it reconnects
 			c.cancel()
 		}
 	}

@@ -9,12 +9,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ownNotices is how long the room's owner may take to tell everybody that one of this router's
-// people has left.
+// leaveNoticeDelay is how long a shard may take to announce that one of this router's users has left.
 const ownNotices = 5 * time.Second
 
-// publish puts an event into the ring. number is the ring's for a message, 0 for other events. The
-// caller holds mu.
+// publishLegacy appends an event to the ring for legacy clients. number is the ring number of a message, or 0 for
+// other events. The caller holds mu.
 func (a *audience) publish(number uint64, e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	if number != 0 {
@@ -25,14 +24,14 @@ func (a *audience) publish(number uint64, e comms.Event) {
 	a.noteChange()
 }
 
-// tell passes on an event that is no record to px's clients.
+// notify sends px clients an event that is not a record.
 func (a *audience) tell(e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	a.records.Notice(a.line)
 	a.noteChange()
 }
 
-// noteChange has the relay write what is new in the rings.
+// markDirty schedules the room's rings to be flushed by relay.run.
 func (a *audience) noteChange() {
 	if !a.changed {
 		a.changed = true
@@ -40,13 +39,13 @@ func (a *audience) noteChange() {
 	}
 }
 
-// noteList notes a new list from the owner.
+// setUserList records a new user list from the shard.
 func (a *audience) noteList(users []string, count int) {
 	a.count, a.crowd, a.named = count, count > len(users), slices.Clip(users)
 }
 
-// told returns the people present as one of px's clients is told of them: sorted names, and the number of
-// all. If user is not empty, it is among the names. The caller holds mu.
+// userList returns the sorted names of present users and their total count, as sent to px clients. The names include
+// user, unless it is empty. The caller holds mu.
 func (a *audience) told(user string) (users []string, count int) {
 	if users = a.named; !a.crowd {
 		users = slices.Sorted(maps.Keys(a.present))
@@ -57,17 +56,17 @@ func (a *audience) told(user string) (users []string, count int) {
 	return users, max(len(users), a.count)
 }
 
-// isOwn reports whether a user is one of this router's people, or was until just now. The caller
+// isLocal reports whether a user is in the room as a legacy client of this router, or has only just left. The caller
 // holds mu.
 func (a *audience) isOwn(user string) bool {
 	p, known := a.here[user]
 	return known && !p.isOver()
 }
 
-// isOver reports whether the user has left, and the owner sends no more notices about that.
+// isExpired reports whether the user left so long ago that the shard sends no more notices about it.
 func (p presence) isOver() bool { return p.stays == 0 && time.Since(p.leftAt) > ownNotices }
 
-// show tells the clients that a user has joined or left, unless they know it. The caller holds mu.
+// setPresent tells legacy clients that a user has joined or left, unless they already know. The caller holds mu.
 func (a *audience) show(user string, present bool) {
 	if a.present[user] == present {
 		return
@@ -82,7 +81,7 @@ func (a *audience) show(user string, present bool) {
 	a.publish(0, comms.RoomParticipation{Room: a.room, User: user, Status: status})
 }
 
-// change tells the clients of people that have joined and left.
+// handlePresence relays the joins and leaves that the shard reports.
 func (a *audience) change(e client.Presence) {
 	a.tell(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
@@ -100,8 +99,8 @@ func (a *audience) change(e client.Presence) {
 	}
 }
 
-// list tells px's clients of a new list of the room's users, and the original's how it differs from
-// what they know.
+// handleUserList relays a new user list. px clients receive the list, and legacy clients receive the differences as
+// joins and leaves.
 func (a *audience) list(e client.People) {
 	a.tell(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
@@ -116,7 +115,7 @@ func (a *audience) list(e client.People) {
 		}
 	}
 	for u := range a.present {
-		if !listed[u] && !a.isOwn(u) && !a.crowd { // the list of a crowd says nothing of the others
+		if !listed[u] && !a.isOwn(u) && !a.crowd { // a partial list says nothing about unlisted users
 			a.show(u, false)
 		}
 	}

@@ -9,19 +9,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// toldEvery is how often, at most, one of the original's clients gets a refusal as a message.
+// errorNoticeInterval is the minimum time between errors that are shown to a legacy client as chat messages.
 const toldEvery = time.Second
 
 func newOriginal(c *conn) *original {
 	return &original{conn: c, relay: c.router.relay(), user: c.user, stays: map[string]*stay{}}
 }
 
-// do carries out a command, or has the relay do so: then the answer comes later. While much is left
-// to do for the client, do waits, and further commands wait in the network. Only the connection's
-// reader calls do and close.
+// handle executes a command, or passes it to the relay, which replies later. It blocks while the client's backlog is
+// full, so that further commands are not read. Only the connection's reader calls handle and close.
 func (o *original) do(command comms.Command) {
 	if !o.mu.await(o.conn.ctx, comms.LobbyTimeout, func() bool { return o.backlog <= maxBacklog }) {
-		// The client may be gone: the end of its stream comes after the unread commands.
+		// The client may have disconnected: its EOF is queued behind the unread commands.
 		o.conn.cancel()
 		return
 	}
@@ -35,7 +34,7 @@ func (o *original) do(command comms.Command) {
 	}
 }
 
-// join asks for a seat in a room.
+// join requests a seat in a room.
 func (o *original) join(room string) {
 	s := &stay{client: o}
 	s.seat = &client.Seat{Room: room, User: o.user, Data: s}
@@ -77,7 +76,7 @@ func (o *original) leave(room string) {
 	}
 }
 
-// say has a message stored.
+// post sends a message to the room's shard.
 func (o *original) say(m comms.SendMessage) {
 	o.mu.Lock()
 	s := o.stays[m.Room]
@@ -96,8 +95,8 @@ func (o *original) say(m comms.SendMessage) {
 	}
 }
 
-// refuse tells the client why a command is refused. The original knows no error, and its client shows none. So
-// the reason comes as a message, too, but not so often that a bot which answers each message goes on for ever.
+// reject tells the client why a command failed. Legacy clients do not display error events, so the reason is also
+// sent as a chat message. Those messages are rate limited, so that a bot that replies to every message does not loop.
 func (o *original) refuse(room string, err error) {
 	refusal := comms.Error{Code: comms.CodeNotJoined, Message: "join the room first", Room: room}
 	var refused *client.RefusedError
@@ -109,7 +108,7 @@ func (o *original) refuse(room string, err error) {
 	}
 	o.conn.send(refusal)
 	o.mu.Lock()
-	tell := refusal.Code != comms.CodeJoined && time.Since(o.toldAt) >= toldEvery // who joins twice lacks nothing
+	tell := refusal.Code != comms.CodeJoined && time.Since(o.toldAt) >= toldEvery // a duplicate join is harmless
 	if tell {
 		o.toldAt = time.Now()
 	}
@@ -119,9 +118,8 @@ func (o *original) refuse(room string, err error) {
 	}
 }
 
-// close takes a client that has quit or hung up out of its rooms. First the relay carries out what
-// the client said before, unless nothing of it gets done for a while, and the client gets its own
-// last words back if it still reads.
+// close removes a client that has quit or disconnected from its rooms. It first waits for the backlog to be stored,
+// as long as there is progress, and for the client's own last messages to be written back to it.
 func (o *original) close() {
 	o.mu.await(o.conn.router.ctx, progressWithin, func() bool { return o.backlog == 0 })
 	ctx, cancel := context.WithTimeout(o.conn.router.ctx, progressWithin)
@@ -136,7 +134,7 @@ func (o *original) close() {
 	}
 }
 
-// answer notes that the join was answered, and reports whether the client is still in the room.
+// completeJoin records that the join was answered, and reports whether the client is still in the room.
 func (s *stay) answer() (in bool) {
 	o := s.client
 	o.mu.Lock()
@@ -148,14 +146,14 @@ func (s *stay) answer() (in bool) {
 	return o.stays[s.seat.Room] == s
 }
 
-// seated implements holder.
+// joined implements subscriber.
 func (s *stay) seated(a *audience, _ comms.UserJoinedRoom) {
 	if s.answer() {
 		a.enter(s)
 	}
 }
 
-// unseated implements holder.
+// left implements subscriber.
 func (s *stay) unseated(a *audience, err error) {
 	s.answer()
 	putOut, entered := s.forget(), s.entered
@@ -165,12 +163,13 @@ func (s *stay) unseated(a *audience, err error) {
 	if a != nil {
 		a.exit(s)
 	}
-	if putOut && entered { // its client joins the room again only if it knows that it has left
+	if putOut && entered { // the client rejoins only if it knows that it has left
 		s.client.conn.send(comms.RoomParticipation{Room: s.seat.Room, User: s.client.user, Status: "left"})
 	}
 }
 
-// said implements holder: the client gets its message from the room, or hears why it is refused.
+// posted implements subscriber. It reports only rejections, because a stored message reaches the client through the
+// room's ring.
 func (s *stay) said(e client.Said) {
 	o := s.client
 	o.refuse(s.seat.Room, e.Err)
@@ -180,7 +179,7 @@ func (s *stay) said(e client.Said) {
 	o.shrink(commandSize + len(e.Record.Content))
 }
 
-// forget notes that the client is out of the room, and reports whether it was in it.
+// remove takes the room off the client's list, and reports whether it was listed.
 func (s *stay) forget() (wasIn bool) {
 	o := s.client
 	o.mu.Lock()
@@ -192,7 +191,7 @@ func (s *stay) forget() (wasIn bool) {
 	return wasIn
 }
 
-// shrink takes n bytes off the backlog. The caller holds mu.
+// shrinkBacklog subtracts n bytes from the backlog. The caller holds mu.
 func (o *original) shrink(n int) {
 	o.backlog -= n
 	o.mu.change()

@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	pastPages   = 4                // pages that a room keeps
-	pastPage    = 256              // records that are asked for at once
+	pastPages   = 4                // pages cached per room
+	pastPage    = 256              // records per request
 	pastTimeout = 10 * time.Second // for one page
 )
 
-// past has older records of a room, for clients that read slowly. It asks the room's owner for each page
-// once, for all these clients.
+// pageCache supplies a room's older records to slow clients. It fetches each page from the shard once for all of
+// them.
 type past struct {
 	session *client.Relay
 	room    string
-	pages   chan pages     // holds the value while nobody uses it
-	changes *atomic.Uint64 // how many records have changed messages: pages that were asked for before may have old texts
+	pages   chan pages     // acts as a lock: holds the value while it is not in use
+	changes *atomic.Uint64 // counts edits and deletions; pages fetched before one may contain old text
 }
 
-// pages are the newest pages that were asked for, each ascending and without a gap.
+// cachedPages holds the most recently fetched pages. Each is in ascending order and has no gaps.
 type pages struct {
 	records [][]comms.Record
-	changes uint64 // past.changes when they were asked for
+	changes uint64 // pageCache.edits when the pages were fetched
 }
 
 func newPast(session *client.Relay, room string) past {
@@ -38,8 +38,9 @@ func newPast(session *client.Relay, room string) past {
 	return p
 }
 
-// from returns the record with a sequence and those after it that the same page has. If it is removed, they begin with
-// the oldest that is left. All are used at once: if many clients are behind, their pages do not stay.
+// from returns the rest of the page that contains seq, starting at seq. If retention has removed that record, the
+// result starts at the oldest remaining one. Callers should use the whole result, because pages are evicted quickly
+// when many clients are behind.
 func (p past) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, pastTimeout)
 	defer cancel()
@@ -71,8 +72,8 @@ func (p past) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
 	}
 }
 
-// encoded returns records as fanout.Source has to: those after a sequence, as encode appends them. Where some are removed, it
-// returns what removed gives for those up to a sequence.
+// encoded implements fanout.Source.Records with the given encoder. If retention has removed the next records, it
+// returns the result of removed for the last removed sequence instead.
 func (p past) encoded(ctx context.Context, after, upTo uint64, maxBytes int, encode func(to []byte, r comms.Record) []byte, removed func(upTo uint64) []byte) (events []byte, last uint64, err error) {
 	for last = after; last < upTo && len(events) < maxBytes; {
 		records, err := p.from(ctx, last+1)
@@ -97,7 +98,7 @@ func (p past) encoded(ctx context.Context, after, upTo uint64, maxBytes int, enc
 	return events, last, nil
 }
 
-// startingAt returns the part of a page that begins with a sequence, nil if the page does not have it.
+// startingAt returns the part of page that starts at seq, or nil if page does not contain seq.
 func startingAt(page []comms.Record, seq uint64) []comms.Record {
 	if len(page) == 0 || seq < page[0].Seq || seq > page[len(page)-1].Seq || page[seq-page[0].Seq].Seq != seq {
 		return nil
@@ -105,7 +106,7 @@ func startingAt(page []comms.Record, seq uint64) []comms.Record {
 	return page[seq-page[0].Seq:]
 }
 
-// forget drops the pages, unless one is being asked for.
+// clear drops the cached pages, unless one is being fetched.
 func (p past) forget() {
 	select {
 	case <-p.pages:
@@ -114,17 +115,17 @@ func (p past) forget() {
 	}
 }
 
-// numbers maps the numbers 1, 2, 3 ... of a ring to the sequences of a room. The latter leave out
-// what the ring does not get, and go back where the store has lost the room's end.
+// seqMap maps a ring's consecutive numbers (1, 2, 3 ...) to a room's sequences. The sequences skip records that the
+// ring does not carry, and go backwards where storage has lost the newest records.
 type numbers struct {
-	newest uint64 // number given last; 0: none was
+	newest uint64 // last number assigned; 0 if none
 	runs   []run  // ascending by first
 }
 
-// run is a row of numbers that stand for sequences without a gap.
+// seqRun is a range of numbers that map to consecutive sequences.
 type run struct{ first, sequence uint64 } // the first number, and its sequence
 
-// add gives a sequence the next number.
+// add assigns the next number to a sequence and returns it.
 func (n *numbers) add(sequence uint64) uint64 {
 	if n.newest == 0 || n.sequence(n.newest)+1 != sequence {
 		n.runs = append(n.runs, run{n.newest + 1, sequence})
@@ -133,7 +134,7 @@ func (n *numbers) add(sequence uint64) uint64 {
 	return n.newest
 }
 
-// sequence returns the sequence of a number that was given.
+// sequence returns the sequence for an assigned number.
 func (n *numbers) sequence(number uint64) uint64 {
 	i, found := slices.BinarySearchFunc(n.runs, number, func(r run, number uint64) int {
 		switch {

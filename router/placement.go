@@ -7,10 +7,10 @@ import (
 	"positivity-exchange/membership"
 )
 
-// placement says which members serve rooms at one moment.
+// placement is a snapshot of which nodes serve rooms.
 type placement struct {
 	table   *membership.Table   // which shard should serve a room
-	routers []membership.Member // to which clients turn in place of the shards, which they do not reach; nil: they reach them
+	routers []membership.Member // public routers that clients use instead of shards; nil if clients reach the shards
 }
 
 func (r *Router) placement() placement {
@@ -27,12 +27,11 @@ func (r *Router) placement() placement {
 	return p
 }
 
-// serving returns the member to which a connection's client is to turn for a room. It is not ok if no
-// shard serves. The caller holds c.mu.
+// serving returns the node that the connection's client should use for a room. ok is false if no shard is available.
+// The caller holds c.mu.
 //
-// Of several routers, a hash of the user's name chooses one, since all clients begin with the first router
-// of their lists, and it must not serve all of them. The room does not matter: a client needs one
-// connection for all its rooms.
+// A hash of the user name chooses among public routers, because all clients start with the first router in their list
+// and would overload it. The room is not hashed, so that a client needs only one connection for all its rooms.
 func (p placement) serving(c *conn, room string) (m membership.Member, ok bool) {
 	m, ok = p.table.Owner(membership.Partition(room))
 	if !ok || p.routers == nil || c.isOwn || c.hasSecret { // Operator connections are never relayed.

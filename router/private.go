@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// refuseByName returns a refusal if a private room's name tells that it is for other people. The router
-// has to check that before it joins: the room's owner would make the room for the router itself.
+// checkPrivateName returns a rejection if a private room's name shows that it belongs to other users. The router must
+// check this before joining, because the shard would create the room on the router's own authority.
 func refuseByName(room string, who comms.Person) error {
 	people := comms.RoomPeople(room)
 	if people == nil || who.Key != "" && slices.Contains(people, who.User) {
@@ -18,7 +18,7 @@ func refuseByName(room string, who comms.Person) error {
 	return &client.RefusedError{Code: comms.CodeNoRoom, Message: comms.NoRoom(room).Error()}
 }
 
-// logWords returns a room's name and an error as the log gets them, which names no private room.
+// redactRoom returns a room name and an error text for logging, without the name of a private room.
 func logWords(room string, err error) (name, why string) {
 	if !comms.IsPrivate(room) {
 		return room, err.Error()

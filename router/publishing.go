@@ -13,31 +13,32 @@ import (
 	"positivity-exchange/router/page"
 )
 
-// maxPages is how many pages are made at the same time.
+// maxPages limits how many pages are rendered concurrently.
 const maxPages = 8
 
-// published are the web pages of rooms that their owners have published.
+// pageHandler serves the web pages of published rooms.
 type published struct {
 	router *Router
-	turns  chan struct{} // has a value for each page that is being made
+	turns  chan struct{} // semaphore for pages being rendered
 }
 
-// errNoPage refuses a page: there is no such room, it is not for everybody, or nothing was said there then.
+// errNoPage means that the room does not exist, is not published, or has no messages at the requested date or
+// sequence.
 var errNoPage error = &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no such page"}
 
-// serveStyle answers with the style sheet of all pages.
+// serveStyle serves the style sheet that all pages share.
 func serveStyle(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/css; charset=utf-8")
 	w.Header().Set("Cache-Control", "max-age=600")
 	w.Write(page.Style()) //nolint:errcheck // the browser went away
 }
 
-// ServeHTTP answers with the newest messages of a room, with those of a day, or with the way to a message.
+// ServeHTTP serves a room's newest messages, the messages of one day, or a redirect to a single message.
 func (p *published) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	text, at, err := p.make(req)
 	var refused *client.RefusedError
 	h := w.Header()
-	h.Set("Cache-Control", "no-store") // so that what is deleted is gone at once
+	h.Set("Cache-Control", "no-store") // deleted messages must disappear at once
 	switch {
 	case errors.As(err, &refused) && !comms.Retryable(refused.Code):
 		http.Error(w, errNoPage.Error(), http.StatusNotFound)
@@ -57,7 +58,7 @@ func (p *published) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// make writes the page that a request is for, or returns the address of the one that has a message.
+// render returns the requested page, or the URL to redirect to.
 func (p *published) make(req *http.Request) (text []byte, at string, err error) {
 	ctx, cancel := context.WithTimeout(req.Context(), pageWithin)
 	defer cancel()
@@ -87,7 +88,7 @@ func (p *published) make(req *http.Request) (text []byte, at string, err error) 
 	return b.Bytes(), "", err
 }
 
-// topic returns a room's description, as far as it is known.
+// topic returns a room's topic, or "" if it is unknown.
 func (r *Router) topic(room string) string {
 	d := r.directory.Load()
 	if i, known := d.find(room); known {

@@ -15,26 +15,26 @@ import (
 	"positivity-exchange/comms/server/idle"
 )
 
-// reader is somebody who follows a room by HTTP. Nobody sees that in the room, and the connection has neither a
-// goroutine nor a buffer while nothing is said. It implements holder and idle.Owner.
+// streamReader is an HTTP client that reads or follows a room. It is not listed as present, and its connection needs
+// neither a goroutine nor a buffer while the room is idle. It implements subscriber and idle.Owner.
 type reader struct {
 	archive
 	router *Router
 	seat   client.Seat
-	events bool            // it gets server-sent events, and not lines
-	after  *comms.Position // of the last record that it has; nil: it has none
-	first  []byte          // goes before all records
+	events bool            // send server-sent events instead of lines
+	after  *comms.Position // position of the last record that the client has; nil if none
+	first  []byte          // sent before the first record
 	head   uint64          // the room's newest sequence when the reader's access was checked
-	feed   *feed           // nil until the reader is seated; only relay.run uses it
+	feed   *feed           // nil until the reader has joined; used only by relay.run
 
 	nc      net.Conn
 	out     *fanout.Outlet
-	place   idle.Place // where the connection waits for its end
-	canPark bool       // place can be used
+	place   idle.Place // watches the parked connection for its end
+	canPark bool       // idleEntry is usable
 }
 
-// follow has the reader get the room from now on, until it hangs up or may not read any more. nc has had the
-// head of the answer. The caller's goroutine is the first one that listens.
+// follow streams the room to nc until the client disconnects or loses access. The response header must already be
+// written. follow returns once the connection is parked or closed.
 func (l *reader) follow(nc net.Conn) {
 	r := l.router
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
@@ -56,12 +56,12 @@ func (l *reader) follow(nc net.Conn) {
 	l.listen()
 }
 
-// listen waits until the connection ends, or parks it meanwhile. A reader that says something has not understood
-// that the answer goes on, and is disconnected, too.
+// waitForClose blocks until the connection is closed or parked, and cleans up after a close. A client that sends more
+// data has not understood that the response is endless, and is disconnected.
 func (l *reader) listen() {
 	r := l.router
 	for {
-		var until time.Time // for ever
+		var until time.Time // no deadline
 		if l.canPark {
 			until = time.Now().Add(parkAfter)
 		}
@@ -85,10 +85,10 @@ func (l *reader) listen() {
 // Wake implements idle.Owner.
 func (l *reader) Wake(bool) { go l.listen() }
 
-// hangUp ends the connection. Then listen does the rest.
+// hangUp closes the connection. waitForClose then cleans up.
 func (l *reader) hangUp() { l.out.Close(nil, goodbyeWithin) }
 
-// seated implements holder.
+// joined implements subscriber.
 func (l *reader) seated(a *audience, _ comms.UserJoinedRoom) {
 	l.feed = a.feedOf(l.events, l.hasToken())
 	l.feed.gate.add(l)
@@ -110,7 +110,7 @@ func (l *reader) seated(a *audience, _ comms.UserJoinedRoom) {
 	})
 }
 
-// unseated implements holder.
+// left implements subscriber.
 func (l *reader) unseated(*audience, error) {
 	l.hangUp()
 	if l.feed != nil {
@@ -131,11 +131,11 @@ func (l *reader) isRevoked() bool {
 	return names.CheckLogin(l.who.User, l.who.Key) != nil
 }
 
-// said implements holder.
+// posted implements subscriber.
 func (l *reader) said(client.Said) {}
 
-// endReadersAfter disconnects the readers that lose access to the room through a fact. A reader has no seat of its own,
-// so the room's owner cannot do that.
+// closeStreamsAfter disconnects the HTTP readers that lose access to the room through a fact. The shard cannot do
+// this, because it does not know the individual readers.
 func (a *audience) endReadersAfter(fact comms.Fact) {
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	switch {
@@ -146,12 +146,13 @@ func (a *audience) endReadersAfter(fact comms.Fact) {
 	}
 }
 
-// endReaders disconnects those of the room.
+// closeStreams disconnects all HTTP readers of the room.
 func (a *audience) endReaders() {
 	a.relay.router.endReaders(func(l *reader) bool { return l.room == a.room })
 }
 
-// endReaders disconnects those for which a function returns true. When they come back, their right is checked again.
+// closeStreams disconnects the HTTP readers for which match returns true. Their access is checked again when they
+// reconnect.
 func (r *Router) endReaders(which func(*reader) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

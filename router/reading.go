@@ -16,14 +16,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// takeWithin is how long somebody has for taking a part of an answer.
+// httpWriteTimeout is how long an HTTP client has to accept one chunk of a response.
 const takeWithin = time.Minute
 
 // errTokenRequired is the same for every room, so it does not reveal which ones exist.
 var errTokenRequired = errors.New("anonymous reading is off: create a token for this room with px hook --read, and send it in the header Authorization: Bearer TOKEN")
 
-// readRoom answers with the records of a room, as px tail --json prints them. The answer ends with the newest one,
-// unless the reader wants to follow the room.
+// readRoom serves a room's records in the format of px tail --json. The response ends after the newest record, unless
+// the client follows the room.
 func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 	room, query := req.PathValue("room"), req.URL.Query()
 	since, err := comms.ParsePosition(cmp.Or(req.Header.Get("Last-Event-ID"), query.Get("since")))
@@ -49,7 +49,7 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
-	h.Set("X-Robots-Tag", "noindex") // search engines may have the room's pages, if its owners want that
+	h.Set("X-Robots-Tag", "noindex") // only published pages may be indexed, if the room's owners allow it
 	switch {
 	case req.Method == http.MethodHead:
 	case follows:
@@ -64,15 +64,15 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// takeOver begins an answer that has no end, and takes its connection out of the server, which would keep buffers
-// for it. first is sent with the headers, so that a client which sees the stream open also has its position.
+// hijackStream starts an endless response and hijacks its connection, for which http.Server would otherwise keep
+// buffers. first is sent with the headers, so that a client that sees the stream open also has its position.
 func takeOver(w http.ResponseWriter, first []byte) net.Conn {
 	h := w.Header()
 	h.Set("Connection", "close")
-	h.Set("X-Accel-Buffering", "no") // nginx would keep messages until it has many
+	h.Set("X-Accel-Buffering", "no") // nginx would otherwise buffer the stream
 	nc, _, err := http.NewResponseController(w).Hijack()
 	if err != nil {
-		panic(err) // the server speaks HTTP/1 alone
+		panic(err) // the server supports only HTTP/1, which can always be hijacked
 	}
 	var head bytes.Buffer
 	head.WriteString("HTTP/1.1 200 OK\r\n")
@@ -83,7 +83,7 @@ func takeOver(w http.ResponseWriter, first []byte) net.Conn {
 	return nc
 }
 
-// refuseReading answers for a room that cannot be read. Strangers cannot tell one that is not for them from one that
+// writeReadError responds to a failed read request. A room that the client may not read looks the same as one that
 // does not exist.
 func refuseReading(w http.ResponseWriter, err error, events bool) {
 	var refused *client.RefusedError
@@ -96,19 +96,20 @@ func refuseReading(w http.ResponseWriter, err error, events bool) {
 	case errors.As(err, &refused) && !comms.Retryable(refused.Code):
 		http.Error(w, "there is no such room for everybody to read; with a secret that px hook --read has made, say it in the header Authorization: Bearer SECRET", http.StatusNotFound)
 	case events:
-		panic(http.ErrAbortHandler) // browsers come back after that, and never after another answer than 200
+		panic(http.ErrAbortHandler) // browsers reconnect after an abort, but never after a status other than 200
 	default:
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "the room's shard does not answer; try again", http.StatusServiceUnavailable)
 	}
 }
 
-// whoReads returns in whose name a request reads a room: that of a hook which is for that, or a guest's.
+// authenticateReader returns the user as whom a request reads a room: the owner of a read token for that room, or
+// else a guest.
 func (r *Router) whoReads(req *http.Request, room string) (comms.Person, error) {
 	if secret, has := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer "); has {
 		key := comms.HookKey(secret)
 		hook, known := r.opts.Names.Hook(key)
-		if !known { // it may be new
+		if !known { // the token may be new
 			r.readNames(req.Context())
 			hook, known = r.opts.Names.Hook(key)
 		}
@@ -125,8 +126,8 @@ func (r *Router) whoReads(req *http.Request, room string) (comms.Person, error) 
 	return guest(), nil
 }
 
-// begin checks the reader's access and finds out where it begins. since is the position of the last record that the reader
-// has. Without one, a reader that follows the room begins at the end.
+// begin checks the reader's access and sets its start position. since is the position of the last record that the
+// reader has. Without one, a reader that follows the room starts at the end.
 func (l *reader) begin(ctx context.Context, since *comms.Position, follows bool) error {
 	newest, err := l.newest(ctx, 1)
 	if err != nil {
@@ -152,17 +153,18 @@ func (l *reader) begin(ctx context.Context, since *comms.Position, follows bool)
 	return err
 }
 
-// tellLoss has the reader begin earlier if the store has lost the last record that it has, and tells it so. first is the
-// sequence of the room's oldest record, or 0.
+// rewindIfLost checks whether storage has lost the reader's last record. If so, it moves the reader back to the last
+// record that both share, and prepares a cut object. first is the sequence of the room's oldest record, or 0.
 func (l *reader) tellLoss(ctx context.Context, since comms.Position, first uint64) error {
 	last, err := l.record(ctx, since.Seq)
 	if err != nil || last.Epoch == since.Epoch {
 		return err
 	}
-	// Epochs grow with the sequence. What is newer than the reader's last record has taken the place of what it had.
+	// Epochs ascend with sequences. Records with a later epoch than the reader's last one have replaced what the
+	// reader had.
 	first = max(first, 1)
 	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { //nolint:gosec // below comms.MaxSeq
-		if err == nil { // else the search ends without further questions
+		if err == nil { // after an error, finish the search without more requests
 			last, err = l.record(ctx, first+uint64(i))
 		}
 		return err != nil || last.Seq == 0 || last.Epoch > since.Epoch
@@ -184,7 +186,7 @@ func (l *reader) copyTo(ctx context.Context, w http.ResponseWriter) {
 	for next <= l.head {
 		page, err := l.page(ctx, comms.History{From: next, Limit: comms.MaxPage})
 		if err != nil || len(page.Records) == 0 {
-			panic(http.ErrAbortHandler) // so that the reader notices that something is missing
+			panic(http.ErrAbortHandler) // abort, so that the client notices that the response is incomplete
 		}
 		for _, rec := range page.Records {
 			if rec.Seq <= l.head && rec.Kind != "" {

@@ -7,23 +7,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Limits of a client that is in rooms through this router.
+// Limits for each relayed client.
 const (
 	maxStays       = 1000              // rooms that it may be in
-	maxBacklog     = comms.MaxUnstored // bytes of commands that are not carried out; above it the client is not read
-	commandSize    = 1 << 10           // what a command counts in the backlog besides its text
-	progressWithin = time.Second       // a wait for the backlog of a client that leaves ends when it has not shrunk for so long
+	maxBacklog     = comms.MaxUnstored // bytes of pending commands above which the client is not read
+	commandSize    = 1 << 10           // bytes that a command adds to the backlog besides its text
+	progressWithin = time.Second       // how long a leaving client's backlog is awaited without progress
 )
 
 const (
-	// restEvery is how often rooms in which nothing is said release memory. Readers by HTTP then hear that they
-	// are only silent.
+	// idleInterval is how often idle rooms release memory and send keep-alives to HTTP readers.
 	restEvery = 15 * time.Second
-	// wakeAfter is how many events the relay takes at once before it has them written.
+	// maxEventBatch is how many events the relay handles before it flushes the rings.
 	wakeAfter = 64
 )
 
-// do has run call a function, which uses what only run may use. It does nothing if the router ends.
+// do runs f on the relay goroutine, where it may use that goroutine's state. It does nothing if the router is
+// shutting down.
 func (r *relay) do(f func()) {
 	select {
 	case r.calls <- f:
@@ -31,8 +31,8 @@ func (r *relay) do(f func()) {
 	}
 }
 
-// lastChange returns the last change to messages that was passed on to a room's people, nil if nobody is
-// in the room through this router. Only run calls it.
+// lastEdit returns the last edit that was relayed in a room, or nil if the relay is not in the room. Only run calls
+// it.
 func (r *relay) lastChange(room string) *change {
 	a := r.audiences[room]
 	if a == nil {
@@ -41,7 +41,7 @@ func (r *relay) lastChange(room string) *change {
 	return a.lastChange
 }
 
-// run passes events on until the router ends.
+// run relays events until the router shuts down.
 func (r *relay) run() {
 	r.router.wg.Go(func() {
 		<-r.router.ctx.Done()
@@ -82,7 +82,7 @@ func (r *relay) run() {
 	}
 }
 
-// handle passes one event on to those whom it concerns.
+// handle dispatches one event to its room or subscriber.
 func (r *relay) handle(e client.Event) {
 	switch e := e.(type) {
 	case client.Joined:

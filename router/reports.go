@@ -8,14 +8,14 @@ import (
 	"positivity-exchange/membership"
 )
 
-// shardReports has the last report of each shard, so that /readyz answers at once, whatever
-// the shards and their stores do.
+// statusCache holds the last status report of each shard, so that /readyz responds at once even if shards or storage
+// hang.
 type shardReports struct {
 	mu     sync.Mutex
 	byBoot map[string]comms.StatusReport
 }
 
-// note remembers the report of one boot.
+// record stores the report of the shard with the given boot ID.
 func (s *shardReports) note(boot string, report comms.StatusReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -25,7 +25,7 @@ func (s *shardReports) note(boot string, report comms.StatusReport) {
 	s.byBoot[boot] = report
 }
 
-// of returns the reports of these members, and forgets those of others.
+// of returns the reports of the given nodes, and deletes all others.
 func (s *shardReports) of(members []membership.Member) (reports []comms.StatusReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +42,7 @@ func (s *shardReports) of(members []membership.Member) (reports []comms.StatusRe
 	return reports
 }
 
-// last returns what a boot has last said of itself; the zero value if it has said nothing yet.
+// last returns the last status of the shard with the given boot ID, or the zero value if it has not reported yet.
 func (s *shardReports) last(boot string) comms.MemberStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()

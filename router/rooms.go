@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// watchShard has a shard report its rooms, until ctx ends.
+// watchShard receives a shard's room reports until ctx ends.
 func (r *Router) watchShard(ctx context.Context, m membership.Member) {
 	defer r.watches.forget(m.Boot)
 	report := func(p comms.RoomReport) {
@@ -29,9 +29,9 @@ func (r *Router) watchShard(ctx context.Context, m membership.Member) {
 	}
 }
 
-// whole returns a function that takes the pages of one shard's reports. It calls report
-// with all rooms of a partition once its last page has come. Each watch needs its own
-// function: while a partition moves, two shards may report it at the same time.
+// assemblePages returns a function that collects the pages of one shard's reports, and calls report with all rooms of
+// a partition after its last page. Each watch needs its own function, because two shards may report a partition at
+// the same time while it moves.
 func whole(report func(comms.RoomReport)) func(comms.RoomReport) {
 	pages := map[int][]comms.Room{}
 	return func(p comms.RoomReport) {
@@ -52,7 +52,7 @@ func whole(report func(comms.RoomReport)) func(comms.RoomReport) {
 	}
 }
 
-// report records all rooms of a partition, as a shard reported them.
+// recordRooms stores the complete room list of a partition.
 func (r *Router) report(p comms.RoomReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,8 +78,8 @@ func (r *Router) report(p comms.RoomReport) {
 	}
 }
 
-// noteFailed records and logs that a partition's rooms cannot be listed, or can again.
-// The router serves all other rooms meanwhile. The caller holds mu.
+// recordListError records and logs that a partition's rooms cannot be listed, or clears that state. The router keeps
+// serving all other rooms. The caller holds mu.
 func (r *Router) noteFailed(p comms.RoomReport) {
 	if p.Failed == "" {
 		delete(r.failed, p.Partition)
@@ -91,8 +91,8 @@ func (r *Router) noteFailed(p comms.RoomReport) {
 	r.failed[p.Partition] = p.Failed
 }
 
-// current returns a directory with all reported rooms. It makes a new one only when a
-// client needs it, since that copies all rooms, and descriptions may change often.
+// currentDirectory returns a directory of all reported rooms. It rebuilds the directory only on demand, because that
+// copies all rooms and topics may change often.
 func (r *Router) current() *directory {
 	if !r.stale.Load() {
 		return r.directory.Load()
@@ -114,7 +114,7 @@ func (r *Router) current() *directory {
 // greeting lists the rooms that a new client is shown.
 func (r *Router) greeting() []comms.Room { return r.current().greeting }
 
-// list answers ListRooms.
+// listRooms handles comms.ListRooms.
 func (r *Router) list(q comms.ListRooms) comms.RoomList {
 	limit := q.Limit
 	if limit == 0 {

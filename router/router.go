@@ -20,51 +20,51 @@ import (
 	"positivity-exchange/membership"
 )
 
-// Gossip lists the members and says where rooms are. *membership.Cluster does.
+// Gossip provides the cluster's nodes and the partition table. *membership.Cluster implements it.
 type Gossip interface {
 	Table() *membership.Table
 	Members() []membership.Member
 	Watch() (changed <-chan struct{}, stop func())
 }
 
-// Options configures a Router; all but HTTP, Hooks, HooksURL, TLS, Dial, ReadNames, ReadActs, ReadSaid, Places, Rooms, Health, Missing,
-// Logger and Public are needed.
+// Options configures a Router. Name, Boot (the ID of this run of the process), Cluster, Listener, Gossip, Gone, Peers
+// and Keys are required.
 type Options struct {
 	Name, Boot, Cluster string
 	Listener, HTTP      net.Listener // for clients, and for health, status and metrics; the Router closes both
-	Hooks               net.Listener // for tools that post and read by HTTP, nil: there is none; the Router closes it
-	HooksURL            string       // at which tools reach Hooks, or those of another router, without a slash at the end
-	TLS                 *tls.Config  // of Listener and Hooks; nil: without TLS
+	Hooks               net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
+	HooksURL            string       // public base URL of this or another router's webhook port, without a trailing slash
+	TLS                 *tls.Config  // for Listener and Hooks; nil disables TLS
 	Gossip              Gossip
-	Gone                func(boot string) bool // whether a shard has ended, and does not only look dead
+	Gone                func(boot string) bool // reports whether a shard has really stopped, and is not just suspected
 	Peers               *peer.Pool
-	Dial                peer.Dial // to shards, for the original's clients; nil: TCP
+	Dial                peer.Dial // connects the relay to shards; nil means TCP
 	Keys                comms.Keys
-	Names               *accounts.Directory                                                      // keys and rights of all names; nil: any name may be used
-	ReadNames           func(context.Context) error                                              // brings Names up to date at once; nil: they are read again soon
-	ReadActs            func(ctx context.Context, before uint64, limit int) ([]comms.Act, error) // as comms.ListActs asks for them
-	Places              *limits.Places                                                           // shared by the listeners of the process; nil: the process has no other
-	Rooms               []comms.Room                                                             // of the rooms file: shown first, and taken to exist until a shard reports their partition
-	Health              *health.Board                                                            // what this member finds wrong; nil: the Router has its own
-	Missing             func() []string                                                          // names of shards that look as if they had ended without a goodbye; nil: not known
+	Names               *accounts.Directory                                                      // accounts, with their keys and roles; nil allows any name
+	ReadNames           func(context.Context) error                                              // refreshes Names immediately; nil waits for the next poll
+	ReadActs            func(ctx context.Context, before uint64, limit int) ([]comms.Act, error) // reads the audit log for comms.ListActs
+	Places              *limits.Places                                                           // connection limits shared by the process's listeners; nil if there are no others
+	Rooms               []comms.Room                                                             // from the rooms file: listed first, and assumed to exist until a shard reports their partition
+	Health              *health.Board                                                            // this node's faults; if nil, the Router creates its own
+	Missing             func() []string                                                          // names of shards that seem to have crashed; may be nil
 	Logger              *slog.Logger
 
-	// ReadSaid returns what is stored of a person, as comms.ListSaid asks for it.
+	// ReadSaid returns a page of a user's stored data, for comms.ListSaid.
 	ReadSaid func(ctx context.Context, user string, from comms.Place) (comms.SaidPage, error)
 
-	// Public is this router's address for people that reach no shard, since there is a firewall, a proxy
-	// or a container between. They are in rooms through this router, or another one with such an address:
-	// see visitor. Empty: people reach the shards.
+	// Public is this router's address for clients that cannot reach the shards because of a firewall, proxy or
+	// container. Their rooms are relayed by this or another public router; see the proxy type. If it is empty,
+	// clients connect to shards directly.
 	Public string
 
 	// NoAnonymousRead makes /rooms/ROOM at Hooks require a token. Published pages stay readable: their owners chose that.
 	NoAnonymousRead bool
 
-	// BehindProxy takes logins with a key although a proxy ends the TLS of the clients.
+	// BehindProxy accepts key logins even though a reverse proxy terminates the clients' TLS.
 	BehindProxy bool
 }
 
-// Router is one router.
+// Router logs clients in, locates rooms for them, and relays rooms for clients that do not connect to shards.
 type Router struct {
 	opts   Options
 	logger *slog.Logger
@@ -76,19 +76,19 @@ type Router struct {
 	places *limits.Places
 	pool   *fanout.Pool // writes to the connections
 
-	parkingLot *idle.Lot     // watches the connections of silent clients, which have no reader
+	parkingLot *idle.Lot     // watches idle connections, which have no reader goroutine
 	relay      func() *relay // returns the relay; the first call starts it
-	tools      *toolServer   // answers at Options.Hooks; nil: there is none
+	tools      *toolServer   // serves Options.Hooks; nil without a webhook port
 
-	arrivals arrivals // who has logged in here lately
+	arrivals arrivals
 
-	dayIndexes dayIndexes // of the published rooms
+	dayIndexes dayIndexes // for published rooms
 
-	readsSaid chan struct{} // is full while listSaid reads
+	readsSaid chan struct{} // semaphore that allows one exportUser at a time
 
-	locatedAnew  atomic.Bool // a connection has asked for a room since watchGone last looked
-	namingDevice atomic.Bool // nameDevice is under way
-	warnUnbound  sync.Once   // logs that a connection has TLS without a binding
+	locatedAnew  atomic.Bool // a connection has located a room since watchFailover last scanned
+	namingDevice atomic.Bool // nameDevice is running
+	warnUnbound  sync.Once   // logs the first TLS connection without a channel binding
 
 	directory atomic.Pointer[directory] // stored with mu held
 	stale     atomic.Bool               // the directory lacks the newest reports; stored with mu held
@@ -97,59 +97,58 @@ type Router struct {
 	conns    map[*conn]struct{}
 	readers  map[*reader]struct{}
 	reported map[int][]comms.Room // rooms of each partition, as the shards reported them
-	outdated map[int][]comms.Room // partitions reported since the directory was made, with the rooms that it has of them
-	failed   map[int]string       // why no shard can list the rooms of a partition, by partition
+	outdated map[int][]comms.Room // partitions reported since the directory was built, with their rooms in that directory
+	failed   map[int]string       // by partition: why its rooms cannot be listed
 
-	shards  shardReports // what the shards last said of themselves
+	shards  shardReports
 	watches watches
 }
 
-// conn is one connection to the router. One goroutine at a time is its reader.
+// conn is a client connection. At most one goroutine, its reader, handles its commands at a time.
 type conn struct {
 	router   *Router
 	reader   *comms.Reader   // reads the commands
 	out      *fanout.Outlet  // writes the events
 	ctx      context.Context // ends with the connection, or with the router
 	cancel   context.CancelFunc
-	closed   chan struct{} // closed once the connection is
-	original *original     // nil unless this is one of the original's clients
-	visitor  *visitor      // nil unless this is one of px's clients that is in rooms through this router
-	leave    func()        // leaves the lobby, which ends connections without a login
+	closed   chan struct{} // closed once the connection is closed
+	original *original     // nil unless this is a legacy client
+	visitor  *visitor      // nil unless this is a relayed px client
+	leave    func()        // leaves the lobby, which closes connections that do not log in
 
-	isOwn bool // the client at the other end is the router's own relay, over a pipe
+	isOwn bool // the peer is the router's own relay, over a pipe
 
 	// Only the reader uses these.
-	quit    bool       // the client said quit
+	quit    bool       // the client sent quit
 	pings   int        // number of pings sent since the last command
-	canPark bool       // place can be used: the system tells when something comes on the connection
-	place   idle.Place // the connection's place in the parking lot, where it has no reader
+	canPark bool       // idleEntry is usable: the OS can signal incoming data
+	place   idle.Place // entry in idleWatcher while the connection has no reader
 
-	from    net.Addr // address from which the client has connected
-	userAt  net.Addr // address of its user, which is another one behind a gateway
+	from    net.Addr // remote address of the connection
+	userAt  net.Addr // the user's address; differs from the remote address behind a gateway
 	session string   // id in the greeting, which clients sign to log in
 	binding []byte   // see tlsconn.Binding; clients sign it, too
-	unbound bool     // the connection has TLS, but no binding
+	unbound bool     // the connection has TLS, but no channel binding
 
 	mu        sync.Mutex
 	user      string
-	key       string             // public key with which the client has shown that the name is its own; "" for guests
-	aware     bool               // it said hello, and so knows this protocol
-	hasSecret bool               // it has shown the cluster's secret
-	signer    comms.Signer       // the secret that has let the client in, if one has
+	key       string             // public key with which the client has authenticated; "" for guests
+	aware     bool               // the client has logged in with hello, so it is not a legacy client
+	hasSecret bool               // the client has authenticated with the cluster secret
+	signer    comms.Signer       // the cluster secret that admitted the client, if any
 	located   map[string]located // by room
-	questions uint64             // how often it asked where a room is
+	questions uint64             // number of locate commands so far
 }
 
-// located is a room that a connection asked for. The connection is told when its shard
-// is gone.
+// locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
 type located struct {
-	boot     string // of the room's shard
+	boot     string // boot ID of the node that serves the room
 	served   bool   // the client named the shard itself, so it is connected there
-	question uint64 // conn.questions at the last question for this room
+	question uint64 // conn.locateCount at the last locate for this room
 }
 
-// relay serves all people that are in rooms through this router. One session reads their rooms, and posts
-// their messages. The relay passes each event on once, to the audience of its room.
+// relay serves all clients whose rooms go through this router. One session reads their rooms and posts their
+// messages. The relay dispatches each event once, to the relayRoom of its room.
 type relay struct {
 	router  *Router
 	session *client.Relay
@@ -157,66 +156,64 @@ type relay struct {
 
 	// Only run uses these.
 	audiences map[string]*audience // by room
-	changed   []*audience          // those that have something new in their rings
+	changed   []*audience          // rooms whose rings need flushing
 }
 
-// holder has a seat in a room. It is a stay of one of the original's clients, or a visit of one of px's.
-// Only relay.run calls its methods.
+// subscriber receives the join, leave and post results for one seat. Its methods run on the relay goroutine and must
+// not block.
 type holder interface {
-	// seated tells that the room's owner has given the seat.
+	// joined is called when the shard has granted the seat.
 	seated(a *audience, answer comms.UserJoinedRoom)
-	// unseated tells that the seat has ended, or is not given; a may be nil. err is as in
-	// client.Unseated.
+	// left is called when the seat has ended or was refused. room may be nil, and err is as in client.Unseated.
 	unseated(a *audience, err error)
-	// said tells what became of a record that the holder had posted.
+	// posted is called with the outcome of a record that the subscriber has posted.
 	said(e client.Said)
 }
 
-// audience is a room as it is passed on to this router's people. There are two rings: one has the
-// owner's lines unchanged, for px's clients, and the other what the original would have written, for
-// its clients. Each event comes once, and is written to everybody from there.
+// relayRoom fans one room out to this router's clients. It has two rings: one with the shard's lines unchanged, for
+// px clients, and one in the legacy server's format, for legacy clients. Each event arrives once, and is written to
+// all clients from the rings.
 //
-// The original's clients are told at once when one of them joins or leaves; the owner's later notices
-// about them are skipped. Their ring numbers what they get, without gaps: they do not get changes of
-// the topic.
+// Legacy clients are notified at once when one of them joins or leaves, and the shard's later notices about those
+// users are skipped. Their ring has its own consecutive numbers, because it omits records such as topic changes.
 type audience struct {
 	relay   *relay
-	room    string       // name of the room
-	records *fanout.Ring // the newest events for px's clients, numbered by their sequences
-	ring    *fanout.Ring // the newest events for the original's clients
-	feeds   []*feed      // the newest records for readers by HTTP, one for each form that somebody has asked for
-	changed bool         // a ring is to be written from: the audience is in relay.changed
-	past    past         // older records, from the room's owner
-	line    []byte       // memory for the event that is being encoded
+	room    string
+	records *fanout.Ring // recent events for px clients, numbered by sequence
+	ring    *fanout.Ring // recent events for legacy clients
+	feeds   []*feed      // recent records for HTTP readers, one feed per requested format
+	changed bool         // the room is in relay.dirty
+	past    past         // older records, fetched from the shard
+	line    []byte       // buffer for the event being encoded
 
-	lastChange *change                       // of messages; never nil
-	followers  map[holder]func(comms.Record) // get each record
-	head       comms.Position                // of the newest record that was passed on; only relay.run uses it
+	lastChange *change                       // never nil
+	followers  map[holder]func(comms.Record) // called with each record
+	head       comms.Position                // position of the last relayed record; used only by relay.run
 
-	mu       sync.Mutex          // a connection's outlet is locked after it
-	present  map[string]bool     // users whom the clients were told of, and not that they left; all values are true
-	here     map[string]presence // this router's people
-	count    int                 // number of users whom the owner last counted
-	crowd    bool                // the owner names only some of the users, and counts all
-	named    []string            // users whom the owner last named
-	listedAt uint64              // newest sequence when the owner last listed all users: authors of older messages may have left
-	numbers  numbers             // the room's sequences of what the ring has or had
+	mu       sync.Mutex          // locked before any connection's outlet
+	present  map[string]bool     // users whom legacy clients see as present; all values are true
+	here     map[string]presence // users of this router's legacy clients
+	count    int                 // the shard's last count of present users
+	crowd    bool                // the shard lists only some of the users, but counts all
+	named    []string            // the shard's last user list
+	listedAt uint64              // newest sequence at the last user list; authors of older messages may have left
+	numbers  numbers             // maps the numbers of legacyRing to sequences
 }
 
-// presence is what an audience knows of one of this router's people.
+// presence tracks one legacy client's user in a relayRoom.
 type presence struct {
 	stays  int       // number of the user's connections that are in the room
-	leftAt time.Time // when the last of them left it
+	leftAt time.Time // when the last of those connections left
 }
 
-// change is a change to messages of a room. Only relay.run uses it.
+// edit is an entry in a room's linked list of message edits and deletions. Only relay.run uses it.
 type change struct {
-	seqs []uint64 // sequences of the messages
-	next *change  // the one that was passed on after it; nil: there is none yet
+	seqs []uint64 // sequences of the affected messages
+	next *change  // the next edit that was relayed; nil if none yet
 }
 
-// until returns the messages that were changed after c, up to the change last. It is not ok if last does
-// not come after c: then the room was left meanwhile.
+// until returns the sequences of the messages edited after c, up to and including last. ok is false if last does not
+// follow c, which means that the relay has left the room in between.
 func (c *change) until(last *change) (seqs []uint64, ok bool) {
 	for c != nil && c != last {
 		if c = c.next; c != nil {
@@ -226,59 +223,58 @@ func (c *change) until(last *change) (seqs []uint64, ok bool) {
 	return seqs, c != nil
 }
 
-// original is one of the original's clients. It is in rooms through the router's relay, under the
-// name with which the router greeted it.
+// legacyClient is a client of the original Positivity Exchange protocol. It joins rooms through the relay, under the
+// guest name from the router's greeting.
 type original struct {
 	conn  *conn
 	relay *relay
 	user  string
 
 	mu      guard
-	toldAt  time.Time        // when the client last got a refusal as a message
+	toldAt  time.Time        // when an error was last sent as a chat message
 	stays   map[string]*stay // rooms that the client has joined or is joining, by name
-	backlog int              // bytes of joins without an answer, and of messages that are neither stored nor refused
+	backlog int              // bytes of unanswered joins, and of messages neither stored nor rejected
 }
 
-// stay is the time of one of the original's clients in a room, from its join_room on. The client's
-// mu guards it.
+// legacyRoom is a legacy client's state in one room, starting with its join_room. The client's mu guards it.
 type stay struct {
 	client   *original
 	seat     *client.Seat
 	answered bool // the join was answered
 	messages int  // the client's messages in the room that are in the backlog
-	entered  bool // the client is in the room's audience; only relay.run uses this
+	entered  bool // the client was added to the relayRoom; used only by relay.run
 }
 
-// visitor is one of px's clients that is in rooms through this router, since people reach no shard:
-// see Options.Public. To the client, the router is the shard that serves all its rooms.
+// proxy relays the rooms of a px client that cannot reach the shards; see Options.Public. To the client, the router
+// looks like a shard that serves all its rooms.
 //
-// No message may be stored twice, although the client sends what has no answer again, perhaps over
-// another router. So the client's seat in a room is given by the room's owner, and is never renewed
-// here. When the owner changes, the client is told that the room has moved to this router. It joins
-// again, and only then repeats its messages: see comms.Person.
+// The client resends unacknowledged messages, possibly through another router, and none may be stored twice. Its seat
+// in a room is therefore granted by the shard, and never renewed by the router. When the room moves to another shard,
+// the client is told that it has moved to this router. The client rejoins, and only then resends its messages; see
+// comms.Person.
 type visitor struct {
 	conn      *conn
 	relay     *relay
 	person    comms.Person  // name and key of the user
 	client    string        // id of the client program
-	questions chan struct{} // has a value for each command that waits for an owner
+	questions chan struct{} // semaphore for commands that wait for a shard
 
 	mu         guard
 	visits     map[string]*visit // rooms that the client has joined or is joining, by name
-	unanswered int               // bytes of messages without an answer, in all rooms
+	unanswered int               // bytes of unacknowledged messages, in all rooms
 }
 
-// visit is the time of a visitor in one room. The visitor's mu guards it.
+// proxyRoom is a proxied client's state in one room. The proxy's mu guards it.
 type visit struct {
 	visitor  *visitor
 	seat     *client.Seat
-	tag      string                // of the join_room
-	overdue  *time.Timer           // calls giveUp if the room's owner does not answer the join; nil once it was answered
-	late     bool                  // the client was told to try again: its next join_room takes over what is under way
-	granted  *comms.UserJoinedRoom // the owner's answer, if it came while late
+	tag      string                // tag of the join_room command
+	overdue  *time.Timer           // calls onJoinTimeout; nil once the join was answered
+	late     bool                  // the client was told to retry; its next join_room resumes the pending join
+	granted  *comms.UserJoinedRoom // the shard's response, if it arrived after the timeout
 	answered bool                  // the join was answered
-	counted  bool                  // the room was new, and counts as one of the client's address
-	left     []byte                // answer to the leave_room; nil: the client has not left
+	counted  bool                  // the room was new, and was charged to the quota of the client's address
+	left     []byte                // reply to leave_room; nil until the client leaves
 
-	entered bool // the client is in the room's audience; only relay.run uses this
+	entered bool // the client was added to the relayRoom; used only by relay.run
 }

@@ -5,8 +5,8 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// listSaid tells the owner of a name, or somebody with the cluster's secret, what is stored of that person. That reads all
-// rooms, so there is one such reader at a time.
+// exportUser returns a page of a user's stored data, to that user or to a client with the cluster secret. It scans
+// all rooms, so only one export runs at a time.
 func (c *conn) listSaid(command comms.ListSaid) comms.Event {
 	c.mu.Lock()
 	isOwner, hasSecret := c.key != "" && c.user == command.User, c.hasSecret

@@ -8,12 +8,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxEnded is how many connections end in one round after a change of the secret. Their clients are back at once, and all
-// of them together would have each other wait.
+// maxClosedPerRound limits how many connections are closed at once after a secret rotation. Their clients reconnect
+// immediately, and would slow each other down if all did so together.
 const maxEnded = 500
 
-// cluster returns the name by which clients know the cluster, "" until the names were read: another name than last time
-// would be another cluster for them.
+// cluster returns the ID by which clients recognise the cluster. It returns "" until the accounts have been read,
+// because clients would take a different ID for a different cluster.
 func (r *Router) cluster() string {
 	if !r.opts.Names.WasRead() {
 		return ""
@@ -21,8 +21,8 @@ func (r *Router) cluster() string {
 	return cmp.Or(r.opts.Names.Cluster(r.opts.Keys.Secrets()), r.opts.Keys.Cluster())
 }
 
-// trust notes which secret lets the client in with this hello, unless it is not accepted any more. endFormer holds the same
-// lock: it misses no client that was checked with an earlier secret.
+// recordSigner records which cluster secret admitted the client, and returns an error if that secret is no longer
+// accepted. closeStaleSecret takes the same lock, so it cannot miss a client that was checked against an old secret.
 func (c *conn) trust(hello comms.Hello) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -37,8 +37,8 @@ func (r *Router) connections() []*conn {
 	return slices.Collect(maps.Keys(r.conns))
 }
 
-// renewTickets gives all clients tickets that the present secret has signed, since those that they have will soon be
-// worth nothing.
+// renewTickets sends all clients tickets signed with the current secret, because their old tickets will soon be
+// rejected.
 func (r *Router) renewTickets() {
 	for _, c := range r.connections() {
 		c.mu.Lock()
@@ -50,8 +50,8 @@ func (r *Router) renewTickets() {
 	}
 }
 
-// endFormer ends connections that a secret has let in which is not accepted any more. It reports whether there may be
-// others.
+// closeStaleSecret closes connections that were admitted by a secret that is no longer accepted. It reports whether
+// more may remain.
 func (r *Router) endFormer() (more bool) {
 	ended := 0
 	for _, c := range r.connections() {

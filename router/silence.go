@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	maxPings  = 3           // without an answer; then the connection ends
-	parkAfter = time.Second // of silence
+	maxPings  = 3           // unanswered pings before the connection is closed
+	parkAfter = time.Second // idle time before a connection is parked
 	forever   = 24 * time.Hour
 )
 
-// letBeSilent sets how long the client may be silent after its login, before it is parked or gets a ping.
-// The original's clients may be silent for ever: TCP's keep-alive detects when one is gone.
+// setIdleTimeout sets how long a logged-in client may be idle before it is parked or pinged. Legacy clients are never
+// pinged; TCP keep-alive detects when one is gone.
 func (c *conn) letBeSilent() {
 	switch {
 	case c.canPark:
@@ -25,14 +25,14 @@ func (c *conn) letBeSilent() {
 	}
 }
 
-// park leaves the connection without a reader while the client is silent, which spares the memory of
-// a goroutine. It reports whether the caller must not read any more.
+// park hands an idle connection to the idle watcher, which saves the memory of a goroutine. It reports whether it
+// succeeded, in which case the caller must stop reading.
 func (c *conn) park() bool {
 	until := comms.PingAfter - parkAfter
 	if c.original != nil {
 		until = forever
 	}
-	c.router.wg.Add(1) // for Wake
+	c.router.wg.Add(1) // Wake calls Done
 	if c.router.parkingLot.Park(&c.place, time.Now().Add(until)) {
 		return true
 	}
@@ -42,8 +42,7 @@ func (c *conn) park() bool {
 	return false
 }
 
-// handleSilence answers a silence with a ping. If there were too many, it returns why the connection
-// has to end.
+// handleIdle pings an idle client. After maxPings unanswered pings, it returns the reason for closing the connection.
 func (c *conn) handleSilence() (reason string) {
 	switch {
 	case c.original != nil:

@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// New makes a Router. Nothing runs before Run.
+// New creates a Router. Nothing runs until Run is called.
 func New(opts Options) *Router {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
@@ -33,7 +33,7 @@ func New(opts Options) *Router {
 		opts.Names = accounts.New()
 	}
 	if opts.Places == nil {
-		opts.Places = limits.NewPlaces(0) // a router has no store
+		opts.Places = limits.NewPlaces(0) // reserve no descriptors: a router has no storage
 	}
 	r := &Router{
 		opts: opts, logger: opts.Logger, ready: make(chan struct{}), lobby: limits.New(0), places: opts.Places,
@@ -49,8 +49,7 @@ func New(opts Options) *Router {
 	return r
 }
 
-// Run accepts and serves until ctx ends; it returns after everything it started has
-// ended.
+// Run accepts and serves connections until ctx ends. It returns after all its goroutines have ended.
 func (r *Router) Run(ctx context.Context) error {
 	defer r.runPool()()
 	defer r.wg.Wait()
@@ -80,7 +79,7 @@ func (r *Router) Run(ctx context.Context) error {
 	})
 }
 
-// runPool runs the pool until the returned function is called, after all connections have ended.
+// runPool starts the fan-out pool. Call stop after all connections have ended.
 func (r *Router) runPool() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -91,7 +90,7 @@ func (r *Router) runPool() (stop func()) {
 	}
 }
 
-// self is the address at which the relay's session finds the router that it runs in.
+// selfAddr is the pseudo-address at which the relay's session dials its own router.
 const self = "self"
 
 // startRelay starts the router's relay.

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// askEvery is the time between two rounds in which the router asks all shards how they are.
+	// statusInterval is how often the router polls the shards for their status.
 	askEvery = time.Second
-	// reportWithin is how long they may take. It is long, since the connection to a shard that
-	// does not answer is closed, and the next one begins with a report of all rooms.
+	// statusTimeout is how long a shard has to respond to the poll. It is generous because a timeout closes the
+	// connection, and the next one starts with a full room report.
 	reportWithin = 2 * time.Second
 )
 
-// watchHealth asks all shards how they are until ctx ends.
+// watchHealth polls the status of all shards until ctx ends.
 func (r *Router) watchHealth(ctx context.Context) {
 	tick := time.NewTicker(askEvery)
 	defer tick.Stop()
@@ -33,14 +33,14 @@ func (r *Router) watchHealth(ctx context.Context) {
 	}
 }
 
-// Status asks every shard for its state and returns that of the whole cluster. It does
-// not ask other routers: members connect to shards only.
+// Status queries every shard and returns the status of the whole cluster. Other routers are not queried, because
+// nodes connect only to shards.
 func (r *Router) Status(ctx context.Context) comms.StatusReport {
 	return r.askShards(ctx, time.Second, nil)
 }
 
-// askShards is Status. Shards that do not answer within a time are unknown in it. With a focus, the
-// report has what goes on at the shards.
+// queryShards implements Status. Shards that do not respond within timeout are marked as unknown. With a focus, the
+// report includes the shards' activity.
 func (r *Router) askShards(ctx context.Context, within time.Duration, focus *comms.Focus) comms.StatusReport {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -89,7 +89,7 @@ func (r *Router) askShards(ctx context.Context, within time.Duration, focus *com
 	return report
 }
 
-// together returns what several shards have said as one. Some may be nil.
+// mergeActivity combines the activity of several shards. Entries may be nil.
 func together(activities []*comms.Activity) *comms.Activity {
 	all := &comms.Activity{Shards: []comms.ShardActivity{}, Rooms: []comms.RoomActivity{}, Readers: []comms.ReaderActivity{}}
 	for _, a := range activities {
@@ -100,7 +100,7 @@ func together(activities []*comms.Activity) *comms.Activity {
 	return all
 }
 
-// statusOf adds what gossip knows of a member to the member's own status.
+// statusOf adds a node's gossip metadata to the status that the node has reported.
 func statusOf(m membership.Member, own comms.MemberStatus) comms.MemberStatus {
 	own.Name, own.Role, own.State, own.Boot = m.Name, string(m.Role), string(m.State), m.Boot
 	own.Client, own.Gossip, own.Cut = m.Client, m.Gossip, m.Cut

@@ -67,7 +67,7 @@ func (g *tokenGate) release(n int) {
 		}
 	}
 	for _, r := range g.held[:n] {
-		if r.Fields.ChangesMessages() { // The former text may have been held when audience.hear emptied the ring.
+		if r.Fields.ChangesMessages() { // The old text may have been held when relayRoom.handleRecord emptied the ring.
 			f.ring.Forget()
 		}
 		f.publish(r)

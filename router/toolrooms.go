@@ -14,21 +14,21 @@ import (
 )
 
 const (
-	repeatedAfter = 2000                   // records in which the owner searches for a repeat that is not in a deliveryIndex
-	seatAgain     = 100 * time.Millisecond // pause before a message gets its next seat
+	repeatedAfter = 2000                   // records that the shard searches for a duplicate that is not in a deliveryIndex
+	seatAgain     = 100 * time.Millisecond // pause before a message is retried with a new seat
 )
 
-// toolRooms lets tools into rooms, through the relay. It implements hooks.Rooms.
+// webhookRooms gives webhooks access to rooms through the relay. It implements hooks.Rooms.
 type toolRooms struct {
 	router     *Router
 	deliveries *deliveryIndexes
 }
 
-// toolSeat is a hook in a room. It implements holder.
+// webhookSeat is a webhook's seat in a room. It implements subscriber.
 type toolSeat struct {
-	in    chan comms.UserJoinedRoom // gets the owner's answer once the hook is in
-	over  chan error                // gets why the seat has ended, or what became of the message that the hook has said
-	heard func(comms.Record)        // gets the room's records; may be nil
+	in    chan comms.UserJoinedRoom // receives the shard's response to the join
+	over  chan error                // receives why the seat ended, or the outcome of the posted message
+	heard func(comms.Record)        // called with each of the room's records; may be nil
 }
 
 func (s *toolSeat) seated(a *audience, answer comms.UserJoinedRoom) {
@@ -50,7 +50,7 @@ var errSeatLost = errors.New("the webhook has lost its seat in the room")
 
 func (s *toolSeat) said(e client.Said) { s.end(e.Err) }
 
-// end tells the first reason alone.
+// finish reports an outcome, unless an earlier one is still unread.
 func (s *toolSeat) end(err error) {
 	select {
 	case s.over <- err:
@@ -58,7 +58,7 @@ func (s *toolSeat) end(err error) {
 	}
 }
 
-// enter asks the room's owner for a seat, and waits until the hook is in. leave ends the seat.
+// join requests a seat from the room's shard, and waits until it is granted. The caller must leave the seat.
 func (t toolRooms) enter(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (s *toolSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
 	if err := refuseByName(room, who); err != nil {
 		return nil, nil, joined, err
@@ -78,8 +78,8 @@ func (t toolRooms) enter(ctx context.Context, who comms.Person, room string, hea
 	return nil, nil, joined, err
 }
 
-// Say implements hooks.Rooms. Each message has a seat of its own: if the same one comes through another router, the
-// room's owner ends one of the two seats, and with it whatever waits there.
+// Say implements hooks.Rooms. Each message gets its own seat: if the same message also arrives through another
+// router, the shard ends one of the two seats and drops whatever is pending on it.
 func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
 	unstored, err := p.Parts()
 	if err != nil {
@@ -88,7 +88,7 @@ func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, 
 	for {
 		stored, err := t.sayOnce(ctx, who, unstored, again)
 		var refused *client.RefusedError
-		if err == nil || ctx.Err() != nil || errors.As(err, &refused) && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // the room may have removed more just now
+		if err == nil || ctx.Err() != nil || errors.As(err, &refused) && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // retention may just have removed more records
 			return err
 		}
 		unstored, again = unstored[stored:], true
@@ -100,7 +100,7 @@ func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, 
 	}
 }
 
-// sayOnce posts the parts of a message from one seat, in order, and returns how many of them are stored.
+// postOnce posts the parts of a message in order from one seat, and returns how many were stored.
 func (t toolRooms) sayOnce(ctx context.Context, who comms.Person, parts []client.Pending, again bool) (stored int, err error) {
 	s, seat, joined, err := t.enter(ctx, who, parts[0].Room, nil)
 	if err != nil {

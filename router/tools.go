@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	sentWithin  = 10 * time.Second // that a tool has for sending a request; package hooks extends it for slow uploads
-	answeredAll = 5 * time.Second  // that FinishTools waits for answers
+	sentWithin  = 10 * time.Second // time for sending a request; package hooks extends it for slow uploads
+	answeredAll = 5 * time.Second  // how long FinishTools waits for in-flight requests
 
-	maxAnswers = 50 // to one address at the same time, of those that take memory until they are read
+	maxAnswers = 50 // concurrent buffered responses per client address
 )
 
-// toolServer answers tools, which post into rooms and read them by HTTP.
+// apiServer serves the webhook port: webhook posts, room streams and published pages.
 type toolServer struct {
 	http.Server
 	router *Router
 
 	mu      guard
-	open    int                // connections without an answer, and one more while new ones are accepted
-	answers map[netip.Addr]int // that fairly counts, by address
+	open    int                // connections awaiting a response, plus one while the listener is open
+	answers map[netip.Addr]int // responses counted by limitPerAddress
 }
 
 func newToolServer(r *Router) *toolServer {
@@ -49,12 +49,12 @@ func newToolServer(r *Router) *toolServer {
 		http.Error(w, "nothing to read here: rooms are at /rooms/ROOM, and published ones at /pages/ROOM. Tools post to the address that px hook prints: curl -d TEXT ADDRESS", http.StatusMethodNotAllowed)
 	})
 	protocols := &http.Protocols{}
-	protocols.SetHTTP1(true) // alone: a reader's connection is taken out of the server
+	protocols.SetHTTP1(true) // HTTP/1 only, because streams hijack their connections
 	s := &toolServer{router: r, answers: map[netip.Addr]int{}}
 	s.Handler, s.Protocols, s.ConnState = r.refusePages(withCleanPaths(mux)), protocols, s.follow
 	s.ReadTimeout, s.MaxHeaderBytes = sentWithin, 16<<10
 	s.ErrorLog = redact.ErrorLog(r.logger)
-	s.SetKeepAlivesEnabled(false) // else a post could come just as its connection is closed at a stop
+	s.SetKeepAlivesEnabled(false) // a post could otherwise arrive just as shutdown closes its idle connection
 	if r.opts.TLS != nil {
 		s.TLSConfig = r.opts.TLS.Clone()
 	}
@@ -77,7 +77,7 @@ func withCleanPaths(next http.Handler) http.Handler {
 	})
 }
 
-// start answers tools until the listener is closed.
+// start serves requests in the background until the listener is closed.
 func (s *toolServer) start() {
 	s.logExposure()
 	s.count(1)
@@ -108,7 +108,7 @@ func (s *toolServer) logExposure() {
 	r.logger.Log(r.ctx, level, "anyone who reaches the webhook port can read every public room without a token; --anonymous-read off prevents that", "addr", addr.String())
 }
 
-// count changes open.
+// addOpen adjusts the count of open connections and wakes FinishTools.
 func (s *toolServer) count(by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +116,7 @@ func (s *toolServer) count(by int) {
 	s.mu.change()
 }
 
-// follow notes what becomes of a connection.
+// trackConn is the http.Server.ConnState callback.
 func (s *toolServer) follow(nc net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
@@ -130,15 +130,15 @@ func (s *toolServer) follow(nc net.Conn, state http.ConnState) {
 	}
 }
 
-// toolGone gives the place of a closed connection back, for whose end Run waits. Who takes a connection out of the
-// server, by http.Hijacker, calls it in the end.
+// releaseHTTPConn frees the slot of a closed connection, for which Run waits. Code that hijacks a connection must
+// call it after closing that connection.
 func (r *Router) toolGone(nc net.Conn) {
 	r.places.Free(nc.RemoteAddr())
 	r.wg.Done()
 }
 
-// FinishTools takes no more requests of tools, and waits until those that have come are answered: most tools never
-// repeat one. Call it at a stop, while the shards still serve. http.Server.Shutdown would give no answer to a request
+// FinishTools stops accepting webhook requests and waits for those in flight, because most senders never retry. Call
+// it during shutdown, while the shards still serve. http.Server.Shutdown is not used because it would drop a request
 // that is still being read.
 func (r *Router) FinishTools() {
 	if r.tools == nil {
@@ -152,7 +152,7 @@ func (r *Router) FinishTools() {
 	}
 }
 
-// toolListener takes connections of tools as long as the process has places for them.
+// limitListener accepts HTTP connections within the connection limits of the process.
 type toolListener struct {
 	net.Listener
 	router *Router
@@ -167,8 +167,8 @@ func (l toolListener) Accept() (net.Conn, error) {
 	}
 }
 
-// fairly answers with a function, unless somebody at the same address has yet to read too many answers: those who take
-// none would use up the memory for all.
+// limitPerAddress rejects a request if its address has too many responses in progress. Clients that never read could
+// otherwise exhaust the router's memory.
 func (r *Router) fairly(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
 		at, _ := netip.ParseAddrPort(req.RemoteAddr) //nolint:errcheck // the server has written it
@@ -183,7 +183,7 @@ func (r *Router) fairly(answer http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// begin counts an answer to an address. It returns false if there are too many; the zero Addr has no limits.
+// acquire counts a response to an address, or returns false at the limit. The zero Addr is not limited.
 func (s *toolServer) begin(to netip.Addr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -194,7 +194,7 @@ func (s *toolServer) begin(to netip.Addr) bool {
 	return true
 }
 
-// end takes begin back.
+// release undoes acquire.
 func (s *toolServer) end(to netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -203,7 +203,8 @@ func (s *toolServer) end(to netip.Addr) {
 	}
 }
 
-// refusePages refuses what web pages have their readers' browsers send.
+// rejectCrossOrigin rejects the requests that a web page can make its visitors' browsers send: cross-origin posts,
+// and reads through DNS rebinding.
 func (r *Router) refusePages(next http.Handler) http.Handler {
 	posts := http.NewCrossOriginProtection()
 	posts.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -219,9 +220,9 @@ func (r *Router) refusePages(next http.Handler) http.Handler {
 	})
 }
 
-// isOurHost tells whether a request's Host can be this router. A page could have its own name lead to the
-// router's address, and would then be one of the router's to the browser. Names without a dot are nobody's
-// on the Internet, and with TLS the certificate decides.
+// isOurHost reports whether a request's Host can refer to this router. It prevents DNS rebinding, in which a site
+// points its own name at the router to become same-origin with it. IP addresses and names without a dot cannot belong
+// to a site on the Internet. With TLS, the certificate makes this check unnecessary.
 func (r *Router) isOurHost(host string) bool {
 	name := (&url.URL{Host: host}).Hostname()
 	_, err := netip.ParseAddr(name)

@@ -11,10 +11,11 @@ import (
 	"positivity-exchange/membership"
 )
 
-// keptFor is how long a join that was answered too late waits for the client to try again.
+// lateJoinGrace is how long a timed-out join is kept for the client's retry.
 const keptFor = 10 * time.Second
 
-// countNewRoom counts a new room of the client's address, or returns the refusal if there were too many.
+// chargeNewRoom charges a new room to the quota of the client's address, or returns a rejection if the quota is used
+// up.
 func (v *visitor) countNewRoom() error {
 	if err := v.conn.router.places.Make(limits.MadeRoom, v.conn.userAt); err != nil {
 		refused := comms.AsError(err)
@@ -23,8 +24,8 @@ func (v *visitor) countNewRoom() error {
 	return nil
 }
 
-// giveUp tells the client to try again, since the join takes too long. If the client does not, it
-// takes the join back.
+// onJoinTimeout tells the client to retry a slow join. If the client has not retried when the timer fires again, the
+// join is cancelled.
 func (s *visit) giveUp() {
 	v := s.visitor
 	v.mu.Lock()
@@ -45,15 +46,15 @@ func (s *visit) giveUp() {
 	}
 }
 
-// enterByName asks the owner for a seat in a room that has its people in its name. The owner makes such
-// a room when one of them first enters it. It counts among the new rooms of the client's address, which the
-// owner does not know. So the owner is first asked whether the room is there.
+// joinPrivate requests a seat in a room that is named after its members. The shard creates such a room on the first
+// join. That counts against the quota of the client's address, which the shard does not know, so the router first
+// checks whether the room exists.
 func (s *visit) enterByName() {
 	v := s.visitor
 	ctx, cancel := context.WithTimeout(v.conn.ctx, answerWithin)
 	defer cancel()
 	_, err := v.relay.session.History(ctx, v.person, comms.History{Room: s.seat.Room, Limit: 1})
-	if v.conn.ctx.Err() != nil { // the client has hung up, and the answer may not have come
+	if v.conn.ctx.Err() != nil { // the client has disconnected, so the result may be missing
 		return
 	}
 	var missing *client.RefusedError
@@ -70,21 +71,21 @@ func (s *visit) enterByName() {
 	v.mu.Lock()
 	in := v.visits[s.seat.Room] == s
 	v.mu.Unlock()
-	if !in { // the client has left meanwhile, when there was no seat to give back
+	if !in { // the client left before there was a seat to release
 		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
 	}
 }
 
-// noteAnswer notes that the join was answered, or will never be. The caller holds the visitor's mu.
+// completeJoin records that the join was answered, or never will be. The caller holds the proxy's mu.
 func (s *visit) noteAnswer() {
 	s.answered = true
 	if s.overdue != nil {
 		s.overdue.Stop()
-		s.overdue = nil // a timer takes as much memory as the rest of the visit
+		s.overdue = nil // a timer takes as much memory as the rest of the proxyRoom
 	}
 }
 
-// seated implements holder: the answer to the join goes out, and then the room's records.
+// joined implements subscriber. It sends the reply to the join, followed by the room's records.
 func (s *visit) seated(a *audience, answer comms.UserJoinedRoom) {
 	v := s.visitor
 	v.mu.Lock()
@@ -101,14 +102,14 @@ func (s *visit) seated(a *audience, answer comms.UserJoinedRoom) {
 	}
 }
 
-// unseated implements holder.
+// left implements subscriber.
 func (s *visit) unseated(a *audience, err error) {
 	v := s.visitor
 	v.mu.Lock()
 	in, answered, late, left := v.visits[s.seat.Room] == s, s.answered, s.late, s.left
 	var refused *client.RefusedError
 	isRefused := errors.As(err, &refused)
-	if s.counted && !answered && isRefused { // the owner has not made the room
+	if s.counted && !answered && isRefused { // the shard has not created the room
 		v.conn.router.places.Unmake(limits.MadeRoom, v.conn.userAt)
 	}
 	s.noteAnswer()
@@ -138,7 +139,8 @@ func (s *visit) unseated(a *audience, err error) {
 	}
 }
 
-// said implements holder. A stored record comes from the room, unless it came long ago.
+// posted implements subscriber. A stored record normally reaches the client through the ring. A duplicate of an older
+// record is sent from here.
 func (s *visit) said(e client.Said) {
 	var refused *client.RefusedError
 	switch {
@@ -151,7 +153,7 @@ func (s *visit) said(e client.Said) {
 	s.visitor.answered(e.Record)
 }
 
-// answered notes that a record is answered.
+// shrinkBacklog removes an answered record from the backlog.
 func (v *visitor) answered(p client.Pending) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -10,10 +10,10 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
-// brokenOffFor is how long a user counts as present after the connection broke off, as at a shard.
+// disconnectGrace is how long a user stays present after the connection is lost. Shards use the same delay.
 const brokenOffFor = 5 * time.Second
 
-// newVisitor makes a visitor of a connection that has said hello with a ticket.
+// newProxy creates the proxy for a connection that has sent hello with a ticket.
 func newVisitor(c *conn, hello comms.Hello) *visitor {
 	return &visitor{
 		conn: c, relay: c.router.relay(), person: comms.Person{User: hello.User, Key: c.key}, client: cmp.Or(hello.Client, comms.NewSessionID()),
@@ -21,11 +21,11 @@ func newVisitor(c *conn, hello comms.Hello) *visitor {
 	}
 }
 
-// do carries out a command that shards answer to clients. It returns false for all others, which
-// routers answer to everybody. Only the connection's reader calls do and close.
+// handle executes a command that a shard would normally serve. It returns false for other commands, which conn
+// handles itself. Only the connection's reader calls handle and close.
 func (v *visitor) do(command comms.Command, tag string) bool {
 	if !v.mu.await(v.conn.ctx, comms.LobbyTimeout, func() bool { return v.unanswered <= maxBacklog }) {
-		v.conn.cancel() // its messages have waited for very long, or it has ended
+		v.conn.cancel() // the backlog is stuck, or the connection has ended
 	}
 	switch command := command.(type) {
 	case comms.JoinRoom:
@@ -39,25 +39,25 @@ func (v *visitor) do(command comms.Command, tag string) bool {
 	case comms.History:
 		v.askPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
 			page, err := v.relay.session.History(ctx, v.person, command)
-			page.Tag = "" // it is another question's
+			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SearchRoom:
 		v.askPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
 			page, err := v.relay.session.Search(ctx, v.person, command)
-			page.Tag = "" // it is another question's
+			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SetFact:
 		v.ask(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
 			done, err := v.relay.session.SetFact(ctx, v.person, command)
-			done.Tag = "" // it is another question's
+			done.Tag = "" // drop the tag of the relay's own request
 			return done, err
 		})
 	case comms.ListFacts:
 		v.ask(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
 			facts, err := v.relay.session.Facts(ctx, v.person, command.Room)
-			facts.Tag = "" // it is another question's
+			facts.Tag = "" // drop the tag of the relay's own request
 			return facts, err
 		})
 	case comms.CreateRoom:
@@ -86,7 +86,7 @@ func (v *visitor) do(command comms.Command, tag string) bool {
 	return true
 }
 
-// join asks the room's owner for a seat.
+// join requests a seat from the room's shard.
 func (v *visitor) join(c comms.JoinRoom, tag string) {
 	if v.joinLate(c, tag) {
 		return
@@ -119,8 +119,8 @@ func (v *visitor) join(c comms.JoinRoom, tag string) {
 	}
 }
 
-// joinLate continues an earlier join that took too long, if there is one. Else a slow shard would let
-// nobody in, however often the client tries.
+// resumeJoin resumes an earlier join that timed out, and reports whether there was one. Without it, no retry could
+// ever join a room on a slow shard.
 func (v *visitor) joinLate(c comms.JoinRoom, tag string) bool {
 	v.mu.Lock()
 	s := v.visits[c.Room]
@@ -149,7 +149,7 @@ func (v *visitor) joinLate(c comms.JoinRoom, tag string) bool {
 	return true
 }
 
-// awaitAnswers waits until all that the client has said is answered, but not for long.
+// awaitAcks waits briefly until all of the client's messages are answered.
 func (v *visitor) awaitAnswers() {
 	ctx, cancel := context.WithTimeout(v.conn.ctx, progressWithin)
 	defer cancel()
@@ -158,7 +158,7 @@ func (v *visitor) awaitAnswers() {
 	}
 }
 
-// leave leaves a room after the answers to what the client has said there.
+// leave leaves a room after the client's pending messages are answered.
 func (v *visitor) leave(c comms.LeaveRoom, tag string) {
 	v.awaitAnswers()
 	v.mu.Lock()
@@ -180,7 +180,7 @@ func (v *visitor) leave(c comms.LeaveRoom, tag string) {
 	}
 }
 
-// say has the room's owner store a record.
+// post sends a record to the room's shard.
 func (v *visitor) say(p client.Pending, again bool) {
 	v.mu.Lock()
 	s := v.visits[p.Room]
@@ -197,7 +197,7 @@ func (v *visitor) say(p client.Pending, again bool) {
 		refusal.Code, refusal.Message = comms.CodeBadID, "a message needs an id"
 	case s == nil:
 		refusal.Code, refusal.Message = comms.CodeNotJoined, "join the room before you speak in it"
-	case v.relay.session.Post(s.seat, p, again) != nil: // the room has moved, and the client hears of it
+	case v.relay.session.Post(s.seat, p, again) != nil: // the room has moved, and the client is being notified
 		refusal.Code, refusal.Message, refusal.Retry = comms.CodeNotReady, "the room is moving; join it again", 200
 	default:
 		return
@@ -208,8 +208,8 @@ func (v *visitor) say(p client.Pending, again bool) {
 	v.conn.send(refusal)
 }
 
-// close takes the client out of its rooms, after the answers to what it has said. If the connection
-// broke off, the client may be back at once, so the user leaves only after the time for that.
+// close removes the client from its rooms. After a quit, it first waits for pending messages. After a lost
+// connection, it delays leaving by disconnectGrace, because the client may reconnect at once.
 func (v *visitor) close(brokeOff bool) {
 	if !brokeOff {
 		v.awaitAnswers()

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// watches records, by boot ID, how far the router has come in reading each shard's room list.
+// shardWatches records, by boot ID, the state of the router's watch on each shard's room list.
 type watches struct {
 	mu       sync.Mutex
 	reported map[string]bool // true: the shard has reported a partition; false: the last attempt failed
