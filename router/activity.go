@@ -19,11 +19,11 @@ func (c *conn) status(command comms.Status) comms.Event {
 		return *accounts.ErrNotOperator
 	}
 	r, focus := c.router, *command.Focus
-	ofEach := focus
+	perShard := focus
 	if focus.Shard == "" && focus.Room == "" && focus.User == "" { // rooms are spread evenly, so each shard has few of the busiest
-		ofEach.Limit = min(focus.Limit, 2+2*focus.Limit/max(1, len(r.opts.Gossip.Table().Shards())))
+		perShard.Limit = min(focus.Limit, 2+2*focus.Limit/max(1, len(r.opts.Gossip.Table().Shards())))
 	}
-	report := r.askShards(c.ctx, time.Second, &ofEach)
+	report := r.queryShards(c.ctx, time.Second, &perShard)
 	r.addOwnActivity(report.Activity, focus)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -48,7 +48,7 @@ func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 		a.Rooms = append(a.Rooms, comms.RoomActivity{Room: focus.Room, Partition: p, Shard: a.Table[p], Closed: true})
 	}
 	behind := map[string]int{} // by room
-	for _, reader := range r.readersBehind() {
+	for _, reader := range r.slowReaders() {
 		if focus.Lists(&reader) {
 			a.Readers = append(a.Readers, reader)
 		}
@@ -64,12 +64,12 @@ func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 
 // hasRoom reports whether the directory has a room.
 func (r *Router) hasRoom(name string) bool {
-	rooms := r.list(comms.ListRooms{Prefix: name, Limit: 1}).Rooms
+	rooms := r.listRooms(comms.ListRooms{Prefix: name, Limit: 1}).Rooms
 	return len(rooms) > 0 && rooms[0].Name == name
 }
 
 // slowReaders lists the relayed clients that have fallen behind the records sent to them.
-func (r *Router) readersBehind() (readers []comms.ReaderActivity) {
+func (r *Router) slowReaders() (readers []comms.ReaderActivity) {
 	r.mu.Lock()
 	conns := slices.Collect(maps.Keys(r.conns))
 	r.mu.Unlock()
@@ -77,7 +77,7 @@ func (r *Router) readersBehind() (readers []comms.ReaderActivity) {
 		for _, lag := range c.out.Lags() {
 			if a, ok := lag.Source.(interface{ roomName() string }); ok {
 				c.mu.Lock()
-				readers = append(readers, comms.ReaderActivity{User: c.user, Room: comms.ShownRoom(a.roomName()), Member: r.opts.Name, From: c.userAt.String(), Behind: lag.Records})
+				readers = append(readers, comms.ReaderActivity{User: c.user, Room: comms.ShownRoom(a.roomName()), Member: r.opts.Name, From: c.userAddr.String(), Behind: lag.Records})
 				c.mu.Unlock()
 			}
 		}
@@ -86,4 +86,4 @@ func (r *Router) readersBehind() (readers []comms.ReaderActivity) {
 }
 
 // roomName returns the room's name. slowReaders calls it on the fanout.Source of a ring.
-func (a *audience) roomName() string { return a.room }
+func (a *relayRoom) roomName() string { return a.room }

@@ -9,7 +9,7 @@ import (
 )
 
 // goodbyeTimeout is how long a client has to read its last events.
-const goodbyeWithin = time.Second
+const goodbyeTimeout = time.Second
 
 // send queues events without blocking, and is safe for concurrent use. The connection is closed if too much output is
 // unread.
@@ -23,24 +23,24 @@ func (c *conn) send(events ...comms.Event) {
 }
 
 // reply sends the response to a command, with the command's tag.
-func (c *conn) answer(e comms.Event, tag string) {
+func (c *conn) reply(e comms.Event, tag string) {
 	c.out.Queue(comms.AppendAnswer(nil, e, tag))
 	c.out.Flush()
 }
 
 // reject responds to a command with an error.
-func (c *conn) refuse(tag, code, message string) {
-	c.answer(comms.Error{Code: code, Message: message}, tag)
+func (c *conn) reject(tag, code, message string) {
+	c.reply(comms.Error{Code: code, Message: message}, tag)
 }
 
 // errorEvent converts an error of the relay's session to an error event. Any error other than a rejection means that
 // the room's shard did not respond, and gets timeoutCode.
-func refusalOf(err error, late, room string) comms.Error {
+func errorEvent(err error, timeoutCode, room string) comms.Error {
 	var refused *client.RefusedError
 	if errors.As(err, &refused) {
 		return comms.Error{Code: refused.Code, Message: refused.Message, Room: room, Retry: refused.Retry.Milliseconds()}
 	}
-	return comms.Error{Code: late, Message: "the room's shard does not answer just now; try again", Room: room, Retry: 200}
+	return comms.Error{Code: timeoutCode, Message: "the room's shard does not answer just now; try again", Room: room, Retry: 200}
 }
 
 // ticket issues a ticket to the connection's user. Every client ticket of the router comes from here.

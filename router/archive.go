@@ -10,33 +10,33 @@ import (
 )
 
 // historyTimeout is how long a shard has to return one page of records.
-const pageWithin = 10 * time.Second
+const historyTimeout = 10 * time.Second
 
 // historyReader reads a room's records on behalf of a user. The shard checks the user's access on every request.
-type archive struct {
+type historyReader struct {
 	relay *client.Relay
 	room  string
-	who   comms.Person // a guest, or a webhook's user
+	user  comms.Person // a guest, or a webhook's user
 }
 
 // guest returns an anonymous user, who can read public rooms only.
 func guest() comms.Person { return comms.Person{User: accounts.NewGuestName()} }
 
 // page returns the records that q selects.
-func (a *archive) page(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
-	ctx, cancel := context.WithTimeout(ctx, pageWithin)
+func (a *historyReader) page(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	q.Room = a.room
-	return a.relay.History(ctx, a.who, q)
+	return a.relay.History(ctx, a.user, q)
 }
 
 // newest returns up to limit of the newest records.
-func (a *archive) newest(ctx context.Context, most int) (comms.HistoryPage, error) {
-	return a.page(ctx, comms.History{Before: comms.MaxSeq, Limit: most})
+func (a *historyReader) newest(ctx context.Context, limit int) (comms.HistoryPage, error) {
+	return a.page(ctx, comms.History{Before: comms.MaxSeq, Limit: limit})
 }
 
 // record returns the record with the given sequence, or a zero record if there is none.
-func (a *archive) record(ctx context.Context, seq uint64) (r comms.Record, err error) {
+func (a *historyReader) record(ctx context.Context, seq uint64) (r comms.Record, err error) {
 	if seq == 0 {
 		return r, nil
 	}

@@ -14,48 +14,48 @@ import (
 
 const (
 	// loginRetention is how long a router remembers a login and its address.
-	arrivalsKept = 24 * time.Hour
+	loginRetention = 24 * time.Hour
 	// maxLogins is the number of users whose last login is remembered.
-	maxArrivals = 100_000
+	maxLogins = 100_000
 )
 
 // recentLogins records who has logged in recently, so that operators can find the users of a raid. It is kept in
 // memory only, because users' addresses are never written to disk.
-type arrivals struct {
+type recentLogins struct {
 	mu            sync.Mutex
-	newest, older map[string]arrival // two generations, by user name
-	began         time.Time          // when the newest generation was started
+	newest, older map[string]loginEntry // two generations, by user name
+	began         time.Time             // when the newest generation was started
 }
 
-type arrival struct {
-	at   time.Time
-	from netip.Addr // zero if many users share the address, as behind a proxy
-	own  bool       // the user authenticated with a key
+type loginEntry struct {
+	at         time.Time
+	from       netip.Addr // zero if many users share the address, as behind a proxy
+	registered bool       // the user authenticated with a key
 }
 
 // record adds a login. It drops a whole generation at once, which is cheaper than evicting the oldest entry on each
 // login during a raid.
-func (a *arrivals) note(user string, came arrival) {
+func (a *recentLogins) record(user string, entry loginEntry) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(a.newest) >= maxArrivals/2 || came.at.Sub(a.began) > arrivalsKept {
-		a.newest, a.older, a.began = map[string]arrival{}, a.newest, came.at
+	if len(a.newest) >= maxLogins/2 || entry.at.Sub(a.began) > loginRetention {
+		a.newest, a.older, a.began = map[string]loginEntry{}, a.newest, entry.at
 	}
-	a.newest[user] = came
+	a.newest[user] = entry
 }
 
 // list returns a page of the logins since q.Since, sorted by user name.
-func (a *arrivals) list(q comms.ListArrivals) (page []comms.Arrival) {
-	since, all := max(q.Since, time.Now().Add(-arrivalsKept).UnixMilli()), map[string]arrival{}
+func (a *recentLogins) list(q comms.ListArrivals) (page []comms.Arrival) {
+	since, all := max(q.Since, time.Now().Add(-loginRetention).UnixMilli()), map[string]loginEntry{}
 	a.mu.Lock()
 	maps.Copy(all, a.older)
 	maps.Copy(all, a.newest)
 	a.mu.Unlock()
-	for user, came := range all {
-		if user > q.After && came.at.UnixMilli() >= since {
-			line := comms.Arrival{User: user, Time: came.at.UnixMilli(), Own: came.own}
-			if came.from.IsValid() {
-				line.From = came.from.String()
+	for user, entry := range all {
+		if user > q.After && entry.at.UnixMilli() >= since {
+			line := comms.Arrival{User: user, Time: entry.at.UnixMilli(), Own: entry.registered}
+			if entry.from.IsValid() {
+				line.From = entry.from.String()
 			}
 			page = append(page, line)
 		}
@@ -65,19 +65,19 @@ func (a *arrivals) list(q comms.ListArrivals) (page []comms.Arrival) {
 }
 
 // recordLogin records the login of the connection's user. key is empty for a guest.
-func (c *conn) noteArrival(user, key string) {
-	if c.isOwn || user == "" {
+func (c *conn) recordLogin(user, key string) {
+	if c.isRelay || user == "" {
 		return
 	}
-	c.router.arrivals.note(user, arrival{at: time.Now(), from: c.router.places.Counted(c.userAt), own: key != ""})
+	c.router.logins.record(user, loginEntry{at: time.Now(), from: c.router.limiter.Counted(c.userAddr), registered: key != ""})
 }
 
 // listLogins returns this router's recent logins. It requires an operator.
-func (c *conn) listArrivals(command comms.ListArrivals) comms.Event {
+func (c *conn) listLogins(command comms.ListArrivals) comms.Event {
 	if !c.isOperator() {
 		return *accounts.ErrNotOperator
 	}
-	return comms.ArrivalList{Arrivals: c.router.arrivals.list(command)}
+	return comms.ArrivalList{Arrivals: c.router.logins.list(command)}
 }
 
 // isOperator reports whether the client has the cluster secret or an account with the operator role.
@@ -88,19 +88,19 @@ func (c *conn) isOperator() bool {
 }
 
 // operatorHello logs in a client that has the cluster secret, so that it can query data that only a router has.
-func (c *conn) operate(hello comms.Hello, tag string) {
+func (c *conn) operatorHello(hello comms.Hello, tag string) {
 	err := c.router.opts.Keys.Check(hello.Ticket, comms.AsOperator, hello.User, time.Now())
 	if err == nil {
-		err = c.trust(hello)
+		err = c.recordSigner(hello)
 	}
 	if err != nil {
-		c.answer(*comms.AsError(err), tag)
+		c.reply(*comms.AsError(err), tag)
 		return
 	}
 	c.mu.Lock()
-	c.aware, c.hasSecret = true, true
+	c.helloDone, c.hasSecret = true, true
 	c.mu.Unlock()
-	c.leave()
-	c.leave = func() {} // releases the lobby entry
-	c.answer(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
+	c.leaveLobby()
+	c.leaveLobby = func() {} // releases the lobby entry
+	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }

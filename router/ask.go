@@ -11,36 +11,36 @@ import (
 const (
 	// queryTimeout is how long a command waits for the room's shard. It must stay below 3 s, after which px clients
 	// drop the connection that all their rooms share.
-	answerWithin = 1800 * time.Millisecond
+	queryTimeout = 1800 * time.Millisecond
 	// maxQueries limits how many commands of one proxy wait for shards concurrently. At the limit, no more commands
 	// are read.
-	maxQuestions = 32
+	maxQueries = 32
 )
 
 // forward runs a query in the background and replies with its result, or with timeoutCode if the shard does not
 // respond in time.
-func (v *visitor) ask(room, tag, late string, question func(context.Context) (comms.Event, error)) {
-	v.inBackground(func(ctx context.Context) { v.conn.answer(answerTo(ctx, room, late, question), tag) })
+func (v *proxy) forward(room, tag, timeoutCode string, query func(context.Context) (comms.Event, error)) {
+	v.inBackground(func(ctx context.Context) { v.conn.reply(runQuery(ctx, room, timeoutCode, query), tag) })
 }
 
 // forwardPage is like forward for queries that return records. It orders the reply with the room's edits, so that the
 // client never receives a message's old text after the edit. If an edit was relayed while the query was in flight,
 // the query is repeated. Searches can be slow, so the edited messages are removed from their result instead.
-func (v *visitor) askPage(room, tag string, question func(context.Context) (comms.Event, error)) {
+func (v *proxy) forwardPage(room, tag string, query func(context.Context) (comms.Event, error)) {
 	v.inBackground(func(ctx context.Context) {
 		r := v.relay
-		var asked *change // the last edit before the query; used only by relay.run
-		passedOn := make(chan bool, 1)
+		var editBefore *edit // the last edit before the query; used only by relay.run
+		delivered := make(chan bool, 1)
 		for done := false; !done; {
-			r.do(func() { asked = r.lastChange(room) })
-			answer := answerTo(ctx, room, comms.CodeNotReady, question)
+			r.do(func() { editBefore = r.lastEdit(room) })
+			answer := runQuery(ctx, room, comms.CodeNotReady, query)
 			line := comms.AppendAnswer(nil, answer, tag)
 			r.do(func() {
-				last := r.lastChange(room)
-				inOrder := last == asked
+				last := r.lastEdit(room)
+				inOrder := last == editBefore
 				if found, isSearch := answer.(comms.SearchPage); isSearch && !inOrder {
 					var changed []uint64
-					changed, inOrder = asked.until(last)
+					changed, inOrder = editBefore.until(last)
 					found.Records = slices.DeleteFunc(found.Records, func(rec comms.Record) bool { return slices.Contains(changed, rec.Seq) })
 					line = comms.AppendAnswer(nil, found, tag)
 				}
@@ -48,10 +48,10 @@ func (v *visitor) askPage(room, tag string, question func(context.Context) (comm
 					v.conn.out.Queue(line)
 					v.conn.out.Flush()
 				}
-				passedOn <- inOrder
+				delivered <- inOrder
 			})
 			select {
-			case done = <-passedOn:
+			case done = <-delivered:
 			case <-r.router.ctx.Done():
 				return
 			}
@@ -61,24 +61,24 @@ func (v *visitor) askPage(room, tag string, question func(context.Context) (comm
 
 // inBackground runs f in a goroutine, so that the client's next commands can be read while f waits for a shard. The
 // context expires after queryTimeout.
-func (v *visitor) inBackground(f func(context.Context)) {
-	v.questions <- struct{}{}
+func (v *proxy) inBackground(f func(context.Context)) {
+	v.querySlots <- struct{}{}
 	v.conn.router.wg.Go(func() {
-		defer func() { <-v.questions }()
-		ctx, cancel := context.WithTimeout(v.conn.ctx, answerWithin)
+		defer func() { <-v.querySlots }()
+		ctx, cancel := context.WithTimeout(v.conn.ctx, queryTimeout)
 		defer cancel()
 		f(ctx)
 	})
 }
 
 // runQuery returns the result of a query, or an error event. A timeout gets timeoutCode.
-func answerTo(ctx context.Context, room, late string, question func(context.Context) (comms.Event, error)) comms.Event {
-	answer, err := question(ctx)
+func runQuery(ctx context.Context, room, timeoutCode string, query func(context.Context) (comms.Event, error)) comms.Event {
+	answer, err := query(ctx)
 	switch {
 	case ctx.Err() != nil: // ignore err, which may wrap an earlier rejection
-		return refusalOf(nil, late, room)
+		return errorEvent(nil, timeoutCode, room)
 	case err != nil:
-		return refusalOf(err, late, room)
+		return errorEvent(err, timeoutCode, room)
 	}
 	return answer
 }

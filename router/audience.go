@@ -10,26 +10,26 @@ import (
 )
 
 // newRelayRoom creates the state for a room that the relay has just joined.
-func newAudience(r *relay, e client.Joined) *audience {
-	a := &audience{relay: r, room: e.Room, lastChange: &change{}, followers: map[holder]func(comms.Record){}, present: map[string]bool{}, here: map[string]presence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
-	a.past = newPast(r.session, e.Room)
-	a.ring, a.records = r.router.pool.NewRing(0, a), r.router.pool.NewRing(e.Head.Seq, recordSource{a})
+func newRelayRoom(r *relay, e client.Joined) *relayRoom {
+	a := &relayRoom{relay: r, room: e.Room, lastEdit: &edit{}, followers: map[subscriber]func(comms.Record){}, present: map[string]bool{}, local: map[string]presence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
+	a.cache = newPageCache(r.session, e.Room)
+	a.legacyRing, a.records = r.router.pool.NewRing(0, a), r.router.pool.NewRing(e.Head.Seq, recordSource{a})
 	for _, u := range e.Users {
 		a.present[u] = true
 	}
-	a.noteList(e.Users, e.Count)
+	a.setUserList(e.Users, e.Count)
 	return a
 }
 
 // addLegacy adds a legacy client to the room. As on the legacy server, the client first receives the user list and
 // then the room's events, starting with its own join.
-func (a *audience) enter(s *stay) {
+func (a *relayRoom) addLegacy(s *legacyRoom) {
 	c, user := s.client.conn, s.client.user
 	defer c.out.Flush()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s.entered = true
-	a.here[user] = presence{stays: a.here[user].stays + 1}
+	a.local[user] = presence{conns: a.local[user].conns + 1}
 	known := a.present[user]
 	a.present[user] = true
 	users := slices.Sorted(maps.Keys(a.present))
@@ -38,16 +38,16 @@ func (a *audience) enter(s *stay) {
 	if known { // the other clients were already notified
 		welcome = comms.AppendEvent(welcome, joined)
 	}
-	c.leave() // the client may now stay idle; TCP keep-alive detects when it is gone
-	c.out.Attach(a.ring, a.numbers.newest, welcome)
+	c.leaveLobby() // the client may now stay idle; TCP keep-alive detects when it is gone
+	c.out.Attach(a.legacyRing, a.seqs.newest, welcome)
 	if !known {
-		a.publish(0, joined)
+		a.publishLegacy(0, joined)
 	}
 }
 
 // addProxy adds a px client to the room, and sends it the records after its last position.
-func (a *audience) admit(s *visit, answer comms.UserJoinedRoom) {
-	c := s.visitor.conn
+func (a *relayRoom) addProxy(s *proxyRoom, answer comms.UserJoinedRoom) {
+	c := s.proxy.conn
 	defer c.out.Flush()
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -58,7 +58,7 @@ func (a *audience) admit(s *visit, answer comms.UserJoinedRoom) {
 	}
 	cut := answer.Cut
 	answer.Seat, answer.Cut = 0, nil
-	answer.Users, answer.Count = a.told(s.visitor.person.User)
+	answer.Users, answer.Count = a.userList(s.proxy.person.User)
 	answer.Own = a.relay.router.opts.Names.Registered(a.room, answer.Users)
 	events := comms.AppendAnswer(nil, answer, s.tag)
 	if cut != nil {
@@ -69,32 +69,32 @@ func (a *audience) admit(s *visit, answer comms.UserJoinedRoom) {
 }
 
 // removeLegacy removes a legacy client from the room, if it was added.
-func (a *audience) exit(s *stay) {
+func (a *relayRoom) removeLegacy(s *legacyRoom) {
 	if !s.entered {
 		return
 	}
 	s.entered = false
-	s.client.conn.out.Detach(a.ring, nil)
+	s.client.conn.out.Detach(a.legacyRing, nil)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	user := s.client.user
-	p := presence{stays: a.here[user].stays - 1, leftAt: time.Now()}
-	a.here[user] = p
-	if p.stays == 0 {
-		a.show(user, false)
+	p := presence{conns: a.local[user].conns - 1, leftAt: time.Now()}
+	a.local[user] = p
+	if p.conns == 0 {
+		a.setPresent(user, false)
 	}
 }
 
 // handleRecord relays a record to all subscribers. Legacy clients receive only chat messages, and always see a user's
 // join before that user's first message.
-func (a *audience) hear(m client.Message) {
+func (a *relayRoom) handleRecord(m client.Message) {
 	fact, sets := m.Fields.Fact()
 	if seqs, changes := fact.Messages(); changes { // drop cached copies of the old text
-		a.lastChange.next = &change{seqs: seqs}
-		a.lastChange = a.lastChange.next
-		a.past.changes.Add(1)
+		a.lastEdit.next = &edit{seqs: seqs}
+		a.lastEdit = a.lastEdit.next
+		a.cache.edits.Add(1)
 		a.records.Forget()
-		a.ring.Forget()
+		a.legacyRing.Forget()
 		for _, f := range a.feeds {
 			f.ring.Forget()
 		}
@@ -102,47 +102,47 @@ func (a *audience) hear(m client.Message) {
 	a.line = append(append(a.line[:0], m.Line()...), "\r\n"...)
 	a.records.Append(m.Seq, a.line)
 	a.head = comms.Position{Seq: m.Seq, Epoch: m.Epoch}
-	a.endReadersAfter(fact)
+	a.closeStreamsAfter(fact)
 	for _, f := range a.feeds {
-		f.hear(m.Record)
+		f.handleRecord(m.Record)
 	}
-	a.noteChange()
-	for _, heard := range a.followers {
-		heard(m.Record)
+	a.markDirty()
+	for _, onRecord := range a.followers {
+		onRecord(m.Record)
 	}
 	if m.Kind != comms.KindMessage {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known := sets || a.present[m.User] || a.isOwn(m.User) // setting a fact requires no seat in the room
+	known := sets || a.present[m.User] || a.isLocal(m.User) // setting a fact requires no seat in the room
 	if !known {
-		a.show(m.User, true)
+		a.setPresent(m.User, true)
 	}
-	a.publish(a.numbers.add(m.Seq), a.toOriginal(m.User, m.Content))
+	a.publishLegacy(a.seqs.add(m.Seq), a.legacyMessage(m.User, m.Content))
 	if !known && m.Seq <= a.listedAt {
-		a.show(m.User, false) // the author has left since
+		a.setPresent(m.User, false) // the author has left since
 	}
 }
 
 // truncate handles storage having lost the records after at, whose sequences will be reused. No px client is in the
 // room at this point, because the room has just moved to another shard.
-func (a *audience) cut(at uint64) {
+func (a *relayRoom) truncate(at uint64) {
 	a.records = a.relay.router.pool.NewRing(at, recordSource{a})
-	a.past.forget()
+	a.cache.clear()
 	a.feeds, a.head = nil, comms.Position{Seq: at}
-	a.endReaders() // they are told of the loss when they reconnect
+	a.closeStreams() // they are told of the loss when they reconnect
 }
 
 // releaseIdle releases memory if the room has been idle.
-func (a *audience) rest() {
-	a.ring.Rest()
+func (a *relayRoom) releaseIdle() {
+	a.legacyRing.Rest()
 	a.records.Rest()
 	for _, f := range a.feeds {
-		f.rest()
+		f.releaseIdle()
 	}
-	a.past.forget()
+	a.cache.clear()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	maps.DeleteFunc(a.here, func(_ string, p presence) bool { return p.isOver() })
+	maps.DeleteFunc(a.local, func(_ string, p presence) bool { return p.isExpired() })
 }

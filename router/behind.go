@@ -10,19 +10,19 @@ import (
 
 // legacyMessage formats a message for legacy clients, on one line. They do not display line feeds, so adjacent words
 // would run together.
-func (a *audience) toOriginal(user, content string) comms.UserMessage {
+func (a *relayRoom) legacyMessage(user, content string) comms.UserMessage {
 	return comms.UserMessage{Room: a.room, User: user, Content: strings.ReplaceAll(content, "\n", " / ")}
 }
 
 // Records implements fanout.Source for legacy clients.
-func (a *audience) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
+func (a *relayRoom) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
 	sequence := func(number uint64) uint64 {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		return a.numbers.sequence(number)
+		return a.seqs.sequence(number)
 	}
 	for last = after; last < upTo && len(events) < maxBytes; {
-		records, err := a.past.from(ctx, sequence(last+1))
+		records, err := a.cache.from(ctx, sequence(last+1))
 		if err != nil && last == after {
 			return nil, last, err
 		}
@@ -33,13 +33,13 @@ func (a *audience) Records(ctx context.Context, after, upTo uint64, maxBytes int
 			for last < upTo && sequence(last+1) < first {
 				last++
 			}
-			return comms.AppendEvent(nil, a.toOriginal(comms.NoticeUser, "what you have missed here is removed by now")), last, nil
+			return comms.AppendEvent(nil, a.legacyMessage(comms.NoticeUser, "what you have missed here is removed by now")), last, nil
 		}
 		for _, r := range records {
 			if last == upTo || len(events) >= maxBytes || sequence(last+1) != r.Seq {
 				break
 			}
-			events = comms.AppendEvent(events, a.toOriginal(r.User, r.Content))
+			events = comms.AppendEvent(events, a.legacyMessage(r.User, r.Content))
 			last++
 		}
 	}
@@ -48,7 +48,7 @@ func (a *audience) Records(ctx context.Context, after, upTo uint64, maxBytes int
 
 // Snapshot implements fanout.Source. The legacy protocol cannot replace a user list, so the snapshot repeats the join
 // of every present user.
-func (a *audience) Snapshot() (events []byte) {
+func (a *relayRoom) Snapshot() (events []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for u := range a.present {
@@ -59,26 +59,26 @@ func (a *audience) Snapshot() (events []byte) {
 
 // GiveUp implements fanout.Source. It closes the connection, because the client cannot be told that it has missed
 // records.
-func (a *audience) GiveUp(o *fanout.Outlet, err error) {
-	room, why := logWords(a.room, err)
+func (a *relayRoom) GiveUp(o *fanout.Outlet, err error) {
+	room, why := redactRoom(a.room, err)
 	a.relay.router.logger.Warn("a client that is behind is disconnected, as the room's owner does not give what it missed", "room", room, "err", why)
 	o.Close(nil, 0)
 }
 
 // recordSource is the fanout.Source for px clients. It supplies the records that are not in their ring.
-type recordSource struct{ *audience }
+type recordSource struct{ *relayRoom }
 
 // Records implements fanout.Source.
 func (s recordSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
 	encode := func(to []byte, r comms.Record) []byte { return comms.AppendEvent(to, r.Event(s.room)) }
 	removed := func(upTo uint64) []byte { return comms.AppendEvent(nil, comms.HistoryCut{Room: s.room, At: upTo}) }
-	return s.past.encoded(ctx, after, upTo, maxBytes, encode, removed)
+	return s.cache.encoded(ctx, after, upTo, maxBytes, encode, removed)
 }
 
 // Snapshot implements fanout.Source.
 func (s recordSource) Snapshot() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	users, count := s.told("")
+	users, count := s.userList("")
 	return comms.AppendEvent(nil, comms.PresenceList{Room: s.room, Users: users, Count: count, Own: s.relay.router.opts.Names.Registered(s.room, users)})
 }

@@ -17,67 +17,67 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.hello(command, tag)
 	case comms.Locate:
 		if !c.endIfShardsReject() {
-			c.answer(c.locate(command), tag)
+			c.reply(c.locate(command), tag)
 		}
 	case comms.ListRooms:
-		c.answer(c.router.list(command), tag)
+		c.reply(c.router.listRooms(command), tag)
 	case comms.Renew:
-		if !c.aware {
-			c.refuse(tag, comms.CodeHelloFirst, "say hello first; a ticket belongs to a user")
+		if !c.helloDone {
+			c.reject(tag, comms.CodeHelloFirst, "say hello first; a ticket belongs to a user")
 			return
 		}
-		c.answer(c.ticket(), tag)
+		c.reply(c.ticket(), tag)
 	case comms.ChangeName:
-		c.answer(c.changeName(command), tag)
+		c.reply(c.changeAccount(command), tag)
 	case comms.ListDevices:
-		c.answer(c.listDevices(command), tag)
+		c.reply(c.listDevices(command), tag)
 	case comms.ListInvitations:
-		c.answer(c.listInvitations(), tag)
+		c.reply(c.listInvitations(), tag)
 	case comms.ListKeys:
-		c.answer(c.listKeys(command), tag)
+		c.reply(c.listKeys(command), tag)
 	case comms.ListActs:
-		c.answer(c.listActs(command), tag)
+		c.reply(c.listAudit(command), tag)
 	case comms.ListSaid:
-		c.answer(c.listSaid(command), tag)
+		c.reply(c.exportUser(command), tag)
 	case comms.ListArrivals:
-		c.answer(c.listArrivals(command), tag)
+		c.reply(c.listLogins(command), tag)
 	case comms.Status:
-		c.answer(c.status(command), tag)
+		c.reply(c.status(command), tag)
 	case comms.Ping:
-		c.answer(comms.PongEvent(command), tag)
+		c.reply(comms.PongEvent(command), tag)
 	case comms.Pong:
 	default:
-		c.refuse(tag, comms.CodeNotAllowed, "a router does not answer "+command.CommandType()+"; locate the room and ask its shard")
+		c.reject(tag, comms.CodeNotAllowed, "a router does not answer "+command.CommandType()+"; locate the room and ask its shard")
 	}
 }
 
 // hello logs a client in under the requested name, and issues its ticket for the shards.
 func (c *conn) hello(command comms.Hello, tag string) {
-	visits := command.Ticket != "" && c.router.opts.Public != ""
+	proxied := command.Ticket != "" && c.router.opts.Public != ""
 	var key string
 	var err error
 	switch {
 	case command.Version != comms.Version:
 		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router speaks protocol version %d", comms.Version)}
-	case c.aware, c.original != nil:
+	case c.helloDone, c.legacy != nil:
 		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are logged in already"}
 	case command.As == comms.AsOperator:
-		c.operate(command, tag)
+		c.operatorHello(command, tag)
 		return
 	case command.As != "" && command.As != comms.AsClient:
 		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
 	case !c.router.opts.Names.WasRead() && command.User != "": // a client without a name may still run px status, which reports the cause
 		err = accounts.ErrUnread
-	case visits:
+	case proxied:
 		key, err = comms.TicketKey(command.Ticket), c.router.opts.Keys.Check(command.Ticket, comms.AsClient, command.User, time.Now())
 		if err == nil {
 			err = c.router.opts.Keys.CheckVisit(command)
 		}
 		if err == nil {
-			c.noteAddress(command)
+			c.recordAddress(command)
 		}
 	default:
-		key, err = c.checkName(command)
+		key, err = c.authenticate(command)
 		if names := c.router.opts.Names; names.WasRead() && !names.Given() {
 			err = nil // accounts are not enabled, so every user is a guest
 		}
@@ -86,35 +86,35 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	if err != nil && comms.AsError(err).Code == comms.CodeTooMany {
 		guest, err = comms.AsError(err).Message, nil
 	}
-	if err == nil && (visits || command.From != "") {
-		err = c.trust(command)
+	if err == nil && (proxied || command.From != "") {
+		err = c.recordSigner(command)
 	}
 	if err == nil {
-		claims := command.Claim && !visits
-		if err = c.introduce(command.User, key); err != nil && (key != "" || claims) {
-			c.router.readNames(c.ctx) // the key may just have been added to the account
+		claims := command.Claim && !proxied
+		if err = c.setIdentity(command.User, key); err != nil && (key != "" || claims) {
+			c.router.refreshAccounts(c.ctx) // the key may just have been added to the account
 			if proven, _ := c.router.opts.Names.Check(command.User, command.Key); claims && proven {
 				key = command.Key // the registration succeeded, but its response may have been lost
 			}
-			err = c.introduce(command.User, key)
+			err = c.setIdentity(command.User, key)
 		}
 	}
 	if err != nil {
 		refused := *comms.AsError(err)
 		refused.Cluster = c.router.cluster()
-		c.answer(refused, tag)
+		c.reply(refused, tag)
 		return
 	}
-	c.noteArrival(c.user, key)
-	if visits {
-		c.visitor = newVisitor(c, command)
+	c.recordLogin(c.user, key)
+	if proxied {
+		c.proxy = newProxy(c, command)
 	}
-	c.leave()
-	c.leave = func() {} // releases the lobby entry
-	c.letBeSilent()
+	c.leaveLobby()
+	c.leaveLobby = func() {} // releases the lobby entry
+	c.setIdleTimeout()
 	router, ticket := c.router.opts, c.ticket()
 	own := key != ""
-	c.answer(comms.Welcome{
+	c.reply(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
 		Names: own || router.Names.Given(), // the shard that owns the accounts room is up to a second ahead of the router
@@ -123,7 +123,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 
 // setIdentity records the client's user name and key, unless they may not log in. closeUnauthorized takes the same
 // lock, so it cannot miss a client that was checked against outdated accounts.
-func (c *conn) introduce(user, key string) error {
+func (c *conn) setIdentity(user, key string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if user != "" {
@@ -132,7 +132,7 @@ func (c *conn) introduce(user, key string) error {
 		}
 		c.user = user
 	}
-	c.key, c.aware = key, true
+	c.key, c.helloDone = key, true
 	return nil
 }
 
@@ -141,12 +141,12 @@ func (c *conn) introduce(user, key string) error {
 // treat a shard's rejection as temporary, so only the router can stop them from retrying.
 func (c *conn) endIfShardsReject() bool {
 	c.mu.Lock()
-	exempt, err := !c.aware || c.isOwn || c.hasSecret, c.router.opts.Names.CheckLogin(c.user, c.key)
+	exempt, err := !c.helloDone || c.isRelay || c.hasSecret, c.router.opts.Names.CheckLogin(c.user, c.key)
 	c.mu.Unlock()
 	if exempt || err == nil || comms.Retryable(comms.AsError(err).Code) {
 		return false
 	}
-	c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.AsError(err).Code}), goodbyeWithin)
+	c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.AsError(err).Code}), goodbyeTimeout)
 	return true
 }
 
@@ -166,6 +166,6 @@ func (c *conn) locate(command comms.Locate) comms.Event {
 			boot = m.Boot
 		}
 	}
-	c.watch(command.Room, boot, command.At != "")
+	c.watchRoom(command.Room, boot, command.At != "")
 	return answer
 }

@@ -17,23 +17,23 @@ import (
 // serve greets a connection and handles its commands until it ends or is parked. isRelay marks the connection of the
 // router's own relay, which skips the lobby and TLS. The TLS handshake runs here so that it does not block the accept
 // loop.
-func (r *Router) serve(nc net.Conn, isOwn bool) {
+func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c := &conn{
-		router: r, isOwn: isOwn, from: nc.RemoteAddr(), userAt: nc.RemoteAddr(), leave: func() {}, closed: make(chan struct{}), located: map[string]located{},
+		router: r, isRelay: isRelay, from: nc.RemoteAddr(), userAddr: nc.RemoteAddr(), leaveLobby: func() {}, closed: make(chan struct{}), located: map[string]locatedRoom{},
 		user: accounts.NewGuestName(), session: comms.NewSessionID(),
 	}
 	c.ctx, c.cancel = context.WithCancel(r.ctx)
-	if !isOwn {
-		c.leave = r.lobby.Enter(r.places.Source(nc.RemoteAddr()), func(code string) {
+	if !isRelay {
+		c.leaveLobby = r.lobby.Enter(r.limiter.Source(nc.RemoteAddr()), func(code string) {
 			r.logger.Debug("a connection is ended that never said hello", "code", code)
 			c.cancel()
 		}).Leave
 		var err error
 		if nc, err = tlsconn.Accept(c.ctx, nc, r.opts.TLS, "router"); err != nil {
 			r.logger.Debug("a connection was not taken", redact.Error(err))
-			c.leave()
+			c.leaveLobby()
 			c.cancel()
-			r.places.Free(c.from)
+			r.limiter.Free(c.from)
 			return
 		}
 		if c.binding, err = tlsconn.Binding(nc); err != nil {
@@ -41,7 +41,7 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 			r.warnUnbound.Do(func() { r.logger.Warn("some clients cannot log in with a key", "err", err) })
 		}
 		if descriptor := fanout.Descriptor(nc); descriptor != nil {
-			c.place, c.canPark = idle.NewPlace(c, descriptor), true
+			c.idleEntry, c.canPark = idle.NewPlace(c, descriptor), true
 		}
 	}
 	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the lobby limits the time until the hello
@@ -51,7 +51,7 @@ func (r *Router) serve(nc net.Conn, isOwn bool) {
 		}
 		c.cancel()
 		close(c.closed)
-		r.parkingLot.Wake(&c.place)
+		r.idleWatcher.Wake(&c.idleEntry)
 	})
 	context.AfterFunc(c.ctx, c.hangUp)
 	r.mu.Lock()
@@ -81,7 +81,7 @@ func (c *conn) Wake(pingDue bool) {
 // command's tag. An empty reason means that the connection was parked.
 func (c *conn) read(pingDue bool) (reason, tag string) {
 	if pingDue {
-		reason = c.handleSilence()
+		reason = c.handleIdle()
 	}
 	for reason == "" {
 		// Apply backpressure, or a client could make the router buffer any number of replies.
@@ -101,7 +101,7 @@ func (c *conn) read(pingDue bool) (reason, tag string) {
 				return "", ""
 			}
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			reason = c.handleSilence()
+			reason = c.handleIdle()
 		default:
 			reason = c.handleReadError(err)
 		}
@@ -127,15 +127,15 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		c.send(*refused)
 		// A web page can make a browser send commands in the body of an HTTP request. The request's header lines are
 		// not JSON, so the first invalid line before login closes the connection.
-		if (refused.Code == comms.CodeNotJSON || refused.Code == comms.CodeNotUTF8) && !c.aware && c.original == nil {
+		if (refused.Code == comms.CodeNotJSON || refused.Code == comms.CodeNotUTF8) && !c.helloDone && c.legacy == nil {
 			return refused.Code, ""
 		}
 		return "", ""
 	}
-	if c.visitor != nil && c.visitor.do(command, tag) {
+	if c.proxy != nil && c.proxy.handle(command, tag) {
 		return "", ""
 	}
-	if c.refusedForPlace(command, tag) {
+	if c.rejectIfFull(command, tag) {
 		return comms.CodeTooMany, ""
 	}
 	switch command := command.(type) {
@@ -143,16 +143,16 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		c.quit = true
 		return comms.CodeQuit, tag
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
-		if c.aware || c.isOwn {
-			c.answer(comms.Error{Code: comms.CodeNotAllowed, Message: "a router serves no rooms; locate the room and say this to its shard"}, tag)
+		if c.helloDone || c.isRelay {
+			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router serves no rooms; locate the room and say this to its shard"}, tag)
 			return "", ""
 		}
-		if c.original == nil {
-			c.original = newOriginal(c)
-			c.noteArrival(c.user, "")
-			c.letBeSilent()
+		if c.legacy == nil {
+			c.legacy = newLegacyClient(c)
+			c.recordLogin(c.user, "")
+			c.setIdleTimeout()
 		}
-		c.original.do(command)
+		c.legacy.handle(command)
 	default:
 		c.handle(command, tag)
 	}
@@ -161,16 +161,16 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 
 // rejectIfFull rejects a login if the process is at its connection limit, and reports whether it did. Legacy clients
 // get no goodbye event, which they do not support.
-func (c *conn) refusedForPlace(command comms.Command, tag string) bool {
-	if c.isOwn || c.aware || c.original != nil || !c.router.places.FullForLogins() {
+func (c *conn) rejectIfFull(command comms.Command, tag string) bool {
+	if c.isRelay || c.helloDone || c.legacy != nil || !c.router.limiter.FullForLogins() {
 		return false
 	}
 	switch command.(type) {
 	case comms.Hello:
-		c.answer(c.router.places.Refuse(c.router.lobby, c.router.logger), tag)
+		c.reply(c.router.limiter.Refuse(c.router.lobby, c.router.logger), tag)
 		c.send(comms.Goodbye{Reason: comms.CodeTooMany})
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
-		c.send(c.router.places.Refuse(c.router.lobby, c.router.logger))
+		c.send(c.router.limiter.Refuse(c.router.lobby, c.router.logger))
 	default:
 		return false
 	}
@@ -180,40 +180,40 @@ func (c *conn) refusedForPlace(command comms.Command, tag string) bool {
 // end unregisters and closes the connection. It runs once, in the last reader goroutine.
 func (c *conn) end(reason, tag string) {
 	switch {
-	case c.original != nil:
-		c.original.close()
-	case c.visitor != nil:
-		c.visitor.close(!c.quit)
+	case c.legacy != nil:
+		c.legacy.close()
+	case c.proxy != nil:
+		c.proxy.close(!c.quit)
 	}
-	c.leave()
+	c.leaveLobby()
 	r := c.router
 	r.mu.Lock()
 	delete(r.conns, c)
 	r.mu.Unlock()
 	var goodbye []byte
-	if c.aware {
+	if c.helloDone {
 		goodbye = comms.AppendAnswer(nil, comms.Goodbye{Reason: reason}, tag)
 	}
-	c.out.Close(goodbye, goodbyeWithin)
+	c.out.Close(goodbye, goodbyeTimeout)
 	<-c.closed
-	if !c.isOwn {
-		r.places.Free(c.from)
+	if !c.isRelay {
+		r.limiter.Free(c.from)
 	}
 }
 
 // hangUp closes the connection, even while its reader is blocked. If the router is shutting down, a client that has
 // sent hello gets a goodbye event.
 func (c *conn) hangUp() {
-	if c.router.ctx.Err() != nil && c.isAware() {
-		c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.CodeShutdown}), goodbyeWithin)
+	if c.router.ctx.Err() != nil && c.isHelloDone() {
+		c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.CodeShutdown}), goodbyeTimeout)
 		return
 	}
 	c.out.Close(nil, 0)
 }
 
 // isHelloDone reports whether the client has logged in with hello.
-func (c *conn) isAware() bool {
+func (c *conn) isHelloDone() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.aware
+	return c.helloDone
 }

@@ -18,8 +18,8 @@ import (
 // index holds nothing that is not in the room, so it works across routers, restarts and failover.
 
 const (
-	deliveriesKept = 24 * time.Hour // minimum time for which a delivery's id is recognised
-	maxDeliveries  = 100_000        // a delivery is forgotten earlier after this many more by the same user in the room
+	deliveryRetention = 24 * time.Hour // minimum time for which a delivery's id is recognised
+	maxDeliveries     = 100_000        // a delivery is forgotten earlier after this many more by the same user in the room
 	// oldRun is how many consecutive records must be older than deliveryRetention to end the search. One is not
 	// enough, because a clock may have been wrong.
 	oldRun = 2000
@@ -39,7 +39,7 @@ func (d *deliveryIndexes) of(room, user string) *deliveryIndex {
 	now := time.Now()
 	if now.Sub(d.sweptAt) > time.Hour {
 		d.sweptAt = now
-		maps.DeleteFunc(d.indexes, func(_ [2]string, x *deliveryIndex) bool { return now.Sub(x.usedAt) > deliveriesKept })
+		maps.DeleteFunc(d.indexes, func(_ [2]string, x *deliveryIndex) bool { return now.Sub(x.usedAt) > deliveryRetention })
 	}
 	x := d.indexes[[2]string{room, user}]
 	if x == nil {
@@ -60,21 +60,21 @@ type deliveryIndex struct {
 	seed   maphash.Seed
 	usedAt time.Time // guarded by deliveryIndexes.mu
 
-	turn         chan struct{}     // holds a value while the fields below are in use
+	lock         chan struct{}     // holds a value while the fields below are in use
 	newer, older map[uint64]uint64 // two generations of sequences, by the hash of the id; newer is nil before the first read
 	upTo         comms.Position    // of the newest record that was read
 }
 
 func newDeliveryIndex(user string, limit int) *deliveryIndex {
-	return &deliveryIndex{user: user, limit: limit, seed: maphash.MakeSeed(), turn: make(chan struct{}, 1)}
+	return &deliveryIndex{user: user, limit: limit, seed: maphash.MakeSeed(), lock: make(chan struct{}, 1)}
 }
 
 // seen returns a sequence up to which the room does not have the id, as comms.SendMessage.Seen. If the id is stored, it
 // is the sequence just before it.
 func (x *deliveryIndex) seen(ctx context.Context, history historyFunc, id string) (uint64, error) {
 	select {
-	case x.turn <- struct{}{}:
-		defer func() { <-x.turn }()
+	case x.lock <- struct{}{}:
+		defer func() { <-x.lock }()
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
@@ -117,7 +117,7 @@ func (x *deliveryIndex) update(ctx context.Context, history historyFunc) error {
 
 // rebuild reads the room from its end back to the oldest delivery that must be recognised.
 func (x *deliveryIndex) rebuild(ctx context.Context, history historyFunc) error {
-	found, cutoff := map[uint64]uint64{}, time.Now().Add(-deliveriesKept).UnixMilli()
+	found, cutoff := map[uint64]uint64{}, time.Now().Add(-deliveryRetention).UnixMilli()
 	var newest comms.Position
 	for before, old := uint64(comms.MaxSeq), 0; old < oldRun && len(found) < x.limit; {
 		page, err := history(ctx, comms.History{Before: before, Limit: comms.MaxPage})

@@ -39,7 +39,7 @@ func newDirectory(rooms, first []comms.Room) *directory {
 func byName(a, b comms.Room) int { return strings.Compare(a.Name, b.Name) }
 
 // sortedRooms returns a copy of rooms that is sorted by name and has no duplicates.
-func sorted(rooms []comms.Room) []comms.Room {
+func sortedRooms(rooms []comms.Room) []comms.Room {
 	rooms = slices.Clone(rooms)
 	slices.SortFunc(rooms, byName)
 	return slices.CompactFunc(rooms, func(a, b comms.Room) bool { return a.Name == b.Name })
@@ -52,20 +52,20 @@ func (d *directory) find(name string) (i int, ok bool) {
 
 // replaceRooms returns rooms with the entries of removed taken out and those of added merged in. All three must be
 // sorted.
-func replaced(rooms, was, now []comms.Room) []comms.Room {
-	list := make([]comms.Room, 0, len(rooms)+len(now))
+func replaceRooms(rooms, removed, added []comms.Room) []comms.Room {
+	list := make([]comms.Room, 0, len(rooms)+len(added))
 	for _, room := range rooms {
-		for len(now) > 0 && now[0].Name < room.Name {
-			list, now = append(list, now[0]), now[1:]
+		for len(added) > 0 && added[0].Name < room.Name {
+			list, added = append(list, added[0]), added[1:]
 		}
-		for len(was) > 0 && was[0].Name < room.Name {
-			was = was[1:]
+		for len(removed) > 0 && removed[0].Name < room.Name {
+			removed = removed[1:]
 		}
-		again := len(now) > 0 && now[0].Name == room.Name
-		gone := len(was) > 0 && was[0].Name == room.Name
+		again := len(added) > 0 && added[0].Name == room.Name
+		gone := len(removed) > 0 && removed[0].Name == room.Name
 		if !again && !gone {
 			list = append(list, room)
 		}
 	}
-	return append(list, now...)
+	return append(list, added...)
 }

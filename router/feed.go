@@ -13,26 +13,26 @@ import (
 // feed is a room's stream for HTTP readers: the objects that px tail --json prints, as lines or as server-sent
 // events. Each record is encoded once for all readers. It implements fanout.Source.
 type feed struct {
-	*audience
-	events bool           // the format is server-sent events
-	ring   *fanout.Ring   // numbered by the records' sequences
-	newest comms.Position // position of the ring's newest record
-	gate   *tokenGate     // nil if the feed is for anonymous readers
-	early  []*reader      // readers that are ahead of this router and wait for it to catch up
-	rested comms.Position // relayRoom.head at the last call of releaseIdle
+	*relayRoom
+	sse      bool            // the format is server-sent events
+	ring     *fanout.Ring    // numbered by the records' sequences
+	newest   comms.Position  // position of the ring's newest record
+	gate     *tokenGate      // nil if the feed is for anonymous readers
+	ahead    []*streamReader // readers that are ahead of this router and wait for it to catch up
+	idleHead comms.Position  // relayRoom.head at the last call of releaseIdle
 }
 
 // feedOf returns the room's feed for the given format and kind of reader, and creates it if necessary. Only relay.run
 // calls it.
-func (a *audience) feedOf(events, tokens bool) *feed {
+func (a *relayRoom) feedOf(events, tokens bool) *feed {
 	for _, f := range a.feeds {
-		if f.events == events && (f.gate != nil) == tokens {
+		if f.sse == events && (f.gate != nil) == tokens {
 			return f
 		}
 	}
-	f := &feed{audience: a, events: events, newest: a.head}
+	f := &feed{relayRoom: a, sse: events, newest: a.head}
 	if tokens {
-		f.gate = &tokenGate{feed: f, readers: map[*reader]struct{}{}}
+		f.gate = &tokenGate{feed: f, readers: map[*streamReader]struct{}{}}
 	}
 	end := "\n"
 	if events {
@@ -44,7 +44,7 @@ func (a *audience) feedOf(events, tokens bool) *feed {
 }
 
 // handleRecord publishes a record, through the gate if the feed has one.
-func (f *feed) hear(r comms.Record) {
+func (f *feed) handleRecord(r comms.Record) {
 	if f.gate != nil {
 		f.gate.hold(r)
 	} else {
@@ -60,18 +60,18 @@ func (f *feed) publish(r comms.Record) {
 	}
 	f.ring.Append(r.Seq, event)
 	f.newest = positionOf(r)
-	early := f.early
-	f.early = nil
+	early := f.ahead
+	f.ahead = nil
 	for _, l := range early {
-		f.admit(l)
+		f.attach(l)
 	}
 }
 
 // attach starts sending a reader the records after its position, or defers that until the feed has reached the
 // position.
-func (f *feed) admit(l *reader) {
+func (f *feed) attach(l *streamReader) {
 	if l.after.Seq > f.newest.Seq {
-		f.early = append(f.early, l)
+		f.ahead = append(f.ahead, l)
 		return
 	}
 	l.out.Attach(f.ring, l.after.Seq, nil)
@@ -81,9 +81,9 @@ func (f *feed) admit(l *reader) {
 // encode appends a record in the feed's format.
 func (f *feed) encode(to []byte, r comms.Record) []byte {
 	if r.Kind == "" { // unknown record kind from a newer version: send a keep-alive instead
-		return append(to, f.beat()...)
+		return append(to, f.keepAlive()...)
 	}
-	return appendObject(to, r.Object(f.room), f.events)
+	return appendObject(to, r.Object(f.room), f.sse)
 }
 
 // appendObject appends an object as a line, or as a server-sent event.
@@ -118,27 +118,27 @@ func removedObject(room string, upTo uint64) comms.RecordObject {
 
 // keepAlive returns what an idle stream sends so that clients and proxies do not time out: an empty line, or an SSE
 // comment.
-func (f *feed) beat() string {
-	if f.events {
+func (f *feed) keepAlive() string {
+	if f.sse {
 		return ":\n\n"
 	}
 	return "\n"
 }
 
 // releaseIdle releases memory if the room has been idle, and sends the readers a keep-alive.
-func (f *feed) rest() {
-	if f.rested == f.head {
+func (f *feed) releaseIdle() {
+	if f.idleHead == f.head {
 		f.ring.Forget()
 	}
-	f.rested = f.head
-	f.ring.Notice([]byte(f.beat()))
-	f.noteChange()
+	f.idleHead = f.head
+	f.ring.Notice([]byte(f.keepAlive()))
+	f.markDirty()
 }
 
 // Records implements fanout.Source.
 func (f *feed) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
-	removed := func(upTo uint64) []byte { return appendObject(nil, removedObject(f.room, upTo), f.events) }
-	return f.past.encoded(ctx, after, upTo, maxBytes, f.encode, removed)
+	removed := func(upTo uint64) []byte { return appendObject(nil, removedObject(f.room, upTo), f.sse) }
+	return f.cache.encoded(ctx, after, upTo, maxBytes, f.encode, removed)
 }
 
 // Snapshot implements fanout.Source. The only notices are keep-alives, which need no replay.
@@ -146,7 +146,7 @@ func (f *feed) Snapshot() []byte { return nil }
 
 // GiveUp implements fanout.Source. It disconnects the reader, which can resume from its last position.
 func (f *feed) GiveUp(o *fanout.Outlet, err error) {
-	room, why := logWords(f.room, err)
+	room, why := redactRoom(f.room, err)
 	f.relay.router.logger.Warn("a reader by HTTP who is behind is disconnected, as the room's owner does not give what is missing", "room", room, "err", why)
 	o.Close(nil, 0)
 }

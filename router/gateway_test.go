@@ -63,7 +63,7 @@ func TestAGatewayLetsPeopleIn(t *testing.T) {
 		if refused, _ := ask(person(comms.NewKeys([]byte("other")))).(comms.Error); refused.Code != comms.CodeBadKey {
 			t.Errorf("another cluster's gateway gets %+v", refused)
 		}
-		if came := r.arrivals.list(comms.ListArrivals{Limit: 9}); len(came) != 1 || came[0].From != "192.0.2.7" || !came[0].Own {
+		if came := r.logins.list(comms.ListArrivals{Limit: 9}); len(came) != 1 || came[0].From != "192.0.2.7" || !came[0].Own {
 			t.Errorf("arrivals: %+v", came)
 		}
 		r.opts.Public = publicAddr
@@ -73,7 +73,7 @@ func TestAGatewayLetsPeopleIn(t *testing.T) {
 		if _, in := ask(pretends, comms.Hello{Version: comms.Version, User: "eve"}).(comms.Welcome); !in {
 			t.Error("eve is not let in after she has pretended to be a gateway")
 		}
-		for _, came := range r.arrivals.list(comms.ListArrivals{Limit: 9}) {
+		for _, came := range r.logins.list(comms.ListArrivals{Limit: 9}) {
 			if came.From == "192.0.2.8" {
 				t.Errorf("eve is believed where she is: %+v", came)
 			}

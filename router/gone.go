@@ -11,7 +11,7 @@ import (
 
 // reconnectSpread returns the time, in milliseconds, over which the clients of a failed shard spread their
 // reconnects.
-func crashSpread(clients int) int64 { return min(int64(clients)/5, 2000) }
+func reconnectSpread(clients int) int64 { return min(int64(clients)/5, 2000) }
 
 // maxLocated limits the rooms for which a connection receives failover notices.
 const maxLocated = 1000
@@ -19,7 +19,7 @@ const maxLocated = 1000
 // watchFailover notifies connections when the shard of a room that they have located is gone. There may be thousands
 // of idle connections, so it scans them only after a change, or while the heartbeat registry has yet to confirm a
 // failure.
-func (r *Router) watchGone(ctx context.Context) {
+func (r *Router) watchFailover(ctx context.Context) {
 	changed, stop := r.opts.Gossip.Watch()
 	defer stop()
 	tick := time.NewTicker(250 * time.Millisecond)
@@ -33,7 +33,7 @@ func (r *Router) watchGone(ctx context.Context) {
 			due = true
 		case <-tick.C:
 		}
-		if asked := r.locatedAnew.Swap(false); !asked && !due {
+		if asked := r.newlyLocated.Swap(false); !asked && !due {
 			continue
 		}
 		due = false
@@ -56,31 +56,31 @@ func (r *Router) watchGone(ctx context.Context) {
 			}
 		}
 		for _, c := range moving {
-			c.move(now, gone, crashSpread(len(moving)))
+			c.notifyMoved(now, gone, reconnectSpread(len(moving)))
 		}
 	}
 }
 
 // watchRoom records which node serves a room. At maxLocated it evicts another room, except on the relay's connection,
 // which serves many users.
-func (c *conn) watch(room, boot string, served bool) {
+func (c *conn) watchRoom(room, boot string, served bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.questions++
+	c.locateCount++
 	before, known := c.located[room]
-	if !known && len(c.located) >= maxLocated && !c.isOwn {
-		delete(c.located, c.leastNeeded())
+	if !known && len(c.located) >= maxLocated && !c.isRelay {
+		delete(c.located, c.roomToEvict())
 	}
-	c.located[room] = located{boot, served || before.served, c.questions}
-	c.router.locatedAnew.Store(true)
+	c.located[room] = locatedRoom{boot, served || before.served, c.locateCount}
+	c.router.newlyLocated.Store(true)
 }
 
 // roomToEvict returns the least recently located room, preferring rooms to whose shard the client is not known to be
 // connected. The caller holds mu.
-func (c *conn) leastNeeded() (room string) {
-	var least located
+func (c *conn) roomToEvict() (room string) {
+	var least locatedRoom
 	for name, l := range c.located {
-		if room == "" || !l.served && least.served || l.served == least.served && l.question < least.question {
+		if room == "" || !l.served && least.served || l.served == least.served && l.lastLocate < least.lastLocate {
 			room, least = name, l
 		}
 	}
@@ -100,7 +100,7 @@ func (c *conn) superseded(now placement) (boots []string) {
 }
 
 // notifyMoved sends RoomMoved events for the connection's rooms whose nodes are gone.
-func (c *conn) move(next placement, gone map[string]bool, spread int64) {
+func (c *conn) notifyMoved(next placement, gone map[string]bool, spread int64) {
 	moved := map[int]*comms.RoomMoved{}
 	c.mu.Lock()
 	for room, l := range c.located {

@@ -27,7 +27,7 @@ func TestClientsHearThatTheRouterEnds(t *testing.T) {
 		go stop()
 		c.hear(`"goodbye"`, `"shutdown"`)
 		r.wg.Wait()
-		if took := time.Since(begun); took > 2*goodbyeWithin {
+		if took := time.Since(begun); took > 2*goodbyeTimeout {
 			t.Errorf("the router took %s to end", took)
 		}
 	})

@@ -7,13 +7,13 @@ import (
 )
 
 // cond is a mutex with a condition variable whose waits support timeouts and cancellation.
-type guard struct {
+type cond struct {
 	sync.Mutex
 	changed chan struct{} // closed by the next broadcast; nil while no goroutine waits
 }
 
 // broadcast wakes all waiters. The caller holds the mutex.
-func (g *guard) change() {
+func (g *cond) broadcast() {
 	if g.changed != nil {
 		close(g.changed)
 		g.changed = nil
@@ -22,7 +22,7 @@ func (g *guard) change() {
 
 // await blocks until condition, which is called with the mutex held, returns true. It returns false if ctx ends
 // first, or if timeout passes without a broadcast.
-func (g *guard) await(ctx context.Context, patience time.Duration, condition func() bool) bool {
+func (g *cond) await(ctx context.Context, timeout time.Duration, condition func() bool) bool {
 	for {
 		g.Lock()
 		if condition() {
@@ -36,7 +36,7 @@ func (g *guard) await(ctx context.Context, patience time.Duration, condition fun
 		g.Unlock()
 		select {
 		case <-changed:
-		case <-time.After(patience):
+		case <-time.After(timeout):
 			return false
 		case <-ctx.Done():
 			return false

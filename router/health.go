@@ -27,7 +27,7 @@ func (r *Router) faults() []comms.Fault {
 		}
 	}
 	add(r.opts.Name, r.opts.Health.Faults())
-	for _, report := range r.shards.of(r.opts.Gossip.Members()) {
+	for _, report := range r.shardStatus.of(r.opts.Gossip.Members()) {
 		add(report.Members[0].Name, report.Faults)
 	}
 	return all
@@ -59,13 +59,13 @@ func (r *Router) missingShards() []string {
 
 // expiredCertificates returns a message if expired TLS certificates keep new clients out: this router's, or those of
 // all the given shards. Otherwise it returns "". Open connections are not affected.
-func (r *Router) expired(shards []membership.Member) string {
+func (r *Router) expiredCertificates(shards []membership.Member) string {
 	var own comms.MemberStatus
 	r.opts.Health.Describe(&own)
 	switch {
 	case hasExpired(own) && !r.opts.BehindProxy: // a proxy may accept an expired certificate
 		return "the TLS certificate of this router has expired"
-	case !slices.ContainsFunc(shards, func(m membership.Member) bool { return !hasExpired(r.shards.last(m.Boot)) }):
+	case !slices.ContainsFunc(shards, func(m membership.Member) bool { return !hasExpired(r.shardStatus.last(m.Boot)) }):
 		return "the TLS certificates of all shards have expired"
 	}
 	return ""
@@ -77,7 +77,7 @@ func hasExpired(m comms.MemberStatus) bool {
 
 // notReadyReason returns why a new client could not chat now, or "" if it could. A router can lose readiness, for
 // example when all shards fail or lose their storage.
-func (r *Router) unready() string {
+func (r *Router) notReadyReason() string {
 	shards := r.opts.Gossip.Table().Shards()
 	if len(shards) == 0 {
 		return "no shard serves"
@@ -86,10 +86,10 @@ func (r *Router) unready() string {
 	if len(shards) == 0 {
 		return "all shards are cut off from the room log"
 	}
-	if !slices.ContainsFunc(shards, func(m membership.Member) bool { return !r.shards.last(m.Boot).Stuck }) {
+	if !slices.ContainsFunc(shards, func(m membership.Member) bool { return !r.shardStatus.last(m.Boot).Stuck }) {
 		return "no room can be written to"
 	}
-	if expired := r.expired(shards); expired != "" {
+	if expired := r.expiredCertificates(shards); expired != "" {
 		return expired
 	}
 	if !r.opts.Names.WasRead() {
@@ -102,15 +102,15 @@ func (r *Router) unready() string {
 		if r.watches.waitsForUnreachable(r.opts.Gossip) {
 			return "" // one usable shard is enough, and a fault names the other
 		}
-		return "the shards have not reported all rooms yet, " + r.missing()
+		return "the shards have not reported all rooms yet, " + r.describeUnreported()
 	}
 }
 
 // maxListedPartitions is how many partitions describeUnreported lists by number.
-const namedMissing = 8
+const maxListedPartitions = 8
 
 // describeUnreported describes the partitions that no shard has reported yet.
-func (r *Router) missing() string {
+func (r *Router) describeUnreported() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var names []string
@@ -119,13 +119,13 @@ func (r *Router) missing() string {
 		if _, known := r.reported[p]; known {
 			continue
 		}
-		if n++; n <= namedMissing {
+		if n++; n <= maxListedPartitions {
 			names = append(names, fmt.Sprint(p))
 		}
 	}
 	text := "those of partition " + strings.Join(names, ", ")
-	if n > namedMissing {
-		text += fmt.Sprintf(" and %d more", n-namedMissing)
+	if n > maxListedPartitions {
+		text += fmt.Sprintf(" and %d more", n-maxListedPartitions)
 	}
 	return text + " are missing"
 }

@@ -33,9 +33,9 @@ func TestCertificatesThatKeepEverybodyOut(t *testing.T) {
 				if !ends.IsZero() {
 					status.CertificateEnds = ends.UnixMilli()
 				}
-				r.shards.note(boot, comms.StatusReport{Members: []comms.MemberStatus{status}})
+				r.shardStatus.record(boot, comms.StatusReport{Members: []comms.MemberStatus{status}})
 			}
-			if why := r.unready(); !strings.Contains(why, c.want) {
+			if why := r.notReadyReason(); !strings.Contains(why, c.want) {
 				t.Errorf("unready: %q, want %q", why, c.want)
 			}
 		})

@@ -12,11 +12,11 @@ import (
 )
 
 // serveOps serves health checks, status and metrics over HTTP until ctx ends.
-func (r *Router) serveHTTP(ctx context.Context) {
+func (r *Router) serveOps(ctx context.Context) {
 	r.wg.Go(func() { r.watchHealth(ctx) })
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
-	mux.HandleFunc("GET /readyz", r.answerReady)
+	mux.HandleFunc("GET /readyz", r.serveReady)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(r.Status(req.Context())) //nolint:errcheck // the client went away
@@ -24,7 +24,7 @@ func (r *Router) serveHTTP(ctx context.Context) {
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		report := r.Status(req.Context())
-		writeMetrics(w, report, r.missingShards(), r.unready() == "")
+		writeMetrics(w, report, r.missingShards(), r.notReadyReason() == "")
 	})
 	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(r.logger)}
 	stop := context.AfterFunc(ctx, func() { server.Close() }) //nolint:errcheck // it is over
@@ -35,9 +35,9 @@ func (r *Router) serveHTTP(ctx context.Context) {
 }
 
 // serveReady serves /readyz from cached state, without contacting the shards.
-func (r *Router) answerReady(w http.ResponseWriter, _ *http.Request) {
+func (r *Router) serveReady(w http.ResponseWriter, _ *http.Request) {
 	answer, before := "ready\n", "but "
-	why := r.unready()
+	why := r.notReadyReason()
 	if why != "" {
 		answer, before = "not ready: "+why+"\n", ""
 	}

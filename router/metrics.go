@@ -12,7 +12,7 @@ import (
 )
 
 // labelEscaper escapes a label value for the Prometheus text format.
-var escape = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // metrics are exported for each node that responded to the status request.
 var metrics = []struct {
@@ -30,8 +30,8 @@ var metrics = []struct {
 	{"px_slowed_total", "counter", "Messages and topics that came too fast, and were stored later.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections refused or ended because there were too many.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
 	{"px_missing_replicas", "gauge", "Copies of the rooms that do not answer, of those that NATS should keep.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
-	{"px_disk_free_bytes", "gauge", "Bytes free on the disk that has the rooms.", true, func(m *comms.MemberStatus) any { return ofDisk(m, m.DiskFree) }},
-	{"px_disk_size_bytes", "gauge", "Size of that disk.", true, func(m *comms.MemberStatus) any { return ofDisk(m, m.DiskSize) }},
+	{"px_disk_free_bytes", "gauge", "Bytes free on the disk that has the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
+	{"px_disk_size_bytes", "gauge", "Size of that disk.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
 	{"px_memory_bytes", "gauge", "Memory that the process uses.", false, func(m *comms.MemberStatus) any {
 		if m.Memory == 0 { // an older version, which does not report it
 			return nil
@@ -47,7 +47,7 @@ var metrics = []struct {
 }
 
 // diskValue returns bytes, or nil if the shard has no information about the storage disk.
-func ofDisk(m *comms.MemberStatus, bytes uint64) any {
+func diskValue(m *comms.MemberStatus, bytes uint64) any {
 	if m.DiskSize == 0 {
 		return nil
 	}
@@ -59,36 +59,36 @@ func ofDisk(m *comms.MemberStatus, bytes uint64) any {
 // missing lists the shards that stopped without a clean shutdown.
 func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, ready bool) {
 	begin := func(name, kind, help string) { fmt.Fprintf(w, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, kind) }
-	tell := func(name string, m *comms.MemberStatus, more string, value any) {
-		fmt.Fprintf(w, "%s{name=\"%s\",role=\"%s\",boot=\"%s\"%s} %v\n", name, escape.Replace(m.Name), m.Role, m.Boot, more, value)
+	sample := func(name string, m *comms.MemberStatus, more string, value any) {
+		fmt.Fprintf(w, "%s{name=\"%s\",role=\"%s\",boot=\"%s\"%s} %v\n", name, labelEscaper.Replace(m.Name), m.Role, m.Boot, more, value)
 	}
 	begin("px_ready", "gauge", "1 if /readyz answers 200.")
-	fmt.Fprintln(w, "px_ready", number(ready))
+	fmt.Fprintln(w, "px_ready", boolValue(ready))
 	begin("px_member", "gauge", "1 for each member that gossip knows, by its state.")
 	for i := range report.Members {
 		m := &report.Members[i]
-		tell("px_member", m, `,state="`+m.State+`"`, 1)
+		sample("px_member", m, `,state="`+m.State+`"`, 1)
 	}
 	begin("px_missing", "gauge", "1 for each shard that ended without a goodbye, until it is back.")
 	for _, name := range missing {
-		fmt.Fprintf(w, "px_missing{name=\"%s\",role=\"%s\"} 1\n", escape.Replace(name), membership.RoleShard)
+		fmt.Fprintf(w, "px_missing{name=\"%s\",role=\"%s\"} 1\n", labelEscaper.Replace(name), membership.RoleShard)
 	}
 	begin("px_fault", "gauge", "1 for each thing that does not work, by the member that has seen it.")
 	for _, f := range report.Faults {
 		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] { // one series with an empty name if no node reported the fault
-			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\"} 1\n", escape.Replace(name), escape.Replace(f.What), escape.Replace(f.Remedy))
+			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy))
 		}
 	}
 	begin("px_build_info", "gauge", "1 for each member, with the version of px that it runs.")
 	for i := range report.Members {
 		if m := &report.Members[i]; m.Version != "" {
-			tell("px_build_info", m, `,version="`+escape.Replace(m.Version)+`"`, 1)
+			sample("px_build_info", m, `,version="`+labelEscaper.Replace(m.Version)+`"`, 1)
 		}
 	}
 	begin("px_cut", "gauge", "1 for a shard that cannot write to the room log.")
 	for i := range report.Members {
 		if m := &report.Members[i]; isShard(m) {
-			tell("px_cut", m, "", number(m.Cut))
+			sample("px_cut", m, "", boolValue(m.Cut))
 		}
 	}
 	for _, metric := range metrics {
@@ -99,7 +99,7 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 				continue
 			}
 			if value := metric.value(m); value != nil {
-				tell(metric.name, m, "", value)
+				sample(metric.name, m, "", value)
 			}
 		}
 	}
@@ -112,17 +112,17 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 		upTo := uint64(0)
 		for class, n := range m.Delays.Counts[:len(m.Delays.Counts)-1] {
 			upTo += n
-			tell("px_store_seconds_bucket", m, fmt.Sprintf(`,le="%v"`, comms.DelayLimit(class).Seconds()), upTo)
+			sample("px_store_seconds_bucket", m, fmt.Sprintf(`,le="%v"`, comms.DelayLimit(class).Seconds()), upTo)
 		}
-		tell("px_store_seconds_bucket", m, `,le="+Inf"`, m.Delays.Count())
-		tell("px_store_seconds_sum", m, "", float64(m.Delays.Micros)/1e6)
-		tell("px_store_seconds_count", m, "", m.Delays.Count())
+		sample("px_store_seconds_bucket", m, `,le="+Inf"`, m.Delays.Count())
+		sample("px_store_seconds_sum", m, "", float64(m.Delays.Micros)/1e6)
+		sample("px_store_seconds_count", m, "", m.Delays.Count())
 	}
 }
 
 func isShard(m *comms.MemberStatus) bool { return m.Role == string(membership.RoleShard) }
 
-func number(is bool) int {
+func boolValue(is bool) int {
 	if is {
 		return 1
 	}

@@ -13,24 +13,24 @@ import (
 
 const (
 	// badCodeDelay delays the rejection of a wrong device code.
-	guessPause = time.Second
+	badCodeDelay = time.Second
 	// accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
-	namesEvery = 250 * time.Millisecond
+	accountsPollInterval = 250 * time.Millisecond
 )
 
 // authenticate checks whether a client may use the name in its hello. It returns the key with which the client has
 // authenticated, or "" for a guest. If the client asks to register an unregistered name, authenticate registers it.
-func (c *conn) checkName(h comms.Hello) (key string, err error) {
+func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	if c.unbound && h.Key != "" && !c.router.opts.BehindProxy {
 		return "", errUnbound
 	}
-	if err := c.checkLogin(h); err != nil || h.User == "" || c.isOwn {
+	if err := c.checkLogin(h); err != nil || h.User == "" || c.isRelay {
 		return "", err
 	}
 	names := c.router.opts.Names
 	proven, err := names.Check(h.User, h.Key)
 	if !proven && h.Key != "" && (!h.Claim || h.Code != "") {
-		c.router.readNames(c.ctx) // the name may just have been registered through another router
+		c.router.refreshAccounts(c.ctx) // the name may just have been registered through another router
 		proven, err = names.Check(h.User, h.Key)
 	}
 	change := comms.ChangeName{User: h.User, Do: comms.ClaimName, Key: h.Key, Device: h.Device}
@@ -51,16 +51,16 @@ func (c *conn) checkName(h comms.Hello) (key string, err error) {
 		return "", err
 	}
 	if change.Do == comms.AddKey {
-		return c.useCode(change)
+		return c.registerKey(change)
 	}
-	places := c.router.places
-	if err := places.Make(limits.MadeName, c.userAt); err != nil {
+	places := c.router.limiter
+	if err := places.Make(limits.MadeName, c.userAddr); err != nil {
 		return "", err
 	}
-	if key, err = c.useCode(change); err == nil {
+	if key, err = c.registerKey(change); err == nil {
 		return key, nil
 	}
-	places.Unmake(limits.MadeName, c.userAt)
+	places.Unmake(limits.MadeName, c.userAddr)
 	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
 		return "", err
 	}
@@ -73,15 +73,15 @@ func (c *conn) checkName(h comms.Hello) (key string, err error) {
 func (c *conn) checkLogin(h comms.Hello) error {
 	err := c.router.opts.Keys.CheckLogin(h, c.session, c.binding, c.router.opts.BehindProxy)
 	if err == nil {
-		c.noteAddress(h)
+		c.recordAddress(h)
 	}
 	return err
 }
 
 // recordAddress records the user's address as reported by a gateway. The hello must have been verified.
-func (c *conn) noteAddress(h comms.Hello) {
+func (c *conn) recordAddress(h comms.Hello) {
 	if h.From != "" {
-		c.userAt = limits.Address(h.From)
+		c.userAddr = limits.Address(h.From)
 	}
 }
 
@@ -89,16 +89,16 @@ func (c *conn) noteAddress(h comms.Hello) {
 var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not safe enough for a login with a key: it needs TLS 1.3, or 1.2 with Extended Master Secret"}
 
 // registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
-func (c *conn) useCode(change comms.ChangeName) (key string, err error) {
-	if err = c.router.changeName(c.ctx, change); err == nil {
+func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {
+	if err = c.router.changeAccount(c.ctx, change); err == nil {
 		if change.Do != comms.ClaimName {
-			c.router.readNames(c.ctx) // otherwise the key is rejected until the next poll
+			c.router.refreshAccounts(c.ctx) // otherwise the key is rejected until the next poll
 		}
 		return change.Key, nil
 	}
 	if comms.AsError(err).Code == comms.CodeBadCode { // the delay slows down guessing
 		select {
-		case <-time.After(guessPause):
+		case <-time.After(badCodeDelay):
 		case <-c.ctx.Done():
 		}
 	}
@@ -106,7 +106,7 @@ func (c *conn) useCode(change comms.ChangeName) (key string, err error) {
 }
 
 // refreshAccounts brings the account directory up to date.
-func (r *Router) readNames(ctx context.Context) {
+func (r *Router) refreshAccounts(ctx context.Context) {
 	if r.opts.ReadNames == nil {
 		return
 	}
@@ -116,7 +116,7 @@ func (r *Router) readNames(ctx context.Context) {
 }
 
 // changeAccount submits a change to the shard that owns the accounts room. The error is a *comms.Error.
-func (r *Router) changeName(ctx context.Context, change comms.ChangeName) error {
+func (r *Router) changeAccount(ctx context.Context, change comms.ChangeName) error {
 	return r.opts.Peers.ChangeName(ctx, func() string {
 		m, _ := r.opts.Gossip.Table().Owner(membership.Partition(accounts.Room))
 		return m.Client
@@ -131,23 +131,23 @@ func (r *Router) nameDevice(change comms.ChangeName) {
 	}
 	r.wg.Go(func() {
 		defer r.namingDevice.Store(false)
-		r.changeName(r.ctx, change) //nolint:errcheck // the next login tries again
+		r.changeAccount(r.ctx, change) //nolint:errcheck // the next login tries again
 	})
 }
 
 // errNotAccountOwner rejects a command that only the account's owner may send.
-var errNotOwnName = comms.Error{Code: comms.CodeNotAllowed, Message: "only somebody with a name of their own can add and remove its devices, hooks and phone"}
+var errNotAccountOwner = comms.Error{Code: comms.CodeNotAllowed, Message: "only somebody with a name of their own can add and remove its devices, hooks and phone"}
 
 // changeAccount handles comms.ChangeName. Users can create device codes, remove devices, and manage their own
 // webhooks, invitations, push notifications and account. Operators can also reserve and block names, and change other
 // users' webhooks.
-func (c *conn) changeName(command comms.ChangeName) comms.Event {
+func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	c.mu.Lock()
 	user, key, hasSecret := c.user, c.key, c.hasSecret
 	c.mu.Unlock()
 	command.By = ""
 	if hasSecret && (command.Do == comms.AdmitKey || command.Do == comms.SetHostKey) {
-		if _, err := c.useCode(command); err != nil {
+		if _, err := c.registerKey(command); err != nil {
 			return *comms.AsError(err)
 		}
 		return comms.Done{}
@@ -161,19 +161,19 @@ func (c *conn) changeName(command comms.ChangeName) comms.Event {
 		command.By = user
 	case (command.Do == comms.Invite || command.Do == comms.RevokeInvitation) && key != "" && command.User == user:
 	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
-		return errNotOwnName
+		return errNotAccountOwner
 	}
 	if made, counts := map[string]limits.Made{comms.AddCode: limits.MadeCode, comms.SetPhone: limits.MadePhone}[command.Do]; counts {
-		if err := c.router.places.Make(made, c.userAt); err != nil {
+		if err := c.router.limiter.Make(made, c.userAddr); err != nil {
 			return *comms.AsError(err)
 		}
 	}
 	command.Key = key
-	if err := c.router.changeName(c.ctx, command); err != nil {
+	if err := c.router.changeAccount(c.ctx, command); err != nil {
 		return *comms.AsError(err)
 	}
 	if command.Do == comms.UnclaimName {
-		c.router.readNames(c.ctx) // otherwise the name stays unavailable until the next poll
+		c.router.refreshAccounts(c.ctx) // otherwise the name stays unavailable until the next poll
 	}
 	return comms.Done{}
 }
@@ -184,13 +184,13 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	c.mu.Lock()
 	user, key := c.user, c.key
 	c.mu.Unlock()
-	c.router.readNames(c.ctx) // the user may have changed them just now
+	c.router.refreshAccounts(c.ctx) // the user may have changed them just now
 	names := c.router.opts.Names
 	switch {
 	case key != "" && command.User == user:
 		return comms.DeviceList{Devices: names.Devices(user, key), Phone: names.Phone(user).String()}
 	case !names.IsOperator(user, key):
-		return errNotOwnName
+		return errNotAccountOwner
 	case !names.IsTool(command.User):
 		return *accounts.ErrNeedsSecret
 	}
@@ -205,7 +205,7 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 	if !hasSecret {
 		return *accounts.ErrNeedsSecret
 	}
-	c.router.readNames(c.ctx) // the user may have added a key just now
+	c.router.refreshAccounts(c.ctx) // the user may have added a key just now
 	list, err := c.router.opts.Names.Keys(command.User)
 	if err != nil {
 		return *comms.AsError(err)
@@ -214,7 +214,7 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 }
 
 // listAudit returns a page of the audit log. It requires an operator.
-func (c *conn) listActs(command comms.ListActs) comms.Event {
+func (c *conn) listAudit(command comms.ListActs) comms.Event {
 	if !c.isOperator() || c.router.opts.ReadActs == nil {
 		return *accounts.ErrNotOperator
 	}
@@ -227,11 +227,11 @@ func (c *conn) listActs(command comms.ListActs) comms.Event {
 
 // watchAccounts calls closeUnauthorized when the accounts change, and closeStaleSecret when the cluster secret
 // changes, until ctx ends.
-func (r *Router) watchNames(ctx context.Context) {
-	tick := time.NewTicker(namesEvery)
+func (r *Router) watchAccounts(ctx context.Context) {
+	tick := time.NewTicker(accountsPollInterval)
 	defer tick.Stop()
 	var seen accounts.State
-	keysSeen, formerLeft := r.opts.Keys.Version(), false
+	keysSeen, staleRemain := r.opts.Keys.Version(), false
 	for {
 		select {
 		case <-ctx.Done():
@@ -239,32 +239,32 @@ func (r *Router) watchNames(ctx context.Context) {
 		case <-tick.C:
 		}
 		if now := r.opts.Keys.Version(); now != keysSeen {
-			keysSeen, formerLeft = now, true
+			keysSeen, staleRemain = now, true
 			r.renewTickets()
 		}
-		formerLeft = formerLeft && r.endFormer()
+		staleRemain = staleRemain && r.closeStaleSecret()
 		if now := r.opts.Names.State(); now != seen {
 			seen = now
-			r.endForbidden()
-			r.endReaders((*reader).isRevoked)
+			r.closeUnauthorized()
+			r.closeStreams((*streamReader).isRevoked)
 		}
 	}
 }
 
 // closeUnauthorized closes every connection whose user name and key may no longer log in.
-func (r *Router) endForbidden() {
+func (r *Router) closeUnauthorized() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for c := range r.conns {
 		c.mu.Lock()
 		err := r.opts.Names.CheckLogin(c.user, c.key)
-		aware, hasSecret := c.aware, c.hasSecret
+		helloDone, hasSecret := c.helloDone, c.hasSecret
 		c.mu.Unlock()
 		switch {
-		case err == nil || c.isOwn || hasSecret:
-		case aware:
+		case err == nil || c.isRelay || hasSecret:
+		case helloDone:
 			refused := comms.AsError(err)
-			c.out.Close(comms.AppendEvent(comms.AppendEvent(nil, *refused), comms.Goodbye{Reason: refused.Code}), goodbyeWithin)
+			c.out.Close(comms.AppendEvent(comms.AppendEvent(nil, *refused), comms.Goodbye{Reason: refused.Code}), goodbyeTimeout)
 		default: // a legacy client, which gets a new name when it reconnects
 			c.cancel()
 		}

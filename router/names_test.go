@@ -23,11 +23,11 @@ func TestDeviceCodesAndPhonesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		c := &conn{router: r, ctx: r.ctx, userAt: &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7)}, user: "ada", key: "K"}
+		c := &conn{router: r, ctx: r.ctx, userAddr: &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7)}, user: "ada", key: "K"}
 		for do, made := range map[string]limits.Made{comms.AddCode: limits.MadeCode, comms.SetPhone: limits.MadePhone} {
-			for r.places.Make(made, c.userAt) == nil {
+			for r.limiter.Make(made, c.userAddr) == nil {
 			}
-			if e, _ := c.changeName(comms.ChangeName{User: "ada", Do: do}).(comms.Error); e.Code != comms.CodeTooMany {
+			if e, _ := c.changeAccount(comms.ChangeName{User: "ada", Do: do}).(comms.Error); e.Code != comms.CodeTooMany {
 				t.Errorf("%s: got %+v", do, e)
 			}
 		}

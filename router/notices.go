@@ -10,44 +10,44 @@ import (
 )
 
 // leaveNoticeDelay is how long a shard may take to announce that one of this router's users has left.
-const ownNotices = 5 * time.Second
+const leaveNoticeDelay = 5 * time.Second
 
 // publishLegacy appends an event to the ring for legacy clients. number is the ring number of a message, or 0 for
 // other events. The caller holds mu.
-func (a *audience) publish(number uint64, e comms.Event) {
+func (a *relayRoom) publishLegacy(number uint64, e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	if number != 0 {
-		a.ring.Append(number, a.line)
+		a.legacyRing.Append(number, a.line)
 	} else {
-		a.ring.Notice(a.line)
+		a.legacyRing.Notice(a.line)
 	}
-	a.noteChange()
+	a.markDirty()
 }
 
 // notify sends px clients an event that is not a record.
-func (a *audience) tell(e comms.Event) {
+func (a *relayRoom) notify(e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	a.records.Notice(a.line)
-	a.noteChange()
+	a.markDirty()
 }
 
 // markDirty schedules the room's rings to be flushed by relay.run.
-func (a *audience) noteChange() {
-	if !a.changed {
-		a.changed = true
-		a.relay.changed = append(a.relay.changed, a)
+func (a *relayRoom) markDirty() {
+	if !a.dirty {
+		a.dirty = true
+		a.relay.dirty = append(a.relay.dirty, a)
 	}
 }
 
 // setUserList records a new user list from the shard.
-func (a *audience) noteList(users []string, count int) {
-	a.count, a.crowd, a.named = count, count > len(users), slices.Clip(users)
+func (a *relayRoom) setUserList(users []string, count int) {
+	a.count, a.partialList, a.listed = count, count > len(users), slices.Clip(users)
 }
 
 // userList returns the sorted names of present users and their total count, as sent to px clients. The names include
 // user, unless it is empty. The caller holds mu.
-func (a *audience) told(user string) (users []string, count int) {
-	if users = a.named; !a.crowd {
+func (a *relayRoom) userList(user string) (users []string, count int) {
+	if users = a.listed; !a.partialList {
 		users = slices.Sorted(maps.Keys(a.present))
 	}
 	if i, listed := slices.BinarySearch(users, user); !listed && user != "" {
@@ -58,16 +58,16 @@ func (a *audience) told(user string) (users []string, count int) {
 
 // isLocal reports whether a user is in the room as a legacy client of this router, or has only just left. The caller
 // holds mu.
-func (a *audience) isOwn(user string) bool {
-	p, known := a.here[user]
-	return known && !p.isOver()
+func (a *relayRoom) isLocal(user string) bool {
+	p, known := a.local[user]
+	return known && !p.isExpired()
 }
 
 // isExpired reports whether the user left so long ago that the shard sends no more notices about it.
-func (p presence) isOver() bool { return p.stays == 0 && time.Since(p.leftAt) > ownNotices }
+func (p presence) isExpired() bool { return p.conns == 0 && time.Since(p.leftAt) > leaveNoticeDelay }
 
 // setPresent tells legacy clients that a user has joined or left, unless they already know. The caller holds mu.
-func (a *audience) show(user string, present bool) {
+func (a *relayRoom) setPresent(user string, present bool) {
 	if a.present[user] == present {
 		return
 	}
@@ -78,45 +78,45 @@ func (a *audience) show(user string, present bool) {
 		delete(a.present, user)
 		status = "left"
 	}
-	a.publish(0, comms.RoomParticipation{Room: a.room, User: user, Status: status})
+	a.publishLegacy(0, comms.RoomParticipation{Room: a.room, User: user, Status: status})
 }
 
 // handlePresence relays the joins and leaves that the shard reports.
-func (a *audience) change(e client.Presence) {
-	a.tell(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
+func (a *relayRoom) handlePresence(e client.Presence) {
+	a.notify(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.count = e.Count
 	for _, u := range e.Joined {
-		if !a.isOwn(u) {
-			a.show(u, true)
+		if !a.isLocal(u) {
+			a.setPresent(u, true)
 		}
 	}
 	for _, u := range e.Left {
-		if !a.isOwn(u) {
-			a.show(u, false)
+		if !a.isLocal(u) {
+			a.setPresent(u, false)
 		}
 	}
 }
 
 // handleUserList relays a new user list. px clients receive the list, and legacy clients receive the differences as
 // joins and leaves.
-func (a *audience) list(e client.People) {
-	a.tell(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
+func (a *relayRoom) handleUserList(e client.People) {
+	a.notify(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.noteList(e.Users, e.Count)
+	a.setUserList(e.Users, e.Count)
 	a.listedAt = max(a.listedAt, e.Head)
 	listed := map[string]bool{}
 	for _, u := range e.Users {
 		listed[u] = true
-		if !a.isOwn(u) {
-			a.show(u, true)
+		if !a.isLocal(u) {
+			a.setPresent(u, true)
 		}
 	}
 	for u := range a.present {
-		if !listed[u] && !a.isOwn(u) && !a.crowd { // a partial list says nothing about unlisted users
-			a.show(u, false)
+		if !listed[u] && !a.isLocal(u) && !a.partialList { // a partial list says nothing about unlisted users
+			a.setPresent(u, false)
 		}
 	}
 }

@@ -29,7 +29,7 @@ func inBubble(rooms ...comms.Room) (r *Router, stop func()) {
 // meet connects a client to the router.
 func meet(t *testing.T, r *Router) *rawConn {
 	ours, theirs := net.Pipe()
-	r.places.Add()
+	r.limiter.Add()
 	r.wg.Go(func() { r.serve(theirs, false) })
 	return &rawConn{t, ours, bufio.NewReader(ours)}
 }
@@ -202,7 +202,7 @@ func TestOriginalClientHearsWhy(t *testing.T) {
 		}
 		hears("hello", `"error"`, `"u":"px","c":"guests only read"`)
 		hears("hello?", `"error"`)
-		time.Sleep(toldEvery)
+		time.Sleep(errorNoticeInterval)
 		hears("ban me", `"error"`, `"u":"px","c":"you may not be in this room"`, `"s":"left"`)
 		c.say(`{"_ct":"join_room","r":"go"}`)
 		c.hear(`"user_joined_room"`)

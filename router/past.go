@@ -12,39 +12,39 @@ import (
 )
 
 const (
-	pastPages   = 4                // pages cached per room
-	pastPage    = 256              // records per request
-	pastTimeout = 10 * time.Second // for one page
+	maxCachedPages    = 4                // pages cached per room
+	cachePageSize     = 256              // records per request
+	cacheFetchTimeout = 10 * time.Second // for one page
 )
 
 // pageCache supplies a room's older records to slow clients. It fetches each page from the shard once for all of
 // them.
-type past struct {
+type pageCache struct {
 	session *client.Relay
 	room    string
-	pages   chan pages     // acts as a lock: holds the value while it is not in use
-	changes *atomic.Uint64 // counts edits and deletions; pages fetched before one may contain old text
+	pages   chan cachedPages // acts as a lock: holds the value while it is not in use
+	edits   *atomic.Uint64   // counts edits and deletions; pages fetched before one may contain old text
 }
 
 // cachedPages holds the most recently fetched pages. Each is in ascending order and has no gaps.
-type pages struct {
+type cachedPages struct {
 	records [][]comms.Record
-	changes uint64 // pageCache.edits when the pages were fetched
+	edits   uint64 // pageCache.edits when the pages were fetched
 }
 
-func newPast(session *client.Relay, room string) past {
-	p := past{session, room, make(chan pages, 1), &atomic.Uint64{}}
-	p.pages <- pages{}
+func newPageCache(session *client.Relay, room string) pageCache {
+	p := pageCache{session, room, make(chan cachedPages, 1), &atomic.Uint64{}}
+	p.pages <- cachedPages{}
 	return p
 }
 
 // from returns the rest of the page that contains seq, starting at seq. If retention has removed that record, the
 // result starts at the oldest remaining one. Callers should use the whole result, because pages are evicted quickly
 // when many clients are behind.
-func (p past) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
-	ctx, cancel := context.WithTimeout(ctx, pastTimeout)
+func (p pageCache) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
+	ctx, cancel := context.WithTimeout(ctx, cacheFetchTimeout)
 	defer cancel()
-	var known pages
+	var known cachedPages
 	select {
 	case known = <-p.pages:
 	case <-ctx.Done():
@@ -52,15 +52,15 @@ func (p past) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
 	}
 	defer func() { p.pages <- known }()
 	for {
-		if changes := p.changes.Load(); known.changes != changes {
-			known = pages{changes: changes}
+		if changes := p.edits.Load(); known.edits != changes {
+			known = cachedPages{edits: changes}
 		}
 		for _, page := range known.records {
 			if rest := startingAt(page, seq); rest != nil {
 				return rest, nil
 			}
 		}
-		page, err := p.session.History(ctx, comms.Person{}, comms.History{Room: p.room, From: seq, Limit: pastPage})
+		page, err := p.session.History(ctx, comms.Person{}, comms.History{Room: p.room, From: seq, Limit: cachePageSize})
 		if err != nil {
 			return nil, err
 		}
@@ -68,13 +68,13 @@ func (p past) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
 		if startingAt(page.Records, seq) == nil {
 			return nil, fmt.Errorf("the store has lost record %d of #%s", seq, p.room)
 		}
-		known.records = append(known.records[max(0, len(known.records)+1-pastPages):], page.Records)
+		known.records = append(known.records[max(0, len(known.records)+1-maxCachedPages):], page.Records)
 	}
 }
 
 // encoded implements fanout.Source.Records with the given encoder. If retention has removed the next records, it
 // returns the result of removed for the last removed sequence instead.
-func (p past) encoded(ctx context.Context, after, upTo uint64, maxBytes int, encode func(to []byte, r comms.Record) []byte, removed func(upTo uint64) []byte) (events []byte, last uint64, err error) {
+func (p pageCache) encoded(ctx context.Context, after, upTo uint64, maxBytes int, encode func(to []byte, r comms.Record) []byte, removed func(upTo uint64) []byte) (events []byte, last uint64, err error) {
 	for last = after; last < upTo && len(events) < maxBytes; {
 		records, err := p.from(ctx, last+1)
 		if err != nil && last == after {
@@ -107,36 +107,36 @@ func startingAt(page []comms.Record, seq uint64) []comms.Record {
 }
 
 // clear drops the cached pages, unless one is being fetched.
-func (p past) forget() {
+func (p pageCache) clear() {
 	select {
 	case <-p.pages:
-		p.pages <- pages{}
+		p.pages <- cachedPages{}
 	default:
 	}
 }
 
 // seqMap maps a ring's consecutive numbers (1, 2, 3 ...) to a room's sequences. The sequences skip records that the
 // ring does not carry, and go backwards where storage has lost the newest records.
-type numbers struct {
-	newest uint64 // last number assigned; 0 if none
-	runs   []run  // ascending by first
+type seqMap struct {
+	newest uint64   // last number assigned; 0 if none
+	runs   []seqRun // ascending by first
 }
 
 // seqRun is a range of numbers that map to consecutive sequences.
-type run struct{ first, sequence uint64 } // the first number, and its sequence
+type seqRun struct{ first, sequence uint64 } // the first number, and its sequence
 
 // add assigns the next number to a sequence and returns it.
-func (n *numbers) add(sequence uint64) uint64 {
+func (n *seqMap) add(sequence uint64) uint64 {
 	if n.newest == 0 || n.sequence(n.newest)+1 != sequence {
-		n.runs = append(n.runs, run{n.newest + 1, sequence})
+		n.runs = append(n.runs, seqRun{n.newest + 1, sequence})
 	}
 	n.newest++
 	return n.newest
 }
 
 // sequence returns the sequence for an assigned number.
-func (n *numbers) sequence(number uint64) uint64 {
-	i, found := slices.BinarySearchFunc(n.runs, number, func(r run, number uint64) int {
+func (n *seqMap) sequence(number uint64) uint64 {
+	i, found := slices.BinarySearchFunc(n.runs, number, func(r seqRun, number uint64) int {
 		switch {
 		case r.first < number:
 			return -1

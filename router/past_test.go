@@ -48,7 +48,7 @@ func TestManyAreFarBehind(t *testing.T) {
 		for range all {
 			<-ended
 		}
-		pages := people * (people + 1) / 2 * missed / pastPage
+		pages := people * (people + 1) / 2 * missed / cachePageSize
 		if asked > 2*pages {
 			t.Errorf("the owner was asked %d times for %d pages", asked, pages)
 		}

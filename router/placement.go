@@ -34,7 +34,7 @@ func (r *Router) placement() placement {
 // and would overload it. The room is not hashed, so that a client needs only one connection for all its rooms.
 func (p placement) serving(c *conn, room string) (m membership.Member, ok bool) {
 	m, ok = p.table.Owner(membership.Partition(room))
-	if !ok || p.routers == nil || c.isOwn || c.hasSecret { // Operator connections are never relayed.
+	if !ok || p.routers == nil || c.isRelay || c.hasSecret { // Operator connections are never relayed.
 		return m, ok
 	}
 	var highest [sha256.Size]byte

@@ -13,13 +13,13 @@ func TestFullRouterRefusesNewcomers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		r.places = limits.NewPlaces(1 << 30)
+		r.limiter = limits.NewPlaces(1 << 30)
 		ada := meet(t, r)
 		defer ada.nc.Close()
 		ada.say(hello)
 		ada.hear(`"welcome"`)
-		for !r.places.FullForLogins() {
-			r.places.Add()
+		for !r.limiter.FullForLogins() {
+			r.limiter.Add()
 		}
 		for command, want := range map[string][]string{
 			hello:                          {`"code":"too_many"`, `{"_et":"goodbye","reason":"too_many"}`},

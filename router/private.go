@@ -10,7 +10,7 @@ import (
 
 // checkPrivateName returns a rejection if a private room's name shows that it belongs to other users. The router must
 // check this before joining, because the shard would create the room on the router's own authority.
-func refuseByName(room string, who comms.Person) error {
+func checkPrivateName(room string, who comms.Person) error {
 	people := comms.RoomPeople(room)
 	if people == nil || who.Key != "" && slices.Contains(people, who.User) {
 		return nil
@@ -19,7 +19,7 @@ func refuseByName(room string, who comms.Person) error {
 }
 
 // redactRoom returns a room name and an error text for logging, without the name of a private room.
-func logWords(room string, err error) (name, why string) {
+func redactRoom(room string, err error) (name, why string) {
 	if !comms.IsPrivate(room) {
 		return room, err.Error()
 	}

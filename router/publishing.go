@@ -17,9 +17,9 @@ import (
 const maxPages = 8
 
 // pageHandler serves the web pages of published rooms.
-type published struct {
+type pageHandler struct {
 	router *Router
-	turns  chan struct{} // semaphore for pages being rendered
+	slots  chan struct{} // semaphore for pages being rendered
 }
 
 // errNoPage means that the room does not exist, is not published, or has no messages at the requested date or
@@ -34,8 +34,8 @@ func serveStyle(w http.ResponseWriter, _ *http.Request) {
 }
 
 // ServeHTTP serves a room's newest messages, the messages of one day, or a redirect to a single message.
-func (p *published) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	text, at, err := p.make(req)
+func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	text, at, err := p.render(req)
 	var refused *client.RefusedError
 	h := w.Header()
 	h.Set("Cache-Control", "no-store") // deleted messages must disappear at once
@@ -53,24 +53,24 @@ func (p *published) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		h.Set("Content-Security-Policy", page.Policy)
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("X-Content-Type-Options", "nosniff")
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(takeWithin)) //nolint:errcheck // then the write fails, too
-		w.Write(text)                                                              //nolint:errcheck // the browser went away
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpWriteTimeout)) //nolint:errcheck // then the write fails, too
+		w.Write(text)                                                                    //nolint:errcheck // the browser went away
 	}
 }
 
 // render returns the requested page, or the URL to redirect to.
-func (p *published) make(req *http.Request) (text []byte, at string, err error) {
-	ctx, cancel := context.WithTimeout(req.Context(), pageWithin)
+func (p *pageHandler) render(req *http.Request) (text []byte, at string, err error) {
+	ctx, cancel := context.WithTimeout(req.Context(), historyTimeout)
 	defer cancel()
 	select {
-	case p.turns <- struct{}{}:
-		defer func() { <-p.turns }()
+	case p.slots <- struct{}{}:
+		defer func() { <-p.slots }()
 	case <-ctx.Done():
 		return nil, "", ctx.Err()
 	}
 	room, which := req.PathValue("room"), req.PathValue("which")
-	a := archive{p.router.relay().session, room, guest()}
-	facts, err := a.relay.Facts(ctx, a.who, room)
+	a := historyReader{p.router.relay().session, room, guest()}
+	facts, err := a.relay.Facts(ctx, a.user, room)
 	if err != nil {
 		return nil, "", err
 	}

@@ -17,25 +17,25 @@ import (
 
 // streamReader is an HTTP client that reads or follows a room. It is not listed as present, and its connection needs
 // neither a goroutine nor a buffer while the room is idle. It implements subscriber and idle.Owner.
-type reader struct {
-	archive
-	router *Router
-	seat   client.Seat
-	events bool            // send server-sent events instead of lines
-	after  *comms.Position // position of the last record that the client has; nil if none
-	first  []byte          // sent before the first record
-	head   uint64          // the room's newest sequence when the reader's access was checked
-	feed   *feed           // nil until the reader has joined; used only by relay.run
+type streamReader struct {
+	historyReader
+	router   *Router
+	seat     client.Seat
+	sse      bool            // send server-sent events instead of lines
+	after    *comms.Position // position of the last record that the client has; nil if none
+	preamble []byte          // sent before the first record
+	head     uint64          // the room's newest sequence when the reader's access was checked
+	feed     *feed           // nil until the reader has joined; used only by relay.run
 
-	nc      net.Conn
-	out     *fanout.Outlet
-	place   idle.Place // watches the parked connection for its end
-	canPark bool       // idleEntry is usable
+	nc        net.Conn
+	out       *fanout.Outlet
+	idleEntry idle.Place // watches the parked connection for its end
+	canPark   bool       // idleEntry is usable
 }
 
 // follow streams the room to nc until the client disconnects or loses access. The response header must already be
 // written. follow returns once the connection is parked or closed.
-func (l *reader) follow(nc net.Conn) {
+func (l *streamReader) follow(nc net.Conn) {
 	r := l.router
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
 	beneath := nc
@@ -43,9 +43,9 @@ func (l *reader) follow(nc net.Conn) {
 		beneath = secure.NetConn()
 	}
 	if descriptor := rawconn.Of(beneath); descriptor != nil {
-		l.place, l.canPark = idle.NewPlace(l, descriptor), true
+		l.idleEntry, l.canPark = idle.NewPlace(l, descriptor), true
 	}
-	l.out = r.pool.NewOutlet(nc, func(error) { r.parkingLot.Wake(&l.place) })
+	l.out = r.pool.NewOutlet(nc, func(error) { r.idleWatcher.Wake(&l.idleEntry) })
 	r.mu.Lock()
 	r.readers[l] = struct{}{}
 	r.mu.Unlock()
@@ -53,12 +53,12 @@ func (l *reader) follow(nc net.Conn) {
 	if r.ctx.Err() != nil {
 		l.hangUp()
 	}
-	l.listen()
+	l.waitForClose()
 }
 
 // waitForClose blocks until the connection is closed or parked, and cleans up after a close. A client that sends more
 // data has not understood that the response is endless, and is disconnected.
-func (l *reader) listen() {
+func (l *streamReader) waitForClose() {
 	r := l.router
 	for {
 		var until time.Time // no deadline
@@ -69,7 +69,7 @@ func (l *reader) listen() {
 		if _, err := l.nc.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
 			break
 		}
-		if r.parkingLot.Park(&l.place, time.Now().Add(forever)) {
+		if r.idleWatcher.Park(&l.idleEntry, time.Now().Add(forever)) {
 			return // Wake may have been called already
 		}
 		l.canPark = false
@@ -79,21 +79,21 @@ func (l *reader) listen() {
 	r.mu.Lock()
 	delete(r.readers, l)
 	r.mu.Unlock()
-	r.toolGone(l.nc)
+	r.releaseHTTPConn(l.nc)
 }
 
 // Wake implements idle.Owner.
-func (l *reader) Wake(bool) { go l.listen() }
+func (l *streamReader) Wake(bool) { go l.waitForClose() }
 
 // hangUp closes the connection. waitForClose then cleans up.
-func (l *reader) hangUp() { l.out.Close(nil, goodbyeWithin) }
+func (l *streamReader) hangUp() { l.out.Close(nil, goodbyeTimeout) }
 
 // joined implements subscriber.
-func (l *reader) seated(a *audience, _ comms.UserJoinedRoom) {
-	l.feed = a.feedOf(l.events, l.hasToken())
+func (l *streamReader) joined(a *relayRoom, _ comms.UserJoinedRoom) {
+	l.feed = a.feedOf(l.sse, l.hasToken())
 	l.feed.gate.add(l)
 	if !l.hasToken() && a.head.Seq <= l.head {
-		l.feed.admit(l)
+		l.feed.attach(l)
 		return
 	}
 	// The reader may have lost access since the request was checked. Later losses end the stream as they happen.
@@ -106,12 +106,12 @@ func (l *reader) seated(a *audience, _ comms.UserJoinedRoom) {
 			l.hangUp()
 			return
 		}
-		a.relay.do(func() { l.feed.admit(l) })
+		a.relay.do(func() { l.feed.attach(l) })
 	})
 }
 
 // left implements subscriber.
-func (l *reader) unseated(*audience, error) {
+func (l *streamReader) left(*relayRoom, error) {
 	l.hangUp()
 	if l.feed != nil {
 		l.feed.gate.remove(l)
@@ -119,45 +119,45 @@ func (l *reader) unseated(*audience, error) {
 }
 
 // hasToken reports whether the reader has authenticated with a webhook's token.
-func (l *reader) hasToken() bool { return l.who.Key != "" }
+func (l *streamReader) hasToken() bool { return l.user.Key != "" }
 
 // isRevoked reports whether the accounts known to the router shut the reader out: its token is revoked, its user is
 // blocked or deleted, or guests are no longer admitted.
-func (l *reader) isRevoked() bool {
+func (l *streamReader) isRevoked() bool {
 	names := l.router.opts.Names
-	if _, valid := names.Hook(l.who.Key); l.hasToken() && !valid {
+	if _, valid := names.Hook(l.user.Key); l.hasToken() && !valid {
 		return true
 	}
-	return names.CheckLogin(l.who.User, l.who.Key) != nil
+	return names.CheckLogin(l.user.User, l.user.Key) != nil
 }
 
 // posted implements subscriber.
-func (l *reader) said(client.Said) {}
+func (l *streamReader) posted(client.Said) {}
 
 // closeStreamsAfter disconnects the HTTP readers that lose access to the room through a fact. The shard cannot do
 // this, because it does not know the individual readers.
-func (a *audience) endReadersAfter(fact comms.Fact) {
+func (a *relayRoom) closeStreamsAfter(fact comms.Fact) {
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	switch {
 	case fact.Key == comms.FactClosed, isRole && comms.IsPrivate(a.room):
-		a.endReaders()
+		a.closeStreams()
 	case isRole && fact.Value == comms.RoleBanned:
-		a.relay.router.endReaders(func(l *reader) bool { return l.room == a.room && l.who.User == user })
+		a.relay.router.closeStreams(func(l *streamReader) bool { return l.room == a.room && l.user.User == user })
 	}
 }
 
 // closeStreams disconnects all HTTP readers of the room.
-func (a *audience) endReaders() {
-	a.relay.router.endReaders(func(l *reader) bool { return l.room == a.room })
+func (a *relayRoom) closeStreams() {
+	a.relay.router.closeStreams(func(l *streamReader) bool { return l.room == a.room })
 }
 
 // closeStreams disconnects the HTTP readers for which match returns true. Their access is checked again when they
 // reconnect.
-func (r *Router) endReaders(which func(*reader) bool) {
+func (r *Router) closeStreams(match func(*streamReader) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for l := range r.readers {
-		if which(l) {
+		if match(l) {
 			l.hangUp()
 		}
 	}

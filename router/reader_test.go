@@ -13,9 +13,9 @@ import (
 
 // letFollow has somebody follow #go over a connection.
 func (r *Router) letFollow(nc net.Conn, who comms.Person) {
-	r.places.Add()
+	r.limiter.Add()
 	r.wg.Add(1)
-	go (&reader{router: r, archive: archive{r.relay().session, "go", who}, events: true, after: &comms.Position{}}).follow(nc)
+	go (&streamReader{router: r, historyReader: historyReader{r.relay().session, "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
 }
 
 func (r *Router) countReaders() int {
@@ -33,15 +33,15 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 		ours, theirs := net.Pipe()
 		r.letFollow(theirs, comms.Person{})
 		lines := bufio.NewScanner(ours)
-		heard := time.Now()
+		onRecord := time.Now()
 		for _, want := range []string{":", "", ":", "", ":", ""} {
 			if !lines.Scan() || lines.Text() != want {
 				t.Fatalf("got %q, %v, want %q", lines.Text(), lines.Err(), want)
 			}
-			if silent := time.Since(heard); silent > 15*time.Second {
+			if silent := time.Since(onRecord); silent > 15*time.Second {
 				t.Errorf("nothing came for %s", silent)
 			}
-			heard = time.Now()
+			onRecord = time.Now()
 		}
 		ours.Close()
 		synctest.Wait()

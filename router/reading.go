@@ -17,7 +17,7 @@ import (
 )
 
 // httpWriteTimeout is how long an HTTP client has to accept one chunk of a response.
-const takeWithin = time.Minute
+const httpWriteTimeout = time.Minute
 
 // errTokenRequired is the same for every room, so it does not reveal which ones exist.
 var errTokenRequired = errors.New("anonymous reading is off: create a token for this room with px hook --read, and send it in the header Authorization: Bearer TOKEN")
@@ -31,19 +31,19 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "since: "+err.Error(), http.StatusBadRequest)
 		return
 	}
-	who, err := r.whoReads(req, room)
-	l := &reader{router: r, archive: archive{r.relay().session, room, who}, events: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
-	follows := l.events || query.Has("follow")
+	who, err := r.authenticateReader(req, room)
+	l := &streamReader{router: r, historyReader: historyReader{r.relay().session, room, who}, sse: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
+	follows := l.sse || query.Has("follow")
 	if err == nil {
 		err = l.begin(req.Context(), since, follows)
 	}
 	if err != nil {
-		refuseReading(w, err, l.events)
+		writeReadError(w, err, l.sse)
 		return
 	}
 	h := w.Header()
 	h.Set("Content-Type", "application/x-ndjson")
-	if l.events {
+	if l.sse {
 		h.Set("Content-Type", "text/event-stream")
 	}
 	h.Set("Cache-Control", "no-store")
@@ -53,20 +53,20 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 	switch {
 	case req.Method == http.MethodHead:
 	case follows:
-		if l.events && l.first == nil {
-			l.first = startEvent(room, *l.after)
+		if l.sse && l.preamble == nil {
+			l.preamble = startEvent(room, *l.after)
 		}
-		nc := takeOver(w, l.first)
-		l.first = nil
+		nc := hijackStream(w, l.preamble)
+		l.preamble = nil
 		l.follow(nc)
 	default:
-		r.fairly(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w) })(w, req)
+		r.limitPerAddress(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w) })(w, req)
 	}
 }
 
 // hijackStream starts an endless response and hijacks its connection, for which http.Server would otherwise keep
 // buffers. first is sent with the headers, so that a client that sees the stream open also has its position.
-func takeOver(w http.ResponseWriter, first []byte) net.Conn {
+func hijackStream(w http.ResponseWriter, first []byte) net.Conn {
 	h := w.Header()
 	h.Set("Connection", "close")
 	h.Set("X-Accel-Buffering", "no") // nginx would otherwise buffer the stream
@@ -85,7 +85,7 @@ func takeOver(w http.ResponseWriter, first []byte) net.Conn {
 
 // writeReadError responds to a failed read request. A room that the client may not read looks the same as one that
 // does not exist.
-func refuseReading(w http.ResponseWriter, err error, events bool) {
+func writeReadError(w http.ResponseWriter, err error, events bool) {
 	var refused *client.RefusedError
 	switch {
 	case errors.Is(err, errTokenRequired):
@@ -105,12 +105,12 @@ func refuseReading(w http.ResponseWriter, err error, events bool) {
 
 // authenticateReader returns the user as whom a request reads a room: the owner of a read token for that room, or
 // else a guest.
-func (r *Router) whoReads(req *http.Request, room string) (comms.Person, error) {
+func (r *Router) authenticateReader(req *http.Request, room string) (comms.Person, error) {
 	if secret, has := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer "); has {
 		key := comms.HookKey(secret)
 		hook, known := r.opts.Names.Hook(key)
 		if !known { // the token may be new
-			r.readNames(req.Context())
+			r.refreshAccounts(req.Context())
 			hook, known = r.opts.Names.Hook(key)
 		}
 		switch {
@@ -128,7 +128,7 @@ func (r *Router) whoReads(req *http.Request, room string) (comms.Person, error) 
 
 // begin checks the reader's access and sets its start position. since is the position of the last record that the
 // reader has. Without one, a reader that follows the room starts at the end.
-func (l *reader) begin(ctx context.Context, since *comms.Position, follows bool) error {
+func (l *streamReader) begin(ctx context.Context, since *comms.Position, follows bool) error {
 	newest, err := l.newest(ctx, 1)
 	if err != nil {
 		return err
@@ -145,17 +145,17 @@ func (l *reader) begin(ctx context.Context, since *comms.Position, follows bool)
 	case since.Seq+1 < newest.First:
 		l.after = &comms.Position{Seq: newest.First - 1}
 		if since.Seq > 0 {
-			l.first = appendObject(nil, removedObject(l.room, l.after.Seq), l.events)
+			l.preamble = appendObject(nil, removedObject(l.room, l.after.Seq), l.sse)
 		}
 	case since.Seq > 0 && since.Seq >= newest.First && since.Epoch != 0:
-		err = l.tellLoss(ctx, *since, newest.First)
+		err = l.rewindIfLost(ctx, *since, newest.First)
 	}
 	return err
 }
 
 // rewindIfLost checks whether storage has lost the reader's last record. If so, it moves the reader back to the last
 // record that both share, and prepares a cut object. first is the sequence of the room's oldest record, or 0.
-func (l *reader) tellLoss(ctx context.Context, since comms.Position, first uint64) error {
+func (l *streamReader) rewindIfLost(ctx context.Context, since comms.Position, first uint64) error {
 	last, err := l.record(ctx, since.Seq)
 	if err != nil || last.Epoch == since.Epoch {
 		return err
@@ -173,13 +173,13 @@ func (l *reader) tellLoss(ctx context.Context, since comms.Position, first uint6
 		last, err = l.record(ctx, shared)
 	}
 	l.after = &comms.Position{Seq: last.Seq, Epoch: last.Epoch}
-	l.first = appendObject(nil, cutObject(l.room, *l.after, fmt.Sprintf("the store has lost the messages after #%d, up to #%d", last.Seq, since.Seq)), l.events)
+	l.preamble = appendObject(nil, cutObject(l.room, *l.after, fmt.Sprintf("the store has lost the messages after #%d, up to #%d", last.Seq, since.Seq)), l.sse)
 	return err
 }
 
 // copyTo writes the room's records up to l.head.
-func (l *reader) copyTo(ctx context.Context, w http.ResponseWriter) {
-	next, lines := uint64(1), l.first
+func (l *streamReader) copyTo(ctx context.Context, w http.ResponseWriter) {
+	next, lines := uint64(1), l.preamble
 	if l.after != nil {
 		next = l.after.Seq + 1
 	}
@@ -194,7 +194,7 @@ func (l *reader) copyTo(ctx context.Context, w http.ResponseWriter) {
 			}
 			next = rec.Seq + 1
 		}
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(takeWithin)) //nolint:errcheck // then the write fails, too
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpWriteTimeout)) //nolint:errcheck // then the write fails, too
 		if _, err := w.Write(lines); err != nil {
 			return
 		}

@@ -9,17 +9,17 @@ import (
 
 // Limits for each relayed client.
 const (
-	maxStays       = 1000              // rooms that it may be in
-	maxBacklog     = comms.MaxUnstored // bytes of pending commands above which the client is not read
-	commandSize    = 1 << 10           // bytes that a command adds to the backlog besides its text
-	progressWithin = time.Second       // how long a leaving client's backlog is awaited without progress
+	maxRoomsPerClient = 1000              // rooms that it may be in
+	maxBacklog        = comms.MaxUnstored // bytes of pending commands above which the client is not read
+	commandSize       = 1 << 10           // bytes that a command adds to the backlog besides its text
+	progressTimeout   = time.Second       // how long a leaving client's backlog is awaited without progress
 )
 
 const (
 	// idleInterval is how often idle rooms release memory and send keep-alives to HTTP readers.
-	restEvery = 15 * time.Second
+	idleInterval = 15 * time.Second
 	// maxEventBatch is how many events the relay handles before it flushes the rings.
-	wakeAfter = 64
+	maxEventBatch = 64
 )
 
 // do runs f on the relay goroutine, where it may use that goroutine's state. It does nothing if the router is
@@ -33,12 +33,12 @@ func (r *relay) do(f func()) {
 
 // lastEdit returns the last edit that was relayed in a room, or nil if the relay is not in the room. Only run calls
 // it.
-func (r *relay) lastChange(room string) *change {
-	a := r.audiences[room]
+func (r *relay) lastEdit(room string) *edit {
+	a := r.rooms[room]
 	if a == nil {
 		return nil
 	}
-	return a.lastChange
+	return a.lastEdit
 }
 
 // run relays events until the router shuts down.
@@ -47,7 +47,7 @@ func (r *relay) run() {
 		<-r.router.ctx.Done()
 		r.session.Close() //nolint:errcheck // never fails
 	})
-	rest := time.NewTicker(restEvery)
+	rest := time.NewTicker(idleInterval)
 	defer rest.Stop()
 	events := r.session.Events()
 	for {
@@ -60,25 +60,25 @@ func (r *relay) run() {
 		case f := <-r.calls:
 			f()
 		case <-rest.C:
-			for _, a := range r.audiences {
-				a.rest()
+			for _, a := range r.rooms {
+				a.releaseIdle()
 			}
 		}
-		for n := 1; n < wakeAfter && len(events) > 0; n++ {
+		for n := 1; n < maxEventBatch && len(events) > 0; n++ {
 			if e, open := <-events; open {
 				r.handle(e)
 			}
 		}
-		for _, a := range r.changed {
-			a.changed = false
-			a.ring.Wake()
+		for _, a := range r.dirty {
+			a.dirty = false
+			a.legacyRing.Wake()
 			a.records.Wake()
 			for _, f := range a.feeds {
 				f.ring.Wake()
 			}
 		}
-		clear(r.changed)
-		r.changed = r.changed[:0]
+		clear(r.dirty)
+		r.dirty = r.dirty[:0]
 	}
 }
 
@@ -86,44 +86,44 @@ func (r *relay) run() {
 func (r *relay) handle(e client.Event) {
 	switch e := e.(type) {
 	case client.Joined:
-		r.audiences[e.Room] = newAudience(r, e)
+		r.rooms[e.Room] = newRelayRoom(r, e)
 	case client.Seated:
-		if a := r.audiences[e.Seat.Room]; a != nil {
-			e.Seat.Data.(holder).seated(a, e.Answer)
+		if a := r.rooms[e.Seat.Room]; a != nil {
+			e.Seat.Data.(subscriber).joined(a, e.Answer)
 		}
 	case client.Unseated:
-		e.Seat.Data.(holder).unseated(r.audiences[e.Seat.Room], e.Err)
+		e.Seat.Data.(subscriber).left(r.rooms[e.Seat.Room], e.Err)
 	case client.Said:
-		e.Seat.Data.(holder).said(e)
+		e.Seat.Data.(subscriber).posted(e)
 	case client.Left:
-		delete(r.audiences, e.Room)
+		delete(r.rooms, e.Room)
 	case client.Message:
-		if a := r.audiences[e.Room]; a != nil {
-			a.hear(e)
+		if a := r.rooms[e.Room]; a != nil {
+			a.handleRecord(e)
 		}
 	case client.Cut:
-		switch a := r.audiences[e.Room]; {
+		switch a := r.rooms[e.Room]; {
 		case a == nil:
 		case e.Removed:
-			a.tell(comms.HistoryCut{Room: e.Room, At: e.At})
+			a.notify(comms.HistoryCut{Room: e.Room, At: e.At})
 		default:
-			a.cut(e.At)
+			a.truncate(e.At)
 		}
 	case client.NamesTaken:
-		if a := r.audiences[e.Room]; a != nil {
-			a.tell(comms.NamesTaken(e))
+		if a := r.rooms[e.Room]; a != nil {
+			a.notify(comms.NamesTaken(e))
 		}
 	case client.FactTold:
-		if a := r.audiences[e.Room]; a != nil {
-			a.tell(comms.FactTold{Room: e.Room, Key: e.Fact.Key, Value: e.Fact.Value, Clients: e.Clients, Phone: e.Phone})
+		if a := r.rooms[e.Room]; a != nil {
+			a.notify(comms.FactTold{Room: e.Room, Key: e.Fact.Key, Value: e.Fact.Value, Clients: e.Clients, Phone: e.Phone})
 		}
 	case client.Presence:
-		if a := r.audiences[e.Room]; a != nil {
-			a.change(e)
+		if a := r.rooms[e.Room]; a != nil {
+			a.handlePresence(e)
 		}
 	case client.People:
-		if a := r.audiences[e.Room]; a != nil {
-			a.list(e)
+		if a := r.rooms[e.Room]; a != nil {
+			a.handleUserList(e)
 		}
 	}
 }

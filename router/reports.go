@@ -10,13 +10,13 @@ import (
 
 // statusCache holds the last status report of each shard, so that /readyz responds at once even if shards or storage
 // hang.
-type shardReports struct {
+type statusCache struct {
 	mu     sync.Mutex
 	byBoot map[string]comms.StatusReport
 }
 
 // record stores the report of the shard with the given boot ID.
-func (s *shardReports) note(boot string, report comms.StatusReport) {
+func (s *statusCache) record(boot string, report comms.StatusReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byBoot == nil {
@@ -26,7 +26,7 @@ func (s *shardReports) note(boot string, report comms.StatusReport) {
 }
 
 // of returns the reports of the given nodes, and deletes all others.
-func (s *shardReports) of(members []membership.Member) (reports []comms.StatusReport) {
+func (s *statusCache) of(members []membership.Member) (reports []comms.StatusReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for boot := range s.byBoot {
@@ -43,7 +43,7 @@ func (s *shardReports) of(members []membership.Member) (reports []comms.StatusRe
 }
 
 // last returns the last status of the shard with the given boot ID, or the zero value if it has not reported yet.
-func (s *shardReports) last(boot string) comms.MemberStatus {
+func (s *statusCache) last(boot string) comms.MemberStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if report, ok := s.byBoot[boot]; ok {

@@ -14,12 +14,12 @@ import (
 func (r *Router) watchShard(ctx context.Context, m membership.Member) {
 	defer r.watches.forget(m.Boot)
 	report := func(p comms.RoomReport) {
-		r.report(p)
-		r.watches.note(m.Boot, true)
+		r.recordRooms(p)
+		r.watches.record(m.Boot, true)
 	}
 	for ctx.Err() == nil {
-		if err := r.opts.Peers.Watch(ctx, m.Client, whole(report)); err != nil {
-			r.watches.note(m.Boot, false)
+		if err := r.opts.Peers.Watch(ctx, m.Client, assemblePages(report)); err != nil {
+			r.watches.record(m.Boot, false)
 			r.logger.Debug("watch rooms", "shard", m.Name, "err", err)
 		}
 		select {
@@ -32,7 +32,7 @@ func (r *Router) watchShard(ctx context.Context, m membership.Member) {
 // assemblePages returns a function that collects the pages of one shard's reports, and calls report with all rooms of
 // a partition after its last page. Each watch needs its own function, because two shards may report a partition at
 // the same time while it moves.
-func whole(report func(comms.RoomReport)) func(comms.RoomReport) {
+func assemblePages(report func(comms.RoomReport)) func(comms.RoomReport) {
 	pages := map[int][]comms.Room{}
 	return func(p comms.RoomReport) {
 		rooms, begun := pages[p.Partition]
@@ -53,15 +53,15 @@ func whole(report func(comms.RoomReport)) func(comms.RoomReport) {
 }
 
 // recordRooms stores the complete room list of a partition.
-func (r *Router) report(p comms.RoomReport) {
+func (r *Router) recordRooms(p comms.RoomReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	was, known := r.reported[p.Partition]
 	if !known { // the directory has the partition's rooms from the rooms file
-		was = slices.DeleteFunc(sorted(r.opts.Rooms), func(room comms.Room) bool { return membership.Partition(room.Name) != p.Partition })
+		was = slices.DeleteFunc(sortedRooms(r.opts.Rooms), func(room comms.Room) bool { return membership.Partition(room.Name) != p.Partition })
 	}
-	now := sorted(p.Rooms)
-	if r.noteFailed(p); p.Failed != "" {
+	now := sortedRooms(p.Rooms)
+	if r.recordListError(p); p.Failed != "" {
 		now = was // keep the rooms that were known before
 	}
 	r.reported[p.Partition] = now
@@ -80,7 +80,7 @@ func (r *Router) report(p comms.RoomReport) {
 
 // recordListError records and logs that a partition's rooms cannot be listed, or clears that state. The router keeps
 // serving all other rooms. The caller holds mu.
-func (r *Router) noteFailed(p comms.RoomReport) {
+func (r *Router) recordListError(p comms.RoomReport) {
 	if p.Failed == "" {
 		delete(r.failed, p.Partition)
 		return
@@ -93,7 +93,7 @@ func (r *Router) noteFailed(p comms.RoomReport) {
 
 // currentDirectory returns a directory of all reported rooms. It rebuilds the directory only on demand, because that
 // copies all rooms and topics may change often.
-func (r *Router) current() *directory {
+func (r *Router) currentDirectory() *directory {
 	if !r.stale.Load() {
 		return r.directory.Load()
 	}
@@ -104,7 +104,7 @@ func (r *Router) current() *directory {
 		for p, had := range r.outdated {
 			was, now = append(was, had...), append(now, r.reported[p]...)
 		}
-		r.directory.Store(newDirectory(replaced(r.directory.Load().rooms, sorted(was), sorted(now)), r.opts.Rooms))
+		r.directory.Store(newDirectory(replaceRooms(r.directory.Load().rooms, sortedRooms(was), sortedRooms(now)), r.opts.Rooms))
 		clear(r.outdated)
 		r.stale.Store(false)
 	}
@@ -112,15 +112,15 @@ func (r *Router) current() *directory {
 }
 
 // greeting lists the rooms that a new client is shown.
-func (r *Router) greeting() []comms.Room { return r.current().greeting }
+func (r *Router) greeting() []comms.Room { return r.currentDirectory().greeting }
 
 // listRooms handles comms.ListRooms.
-func (r *Router) list(q comms.ListRooms) comms.RoomList {
+func (r *Router) listRooms(q comms.ListRooms) comms.RoomList {
 	limit := q.Limit
 	if limit == 0 {
 		limit = comms.MaxPage
 	}
-	d := r.current()
+	d := r.currentDirectory()
 	from, _ := d.find(max(q.Prefix, q.After))
 	var answer comms.RoomList
 	for _, room := range d.rooms[from:] {

@@ -28,7 +28,7 @@ func BenchmarkReport(b *testing.B) {
 		report := comms.RoomReport{Partition: 7, Rooms: r.reported[7], First: true}
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
 			for b.Loop() {
-				r.report(report)
+				r.recordRooms(report)
 			}
 		})
 	}
@@ -44,7 +44,7 @@ func knowing(rooms int) *Router {
 		lists[p] = append(lists[p], comms.Room{Name: name})
 	}
 	for p, list := range lists {
-		r.report(comms.RoomReport{Partition: p, Rooms: list, First: true})
+		r.recordRooms(comms.RoomReport{Partition: p, Rooms: list, First: true})
 	}
 	return r
 }

@@ -16,7 +16,7 @@ import (
 func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 	r := New(Options{Rooms: []comms.Room{{Name: "zoo"}, {Name: "bar"}}})
 	random := rand.New(rand.NewPCG(1, 2))
-	report := whole(r.report)
+	report := assemblePages(r.recordRooms)
 	reported := map[int]map[string]string{}
 	for n := range 500 {
 		p := random.IntN(4)
@@ -36,7 +36,7 @@ func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 		for _, list := range reported {
 			maps.Copy(want, list)
 		}
-		got := r.list(comms.ListRooms{}).Rooms
+		got := r.listRooms(comms.ListRooms{}).Rooms
 		if len(got) != len(want) || !slices.IsSortedFunc(got, byName) {
 			t.Fatalf("%d rooms, want %d: %v", len(got), len(want), got)
 		}
@@ -62,16 +62,16 @@ func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
 		p.First, p.More = first, more
 		return p
 	}
-	a, b := whole(r.report), whole(r.report)
+	a, b := assemblePages(r.recordRooms), assemblePages(r.recordRooms)
 	a(page(true, true, "go", "rust"))
 	b(page(true, true, "c", "go"))
 	a(page(false, false, "tea"))
-	if rooms := r.list(comms.ListRooms{}).Rooms; len(rooms) != 3 {
+	if rooms := r.listRooms(comms.ListRooms{}).Rooms; len(rooms) != 3 {
 		t.Errorf("of one it lists %v", rooms)
 	}
 	b(page(false, false, "rust", "tea"))
-	whole(r.report)(page(false, false, "tea")) // its first page went to an earlier watch
-	if rooms := r.list(comms.ListRooms{}).Rooms; len(rooms) != 4 {
+	assemblePages(r.recordRooms)(page(false, false, "tea")) // its first page went to an earlier watch
+	if rooms := r.listRooms(comms.ListRooms{}).Rooms; len(rooms) != 4 {
 		t.Errorf("of both it lists %v", rooms)
 	}
 }
@@ -89,18 +89,18 @@ func TestOnlyWhatWasReportedOfAPartitionCounts(t *testing.T) {
 	}
 	check := func(when, list, greeting string) {
 		t.Helper()
-		if l, g := names(r.list(comms.ListRooms{}).Rooms), names(r.greeting()); l != list || g != greeting {
+		if l, g := names(r.listRooms(comms.ListRooms{}).Rooms), names(r.greeting()); l != list || g != greeting {
 			t.Errorf("%s it lists %q and greets with %q, want %q and %q", when, l, g, list, greeting)
 		}
 	}
 	check("before any report", "bar tea zoo ", "zoo tea bar ")
-	r.report(comms.RoomReport{Partition: membership.Partition("tea"), First: true, Failed: "not a database"})
+	r.recordRooms(comms.RoomReport{Partition: membership.Partition("tea"), First: true, Failed: "not a database"})
 	check("when nobody can tell", "bar tea zoo ", "zoo tea bar ")
-	r.report(comms.RoomReport{Partition: membership.Partition("tea"), First: true})
+	r.recordRooms(comms.RoomReport{Partition: membership.Partition("tea"), First: true})
 	check("after a report without the room", "bar zoo ", "zoo bar ")
-	r.report(comms.RoomReport{Partition: membership.Partition("bar"), First: true, Rooms: []comms.Room{{Name: "bar", Description: "of the shards"}}})
-	r.report(comms.RoomReport{Partition: membership.Partition("own"), First: true, Rooms: []comms.Room{{Name: "own"}}})
-	r.report(comms.RoomReport{Partition: membership.Partition("zoo"), First: true})
+	r.recordRooms(comms.RoomReport{Partition: membership.Partition("bar"), First: true, Rooms: []comms.Room{{Name: "bar", Description: "of the shards"}}})
+	r.recordRooms(comms.RoomReport{Partition: membership.Partition("own"), First: true, Rooms: []comms.Room{{Name: "own"}}})
+	r.recordRooms(comms.RoomReport{Partition: membership.Partition("zoo"), First: true})
 	check("after all reports", "bar own ", "bar own ")
 	if about := r.greeting()[0].Description; about != "of the shards" {
 		t.Errorf("it greets with a room %s", about)

@@ -7,7 +7,7 @@ import (
 
 // exportUser returns a page of a user's stored data, to that user or to a client with the cluster secret. It scans
 // all rooms, so only one export runs at a time.
-func (c *conn) listSaid(command comms.ListSaid) comms.Event {
+func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	c.mu.Lock()
 	isOwner, hasSecret := c.key != "" && c.user == command.User, c.hasSecret
 	c.mu.Unlock()
@@ -15,8 +15,8 @@ func (c *conn) listSaid(command comms.ListSaid) comms.Event {
 		return *accounts.ErrNeedsSecret
 	}
 	select {
-	case c.router.readsSaid <- struct{}{}:
-		defer func() { <-c.router.readsSaid }()
+	case c.router.exportSlot <- struct{}{}:
+		defer func() { <-c.router.exportSlot }()
 	case <-c.ctx.Done():
 		return comms.Error{Code: comms.CodeShutdown, Message: "the router ends"}
 	}

@@ -10,7 +10,7 @@ import (
 
 // maxClosedPerRound limits how many connections are closed at once after a secret rotation. Their clients reconnect
 // immediately, and would slow each other down if all did so together.
-const maxEnded = 500
+const maxClosedPerRound = 500
 
 // cluster returns the ID by which clients recognise the cluster. It returns "" until the accounts have been read,
 // because clients would take a different ID for a different cluster.
@@ -23,7 +23,7 @@ func (r *Router) cluster() string {
 
 // recordSigner records which cluster secret admitted the client, and returns an error if that secret is no longer
 // accepted. closeStaleSecret takes the same lock, so it cannot miss a client that was checked against an old secret.
-func (c *conn) trust(hello comms.Hello) error {
+func (c *conn) recordSigner(hello comms.Hello) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.signer = c.router.opts.Keys.SignerOf(hello, c.session)
@@ -42,7 +42,7 @@ func (r *Router) connections() []*conn {
 func (r *Router) renewTickets() {
 	for _, c := range r.connections() {
 		c.mu.Lock()
-		takesTickets := c.aware && !c.hasSecret
+		takesTickets := c.helloDone && !c.hasSecret
 		c.mu.Unlock()
 		if takesTickets {
 			c.send(c.ticket())
@@ -52,14 +52,14 @@ func (r *Router) renewTickets() {
 
 // closeStaleSecret closes connections that were admitted by a secret that is no longer accepted. It reports whether
 // more may remain.
-func (r *Router) endFormer() (more bool) {
+func (r *Router) closeStaleSecret() (more bool) {
 	ended := 0
 	for _, c := range r.connections() {
 		c.mu.Lock()
 		err := r.opts.Keys.CheckSigner(c.signer)
 		c.mu.Unlock()
-		if err != nil && ended < maxEnded {
-			c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.CodeExpired}), goodbyeWithin)
+		if err != nil && ended < maxClosedPerRound {
+			c.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: comms.CodeExpired}), goodbyeTimeout)
 			ended++
 		}
 	}

@@ -16,7 +16,7 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
 		r.opts.Names = accounts.Unread()
-		r.wg.Go(func() { r.watchNames(r.ctx) })
+		r.wg.Go(func() { r.watchAccounts(r.ctx) })
 		synctest.Wait() // it has noted the secret that will change
 		keys, former, present := r.opts.Keys, make([]byte, 32), []byte("present")
 		name := keys.Cluster()

@@ -14,11 +14,11 @@ const (
 
 // setIdleTimeout sets how long a logged-in client may be idle before it is parked or pinged. Legacy clients are never
 // pinged; TCP keep-alive detects when one is gone.
-func (c *conn) letBeSilent() {
+func (c *conn) setIdleTimeout() {
 	switch {
 	case c.canPark:
 		c.reader.SetIdle(parkAfter)
-	case c.original != nil:
+	case c.legacy != nil:
 		c.reader.SetIdle(0)
 	default:
 		c.reader.SetIdle(comms.PingAfter)
@@ -29,23 +29,23 @@ func (c *conn) letBeSilent() {
 // succeeded, in which case the caller must stop reading.
 func (c *conn) park() bool {
 	until := comms.PingAfter - parkAfter
-	if c.original != nil {
+	if c.legacy != nil {
 		until = forever
 	}
 	c.router.wg.Add(1) // Wake calls Done
-	if c.router.parkingLot.Park(&c.place, time.Now().Add(until)) {
+	if c.router.idleWatcher.Park(&c.idleEntry, time.Now().Add(until)) {
 		return true
 	}
 	c.router.wg.Done()
 	c.canPark = false
-	c.letBeSilent()
+	c.setIdleTimeout()
 	return false
 }
 
 // handleIdle pings an idle client. After maxPings unanswered pings, it returns the reason for closing the connection.
-func (c *conn) handleSilence() (reason string) {
+func (c *conn) handleIdle() (reason string) {
 	switch {
-	case c.original != nil:
+	case c.legacy != nil:
 		return ""
 	case c.pings == maxPings:
 		return comms.CodeIdle

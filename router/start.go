@@ -36,15 +36,15 @@ func New(opts Options) *Router {
 		opts.Places = limits.NewPlaces(0) // reserve no descriptors: a router has no storage
 	}
 	r := &Router{
-		opts: opts, logger: opts.Logger, ready: make(chan struct{}), lobby: limits.New(0), places: opts.Places,
-		pool: fanout.NewPool(comms.WriteTimeout, nil), parkingLot: idle.NewLot(), conns: map[*conn]struct{}{}, readers: map[*reader]struct{}{},
-		reported: map[int][]comms.Room{}, outdated: map[int][]comms.Room{}, failed: map[int]string{}, readsSaid: make(chan struct{}, 1),
+		opts: opts, logger: opts.Logger, ready: make(chan struct{}), lobby: limits.New(0), limiter: opts.Places,
+		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewLot(), conns: map[*conn]struct{}{}, readers: map[*streamReader]struct{}{},
+		reported: map[int][]comms.Room{}, outdated: map[int][]comms.Room{}, failed: map[int]string{}, exportSlot: make(chan struct{}, 1),
 	}
 	r.relay = sync.OnceValue(r.startRelay)
-	r.directory.Store(newDirectory(sorted(opts.Rooms), opts.Rooms))
+	r.directory.Store(newDirectory(sortedRooms(opts.Rooms), opts.Rooms))
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	if opts.Hooks != nil {
-		r.tools = newToolServer(r)
+		r.api = newAPIServer(r)
 	}
 	return r
 }
@@ -53,27 +53,27 @@ func New(opts Options) *Router {
 func (r *Router) Run(ctx context.Context) error {
 	defer r.runPool()()
 	defer r.wg.Wait()
-	defer r.endReaders(func(*reader) bool { return true })
+	defer r.closeStreams(func(*streamReader) bool { return true })
 	defer r.cancel()
 	stop := context.AfterFunc(ctx, r.cancel)
 	defer stop()
 	if r.opts.HTTP != nil {
-		r.wg.Go(func() { r.serveHTTP(r.ctx) })
+		r.wg.Go(func() { r.serveOps(r.ctx) })
 	}
-	if r.tools != nil {
-		defer r.tools.Close() //nolint:errcheck // it is over
-		r.tools.start()
+	if r.api != nil {
+		defer r.api.Close() //nolint:errcheck // it is over
+		r.api.start()
 	}
 	r.wg.Go(func() {
-		if err := r.parkingLot.Run(r.ctx); err != nil && r.ctx.Err() == nil {
+		if err := r.idleWatcher.Run(r.ctx); err != nil && r.ctx.Err() == nil {
 			r.logger.Error("silent connections take more memory", "err", err)
 		}
 	})
 	r.wg.Go(func() { membership.EachShard(r.ctx, r.opts.Gossip, r.watchShard) })
-	r.wg.Go(func() { r.watchGone(r.ctx) })
-	r.wg.Go(func() { r.watchNames(r.ctx) })
+	r.wg.Go(func() { r.watchFailover(r.ctx) })
+	r.wg.Go(func() { r.watchAccounts(r.ctx) })
 	return tlsconn.Serve(ctx, r.opts.Listener, r.logger, func(nc net.Conn) {
-		if r.places.Accept(nc, r.lobby, r.opts.TLS != nil, r.logger) {
+		if r.limiter.Accept(nc, r.lobby, r.opts.TLS != nil, r.logger) {
 			r.wg.Go(func() { r.serve(nc, false) })
 		}
 	})
@@ -91,12 +91,12 @@ func (r *Router) runPool() (stop func()) {
 }
 
 // selfAddr is the pseudo-address at which the relay's session dials its own router.
-const self = "self"
+const selfAddr = "self"
 
 // startRelay starts the router's relay.
 func (r *Router) startRelay() *relay {
-	started := &relay{router: r, calls: make(chan func()), audiences: map[string]*audience{}, session: client.NewRelay(client.RelayOptions{
-		Name: r.opts.Name, Boot: r.opts.Boot, Router: self, Dial: r.dialForRelay, Logger: r.logger,
+	started := &relay{router: r, calls: make(chan func()), rooms: map[string]*relayRoom{}, session: client.NewRelay(client.RelayOptions{
+		Name: r.opts.Name, Boot: r.opts.Boot, Router: selfAddr, Dial: r.dialForRelay, Logger: r.logger,
 		Ticket: func() string {
 			ticket, _ := r.opts.Keys.Issue(comms.AsMember, r.opts.Name, time.Now())
 			return ticket
@@ -108,7 +108,7 @@ func (r *Router) startRelay() *relay {
 
 // dialForRelay connects the router's relay to a shard, or to this router.
 func (r *Router) dialForRelay(ctx context.Context, addr string) (net.Conn, error) {
-	if addr != self {
+	if addr != selfAddr {
 		return r.opts.Dial(ctx, addr)
 	}
 	ours, theirs := net.Pipe()

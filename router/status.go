@@ -13,18 +13,18 @@ import (
 
 const (
 	// statusInterval is how often the router polls the shards for their status.
-	askEvery = time.Second
+	statusInterval = time.Second
 	// statusTimeout is how long a shard has to respond to the poll. It is generous because a timeout closes the
 	// connection, and the next one starts with a full room report.
-	reportWithin = 2 * time.Second
+	statusTimeout = 2 * time.Second
 )
 
 // watchHealth polls the status of all shards until ctx ends.
 func (r *Router) watchHealth(ctx context.Context) {
-	tick := time.NewTicker(askEvery)
+	tick := time.NewTicker(statusInterval)
 	defer tick.Stop()
 	for {
-		r.askShards(ctx, reportWithin, nil)
+		r.queryShards(ctx, statusTimeout, nil)
 		select {
 		case <-ctx.Done():
 			return
@@ -36,13 +36,13 @@ func (r *Router) watchHealth(ctx context.Context) {
 // Status queries every shard and returns the status of the whole cluster. Other routers are not queried, because
 // nodes connect only to shards.
 func (r *Router) Status(ctx context.Context) comms.StatusReport {
-	return r.askShards(ctx, time.Second, nil)
+	return r.queryShards(ctx, time.Second, nil)
 }
 
 // queryShards implements Status. Shards that do not respond within timeout are marked as unknown. With a focus, the
 // report includes the shards' activity.
-func (r *Router) askShards(ctx context.Context, within time.Duration, focus *comms.Focus) comms.StatusReport {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *comms.Focus) comms.StatusReport {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members := r.opts.Gossip.Members()
 	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: r.opts.HooksURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
@@ -58,18 +58,18 @@ func (r *Router) askShards(ctx context.Context, within time.Duration, focus *com
 			if s, ok := e.(comms.StatusReport); err == nil && ok && len(s.Members) == 1 && s.Members[0].Boot == m.Boot {
 				report.Members[i] = statusOf(m, s.Members[0])
 				activities[i], s.Activity = s.Activity, nil
-				r.shards.note(m.Boot, s)
+				r.shardStatus.record(m.Boot, s)
 			}
 		})
 	}
 	wg.Wait()
 	if focus != nil {
-		report.Activity = together(activities)
+		report.Activity = mergeActivity(activities)
 	}
 	r.mu.Lock()
 	sessions := 0
 	for c := range r.conns {
-		if !c.isOwn {
+		if !c.isRelay {
 			sessions++
 		}
 	}
@@ -90,7 +90,7 @@ func (r *Router) askShards(ctx context.Context, within time.Duration, focus *com
 }
 
 // mergeActivity combines the activity of several shards. Entries may be nil.
-func together(activities []*comms.Activity) *comms.Activity {
+func mergeActivity(activities []*comms.Activity) *comms.Activity {
 	all := &comms.Activity{Shards: []comms.ShardActivity{}, Rooms: []comms.RoomActivity{}, Readers: []comms.ReaderActivity{}}
 	for _, a := range activities {
 		if a != nil {

@@ -64,9 +64,9 @@ func TestStrangersDoNotFillTheRouter(t *testing.T) {
 			c.hear(`"login_successful"`)
 			return c, ended
 		}
-		aware, _ := come()
-		aware.say(hello)
-		aware.hear(`"welcome"`)
+		helloDone, _ := come()
+		helloDone.say(hello)
+		helloDone.hear(`"welcome"`)
 		original, _ := come()
 		original.say(`{"_ct":"join_room","r":"go"}`)
 		original.hear(`"user_joined_room"`)
@@ -77,7 +77,7 @@ func TestStrangersDoNotFillTheRouter(t *testing.T) {
 			defer c.nc.Close()
 		}
 		<-ended
-		for _, c := range []*rawConn{aware, original} {
+		for _, c := range []*rawConn{helloDone, original} {
 			c.say(`{"_ct":"ping","n":7}`)
 			c.hear(`"pong"`)
 			c.nc.Close()

@@ -17,24 +17,24 @@ const refreshTimeout = 2 * time.Second
 // read share the next one. Only relay.run uses a tokenGate. A nil one does nothing in add and remove.
 type tokenGate struct {
 	feed    *feed
-	readers map[*reader]struct{}
+	readers map[*streamReader]struct{}
 	held    []comms.Record // not empty exactly while the accounts are being read
 	checked accounts.State // the accounts against which the readers were last checked
 }
 
-func (g *tokenGate) add(l *reader) {
+func (g *tokenGate) add(l *streamReader) {
 	if g != nil {
 		g.readers[l] = struct{}{}
 	}
 }
 
 // remove forgets a reader. The feed ends with its last one, so that the room's records cause no more reads.
-func (g *tokenGate) remove(l *reader) {
+func (g *tokenGate) remove(l *streamReader) {
 	if g == nil {
 		return
 	}
 	if delete(g.readers, l); len(g.readers) == 0 {
-		a := g.feed.audience
+		a := g.feed.relayRoom
 		a.feeds = slices.DeleteFunc(a.feeds, func(f *feed) bool { return f == g.feed })
 	}
 }
@@ -72,7 +72,7 @@ func (g *tokenGate) release(n int) {
 		}
 		f.publish(r)
 	}
-	f.noteChange()
+	f.markDirty()
 	if g.held = slices.Clone(g.held[n:]); len(g.held) > 0 {
 		g.refresh()
 	}
@@ -82,5 +82,5 @@ func (g *tokenGate) release(n int) {
 func (r *Router) refreshTokens() {
 	ctx, cancel := context.WithTimeout(r.ctx, refreshTimeout)
 	defer cancel()
-	r.readNames(ctx)
+	r.refreshAccounts(ctx)
 }

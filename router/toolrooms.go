@@ -14,63 +14,63 @@ import (
 )
 
 const (
-	repeatedAfter = 2000                   // records that the shard searches for a duplicate that is not in a deliveryIndex
-	seatAgain     = 100 * time.Millisecond // pause before a message is retried with a new seat
+	dedupWindow = 2000                   // records that the shard searches for a duplicate that is not in a deliveryIndex
+	retryDelay  = 100 * time.Millisecond // pause before a message is retried with a new seat
 )
 
 // webhookRooms gives webhooks access to rooms through the relay. It implements hooks.Rooms.
-type toolRooms struct {
+type webhookRooms struct {
 	router     *Router
 	deliveries *deliveryIndexes
 }
 
 // webhookSeat is a webhook's seat in a room. It implements subscriber.
-type toolSeat struct {
-	in    chan comms.UserJoinedRoom // receives the shard's response to the join
-	over  chan error                // receives why the seat ended, or the outcome of the posted message
-	heard func(comms.Record)        // called with each of the room's records; may be nil
+type webhookSeat struct {
+	granted  chan comms.UserJoinedRoom // receives the shard's response to the join
+	result   chan error                // receives why the seat ended, or the outcome of the posted message
+	onRecord func(comms.Record)        // called with each of the room's records; may be nil
 }
 
-func (s *toolSeat) seated(a *audience, answer comms.UserJoinedRoom) {
-	if s.heard != nil {
-		a.followers[s] = s.heard
+func (s *webhookSeat) joined(a *relayRoom, answer comms.UserJoinedRoom) {
+	if s.onRecord != nil {
+		a.followers[s] = s.onRecord
 	}
-	s.in <- answer
+	s.granted <- answer
 }
 
-func (s *toolSeat) unseated(a *audience, err error) {
+func (s *webhookSeat) left(a *relayRoom, err error) {
 	if a != nil {
 		delete(a.followers, s)
 	}
-	s.end(cmp.Or(err, errSeatLost))
+	s.finish(cmp.Or(err, errSeatLost))
 }
 
 // errSeatLost ends a seat for which the relay gives no reason. A nil error would mean that the message is stored.
 var errSeatLost = errors.New("the webhook has lost its seat in the room")
 
-func (s *toolSeat) said(e client.Said) { s.end(e.Err) }
+func (s *webhookSeat) posted(e client.Said) { s.finish(e.Err) }
 
 // finish reports an outcome, unless an earlier one is still unread.
-func (s *toolSeat) end(err error) {
+func (s *webhookSeat) finish(err error) {
 	select {
-	case s.over <- err:
+	case s.result <- err:
 	default:
 	}
 }
 
 // join requests a seat from the room's shard, and waits until it is granted. The caller must leave the seat.
-func (t toolRooms) enter(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (s *toolSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
-	if err := refuseByName(room, who); err != nil {
+func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (s *webhookSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
+	if err := checkPrivateName(room, who); err != nil {
 		return nil, nil, joined, err
 	}
-	s = &toolSeat{in: make(chan comms.UserJoinedRoom, 1), over: make(chan error, 1), heard: heard}
+	s = &webhookSeat{granted: make(chan comms.UserJoinedRoom, 1), result: make(chan error, 1), onRecord: onRecord}
 	seat = &client.Seat{Room: room, User: who.User, Key: who.Key, Data: s}
 	session := t.router.relay().session
 	session.Join(seat) //nolint:errcheck // fails if the router ends
 	select {
-	case joined = <-s.in:
+	case joined = <-s.granted:
 		return s, seat, joined, nil
-	case err = <-s.over:
+	case err = <-s.result:
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
@@ -80,20 +80,20 @@ func (t toolRooms) enter(ctx context.Context, who comms.Person, room string, hea
 
 // Say implements hooks.Rooms. Each message gets its own seat: if the same message also arrives through another
 // router, the shard ends one of the two seats and drops whatever is pending on it.
-func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
+func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
 	unstored, err := p.Parts()
 	if err != nil {
 		return err
 	}
 	for {
-		stored, err := t.sayOnce(ctx, who, unstored, again)
+		stored, err := t.postOnce(ctx, who, unstored, again)
 		var refused *client.RefusedError
 		if err == nil || ctx.Err() != nil || errors.As(err, &refused) && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // retention may just have removed more records
 			return err
 		}
 		unstored, again = unstored[stored:], true
 		select {
-		case <-time.After(seatAgain):
+		case <-time.After(retryDelay):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -101,17 +101,17 @@ func (t toolRooms) Say(ctx context.Context, who comms.Person, p client.Pending, 
 }
 
 // postOnce posts the parts of a message in order from one seat, and returns how many were stored.
-func (t toolRooms) sayOnce(ctx context.Context, who comms.Person, parts []client.Pending, again bool) (stored int, err error) {
-	s, seat, joined, err := t.enter(ctx, who, parts[0].Room, nil)
+func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []client.Pending, again bool) (stored int, err error) {
+	s, seat, joined, err := t.join(ctx, who, parts[0].Room, nil)
 	if err != nil {
 		return 0, err
 	}
 	session := t.router.relay().session
 	defer session.Leave(seat) //nolint:errcheck // it may have ended
 	for i, p := range parts {
-		p.Seen = joined.Head - min(joined.Head, repeatedAfter)
+		p.Seen = joined.Head - min(joined.Head, dedupWindow)
 		if strings.HasPrefix(p.ID, hooks.DeliveryPrefix) {
-			room := archive{relay: session, room: p.Room}
+			room := historyReader{relay: session, room: p.Room}
 			if p.Seen, err = t.deliveries.of(p.Room, who.User).seen(ctx, room.page, p.ID); err != nil {
 				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped: the message itself is not rejected.
 			}
@@ -121,7 +121,7 @@ func (t toolRooms) sayOnce(ctx context.Context, who comms.Person, parts []client
 			return i, err
 		}
 		select {
-		case err = <-s.over:
+		case err = <-s.result:
 		case <-ctx.Done():
 			err = ctx.Err()
 		}
@@ -133,20 +133,20 @@ func (t toolRooms) sayOnce(ctx context.Context, who comms.Person, parts []client
 }
 
 // Edit implements hooks.Rooms.
-func (t toolRooms) Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error {
+func (t webhookRooms) Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error {
 	change := comms.ChangeOf(seq, text)
 	_, err := t.router.relay().session.SetFact(ctx, who, comms.SetFact{Room: room, Key: change.Key, Value: change.Value})
 	return err
 }
 
 // History implements hooks.Rooms.
-func (t toolRooms) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
+func (t webhookRooms) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 	return t.router.relay().session.History(ctx, comms.Person{}, q)
 }
 
 // Follow implements hooks.Rooms.
-func (t toolRooms) Follow(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (<-chan struct{}, error) {
-	s, seat, _, err := t.enter(ctx, who, room, heard)
+func (t webhookRooms) Follow(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (<-chan struct{}, error) {
+	s, seat, _, err := t.join(ctx, who, room, onRecord)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (t toolRooms) Follow(ctx context.Context, who comms.Person, room string, he
 	t.router.wg.Go(func() {
 		defer close(ended)
 		select {
-		case <-s.over:
+		case <-s.result:
 		case <-ctx.Done():
 			t.router.relay().session.Leave(seat) //nolint:errcheck // it may have ended
 		}

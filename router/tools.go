@@ -17,30 +17,30 @@ import (
 )
 
 const (
-	sentWithin  = 10 * time.Second // time for sending a request; package hooks extends it for slow uploads
-	answeredAll = 5 * time.Second  // how long FinishTools waits for in-flight requests
+	httpReadTimeout  = 10 * time.Second // time for sending a request; package hooks extends it for slow uploads
+	httpDrainTimeout = 5 * time.Second  // how long FinishTools waits for in-flight requests
 
-	maxAnswers = 50 // concurrent buffered responses per client address
+	maxResponsesPerAddr = 50 // concurrent buffered responses per client address
 )
 
 // apiServer serves the webhook port: webhook posts, room streams and published pages.
-type toolServer struct {
+type apiServer struct {
 	http.Server
 	router *Router
 
-	mu      guard
-	open    int                // connections awaiting a response, plus one while the listener is open
-	answers map[netip.Addr]int // responses counted by limitPerAddress
+	mu        cond
+	open      int                // connections awaiting a response, plus one while the listener is open
+	responses map[netip.Addr]int // responses counted by limitPerAddress
 }
 
-func newToolServer(r *Router) *toolServer {
-	rooms := toolRooms{r, &deliveryIndexes{indexes: map[[2]string]*deliveryIndex{}}}
-	posts := hooks.New(r.ctx, hooks.Options{Names: r.opts.Names, ReadNames: r.readNames, Rooms: rooms, Go: r.wg.Go, Logger: r.logger})
+func newAPIServer(r *Router) *apiServer {
+	rooms := webhookRooms{r, &deliveryIndexes{indexes: map[[2]string]*deliveryIndex{}}}
+	posts := hooks.New(r.ctx, hooks.Options{Names: r.opts.Names, ReadNames: r.refreshAccounts, Rooms: rooms, Go: r.wg.Go, Logger: r.logger})
 	mux := http.NewServeMux()
 	mux.Handle("POST /", posts)
 	mux.Handle("PUT /", posts)
 	mux.HandleFunc("GET /rooms/{room}", r.readRoom)
-	pages := r.fairly((&published{r, make(chan struct{}, maxPages)}).ServeHTTP)
+	pages := r.limitPerAddress((&pageHandler{r, make(chan struct{}, maxPages)}).ServeHTTP)
 	mux.HandleFunc("GET /pages/{room}", pages)
 	mux.HandleFunc("GET /pages/{room}/{which}", pages)
 	mux.HandleFunc("GET /pages/style.css", serveStyle)
@@ -50,9 +50,9 @@ func newToolServer(r *Router) *toolServer {
 	})
 	protocols := &http.Protocols{}
 	protocols.SetHTTP1(true) // HTTP/1 only, because streams hijack their connections
-	s := &toolServer{router: r, answers: map[netip.Addr]int{}}
-	s.Handler, s.Protocols, s.ConnState = r.refusePages(withCleanPaths(mux)), protocols, s.follow
-	s.ReadTimeout, s.MaxHeaderBytes = sentWithin, 16<<10
+	s := &apiServer{router: r, responses: map[netip.Addr]int{}}
+	s.Handler, s.Protocols, s.ConnState = r.rejectCrossOrigin(withCleanPaths(mux)), protocols, s.trackConn
+	s.ReadTimeout, s.MaxHeaderBytes = httpReadTimeout, 16<<10
 	s.ErrorLog = redact.ErrorLog(r.logger)
 	s.SetKeepAlivesEnabled(false) // a post could otherwise arrive just as shutdown closes its idle connection
 	if r.opts.TLS != nil {
@@ -78,23 +78,23 @@ func withCleanPaths(next http.Handler) http.Handler {
 }
 
 // start serves requests in the background until the listener is closed.
-func (s *toolServer) start() {
+func (s *apiServer) start() {
 	s.logExposure()
-	s.count(1)
+	s.addOpen(1)
 	s.router.wg.Go(func() {
-		defer s.count(-1)
+		defer s.addOpen(-1)
 		serve := s.Serve
 		if s.TLSConfig != nil {
 			serve = func(ln net.Listener) error { return s.ServeTLS(ln, "", "") }
 		}
-		if err := serve(toolListener{s.router.opts.Hooks, s.router}); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
+		if err := serve(limitListener{s.router.opts.Hooks, s.router}); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
 			s.router.logger.Error("tools are not served any more", "err", err)
 		}
 	})
 }
 
 // logExposure tells the operator what the port serves without a token. It is often the only port that is open to the Internet.
-func (s *toolServer) logExposure() {
+func (s *apiServer) logExposure() {
 	r := s.router
 	addr := r.opts.Hooks.Addr()
 	if r.opts.NoAnonymousRead {
@@ -109,31 +109,31 @@ func (s *toolServer) logExposure() {
 }
 
 // addOpen adjusts the count of open connections and wakes FinishTools.
-func (s *toolServer) count(by int) {
+func (s *apiServer) addOpen(by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open += by
-	s.mu.change()
+	s.mu.broadcast()
 }
 
 // trackConn is the http.Server.ConnState callback.
-func (s *toolServer) follow(nc net.Conn, state http.ConnState) {
+func (s *apiServer) trackConn(nc net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		s.router.wg.Add(1)
-		s.count(1)
+		s.addOpen(1)
 	case http.StateHijacked:
-		s.count(-1)
+		s.addOpen(-1)
 	case http.StateClosed:
-		s.count(-1)
-		s.router.toolGone(nc)
+		s.addOpen(-1)
+		s.router.releaseHTTPConn(nc)
 	}
 }
 
 // releaseHTTPConn frees the slot of a closed connection, for which Run waits. Code that hijacks a connection must
 // call it after closing that connection.
-func (r *Router) toolGone(nc net.Conn) {
-	r.places.Free(nc.RemoteAddr())
+func (r *Router) releaseHTTPConn(nc net.Conn) {
+	r.limiter.Free(nc.RemoteAddr())
 	r.wg.Done()
 }
 
@@ -141,27 +141,27 @@ func (r *Router) toolGone(nc net.Conn) {
 // it during shutdown, while the shards still serve. http.Server.Shutdown is not used because it would drop a request
 // that is still being read.
 func (r *Router) FinishTools() {
-	if r.tools == nil {
+	if r.api == nil {
 		return
 	}
 	r.opts.Hooks.Close() //nolint:errcheck // it may be closed
-	ctx, cancel := context.WithTimeout(context.Background(), answeredAll)
+	ctx, cancel := context.WithTimeout(context.Background(), httpDrainTimeout)
 	defer cancel()
-	if !r.tools.mu.await(ctx, answeredAll, func() bool { return r.tools.open == 0 }) {
+	if !r.api.mu.await(ctx, httpDrainTimeout, func() bool { return r.api.open == 0 }) {
 		r.logger.Warn("some requests of tools get no answer, since they take too long")
 	}
 }
 
 // limitListener accepts HTTP connections within the connection limits of the process.
-type toolListener struct {
+type limitListener struct {
 	net.Listener
 	router *Router
 }
 
-func (l toolListener) Accept() (net.Conn, error) {
+func (l limitListener) Accept() (net.Conn, error) {
 	for {
 		nc, err := l.Listener.Accept()
-		if err != nil || l.router.places.Accept(nc, l.router.lobby, true, l.router.logger) {
+		if err != nil || l.router.limiter.Accept(nc, l.router.lobby, true, l.router.logger) {
 			return nc, err
 		}
 	}
@@ -169,43 +169,43 @@ func (l toolListener) Accept() (net.Conn, error) {
 
 // limitPerAddress rejects a request if its address has too many responses in progress. Clients that never read could
 // otherwise exhaust the router's memory.
-func (r *Router) fairly(answer http.HandlerFunc) http.HandlerFunc {
+func (r *Router) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
 		at, _ := netip.ParseAddrPort(req.RemoteAddr) //nolint:errcheck // the server has written it
-		from := r.places.Source(net.TCPAddrFromAddrPort(at))
-		if !r.tools.begin(from) {
+		from := r.limiter.Source(net.TCPAddrFromAddrPort(at))
+		if !r.api.acquire(from) {
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, "too many answers are on their way to your address; read them first", http.StatusServiceUnavailable)
 			return
 		}
-		defer r.tools.end(from)
+		defer r.api.release(from)
 		answer(w, req)
 	}
 }
 
 // acquire counts a response to an address, or returns false at the limit. The zero Addr is not limited.
-func (s *toolServer) begin(to netip.Addr) bool {
+func (s *apiServer) acquire(to netip.Addr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if to.IsValid() && s.answers[to] >= maxAnswers {
+	if to.IsValid() && s.responses[to] >= maxResponsesPerAddr {
 		return false
 	}
-	s.answers[to]++
+	s.responses[to]++
 	return true
 }
 
 // release undoes acquire.
-func (s *toolServer) end(to netip.Addr) {
+func (s *apiServer) release(to netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.answers[to]--; s.answers[to] == 0 {
-		delete(s.answers, to)
+	if s.responses[to]--; s.responses[to] == 0 {
+		delete(s.responses, to)
 	}
 }
 
 // rejectCrossOrigin rejects the requests that a web page can make its visitors' browsers send: cross-origin posts,
 // and reads through DNS rebinding.
-func (r *Router) refusePages(next http.Handler) http.Handler {
+func (r *Router) rejectCrossOrigin(next http.Handler) http.Handler {
 	posts := http.NewCrossOriginProtection()
 	posts.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "a web page cannot post here", http.StatusForbidden)

@@ -50,7 +50,7 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 			req.TLS = &tls.ConnectionState{}
 		}
 		answer := httptest.NewRecorder()
-		r.tools.Handler.ServeHTTP(answer, req)
+		r.api.Handler.ServeHTTP(answer, req)
 		if answer.Code != c.want {
 			t.Errorf("%s at %s, %q: got %d %s, want %d", c.request, c.host, c.headers, answer.Code, answer.Body, c.want)
 		}
@@ -69,12 +69,12 @@ func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
 	ask := func(from string, write http.HandlerFunc) int {
 		req, answer := httptest.NewRequest("GET", "/", nil), httptest.NewRecorder()
 		req.RemoteAddr = from
-		r.fairly(write)(answer, req)
+		r.limitPerAddress(write)(answer, req)
 		return answer.Code
 	}
 	begun, taken := make(chan bool), make(chan struct{})
 	var slow sync.WaitGroup
-	for range maxAnswers {
+	for range maxResponsesPerAddr {
 		slow.Go(func() { ask("192.0.2.1:1", func(http.ResponseWriter, *http.Request) { begun <- true; <-taken }) })
 		<-begun
 	}
@@ -86,7 +86,7 @@ func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
 	}
 	close(taken)
 	slow.Wait()
-	if got := ask("192.0.2.1:2", atOnce); got != 200 || len(r.tools.answers) != 0 {
-		t.Errorf("later: got %d, and %v are counted", got, r.tools.answers)
+	if got := ask("192.0.2.1:2", atOnce); got != 200 || len(r.api.responses) != 0 {
+		t.Errorf("later: got %d, and %v are counted", got, r.api.responses)
 	}
 }

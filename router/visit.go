@@ -12,12 +12,12 @@ import (
 )
 
 // lateJoinGrace is how long a timed-out join is kept for the client's retry.
-const keptFor = 10 * time.Second
+const lateJoinGrace = 10 * time.Second
 
 // chargeNewRoom charges a new room to the quota of the client's address, or returns a rejection if the quota is used
 // up.
-func (v *visitor) countNewRoom() error {
-	if err := v.conn.router.places.Make(limits.MadeRoom, v.conn.userAt); err != nil {
+func (v *proxy) chargeNewRoom() error {
+	if err := v.conn.router.limiter.Make(limits.MadeRoom, v.conn.userAddr); err != nil {
 		refused := comms.AsError(err)
 		return &client.RefusedError{Code: refused.Code, Message: refused.Message, Retry: time.Duration(refused.Retry) * time.Millisecond}
 	}
@@ -26,32 +26,32 @@ func (v *visitor) countNewRoom() error {
 
 // onJoinTimeout tells the client to retry a slow join. If the client has not retried when the timer fires again, the
 // join is cancelled.
-func (s *visit) giveUp() {
-	v := s.visitor
+func (s *proxyRoom) onJoinTimeout() {
+	v := s.proxy
 	v.mu.Lock()
-	waits, late := !s.answered && v.visits[s.seat.Room] == s, s.late
+	waits, timedOut := !s.answered && v.rooms[s.seat.Room] == s, s.timedOut
 	switch {
-	case waits && late:
-		delete(v.visits, s.seat.Room)
+	case waits && timedOut:
+		delete(v.rooms, s.seat.Room)
 	case waits:
-		s.late = true
-		s.overdue.Reset(keptFor)
+		s.timedOut = true
+		s.joinTimer.Reset(lateJoinGrace)
 	}
 	v.mu.Unlock()
 	switch {
-	case waits && late:
+	case waits && timedOut:
 		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
 	case waits:
-		v.conn.answer(refusalOf(nil, comms.CodeNotReady, s.seat.Room), s.tag)
+		v.conn.reply(errorEvent(nil, comms.CodeNotReady, s.seat.Room), s.tag)
 	}
 }
 
 // joinPrivate requests a seat in a room that is named after its members. The shard creates such a room on the first
 // join. That counts against the quota of the client's address, which the shard does not know, so the router first
 // checks whether the room exists.
-func (s *visit) enterByName() {
-	v := s.visitor
-	ctx, cancel := context.WithTimeout(v.conn.ctx, answerWithin)
+func (s *proxyRoom) joinPrivate() {
+	v := s.proxy
+	ctx, cancel := context.WithTimeout(v.conn.ctx, queryTimeout)
 	defer cancel()
 	_, err := v.relay.session.History(ctx, v.person, comms.History{Room: s.seat.Room, Limit: 1})
 	if v.conn.ctx.Err() != nil { // the client has disconnected, so the result may be missing
@@ -59,17 +59,17 @@ func (s *visit) enterByName() {
 	}
 	var missing *client.RefusedError
 	if errors.As(err, &missing) && missing.Code == comms.CodeNoRoom {
-		if err := v.countNewRoom(); err != nil {
-			v.relay.do(func() { s.unseated(nil, err) })
+		if err := v.chargeNewRoom(); err != nil {
+			v.relay.do(func() { s.left(nil, err) })
 			return
 		}
 		v.mu.Lock()
-		s.counted = true
+		s.charged = true
 		v.mu.Unlock()
 	}
 	v.relay.session.Join(s.seat) //nolint:errcheck // fails if the router ends
 	v.mu.Lock()
-	in := v.visits[s.seat.Room] == s
+	in := v.rooms[s.seat.Room] == s
 	v.mu.Unlock()
 	if !in { // the client left before there was a seat to release
 		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
@@ -77,44 +77,44 @@ func (s *visit) enterByName() {
 }
 
 // completeJoin records that the join was answered, or never will be. The caller holds the proxy's mu.
-func (s *visit) noteAnswer() {
+func (s *proxyRoom) completeJoin() {
 	s.answered = true
-	if s.overdue != nil {
-		s.overdue.Stop()
-		s.overdue = nil // a timer takes as much memory as the rest of the proxyRoom
+	if s.joinTimer != nil {
+		s.joinTimer.Stop()
+		s.joinTimer = nil // a timer takes as much memory as the rest of the proxyRoom
 	}
 }
 
 // joined implements subscriber. It sends the reply to the join, followed by the room's records.
-func (s *visit) seated(a *audience, answer comms.UserJoinedRoom) {
-	v := s.visitor
+func (s *proxyRoom) joined(a *relayRoom, answer comms.UserJoinedRoom) {
+	v := s.proxy
 	v.mu.Lock()
-	in := v.visits[s.seat.Room] == s
-	if in && s.late {
+	in := v.rooms[s.seat.Room] == s
+	if in && s.timedOut {
 		s.granted = &answer
 		v.mu.Unlock()
 		return
 	}
-	s.noteAnswer()
+	s.completeJoin()
 	v.mu.Unlock()
 	if in {
-		a.admit(s, answer)
+		a.addProxy(s, answer)
 	}
 }
 
 // left implements subscriber.
-func (s *visit) unseated(a *audience, err error) {
-	v := s.visitor
+func (s *proxyRoom) left(a *relayRoom, err error) {
+	v := s.proxy
 	v.mu.Lock()
-	in, answered, late, left := v.visits[s.seat.Room] == s, s.answered, s.late, s.left
+	in, answered, timedOut, left := v.rooms[s.seat.Room] == s, s.answered, s.timedOut, s.leaveReply
 	var refused *client.RefusedError
 	isRefused := errors.As(err, &refused)
-	if s.counted && !answered && isRefused { // the shard has not created the room
-		v.conn.router.places.Unmake(limits.MadeRoom, v.conn.userAt)
+	if s.charged && !answered && isRefused { // the shard has not created the room
+		v.conn.router.limiter.Unmake(limits.MadeRoom, v.conn.userAddr)
 	}
-	s.noteAnswer()
+	s.completeJoin()
 	if in {
-		delete(v.visits, s.seat.Room)
+		delete(v.rooms, s.seat.Room)
 	}
 	v.mu.Unlock()
 	if a != nil && s.entered {
@@ -125,11 +125,11 @@ func (s *visit) unseated(a *audience, err error) {
 	}
 	v.conn.out.Flush()
 	switch {
-	case !in, late:
+	case !in, timedOut:
 	case !answered:
-		v.conn.answer(refusalOf(err, comms.CodeNotReady, s.seat.Room), s.tag)
+		v.conn.reply(errorEvent(err, comms.CodeNotReady, s.seat.Room), s.tag)
 	case isRefused && refused.Code == comms.CodeReplaced:
-		v.conn.send(refusalOf(err, "", s.seat.Room))
+		v.conn.send(errorEvent(err, "", s.seat.Room))
 	default:
 		ticket := v.conn.ticket()
 		v.conn.send(comms.RoomMoved{
@@ -141,22 +141,22 @@ func (s *visit) unseated(a *audience, err error) {
 
 // posted implements subscriber. A stored record normally reaches the client through the ring. A duplicate of an older
 // record is sent from here.
-func (s *visit) said(e client.Said) {
+func (s *proxyRoom) posted(e client.Said) {
 	var refused *client.RefusedError
 	switch {
 	case errors.As(e.Err, &refused):
-		s.visitor.conn.send(comms.Error{Code: refused.Code, Message: refused.Message, Room: e.Record.Room, ID: e.Record.ID, Retry: e.Retry})
+		s.proxy.conn.send(comms.Error{Code: refused.Code, Message: refused.Message, Room: e.Record.Room, ID: e.Record.ID, Retry: e.Retry})
 	case e.Line != "":
-		s.visitor.conn.out.Queue([]byte(e.Line + "\r\n"))
-		s.visitor.conn.out.Flush()
+		s.proxy.conn.out.Queue([]byte(e.Line + "\r\n"))
+		s.proxy.conn.out.Flush()
 	}
-	s.visitor.answered(e.Record)
+	s.proxy.shrinkBacklog(e.Record)
 }
 
 // shrinkBacklog removes an answered record from the backlog.
-func (v *visitor) answered(p client.Pending) {
+func (v *proxy) shrinkBacklog(p client.Pending) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.unanswered -= commandSize + len(p.Content)
-	v.mu.change()
+	v.backlog -= commandSize + len(p.Content)
+	v.mu.broadcast()
 }

@@ -11,20 +11,20 @@ import (
 )
 
 // disconnectGrace is how long a user stays present after the connection is lost. Shards use the same delay.
-const brokenOffFor = 5 * time.Second
+const disconnectGrace = 5 * time.Second
 
 // newProxy creates the proxy for a connection that has sent hello with a ticket.
-func newVisitor(c *conn, hello comms.Hello) *visitor {
-	return &visitor{
+func newProxy(c *conn, hello comms.Hello) *proxy {
+	return &proxy{
 		conn: c, relay: c.router.relay(), person: comms.Person{User: hello.User, Key: c.key}, client: cmp.Or(hello.Client, comms.NewSessionID()),
-		questions: make(chan struct{}, maxQuestions), visits: map[string]*visit{},
+		querySlots: make(chan struct{}, maxQueries), rooms: map[string]*proxyRoom{},
 	}
 }
 
 // handle executes a command that a shard would normally serve. It returns false for other commands, which conn
 // handles itself. Only the connection's reader calls handle and close.
-func (v *visitor) do(command comms.Command, tag string) bool {
-	if !v.mu.await(v.conn.ctx, comms.LobbyTimeout, func() bool { return v.unanswered <= maxBacklog }) {
+func (v *proxy) handle(command comms.Command, tag string) bool {
+	if !v.mu.await(v.conn.ctx, comms.LobbyTimeout, func() bool { return v.backlog <= maxBacklog }) {
 		v.conn.cancel() // the backlog is stuck, or the connection has ended
 	}
 	switch command := command.(type) {
@@ -33,41 +33,41 @@ func (v *visitor) do(command comms.Command, tag string) bool {
 	case comms.LeaveRoom:
 		v.leave(command, tag)
 	case comms.SendMessage:
-		v.say(client.Pending{Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage, Answers: command.Answers}, command.Again)
+		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage, Answers: command.Answers}, command.Again)
 	case comms.SetTopic:
-		v.say(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)
+		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)
 	case comms.History:
-		v.askPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
+		v.forwardPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
 			page, err := v.relay.session.History(ctx, v.person, command)
 			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SearchRoom:
-		v.askPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
+		v.forwardPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
 			page, err := v.relay.session.Search(ctx, v.person, command)
 			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SetFact:
-		v.ask(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
+		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
 			done, err := v.relay.session.SetFact(ctx, v.person, command)
 			done.Tag = "" // drop the tag of the relay's own request
 			return done, err
 		})
 	case comms.ListFacts:
-		v.ask(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
+		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
 			facts, err := v.relay.session.Facts(ctx, v.person, command.Room)
 			facts.Tag = "" // drop the tag of the relay's own request
 			return facts, err
 		})
 	case comms.CreateRoom:
-		v.ask(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
-			if err := v.countNewRoom(); err != nil {
+		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
+			if err := v.chargeNewRoom(); err != nil {
 				return nil, err
 			}
 			made, err := v.relay.session.Create(ctx, v.person, command)
 			if err != nil {
-				v.conn.router.places.Unmake(limits.MadeRoom, v.conn.userAt)
+				v.conn.router.limiter.Unmake(limits.MadeRoom, v.conn.userAddr)
 			}
 			return made, err
 		})
@@ -75,7 +75,7 @@ func (v *visitor) do(command comms.Command, tag string) bool {
 		if command.At != "" {
 			return false
 		}
-		v.ask(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
+		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
 			at, err := v.relay.session.Where(ctx, command.Room)
 			at.Addr = v.conn.router.opts.Public
 			return at, err
@@ -87,33 +87,33 @@ func (v *visitor) do(command comms.Command, tag string) bool {
 }
 
 // join requests a seat from the room's shard.
-func (v *visitor) join(c comms.JoinRoom, tag string) {
-	if v.joinLate(c, tag) {
+func (v *proxy) join(c comms.JoinRoom, tag string) {
+	if v.resumeJoin(c, tag) {
 		return
 	}
-	s := &visit{visitor: v, tag: tag}
+	s := &proxyRoom{proxy: v, tag: tag}
 	s.seat = &client.Seat{Room: c.Room, User: v.person.User, Key: v.person.Key, Client: v.client, After: c.After, Data: s}
-	if err := refuseByName(c.Room, v.person); err != nil {
-		v.conn.answer(refusalOf(err, "", c.Room), tag)
+	if err := checkPrivateName(c.Room, v.person); err != nil {
+		v.conn.reply(errorEvent(err, "", c.Room), tag)
 		return
 	}
 	v.mu.Lock()
 	refusal := comms.Error{Room: c.Room}
 	switch {
-	case v.visits[c.Room] != nil:
+	case v.rooms[c.Room] != nil:
 		refusal.Code, refusal.Message = comms.CodeJoined, "you are in the room already"
-	case len(v.visits) >= maxStays:
+	case len(v.rooms) >= maxRoomsPerClient:
 		refusal.Code, refusal.Message = comms.CodeTooMany, "a session can be in 1000 rooms; leave one first"
 	default:
-		v.visits[c.Room] = s
-		s.overdue = time.AfterFunc(answerWithin, s.giveUp)
+		v.rooms[c.Room] = s
+		s.joinTimer = time.AfterFunc(queryTimeout, s.onJoinTimeout)
 	}
 	v.mu.Unlock()
 	switch {
 	case refusal.Code != "":
-		v.conn.answer(refusal, tag)
+		v.conn.reply(refusal, tag)
 	case comms.RoomPeople(c.Room) != nil:
-		v.conn.router.wg.Go(s.enterByName)
+		v.conn.router.wg.Go(s.joinPrivate)
 	default:
 		v.relay.session.Join(s.seat) //nolint:errcheck // fails if the router ends
 	}
@@ -121,28 +121,28 @@ func (v *visitor) join(c comms.JoinRoom, tag string) {
 
 // resumeJoin resumes an earlier join that timed out, and reports whether there was one. Without it, no retry could
 // ever join a room on a slow shard.
-func (v *visitor) joinLate(c comms.JoinRoom, tag string) bool {
+func (v *proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 	v.mu.Lock()
-	s := v.visits[c.Room]
-	if s == nil || !s.late {
+	s := v.rooms[c.Room]
+	if s == nil || !s.timedOut {
 		v.mu.Unlock()
 		return false
 	}
 	after := s.seat.After
 	if same := after == c.After || after != nil && c.After != nil && *after == *c.After; !same {
-		delete(v.visits, c.Room)
+		delete(v.rooms, c.Room)
 		v.mu.Unlock()
 		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
 		return false
 	}
-	s.late, s.tag = false, tag
-	s.overdue.Reset(answerWithin)
+	s.timedOut, s.tag = false, tag
+	s.joinTimer.Reset(queryTimeout)
 	granted := s.granted
 	v.mu.Unlock()
 	if granted != nil {
 		v.relay.do(func() {
-			if a := v.relay.audiences[c.Room]; a != nil {
-				s.seated(a, *granted)
+			if a := v.relay.rooms[c.Room]; a != nil {
+				s.joined(a, *granted)
 			}
 		})
 	}
@@ -150,30 +150,30 @@ func (v *visitor) joinLate(c comms.JoinRoom, tag string) bool {
 }
 
 // awaitAcks waits briefly until all of the client's messages are answered.
-func (v *visitor) awaitAnswers() {
-	ctx, cancel := context.WithTimeout(v.conn.ctx, progressWithin)
+func (v *proxy) awaitAcks() {
+	ctx, cancel := context.WithTimeout(v.conn.ctx, progressTimeout)
 	defer cancel()
-	if v.mu.await(ctx, progressWithin, func() bool { return v.unanswered == 0 }) {
+	if v.mu.await(ctx, progressTimeout, func() bool { return v.backlog == 0 }) {
 		v.conn.out.Written(ctx) //nolint:errcheck // the client may not read
 	}
 }
 
 // leave leaves a room after the client's pending messages are answered.
-func (v *visitor) leave(c comms.LeaveRoom, tag string) {
-	v.awaitAnswers()
+func (v *proxy) leave(c comms.LeaveRoom, tag string) {
+	v.awaitAcks()
 	v.mu.Lock()
-	s := v.visits[c.Room]
-	delete(v.visits, c.Room)
+	s := v.rooms[c.Room]
+	delete(v.rooms, c.Room)
 	in := s != nil && s.answered
 	if s != nil {
 		s.seat.Back = c.Back
 	}
 	if in {
-		s.left = comms.AppendAnswer(nil, comms.RoomLeft{Room: c.Room}, tag)
+		s.leaveReply = comms.AppendAnswer(nil, comms.RoomLeft{Room: c.Room}, tag)
 	}
 	v.mu.Unlock()
 	if !in {
-		v.conn.answer(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: c.Room}, tag)
+		v.conn.reply(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: c.Room}, tag)
 	}
 	if s != nil {
 		v.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended, which unseated answers, too
@@ -181,14 +181,14 @@ func (v *visitor) leave(c comms.LeaveRoom, tag string) {
 }
 
 // post sends a record to the room's shard.
-func (v *visitor) say(p client.Pending, again bool) {
+func (v *proxy) post(p client.Pending, again bool) {
 	v.mu.Lock()
-	s := v.visits[p.Room]
+	s := v.rooms[p.Room]
 	if s != nil && !s.answered {
 		s = nil
 	}
 	if s != nil {
-		v.unanswered += commandSize + len(p.Content)
+		v.backlog += commandSize + len(p.Content)
 	}
 	v.mu.Unlock()
 	refusal := comms.Error{Room: p.Room, ID: p.ID}
@@ -203,28 +203,28 @@ func (v *visitor) say(p client.Pending, again bool) {
 		return
 	}
 	if s != nil {
-		v.answered(p)
+		v.shrinkBacklog(p)
 	}
 	v.conn.send(refusal)
 }
 
 // close removes the client from its rooms. After a quit, it first waits for pending messages. After a lost
 // connection, it delays leaving by disconnectGrace, because the client may reconnect at once.
-func (v *visitor) close(brokeOff bool) {
-	if !brokeOff {
-		v.awaitAnswers()
+func (v *proxy) close(connLost bool) {
+	if !connLost {
+		v.awaitAcks()
 	}
 	v.mu.Lock()
-	visits := v.visits
-	v.visits = nil
+	rooms := v.rooms
+	v.rooms = nil
 	v.mu.Unlock()
 	leave := func() {
-		for _, s := range visits {
+		for _, s := range rooms {
 			v.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended
 		}
 	}
-	if brokeOff {
-		time.AfterFunc(brokenOffFor, leave)
+	if connLost {
+		time.AfterFunc(disconnectGrace, leave)
 	} else {
 		leave()
 	}

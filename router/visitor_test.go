@@ -120,9 +120,9 @@ func TestVisitorsMessageIsPassedOnOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		var heard []string
+		var onRecord []string
 		r.opts.Dial = owner{says: func(o *ownerConn, m comms.SendMessage, _ string) {
-			if heard = append(heard, m.Content); m.Content == "refused" && !m.Again {
+			if onRecord = append(onRecord, m.Content); m.Content == "refused" && !m.Again {
 				o.send(comms.Error{Code: comms.CodeStorage, Message: "m", Room: m.Room, ID: m.ID, Seat: 2, Retry: 100})
 			}
 		}}.dial(r)
@@ -139,8 +139,8 @@ func TestVisitorsMessageIsPassedOnOnce(t *testing.T) {
 		original.say(`{"_ct":"send_message","r":"go","c":"refused"}`)
 		time.Sleep(time.Second)
 		synctest.Wait()
-		if want := []string{"hello", "refused", "refused"}; !slices.Equal(heard, want) {
-			t.Errorf("the shard has heard %q, want %q", heard, want)
+		if want := []string{"hello", "refused", "refused"}; !slices.Equal(onRecord, want) {
+			t.Errorf("the shard has heard %q, want %q", onRecord, want)
 		}
 	})
 }
@@ -298,7 +298,7 @@ func fromOutside(t *testing.T, r *Router) *rawConn {
 	t.Helper()
 	r.opts.Public = publicAddr
 	ours, theirs := net.Pipe()
-	if !r.places.Accept(outsider{theirs}, r.lobby, false, r.logger) {
+	if !r.limiter.Accept(outsider{theirs}, r.lobby, false, r.logger) {
 		t.Fatal("ada is refused")
 	}
 	r.wg.Go(func() { r.serve(outsider{theirs}, false) })
@@ -310,7 +310,7 @@ func fromOutside(t *testing.T, r *Router) *rawConn {
 
 // newRooms returns how many more rooms may be made from ada's address.
 func newRooms(r *Router) (n int) {
-	for r.places.Make(limits.MadeRoom, outsider{}.RemoteAddr()) == nil {
+	for r.limiter.Make(limits.MadeRoom, outsider{}.RemoteAddr()) == nil {
 		n++
 	}
 	return n
@@ -324,7 +324,7 @@ func TestConversationsThatThereAreAreNotNew(t *testing.T) {
 		defer stop()
 		r.opts.Dial = owner{history: func(*ownerConn, comms.History) []comms.Record { return nil }}.dial(r)
 		var board health.Board
-		r.places.Tell(&board, r.logger)
+		r.limiter.Tell(&board, r.logger)
 		ada := fromOutside(t, r)
 		defer ada.nc.Close()
 		for i := range 150 {

@@ -8,12 +8,12 @@ import (
 )
 
 // shardWatches records, by boot ID, the state of the router's watch on each shard's room list.
-type watches struct {
+type shardWatches struct {
 	mu       sync.Mutex
 	reported map[string]bool // true: the shard has reported a partition; false: the last attempt failed
 }
 
-func (w *watches) note(boot string, reported bool) {
+func (w *shardWatches) record(boot string, reported bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.reported == nil {
@@ -22,7 +22,7 @@ func (w *watches) note(boot string, reported bool) {
 	w.reported[boot] = reported
 }
 
-func (w *watches) forget(boot string) {
+func (w *shardWatches) forget(boot string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.reported, boot)
@@ -31,7 +31,7 @@ func (w *watches) forget(boot string) {
 // waitsForUnreachable reports whether the room list is incomplete because the router has never reached a shard, while all
 // other shards have reported. The list stays incomplete in that case: shards whose connections to that shard are older
 // than the fault, such as an expired certificate, still assign partitions to it.
-func (w *watches) waitsForUnreachable(gossip Gossip) bool {
+func (w *shardWatches) waitsForUnreachable(gossip Gossip) bool {
 	usable, all := gossip.Table().Shards(), membership.Placed(gossip.Members())
 	w.mu.Lock()
 	defer w.mu.Unlock()
