@@ -2,5 +2,5 @@
 
 package membership
 
-// ended is never called here: pidScope knows no process ids on these systems.
+// processExited is never called on these systems, because pidScope returns no scope.
 func ended(int) bool { return false }

@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// ended tells whether there is no process with this id.
+// processExited reports whether no process has this ID.
 func ended(pid int) bool { return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }

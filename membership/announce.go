@@ -8,28 +8,27 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// announcer tells the cluster this member's state, which the gossip library reads
-// from delegate.NodeMeta.
+// announcer broadcasts this node's state, which memberlist reads from delegate.NodeMeta.
 //
-// Its calls into the library run one at a time. The library reads the new state
-// first and numbers it afterwards: of two concurrent calls, the one with the older
-// state could get the higher number, and others would keep that state.
+// It serialises its calls to memberlist, which reads the new state first and assigns the incarnation number
+// afterwards. Of two concurrent calls, the one with the older state could get the higher number, and other nodes
+// would keep that state.
 type announcer struct {
 	list   *memberlist.Memberlist
-	again  chan struct{} // one slot: repeatLoop has to announce the state again
-	calls  chan struct{} // one slot, full during a call; a mutex would stop the clock of a testing/synctest bubble
-	closed bool          // the library is shut down and would panic; guarded by calls
+	again  chan struct{} // capacity 1: tells repeatLoop to announce the state again
+	calls  chan struct{} // acts as a lock; a mutex would stop the clock of a testing/synctest bubble
+	closed bool          // memberlist is shut down and would panic; guarded by calls
 }
 
-// heardWithin is how long others take to hear news: two rounds of gossip and a
-// little. The library goes on sending it for longer, which no caller needs to await.
+// propagationDelay is how long an update takes to reach other nodes: a little over two gossip rounds. memberlist
+// keeps retransmitting it for longer, but callers need not wait for that.
 const heardWithin = 250 * time.Millisecond
 
 func newAnnouncer(list *memberlist.Memberlist) *announcer {
 	return &announcer{list: list, again: make(chan struct{}, 1), calls: make(chan struct{}, 1)}
 }
 
-// call runs f, which calls the library, unless that is shut down.
+// call runs f, which calls memberlist, unless memberlist is shut down.
 func (a *announcer) call(f func()) {
 	a.calls <- struct{}{}
 	defer func() { <-a.calls }()
@@ -38,7 +37,7 @@ func (a *announcer) call(f func()) {
 	}
 }
 
-// announce gossips a changed state, and returns when others have heard it.
+// announce gossips a changed state, and waits up to propagationDelay for it to spread.
 func (a *announcer) announce() {
 	a.update(heardWithin)
 	mark(a.again)
@@ -50,9 +49,8 @@ func (a *announcer) update(wait time.Duration) {
 	})
 }
 
-// repeatLoop announces each change a second time, half a second later: packets may
-// have been lost, and an answer that the library gives to others' news about this
-// member may have taken the higher number from the new state.
+// repeatLoop announces each change again after half a second. Packets may have been lost, or memberlist's refutation
+// of a rumour about this node may have taken a higher incarnation number than the new state.
 func (a *announcer) repeatLoop(ctx context.Context) {
 	for {
 		select {
@@ -65,11 +63,11 @@ func (a *announcer) repeatLoop(ctx context.Context) {
 			return
 		case <-time.After(500 * time.Millisecond):
 		}
-		a.update(time.Millisecond) // short, since the next announce waits for it
+		a.update(time.Millisecond) // short, because it blocks the next announce
 	}
 }
 
-// leave tells others that this member leaves, and returns when they have heard it.
+// leave announces that this node is leaving, and waits up to propagationDelay for that to spread.
 func (a *announcer) leave() {
 	a.call(func() {
 		a.list.Leave(heardWithin) //nolint:errcheck // its one error is that the time is over

@@ -1,44 +1,44 @@
 package membership
 
-// The constants of a cluster. Members whose constants differ refuse each other.
+// Cluster-wide constants. Nodes whose placement constants differ reject each other.
 const (
 	Partitions        = 271
 	ReplicationFactor = 200
 	LoadFactor        = 1.25
-	MaxName           = 32 // bytes of a stable name: a-z, 0-9 and '-'
+	MaxName           = 32 // bytes of a node name: a-z, 0-9 and '-'
 	MaxAddr           = 64 // bytes of host:port
 )
 
-// Role is what a member does.
+// Role is the kind of a node.
 type Role string
 
-// Roles of members.
+// Node roles.
 const (
 	RoleShard  Role = "shard"
 	RoleRouter Role = "router"
 )
 
-// State is what a member last said that it does.
+// State is the lifecycle state that a node last announced.
 type State string
 
-// States of a member. Only an active shard that is not cut is in the table.
+// Node states. The partition table contains only active shards; see Placed.
 const (
-	StateJoining  State = "joining"  // starts; not in the table yet
+	StateJoining  State = "joining"  // starting; not in the table yet
 	StateActive   State = "active"   // serves clients
-	StateDraining State = "draining" // gives its partitions away; not in the table any more
-	StateLeaving  State = "leaving"  // about to end
+	StateDraining State = "draining" // handing off its partitions; no longer in the table
+	StateLeaving  State = "leaving"  // about to exit
 )
 
-// Member is one process as gossip knows it. It is a value, safe to copy.
+// Member describes a node, which is one shard or router process. It is safe to copy.
 type Member struct {
 	Name   string // stable name, the same after a restart
-	Boot   string // boot id, new at every start; sorts by start time
+	Boot   string // boot ID: identifies one run of the process, and sorts by start time
 	Role   Role
 	State  State
-	Cut    bool   // it says that it cannot reach the room log
-	Public bool   // a router that serves rooms to people who reach no shard
+	Cut    bool   // the node reports that it cannot reach storage
+	Public bool   // a router that relays rooms for clients that cannot reach shards
 	Client string // host:port for clients
-	Gossip string // host:port of gossip
+	Gossip string // host:port for gossip
 
-	witness bool // it has an Options.Witness
+	witness bool // the node has an Options.Witness
 }

@@ -17,40 +17,39 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Cluster is this process's membership: the members that it takes for alive, and the
-// table made of them. Make it with New, start it with Run.
+// Cluster is this node's view of the cluster: the nodes that it considers alive, and the partition table built from
+// them. Create it with New and start it with Run.
 type Cluster struct {
 	opts      Options
 	logger    *slog.Logger
 	warnings  *warnings
-	list      *memberlist.Memberlist // the gossip library
-	announcer *announcer             // tells others what this member's state is
-	outgoing  *outgoing              // the library's transport, which shows what became of a join
-	keyring   *memberlist.Keyring    // the keys of gossip; nil: it is not encrypted
-	reports   *reports               // what the library says of members
-	seeds     []*seed                // Options.Join; Run's re-join loop alone uses them
+	list      *memberlist.Memberlist
+	announcer *announcer
+	outgoing  *outgoing           // memberlist's transport, wrapped to observe join attempts
+	keyring   *memberlist.Keyring // nil if gossip is not encrypted
+	reports   *reports            // the nodes that memberlist has reported
+	seeds     []*seed             // from Options.Join; used only by the goroutine that rejoins
 
-	changed chan struct{} // one slot: a member changed, and Run has to rebuild the snapshots
+	changed chan struct{} // capacity 1: tells Run to rebuild the snapshots
 	ready   chan struct{} // closed once Run has tried to join others
 	left    chan struct{} // closed by Leave
 	leave   sync.Once     // closes left
 
-	// The snapshots that readers load; rebuild stores them.
+	// Snapshots that rebuild stores and readers load without a lock.
 	table    atomic.Pointer[Table]
 	members  atomic.Pointer[[]Member]
-	gossiped atomic.Pointer[[]Member] // members, and those that use another room log
+	gossiped atomic.Pointer[[]Member] // members, plus the nodes that use different storage
 
 	mu        sync.Mutex
-	self      meta                       // what this member says of itself
-	refused   map[string]bool            // boots that keepLink takes for dead
-	elsewhere map[string]bool            // whether boots use another room log, as far as Options.Witness knows; of lost ones, too
+	self      meta                       // this node's gossip metadata
+	refused   map[string]bool            // boot IDs that keepLink considers dead
+	elsewhere map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
 	placed    []Member                   // the shards that table was built from
 	watchers  map[chan struct{}]struct{} // the channels that Watch returned
-	unfit     error                      // why this member cannot be in the cluster; Run returns it
+	unfit     error                      // why this node cannot join the cluster; Run returns it
 }
 
-// New opens the gossip sockets, so that Self has its addresses. It does not join
-// other members yet.
+// New opens the gossip sockets, so that Self returns the final addresses. It does not join other nodes yet.
 func New(opts Options) (*Cluster, error) {
 	if err := CheckName(opts.Name); err != nil {
 		return nil, fmt.Errorf("member name %q: %w", opts.Name, err)
@@ -111,21 +110,20 @@ func New(opts Options) (*Cluster, error) {
 	return c, nil
 }
 
-// Run gossips until ctx ends or Leave is called, and returns after everything
-// it started has ended. It returns an error if this member and the cluster do
-// not fit (constants, log or version differ).
+// Run gossips until ctx ends or Leave is called, and returns after all its goroutines have ended. It returns an error
+// if this node is incompatible with the cluster: their constants, storage or protocol versions differ.
 func (c *Cluster) Run(ctx context.Context) error {
 	defer c.announcer.shutdown(c.logger)
 	if err := c.publish(); err != nil {
 		return err
 	}
-	defer c.unpublish() // after rejoinLoop, which would write the notice again
+	defer c.unpublish() // runs after rejoinLoop has ended, which would rewrite the file
 	work, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
 	wg.Go(func() { c.witnessLoop(work) })
-	wg.Go(func() { // Leave also ends attempts to join silent addresses
+	wg.Go(func() { // Leave also cancels attempts to join unresponsive addresses
 		select {
 		case <-c.left:
 			cancel()
@@ -156,16 +154,15 @@ func (c *Cluster) Run(ctx context.Context) error {
 	}
 }
 
-// misfit is why this member cannot be in the cluster, nil if it can.
+// incompatibility returns why this node cannot join the cluster, or nil if it can.
 func (c *Cluster) misfit() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.unfit
 }
 
-// rebuild makes new snapshots from the library's reports, and marks the watchers.
-// mu is held throughout: of two concurrent rebuilds, the one with the older reports
-// could otherwise store its snapshots last.
+// rebuild builds new snapshots from memberlist's reports, and signals the watchers. It holds mu throughout;
+// otherwise, of two concurrent rebuilds, the one with older data could store its snapshots last.
 func (c *Cluster) rebuild() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -179,7 +176,7 @@ func (c *Cluster) rebuild() {
 		members = append(members, m.Member)
 	}
 	slices.SortFunc(members, func(a, b Member) int { return strings.Compare(a.Name+a.Boot, b.Name+b.Boot) })
-	maps.DeleteFunc(c.refused, func(boot string, _ bool) bool { // a boot that gossip lost starts afresh if it returns
+	maps.DeleteFunc(c.refused, func(boot string, _ bool) bool { // a node that gossip has lost gets a fresh start if it returns
 		return !slices.ContainsFunc(members, func(m Member) bool { return m.Boot == boot })
 	})
 	gossiped := slices.Clone(members)
@@ -199,7 +196,7 @@ func (c *Cluster) rebuild() {
 	}
 }
 
-// mark fills a one-slot channel unless it is full.
+// signalChan sends on a channel of capacity 1, unless it is full.
 func mark(slot chan struct{}) {
 	select {
 	case slot <- struct{}{}:
@@ -207,23 +204,23 @@ func mark(slot chan struct{}) {
 	}
 }
 
-// Ready is closed once Run has joined other members, or found none that answers.
+// Ready returns a channel that is closed once Run has joined other nodes, or found that none responds.
 func (c *Cluster) Ready() <-chan struct{} { return c.ready }
 
-// Self is this member as it presents itself now. Starts in StateJoining.
+// Self returns this node's current description. Its initial state is StateJoining.
 func (c *Cluster) Self() Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.self.Member
 }
 
-// Table is the current table, never nil.
+// Table returns the current partition table, which is never nil.
 func (c *Cluster) Table() *Table { return c.table.Load() }
 
-// Members lists all live members, this one included, sorted by name.
+// Members lists all live nodes, including this one, sorted by name.
 func (c *Cluster) Members() []Member { return slices.Clone(*c.members.Load()) }
 
-// Watch returns a one-slot channel marked after every change of members or table.
+// Watch returns a channel that is signalled after every change of the nodes or the table. Signals are coalesced.
 func (c *Cluster) Watch() (changed <-chan struct{}, stop func()) {
 	w := make(chan struct{}, 1)
 	c.mu.Lock()
@@ -236,8 +233,8 @@ func (c *Cluster) Watch() (changed <-chan struct{}, stop func()) {
 	}
 }
 
-// Alive reports whether this member takes a boot for alive: gossip knows it, it is
-// not cut off from the room log, and its client port does not refuse connections.
+// Alive reports whether the node with this boot ID is considered alive: gossip lists it, it can reach storage, and
+// its client port does not refuse connections.
 func (c *Cluster) Alive(boot string) bool {
 	c.mu.Lock()
 	refused := c.refused[boot]
@@ -253,9 +250,8 @@ func (c *Cluster) Alive(boot string) bool {
 	return false
 }
 
-// Uneasy reports whether this member's probes lately had no answer. Then it may be
-// about to be taken for dead, or another member may. A member without others is
-// uneasy for a minute at most after it lost the last.
+// Uneasy reports whether this node's recent probes went unanswered, in which case it or another node may soon be
+// declared dead. On a node that has lost all its peers, it returns true for at most a minute.
 func (c *Cluster) Uneasy() bool {
 	if c.list.GetHealthScore() == 0 {
 		return false
@@ -263,12 +259,12 @@ func (c *Cluster) Uneasy() bool {
 	return len(*c.members.Load()) > 1 || c.reports.lostLately()
 }
 
-// SetState changes this member's state and gossips it.
+// SetState changes this node's state and gossips it.
 func (c *Cluster) SetState(s State) {
 	c.change(func(m *Member) { m.State = s })
 }
 
-// SetCut gossips that this member cannot reach the room log, or can again.
+// SetCut gossips that this node has lost or regained access to storage.
 func (c *Cluster) SetCut(cut bool) {
 	c.change(func(m *Member) { m.Cut = cut })
 }
@@ -285,8 +281,8 @@ func (c *Cluster) change(edit func(*Member)) {
 	}
 }
 
-// SetSecret has gossip encrypted with another secret. What comes is read with all that the Secret has. Only one goroutine at
-// a time may call it.
+// SetSecret encrypts outgoing gossip with s.Present, and accepts incoming gossip under any key in s. It must not be
+// called concurrently.
 func (c *Cluster) SetSecret(s Secret) error {
 	if c.keyring == nil {
 		return nil
@@ -294,8 +290,8 @@ func (c *Cluster) SetSecret(s Secret) error {
 	if err := errors.Join(c.keyring.AddKey(s.Present), c.keyring.UseKey(s.Present)); err != nil {
 		return err
 	}
-	// The last one first: the library moves those after it while others may read them. A packet that is lost meanwhile is
-	// sent again.
+	// Remove from the end: memberlist shifts the later keys while other goroutines may read them. A packet that is
+	// lost in the meantime is retransmitted.
 	for _, key := range slices.Backward(c.keyring.GetKeys()[1:]) {
 		if err := c.keyring.RemoveKey(key); err != nil {
 			return err
@@ -309,16 +305,16 @@ func (c *Cluster) SetSecret(s Secret) error {
 	return nil
 }
 
-// Leave tells the cluster that this member leaves, waits until others have heard
-// it, and ends Run. After Run has ended it does nothing.
+// Leave announces that this node is leaving, waits for that to spread, and ends Run. It does nothing after Run has
+// ended.
 func (c *Cluster) Leave() {
 	c.SetState(StateLeaving)
 	c.announcer.leave()
 	c.leave.Do(func() { close(c.left) })
 }
 
-// NewBoot makes a boot id that sorts by start time: 13 digits of Unix
-// milliseconds, '-', 8 hexadecimal digits.
+// NewBoot generates a boot ID, which identifies one run of a process and sorts by start time: 13 digits of Unix
+// milliseconds, '-', and 8 hexadecimal digits.
 func NewBoot() string {
 	var b [4]byte
 	rand.Read(b[:]) //nolint:errcheck // never fails

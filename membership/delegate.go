@@ -10,36 +10,34 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// reports is what the gossip library last said of members.
+// nodeSet holds the live and lost nodes that memberlist has reported.
 type reports struct {
-	mu    sync.Mutex           // may be locked while Cluster.mu is, never the other way round
-	nodes map[string]node      // members, by their names in gossip
-	lost  map[string]time.Time // gossip addresses of members that died or left, and when that was reported
+	mu    sync.Mutex           // lock order: Cluster.mu first, then mu
+	nodes map[string]node      // by memberlist name
+	lost  map[string]time.Time // gossip addresses of nodes that died or left, with the time of the report
 }
 
-// node is a copy of what the library says of a member. The library changes its own
-// under a lock that it does not share.
+// node is a copy of a memberlist.Node, which memberlist modifies under a private lock.
 type node struct {
-	addr string // of its gossip
+	addr string // gossip address
 	meta []byte // see parseMeta
 }
 
-// known lists the members.
+// known lists the live nodes.
 func (r *reports) known() []node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Values(r.nodes))
 }
 
-// Members that were lost in the last minute are tried at each attempt to join others,
-// older ones about every 40 seconds. After a long split, the two sides may know each
-// other from this list alone.
+// Nodes lost in the last minute are retried in every rejoin round, and older ones about every 40 seconds. After a
+// long network partition, this list may be all that each side knows of the other.
 const (
 	latelyFor = time.Minute
 	lostFor   = 24 * time.Hour
 )
 
-// lostLately tells whether a member was lost in the last minute.
+// lostRecently reports whether a node was lost in the last minute.
 func (r *reports) lostLately() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -51,8 +49,7 @@ func (r *reports) lostLately() bool {
 	return false
 }
 
-// lostToTry lists the addresses of lost members that an attempt to join others
-// includes this time.
+// lostToTry returns the addresses of the lost nodes to retry in this rejoin round.
 func (r *reports) lostToTry() (addrs []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,30 +64,30 @@ func (r *reports) lostToTry() (addrs []string) {
 	return addrs
 }
 
-// delegate has the methods that the gossip library calls. It calls them with its own
-// lock held, or on the goroutine that receives packets, so none may block for long.
+// delegate implements memberlist's callbacks. They run with memberlist's lock held, or on its packet goroutine, so
+// none may block for long.
 type delegate struct{ *Cluster }
 
-// NodeMeta is called by the gossip library.
+// NodeMeta returns this node's gossip metadata.
 func (d delegate) NodeMeta(int) []byte {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.self.encode()
 }
 
-// NotifyMsg is called by the gossip library; we send no messages of our own.
+// NotifyMsg implements memberlist.Delegate. px sends no custom gossip messages.
 func (d delegate) NotifyMsg([]byte) {}
 
-// GetBroadcasts is called by the gossip library.
+// GetBroadcasts implements memberlist.Delegate.
 func (d delegate) GetBroadcasts(int, int) [][]byte { return nil }
 
-// LocalState is called by the gossip library.
+// LocalState implements memberlist.Delegate.
 func (d delegate) LocalState(bool) []byte { return nil }
 
-// MergeRemoteState is called by the gossip library.
+// MergeRemoteState implements memberlist.Delegate.
 func (d delegate) MergeRemoteState([]byte, bool) {}
 
-// NotifyJoin is called by the gossip library.
+// NotifyJoin records a node that has joined.
 func (d delegate) NotifyJoin(n *memberlist.Node) {
 	d.reports.mu.Lock()
 	d.reports.nodes[n.Name] = node{n.Address(), slices.Clone(n.Meta)}
@@ -98,10 +95,10 @@ func (d delegate) NotifyJoin(n *memberlist.Node) {
 	mark(d.changed)
 }
 
-// NotifyUpdate is called by the gossip library.
+// NotifyUpdate records a node's changed metadata.
 func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyJoin(n) }
 
-// NotifyLeave is called by the gossip library when a member died or left.
+// NotifyLeave records that a node has died or left.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.reports.mu.Lock()
 	delete(d.reports.nodes, n.Name)
@@ -110,13 +107,12 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 	mark(d.changed)
 }
 
-// NotifyMerge is called by the gossip library with the members of another cluster,
-// before the two become one. An error prevents that.
+// NotifyMerge is called with the nodes of another cluster before the two merge. An error prevents the merge.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
 		if err := d.fits(n); err != nil {
 			select {
-			case <-d.ready: // this member is in a cluster already: only the other is kept out
+			case <-d.ready: // this node is already in a cluster, so only the other node is rejected
 				d.warnings.once(err.Error(), "kept apart from a member that does not fit", "err", err)
 			default:
 				d.mu.Lock()
@@ -129,11 +125,10 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	return nil
 }
 
-// NotifyAlive is called by the gossip library with news of a member. An error makes
-// it ignore the member.
+// NotifyAlive is called for each alive message about a node. An error makes memberlist ignore the node.
 func (d delegate) NotifyAlive(n *memberlist.Node) error { return d.fits(n) }
 
-// fits tells why a member cannot be in this cluster, nil if it can.
+// checkNode returns an error if a node is incompatible with this cluster.
 func (c *Cluster) fits(n *memberlist.Node) error {
 	other, err := parseMeta(n.Meta)
 	if err != nil {

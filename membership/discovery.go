@@ -10,24 +10,23 @@ import (
 	"time"
 )
 
-// notice is a file by which processes with the same data directory find each other.
+// discoveryFile is the content of a file through which processes that share a data directory find each other.
 type notice struct {
 	Gossip string `json:"gossip"`
 	PID    int    `json:"pid"`
-	Kernel string `json:"kernel"` // boot id of the kernel that PID belongs to
-	PIDNS  string `json:"pidns"`  // PID namespace that PID belongs to; "" in notices of older versions
+	Kernel string `json:"kernel"` // boot ID of the kernel that PID belongs to
+	PIDNS  string `json:"pidns"`  // PID namespace that PID belongs to; "" in files of older versions
 }
 
-// A process writes its notice again when it is renewedAfter old. A process on another
-// machine cannot check whether the writer lives, and removes the notice when it is
-// forgottenAfter old. The difference allows for wrong clocks.
+// A process rewrites its discovery file after discoveryRefresh. A process on another host cannot check whether the
+// writer is alive, and removes the file after discoveryExpiry. The margin allows for clock skew.
 const (
 	renewedAfter   = time.Hour
 	forgottenAfter = 24 * time.Hour
 )
 
-// pidScope names the kernel and the PID namespace in which this process's id is valid;
-// "" if the system does not tell.
+// pidScope identifies the kernel and PID namespace in which this process's ID is valid. Both are "" if the system
+// does not expose them.
 var pidScope = sync.OnceValues(func() (kernel, pidns string) {
 	b, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -39,8 +38,7 @@ var pidScope = sync.OnceValues(func() (kernel, pidns string) {
 	return strings.TrimSpace(string(b)), pidns
 })
 
-// outdated reports whether the process that wrote the notice has ended, as far as
-// this process can tell.
+// outdated reports whether the process that wrote the file has exited, as far as this process can tell.
 func (n notice) outdated(written time.Time) bool {
 	kernel, pidns := pidScope()
 	if kernel != "" && n.Kernel == kernel && n.PIDNS == pidns {
@@ -49,7 +47,7 @@ func (n notice) outdated(written time.Time) bool {
 	return time.Since(written) > forgottenAfter
 }
 
-// publish writes this process's notice.
+// publish writes this process's discovery file.
 func (c *Cluster) publish() error {
 	if c.opts.Dir == "" {
 		return nil
@@ -60,15 +58,15 @@ func (c *Cluster) publish() error {
 	return c.writeNotice()
 }
 
-// unpublish removes this process's notice.
+// unpublish removes this process's discovery file.
 func (c *Cluster) unpublish() {
 	if c.opts.Dir != "" {
 		os.Remove(c.noticePath()) //nolint:errcheck // other members remove outdated notices
 	}
 }
 
-// renew writes the notice again if it is old or missing. Members of older versions
-// remove the notices of processes in other containers.
+// renew rewrites the discovery file if it is old or missing. Older versions remove the files of processes in other
+// containers.
 func (c *Cluster) renew() {
 	if c.opts.Dir == "" {
 		return
@@ -101,8 +99,7 @@ func (c *Cluster) writeNotice() error {
 	return nil
 }
 
-// discovered reads the gossip addresses in others' notices, and removes outdated
-// notices.
+// discovered returns the gossip addresses in other processes' discovery files, and removes outdated files.
 func (c *Cluster) discovered() []string {
 	if c.opts.Dir == "" {
 		return nil
@@ -116,7 +113,7 @@ func (c *Cluster) discovered() []string {
 	for _, entry := range entries {
 		name := entry.Name()
 		if !strings.Contains(name, "#") || strings.HasSuffix(name, ".tmp") {
-			continue // not a notice, or still being written
+			continue // not a discovery file, or still being written
 		}
 		path := filepath.Join(dir, name)
 		info, statErr := os.Stat(path)
@@ -125,7 +122,7 @@ func (c *Cluster) discovered() []string {
 			continue
 		}
 		var n notice
-		// A notice gets its name when it is complete; only a power cut can leave half.
+		// Files are renamed into place when complete, so only a power failure can leave a partial one.
 		if json.Unmarshal(b, &n) != nil || n.Gossip == "" || n.outdated(info.ModTime()) {
 			os.Remove(path) //nolint:errcheck // the next reader tries again
 			continue

@@ -1,26 +1,27 @@
-// Package membership knows which processes are alive, and which shard should own
-// which partition. It does not know which shard does own a partition: the room log
-// has that.
+// Package membership tracks which nodes are alive, and computes which shard should own each partition. It does not
+// know which shard actually owns a partition: that is recorded in storage. Start with cluster.go.
 //
-// Gossip (memberlist) reports the members. One loop turns each change into two
-// immutable snapshots, the members and the Table, which readers load without a
-// lock. The gossip library holds its own lock while it reports, so the report only
-// records the change and marks the loop.
+// Gossip (hashicorp/memberlist) reports the nodes. One loop turns each change into two immutable snapshots, the node
+// list and the Table, which readers load without a lock. memberlist holds its own lock during callbacks, so they only
+// record the change and signal the loop.
 //
-// A change walked through: a shard dies, and its connections are reset. keepLink
-// dials it once more and is refused. This member takes the shard for dead, builds a
-// table without it and marks the watchers. About a second later gossip reports the
-// death to all members.
+// For example, when a shard crashes, its connections are reset. keepLink redials, and the connection is refused. This
+// node then considers the shard dead, builds a table without it, and signals the watchers. About a second later,
+// gossip reports the failure to all nodes.
 //
-// Run owns all goroutines: the loop that rebuilds the snapshots; the loop that joins
-// lost members again, since memberlist never heals a split by itself, with up to
-// eight attempts at a time; the loop that announces a changed state a second time;
-// one that ends these when Leave is called; one for each connection to a shard; and one for
-// each member that is not known yet to use the same room log.
+// Run owns all goroutines:
 //
-// Members of a copy of the log may have the same secret and log identity. Gossip knows them, and
-// this package leaves them out of all that it reports: see Witness.
+//   - the loop that rebuilds the snapshots;
+//   - the loop that rejoins lost nodes, up to eight at a time, because memberlist never heals a network partition by
+//     itself;
+//   - the loop that repeats each state announcement;
+//   - one that stops the others when Leave is called;
+//   - one for each connection to a shard;
+//   - one for each node that is not yet known to use the same storage.
 //
-// A cluster keeps its partition count for life: a room's partition is its hash modulo
-// that count. cmd/LARGE-CLUSTERS.md says how to choose it, and what many members cost.
+// Nodes that run on a copy of the storage may have the same secret and storage ID. They take part in gossip, but this
+// package omits them from everything that it reports; see Witness.
+//
+// A cluster's partition count can never change, because a room's partition is its hash modulo that count.
+// cmd/LARGE-CLUSTERS.md explains how to choose it, and the cost of many nodes.
 package membership

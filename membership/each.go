@@ -5,15 +5,14 @@ import (
 	"sync"
 )
 
-// Roster lists the members and reports changes. *Cluster is one.
+// Roster lists the nodes and reports changes. *Cluster implements it.
 type Roster interface {
 	Members() []Member
 	Watch() (changed <-chan struct{}, stop func())
 }
 
-// EachShard calls run for every shard, each in a goroutine, with a context that ends
-// when the shard is no longer a member. It does not call run again for the same boot.
-// EachShard returns after ctx has ended and all calls have returned.
+// EachShard calls run in a new goroutine for every current and future shard, once per boot ID. The context of run
+// ends when the shard leaves the cluster. EachShard returns after ctx has ended and all calls have returned.
 func EachShard(ctx context.Context, roster Roster, run func(context.Context, Member)) {
 	eachMember(ctx, roster, func(ctx context.Context, m Member) {
 		if m.Role == RoleShard {
@@ -22,7 +21,7 @@ func EachShard(ctx context.Context, roster Roster, run func(context.Context, Mem
 	})
 }
 
-// eachMember is EachShard for members of all roles.
+// eachMember is like EachShard for nodes of all roles.
 func eachMember(ctx context.Context, roster Roster, run func(context.Context, Member)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -30,7 +29,7 @@ func eachMember(ctx context.Context, roster Roster, run func(context.Context, Me
 	defer cancel()
 	changed, stop := roster.Watch()
 	defer stop()
-	running := map[string]context.CancelFunc{} // by boot
+	running := map[string]context.CancelFunc{} // by boot ID
 	for {
 		seen := map[string]bool{}
 		for _, m := range roster.Members() {

@@ -16,27 +16,26 @@ import (
 	"time"
 )
 
-// maxAttempts is how many addresses are tried at the same time. A silent address takes
-// two seconds, and should not delay the others.
+// maxAttempts is how many addresses are tried concurrently. An unresponsive address takes two seconds, and should not
+// delay the others.
 const maxAttempts = 8
 
-// lookUpEvery is how long the addresses of a host name are used before it is looked up
-// again.
+// resolveInterval is how long a seed's resolved addresses are cached.
 const lookUpEvery = time.Minute
 
-// seed is a member to join.
+// seed is a configured address through which to join the cluster.
 type seed struct {
 	host, port string    // as given
-	addrs      []string  // IP:port, as last looked up
-	lookedUp   time.Time // when that was
+	addrs      []string  // IP:port, from the last lookup
+	lookedUp   time.Time // time of the last lookup
 }
 
-// seedsOf reads the addresses to join.
+// parseSeeds parses Options.Join.
 func seedsOf(join []string) ([]*seed, error) {
 	var seeds []*seed
 	for _, addr := range join {
 		if addr == "" {
-			continue // a script's empty variable
+			continue // typically an unset variable in a script
 		}
 		s, err := parseSeed(addr)
 		if err != nil {
@@ -47,14 +46,13 @@ func seedsOf(join []string) ([]*seed, error) {
 	return seeds, nil
 }
 
-// CheckJoin tells why addr cannot be a gossip address to join, nil if it can. It does
-// not look up host names.
+// CheckJoin returns an error if addr is not a valid seed address. It does not resolve host names.
 func CheckJoin(addr string) error {
 	_, err := parseSeed(addr)
 	return err
 }
 
-// parseSeed reads host:port, or a host alone.
+// parseSeed parses host:port, or a host without a port.
 func parseSeed(addr string) (*seed, error) {
 	host, text, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -64,7 +62,7 @@ func parseSeed(addr string) (*seed, error) {
 		}
 	}
 	_, err = netip.ParseAddr(host)
-	if err != nil && (host == "" || strings.ContainsAny(host, ":/[] ")) { // with a ':' it is an IP address, or a mistake
+	if err != nil && (host == "" || strings.ContainsAny(host, ":/[] ")) { // a host with ':' must be an IP address
 		return nil, fmt.Errorf("use host:port, or a host alone ([::1]:%d, or ::1 alone)", firstPort)
 	}
 	port, err := strconv.Atoi(text)
@@ -74,9 +72,8 @@ func parseSeed(addr string) (*seed, error) {
 	return &seed{host: host, port: strconv.Itoa(port)}, nil
 }
 
-// lookUp finds the IP addresses of the seeds, of the same family as like if there are
-// any. Members are known by IP address: a seed that stayed a name would never count as
-// a member, and would be joined again and again.
+// resolveSeeds resolves the seeds to IP addresses, preferring the family of like. Nodes are identified by IP address,
+// so an unresolved seed would never match one and would be joined again and again.
 func (c *Cluster) lookUp(ctx context.Context, like net.IP) {
 	each(c.seeds, func(s *seed) {
 		if s.addrs != nil && time.Since(s.lookedUp) < lookUpEvery {
@@ -87,7 +84,7 @@ func (c *Cluster) lookUp(ctx context.Context, like net.IP) {
 			if ctx.Err() == nil {
 				c.warnings.once("look up "+s.host, "no address for a member to join", "host", s.host, "err", err)
 			}
-			return // and keep the addresses of before
+			return // keep the previous addresses
 		}
 		s.addrs, s.lookedUp = nil, time.Now()
 		for _, ip := range found {
@@ -96,9 +93,8 @@ func (c *Cluster) lookUp(ctx context.Context, like net.IP) {
 	})
 }
 
-// checkReach returns an error if gossip listens on a loopback address and seeds are on
-// other machines. This member could join them, but they could not answer: both sides
-// would take each other for dead and serve all rooms.
+// checkReach returns an error if gossip listens on a loopback address while seeds are on other hosts. This node could
+// contact them, but they could not respond. Each side would consider the other dead and serve all rooms.
 func (c *Cluster) checkReach(host string) error {
 	ip := net.ParseIP(host)
 	if !ip.IsLoopback() {
@@ -118,9 +114,8 @@ func isLoopback(addr string) bool {
 	return err == nil && net.ParseIP(host).IsLoopback()
 }
 
-// rejoin tries to join the seeds, the discovered members and the lost members, except
-// those that are members now. It returns how many addresses it tried and how many
-// answered, even if they refused.
+// rejoin tries to join the seeds, the discovered nodes and the lost nodes, except current members. It returns how
+// many addresses it tried and how many responded, even if with a rejection.
 func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 	own, _, _ := net.SplitHostPort(c.Self().Gossip) //nolint:errcheck // then lookUp prefers no family
 	c.lookUp(ctx, net.ParseIP(own))
@@ -148,8 +143,8 @@ func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 	return len(try), int(n.Load())
 }
 
-// join exchanges all state with the member at addr. It tells whether a program
-// answered there; if that is no member that fits, join warns once.
+// join exchanges the full state with the node at addr. It reports whether any program responded, and warns once if
+// that program is not a compatible node.
 func (c *Cluster) join(ctx context.Context, addr string) bool {
 	if ctx.Err() != nil {
 		return false
@@ -161,7 +156,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		return true
 	}
 	if first := errors.Unwrap(err); first != nil {
-		err = first // the library returns a list, here of one error
+		err = first // memberlist returns a list, here with one error
 	}
 	answered, why := a.answered()
 	cause := strings.TrimPrefix(err.Error(), "failed to join "+addr+": ")
@@ -170,7 +165,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		return answered
 	}
 	if why != nil {
-		if c.warnings.first(addr + " hung up") { // no warning yet: it may just have been killed
+		if c.warnings.first(addr + " hung up") { // no warning the first time: the node may just have been killed
 			return true
 		}
 		cause = why.Error()
@@ -179,7 +174,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	return true
 }
 
-// rejoinLoop tries to join other members every two seconds, until ctx ends.
+// rejoinLoop calls rejoin about every two seconds until ctx ends.
 func (c *Cluster) rejoinLoop(ctx context.Context) {
 	for {
 		select {
@@ -192,7 +187,7 @@ func (c *Cluster) rejoinLoop(ctx context.Context) {
 	}
 }
 
-// each calls f for all, up to maxAttempts at the same time, and returns after the last.
+// runParallel calls f for each element, up to maxAttempts at a time, and waits for all calls.
 func each[T any](all []T, f func(T)) {
 	var wg sync.WaitGroup
 	defer wg.Wait()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ErrOtherBoot is a Linker's error when another process has the shard's address now.
+// ErrOtherBoot is returned by a Linker if a different process now listens at the shard's address.
 var ErrOtherBoot = errors.New("another boot answers")
 
 // Link is an open connection to a shard's client port. Done is closed when it breaks.
@@ -16,14 +16,14 @@ type Link interface {
 	Close() error
 }
 
-// Linker connects to shards as a member. Errors that wrap syscall.ECONNREFUSED or
-// ErrOtherBoot mean that the boot has ended; others say nothing of it.
+// Linker opens node-to-node connections to shards. An error that wraps syscall.ECONNREFUSED or ErrOtherBoot means
+// that the shard's process has exited. Other errors prove nothing.
 type Linker interface {
 	Link(ctx context.Context, addr, boot string) (Link, error)
 }
 
-// firstTries is how many failures in a row make a boot count as dead that was never
-// reached. If it was reached before, gossip decides whether it is dead.
+// maxInitialDials is the number of consecutive failures after which a shard that was never reached is considered
+// dead. For a shard that was reached before, gossip decides.
 const firstTries = 3
 
 // linkLoop keeps a connection to every other shard until ctx ends.
@@ -38,10 +38,9 @@ func (c *Cluster) linkLoop(ctx context.Context) {
 	})
 }
 
-// keepLink keeps a connection to one boot. This member takes the boot for dead when
-// its address refuses connections or belongs to another boot now, and also when the
-// boot was never reached: its address may be wrong, or a firewall may block it. The
-// next connection that succeeds ends that.
+// keepLink maintains a connection to one shard process. It marks the shard as dead if its address refuses connections
+// or belongs to another process, or if it has never been reachable, as with a wrong address or a firewall. The next
+// successful connection clears the mark.
 func (c *Cluster) keepLink(ctx context.Context, m Member) {
 	pause := 100 * time.Millisecond
 	reached, tries := false, 0
@@ -59,7 +58,7 @@ func (c *Cluster) keepLink(ctx context.Context, m Member) {
 			if err := link.Close(); err != nil {
 				c.logger.Debug("close member connection", "err", err)
 			}
-			continue // without a pause: only the network may have failed
+			continue // redial at once: this may have been only a network failure
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, ErrOtherBoot):
@@ -78,7 +77,7 @@ func (c *Cluster) keepLink(ctx context.Context, m Member) {
 	}
 }
 
-// setRefused records whether this member takes a boot for dead, whatever gossip says.
+// setRefused records whether this node considers a shard dead, regardless of gossip.
 func (c *Cluster) setRefused(boot string, refused bool) {
 	c.mu.Lock()
 	changed := c.refused[boot] != refused

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// Version is the version of the protocol between members.
+// Version is the version of the protocol between nodes.
 const Version = 1
 
-// meta is what a member says of itself in its gossip metadata.
+// meta is a node's gossip metadata.
 type meta struct {
 	Member
 	version   int    // Version
@@ -20,11 +20,11 @@ type meta struct {
 
 const metaFields = 9
 
-// encode writes "version|constants|role|state|cut|name|boot|client|log". No
-// field can hold the separator; the sum stays below memberlist's 512 bytes. A router is
-// never cut, so that field says whether it is public: members that do not know this take
-// it for not cut. Nor do the first releases know a witness, so a zero before the version says
-// that a member has one.
+// encode returns "version|constants|role|state|cut|name|boot|client|log". No field can contain the separator, and the
+// total stays below memberlist's limit of 512 bytes.
+//
+// Two flags are encoded so that older versions ignore them. A router is never cut, so its cut field says whether it
+// is public. A leading zero in the version means that the node has an Options.Witness.
 func (m meta) encode() []byte {
 	cut := strconv.FormatBool(m.Cut)
 	if m.Public {
@@ -66,7 +66,7 @@ func parseMeta(b []byte) (meta, error) {
 	return m, nil
 }
 
-// CheckName tells why a member cannot have a name, nil if it can.
+// CheckName returns an error if name is not a valid node name.
 func CheckName(name string) error {
 	if len(name) == 0 || len(name) > MaxName || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
 		return fmt.Errorf("use 1 to %d of a-z, 0-9 and '-'", MaxName)
@@ -74,7 +74,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// compatible tells why two members cannot be in one cluster, nil if they can.
+// compatible returns an error if two nodes cannot be in the same cluster.
 func (m meta) compatible(other meta) error {
 	switch {
 	case m.version != other.version:

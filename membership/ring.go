@@ -11,9 +11,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// libraryShards is the largest number of shards for which the library builds the
-// table. It sorts the whole ring once for every shard that it adds, which takes too
-// long for many shards.
+// libraryShards is the largest number of shards for which package consistent builds the table. It sorts the whole
+// ring for every shard that it adds, which is too slow for more.
 const libraryShards = 64
 
 // place returns the owner of each partition, as an index into shards, by consistent
@@ -56,9 +55,8 @@ type point struct {
 	shard int32
 }
 
-// placeAtOnce does what placeByLibrary does, but sorts the ring only once. Each
-// partition goes to the first shard at or after its hash on the ring that has room
-// under the load factor. The result equals the library's; a test compares them.
+// placeAtOnce gives the same result as placeByLibrary, which a test checks, but sorts the ring only once. Each
+// partition goes to the first shard at or after its hash on the ring that still has capacity under the load factor.
 func placeAtOnce(shards []Member, partitions int) []int32 {
 	points := make([]point, 0, len(shards)*ReplicationFactor)
 	var key []byte
@@ -76,7 +74,7 @@ func placeAtOnce(shards []Member, partitions int) []int32 {
 		return cmp.Compare(b.shard, a.shard) // at equal hashes the last shard by name wins, as in the library
 	})
 	owners := make([]int32, partitions)
-	room := make([]int, len(shards)) // partitions that a shard can still take
+	room := make([]int, len(shards)) // remaining capacity of each shard, in partitions
 	for i := range room {
 		room[i] = int(math.Ceil(float64(partitions) / float64(len(shards)) * LoadFactor))
 	}

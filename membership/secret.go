@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Secret is what the members of a cluster know each other by, 32 bytes. While the cluster gets a new one, there is a second
-// one beside it: first Next, and Former once members have changed places. Both are accepted then.
+// Secret is the 32-byte cluster secret with which nodes authenticate each other. During a rotation, a second secret
+// is also accepted: first Next and, once the nodes have switched to it, Former.
 type Secret struct {
-	Present []byte // signs and encrypts
-	Next    []byte // will take the place of Present; nil: there is none
-	Former  []byte // was there before Present; nil: nobody accepts it any more
+	Present []byte // the current secret, which signs and encrypts
+	Next    []byte // will replace Present; may be nil
+	Former  []byte // the previous secret; nil once it is no longer accepted
 }
 
-// Others returns what is accepted beside Present.
+// Others returns the secrets that are accepted in addition to Present.
 func (s Secret) Others() (others [][]byte) {
 	for _, secret := range [][]byte{s.Next, s.Former} {
 		if secret != nil {
@@ -26,18 +26,18 @@ func (s Secret) Others() (others [][]byte) {
 	return others
 }
 
-// Equal reports whether two clusters are at the same step with the same secrets.
+// Equal reports whether both have the same secrets at the same step of a rotation.
 func (s Secret) Equal(other Secret) bool {
 	return bytes.Equal(s.Present, other.Present) && bytes.Equal(s.Next, other.Next) && bytes.Equal(s.Former, other.Former)
 }
 
-// The words before a second secret.
+// Keywords that precede the second secret in the text form.
 const (
 	nextWord   = "next"
 	formerWord = "former"
 )
 
-// String returns the secret as ReadSecret reads it. Members of earlier versions read files with one secret alone.
+// String returns the secret in the format that ReadSecret parses. Older versions can read only a single secret.
 func (s Secret) String() string {
 	text := hex.EncodeToString(s.Present) + "\n"
 	if s.Next != nil {
@@ -51,7 +51,8 @@ func (s Secret) String() string {
 
 var errNoSecret = errors.New("a secret is 32 bytes, as 64 hexadecimal digits or in base64; while px secret changes it, a second one follows after the word next or former")
 
-// parseSecret reads what String or a person has written. Blanks do as well as new lines, so that a variable can have it.
+// parseSecret parses the format of String. Any white space separates the words, so that the value fits in an
+// environment variable.
 func parseSecret(text string) (s Secret, err error) {
 	words := strings.Fields(text)
 	if len(words) != 1 && len(words) != 3 {

@@ -34,7 +34,7 @@ func ReadSecret(dir, file, env string) (secret Secret, err error) {
 	return secret, nil
 }
 
-// SecretFile is the file that ReadSecret reads; "" means env.
+// SecretFile returns the file that ReadSecret reads, or "" if it uses env.
 func SecretFile(dir, file, env string) string {
 	if file == "" && env == "" {
 		return filepath.Join(dir, "secret")
@@ -47,21 +47,21 @@ func SecretFile(dir, file, env string) string {
 func ExposedSecret(dir, file, env string) string {
 	file = SecretFile(dir, file, env)
 	info, err := os.Stat(file)
-	if err != nil || info.Mode().Perm()&0o044 == 0 || runtime.GOOS == "windows" { // there, modes do not show who can read a file
+	if err != nil || info.Mode().Perm()&0o044 == 0 || runtime.GOOS == "windows" { // on Windows, modes do not show who can read a file
 		return ""
 	}
 	return file
 }
 
-// NewSecret draws a secret.
+// NewSecret generates a random secret.
 func NewSecret() []byte {
 	fresh := make([]byte, 32)
 	rand.Read(fresh) //nolint:errcheck // never fails
 	return fresh
 }
 
-// LoadSecret is ReadSecret, but if dir/secret is wanted and missing, it creates the
-// file (mode 0600). When several processes do so at once, all use the same secret.
+// LoadSecret is like ReadSecret, but creates dir/secret (mode 0600) if that file is needed and missing. Processes
+// that do so concurrently all get the same secret.
 func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) {
 	if secret, err = ReadSecret(dir, file, env); err == nil || file != "" || !errors.Is(err, fs.ErrNotExist) {
 		return secret, false, err
@@ -70,7 +70,7 @@ func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) 
 		return Secret{}, false, fmt.Errorf("data directory: %w", err)
 	}
 	err = writeSecret(filepath.Join(dir, "secret"), Secret{Present: NewSecret()}, os.Link)
-	// Link fails if another process was first. Then its secret is the cluster's.
+	// Link fails if another process created the file first. That process's secret is then used.
 	var noLink *os.LinkError
 	switch made := err == nil; {
 	case made, errors.Is(err, fs.ErrExist):
@@ -82,11 +82,11 @@ func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) 
 	return Secret{}, false, err
 }
 
-// Save replaces the secret in a file, which keeps its owner and its mode: px may run as another user than who changes the
-// secret.
+// Save replaces the secret in a file. It preserves the file's owner and mode, because px may run as a different user
+// from the one who rotates the secret.
 func (s Secret) Save(file string) error {
 	if real, err := filepath.EvalSymlinks(file); err == nil {
-		file = real // else a file would take the place of the link
+		file = real // do not replace the symlink itself
 	}
 	return writeSecret(file, s, func(written, file string) error {
 		info, err := os.Stat(file)
@@ -97,8 +97,8 @@ func (s Secret) Save(file string) error {
 	})
 }
 
-// writeSecret writes a file beside the one that is wanted, and has place give it that name. It is synced before: a power
-// cut must not leave an empty secret, with which no process could start any more.
+// writeSecret writes a temporary file in the same directory, and calls install to give it its final name. The data is
+// synced first: a power failure must not leave an empty secret, with which no process could start.
 func writeSecret(file string, s Secret, place func(written, file string) error) error {
 	dir := filepath.Dir(file)
 	tmp, err := os.CreateTemp(dir, "secret-*")
@@ -119,13 +119,13 @@ func writeSecret(file string, s Secret, place func(written, file string) error) 
 	return nil
 }
 
-// OtherSecret reports whether dir has a secret that differs from this one.
+// OtherSecret reports whether dir contains a secret that differs from the given one.
 func OtherSecret(dir string, secret Secret) bool {
 	own, err := ReadSecret(dir, "", "")
 	return err == nil && !bytes.Equal(own.Present, secret.Present)
 }
 
-// syncDir makes the names in a directory survive a power cut.
+// syncDir makes a directory's entries durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

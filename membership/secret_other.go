@@ -4,5 +4,5 @@ package membership
 
 import "io/fs"
 
-// keepOwner does nothing: who owns a file does not decide here who can read it.
+// keepOwner does nothing: on these systems, ownership does not control who can read a file.
 func keepOwner(string, fs.FileInfo) error { return nil }

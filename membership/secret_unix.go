@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// keepOwner gives a file the owner of the one whose place it takes.
+// keepOwner gives file the owner of the file that it replaces.
 func keepOwner(file string, of fs.FileInfo) error {
 	before, ok := of.Sys().(*syscall.Stat_t)
 	if !ok || int(before.Uid) == os.Geteuid() {

@@ -14,33 +14,33 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// DefaultCluster is the name of a cluster whose Options name none.
+// DefaultCluster is the default for Options.Cluster.
 const DefaultCluster = "px"
 
 // Options configures a Cluster.
 type Options struct {
 	Cluster   string       // gossip label; empty: DefaultCluster
 	Name      string       // required: stable name
-	Boot      string       // boot id; empty: a new one
+	Boot      string       // boot ID; generated if empty
 	Role      Role         // required
 	Client    string       // required: advertised client address
-	Public    bool         // Member.Public
+	Public    bool         // see Member.Public
 	Bind      string       // gossip host:port; port 0 means any; "" means 127.0.0.1:7946 or the next free
-	Advertise string       // host at which others reach gossip, if it is not Bind's; unused if Bind is a loopback
+	Advertise string       // host at which other nodes reach gossip, if not that of Bind; ignored if Bind is a loopback
 	Join      []string     // gossip addresses of seeds, port 7946 where none is given
-	Dir       string       // data directory: members that share it find each other; "" means none
+	Dir       string       // data directory; nodes that share one discover each other; may be empty
 	Secret    []byte       // 32 bytes; nil: no encryption, loopback only. SetSecret changes it
-	LogID     string       // identity of the room log, equal for all members; "" is not compared
-	Witness   Witness      // tells which members use the same room log; nil: all do
-	Linker    Linker       // connects to shards; nil: gossip alone tells which are alive
-	Transport Transport    // nil: UDP and TCP at Bind; tests have one in memory
+	LogID     string       // storage ID, which must be equal on all nodes; "" is not compared
+	Witness   Witness      // detects nodes that use different storage; nil assumes that there are none
+	Linker    Linker       // connects to shards; if nil, only gossip detects failures
+	Transport Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
 	Logger    *slog.Logger // nil: discards
 }
 
-// lookupFor is how long looking up a host name may take.
+// resolveTimeout limits a DNS lookup.
 const lookupFor = 5 * time.Second
 
-// firstPort is the port on which gossip listens by default, as memberlist's does.
+// defaultPort is the default gossip port, the same as memberlist's.
 const firstPort = 7946
 
 // bindPorts splits Options.Bind into an IP address and the ports to try in turn. Port 0
@@ -69,8 +69,8 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 	return host, []int{port}, nil
 }
 
-// address is the IP address of a host, which may be a name. The gossip library wants
-// IP addresses: it would take a name to listen on for all interfaces.
+// resolveOne returns the first IP address of a host. memberlist needs IP addresses: given a name, it would listen on
+// all interfaces.
 func address(host string, like net.IP) (string, error) {
 	found, err := addresses(context.Background(), host, like)
 	if err != nil {
@@ -79,8 +79,8 @@ func address(host string, like net.IP) (string, error) {
 	return found[0], nil
 }
 
-// addresses are the IP addresses of a host. If it has both IPv4 and IPv6 addresses,
-// they are those of like's family; without like, IPv4, except on an IPv6-only host.
+// resolve returns the IP addresses of a host. If it has both IPv4 and IPv6 addresses, only those in the family of
+// like are returned. A nil like means IPv4, except on an IPv6-only host.
 func addresses(ctx context.Context, host string, like net.IP) ([]string, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []string{ip.String()}, nil
@@ -105,8 +105,8 @@ func addresses(ctx context.Context, host string, like net.IP) ([]string, error) 
 	return all, nil
 }
 
-// advertised is the IP address that the gossip library tells others for gossip that
-// listens at host; "": the library chooses.
+// advertised returns the IP address that memberlist should advertise when it listens at host, or "" to let memberlist
+// choose.
 func (o Options) advertised(host string) (string, error) {
 	ip := net.ParseIP(host)
 	if ip.IsLoopback() {
@@ -116,7 +116,7 @@ func (o Options) advertised(host string) (string, error) {
 		if ip.IsUnspecified() && ip.To4() == nil {
 			return "", fmt.Errorf("gossip on %s: all addresses, of which others are told none: add --advertise HOST", o.Bind)
 		}
-		return "", nil // the library finds an IPv4 address
+		return "", nil // memberlist finds an IPv4 address
 	}
 	found, err := address(o.Advertise, ip)
 	if err != nil {
@@ -125,26 +125,23 @@ func (o Options) advertised(host string) (string, error) {
 	return found, nil
 }
 
-// config holds the settings of the gossip library. They are made for a LAN, where a
-// death is to be detected within two seconds.
+// config returns the memberlist settings. They are tuned to detect a failure within two seconds on a LAN.
 func (c *Cluster) config(host, advertise string, port int) *memberlist.Config {
 	cfg := memberlist.DefaultLANConfig()
 	var suffix [18]byte
 	rand.Read(suffix[:]) //nolint:errcheck // never fails
-	// Each boot has a new name, so that a fast restart is a leave and a join. Names
-	// differ in length because the library's queue may take one piece of news for
-	// another of the same length, and lose it (hashicorp/memberlist, pull request 263).
+	// Each run of a process has a new name, so that a fast restart is a leave and a join. Names differ in length
+	// because memberlist's queue can confuse two broadcasts of the same length and drop one (hashicorp/memberlist,
+	// pull request 263).
 	cfg.Name = c.opts.Name + "#" + hex.EncodeToString(suffix[:])[:4+mathrand.IntN(32)]
 	cfg.BindAddr, cfg.BindPort = host, port
 	cfg.AdvertiseAddr, cfg.AdvertisePort = advertise, port
 	cfg.ProbeInterval, cfg.ProbeTimeout = 250*time.Millisecond, 125*time.Millisecond
 	cfg.SuspicionMult, cfg.SuspicionMaxTimeoutMult, cfg.AwarenessMaxMultiplier = 4, 2, 8
 	cfg.GossipInterval, cfg.GossipNodes, cfg.IndirectChecks = 100*time.Millisecond, 3, 3
-	// Each member sends a piece of news this many times, multiplied by the number of
-	// digits of the cluster's size. The library's default of 4 is too low: a member
-	// that is suspected denies it, and a denial that gets lost makes others take it for
-	// dead. With 24, news also survives half a second without a network. Older news is
-	// sent only when there is nothing newer to send.
+	// Each node retransmits an update this many times, multiplied by the number of digits in the cluster's size. The
+	// default of 4 is too low: if a suspected node's refutation is lost, the others declare it dead. With 24, updates
+	// also survive a network outage of half a second. Older updates are sent only when there is nothing newer.
 	cfg.RetransmitMult = 24
 	cfg.PushPullInterval, cfg.TCPTimeout = 10*time.Second, dialFor
 	cfg.GossipToTheDeadTime, cfg.DeadNodeReclaimTime = 30*time.Second, time.Second

@@ -8,8 +8,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Table is an immutable snapshot partition -> owner, built from the live,
-// non-draining shards. All members with the same list have the same Table.
+// Table is an immutable map from partitions to the shards that should own them. All nodes compute the same Table from
+// the same list of shards.
 type Table struct {
 	owners  []int32 // index into shards; empty without shards
 	shards  []Member
@@ -19,9 +19,8 @@ type Table struct {
 // Partition returns the partition that a room belongs to.
 func Partition(room string) int { return int(xxhash.Sum64String(room) % Partitions) }
 
-// Placed returns those members that a table is made of: the active shards. Those that are
-// cut off from the room log are left out, unless that leaves none: a full disk cuts all
-// shards off, and an empty table would help nobody.
+// Placed returns the nodes from which a table is built: the active shards. Shards that cannot reach storage are
+// omitted, unless none would remain. A full disk affects all shards, and an empty table would not help.
 func Placed(members []Member) []Member {
 	var shards, cut []Member
 	for _, m := range members {
@@ -39,9 +38,8 @@ func Placed(members []Member) []Member {
 	return shards
 }
 
-// NewTable builds the table of these shards. If several boots have one name, the
-// newest counts; if there are more than Partitions names, the first ones count. The
-// result depends on the list of shards alone, not on earlier tables.
+// NewTable builds the table for the given shards. Of several shards with the same name, the newest boot ID wins. Only
+// the first Partitions names are used. The result does not depend on earlier tables.
 func NewTable(shards []Member) *Table {
 	shards = slices.Clone(shards)
 	slices.SortFunc(shards, func(a, b Member) int {
@@ -68,7 +66,7 @@ func NewTable(shards []Member) *Table {
 	return t
 }
 
-// constantsHash changes with the constants that decide placement. Members compare it.
+// constantsHash returns a hash of the placement constants, which nodes compare before they join.
 func constantsHash() uint64 {
 	var b [20]byte
 	binary.BigEndian.PutUint64(b[:], Partitions)
@@ -78,7 +76,7 @@ func constantsHash() uint64 {
 	return xxhash.Sum64(b[:])
 }
 
-// Owner returns the shard that should own partition; false if there is no shard.
+// Owner returns the shard that should own partition, or false if there is none.
 func (t *Table) Owner(partition int) (Member, bool) {
 	if partition < 0 || partition >= len(t.owners) {
 		return Member{}, false
@@ -86,8 +84,8 @@ func (t *Table) Owner(partition int) (Member, bool) {
 	return t.shards[t.owners[partition]], true
 }
 
-// Version is a hash of the members (by stable name) and the constants.
+// Version returns a hash of the shards' names and the placement constants.
 func (t *Table) Version() uint64 { return t.version }
 
-// Shards returns the members of the table, sorted by stable name.
+// Shards returns the table's shards, sorted by name.
 func (t *Table) Shards() []Member { return slices.Clone(t.shards) }

@@ -13,11 +13,11 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Transport carries gossip; membershiptest has one in memory. If it is a contextDialer, a dial to
-// join a member ends with its context.
+// Transport carries gossip. Package membershiptest provides an in-memory one. If it implements contextDialer, dials
+// made to join a node can be cancelled.
 type Transport = memberlist.Transport
 
-// contextDialer is what a Transport may be besides.
+// contextDialer is an optional interface of a Transport.
 type contextDialer interface {
 	DialContext(ctx context.Context, addr string) (net.Conn, error)
 }
@@ -30,22 +30,22 @@ func (sockets) DialContext(ctx context.Context, addr string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 }
 
-// dialFor is how long a dial may take, and each half of an exchange of all state.
+// streamTimeout limits a dial, and each direction of a full state exchange.
 const dialFor = 2 * time.Second
 
-// errHungUp is all that one learns from a member with another secret or label.
+// errHungUp is the only symptom of joining a node that has a different secret or cluster name.
 var errHungUp = errors.New("it hangs up without a word")
 
-// outgoing wraps the library's transport and observes attempts to join an address. It
-// is needed because the library's Join takes no context, and returns errors as text.
+// joinTransport wraps memberlist's transport to observe and cancel join attempts. It is needed because memberlist's
+// Join takes no context, and returns errors only as text.
 type outgoing struct {
 	Transport
 
 	mu       sync.Mutex
-	attempts map[string]*attempt // under way, by address
+	attempts map[string]*attempt // in progress, by address
 }
 
-// bind starts the gossip library, on Options.Transport or on sockets at host and port.
+// bind starts memberlist, on Options.Transport or on sockets at host and port.
 func (c *Cluster) bind(host, advertise string, port int) error {
 	cfg := c.config(host, advertise, port)
 	transport := c.opts.Transport
@@ -71,7 +71,7 @@ func (c *Cluster) bind(host, advertise string, port int) error {
 func listen(host string, port int, logger *log.Logger) (*memberlist.NetTransport, error) {
 	var t *memberlist.NetTransport
 	var err error
-	// TCP takes a free port, which another program may use for UDP.
+	// The free port that TCP picks may be in use for UDP, so retry.
 	for range 10 {
 		t, err = memberlist.NewNetTransport(&memberlist.NetTransportConfig{BindAddrs: []string{host}, BindPort: port, Logger: logger})
 		if err == nil || port != 0 {
@@ -81,8 +81,8 @@ func listen(host string, port int, logger *log.Logger) (*memberlist.NetTransport
 	return t, err
 }
 
-// try begins an attempt to join addr: until done is called, all streams to addr belong
-// to it, and end with ctx.
+// beginAttempt starts an attempt to join addr. Until done is called, all streams to addr belong to the attempt, and
+// are closed when ctx ends.
 func (o *outgoing) try(ctx context.Context, addr string) (a *attempt, done func()) {
 	a = &attempt{ctx: ctx}
 	o.mu.Lock()
@@ -122,17 +122,17 @@ func (o *outgoing) dialWithin(ctx context.Context, addr string, timeout time.Dur
 	return d.DialContext(ctx, addr)
 }
 
-// attempt is one try to join an address.
+// joinAttempt records what happened on the streams of one attempt to join an address.
 type attempt struct {
 	ctx context.Context
 
 	mu     sync.Mutex
-	spoke  bool // data came
+	spoke  bool // data was received
 	hungUp bool // the other side closed the connection
 }
 
-// heard records the result of a read or a write. A timeout is no answer: the kernel
-// accepts connections for a frozen process.
+// record notes the result of a read or write. A timeout does not count as a response, because the kernel accepts
+// connections for a frozen process.
 func (a *attempt) heard(read int, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -140,8 +140,8 @@ func (a *attempt) heard(read int, err error) {
 	a.hungUp = a.hungUp || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// answered tells whether a program answered at the address. If it hung up without
-// sending anything, the error says so; the library's own error is better otherwise.
+// responded reports whether a program responded at the address. The error is errHungUp if it closed the connection
+// without sending anything. In other cases, memberlist's own error is more useful.
 func (a *attempt) answered() (bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -151,7 +151,7 @@ func (a *attempt) answered() (bool, error) {
 	return a.spoke, nil
 }
 
-// attempted is a stream that belongs to an attempt.
+// attemptConn is a stream that belongs to a joinAttempt.
 type attempted struct {
 	net.Conn
 	attempt *attempt

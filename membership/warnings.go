@@ -5,8 +5,7 @@ import (
 	"sync"
 )
 
-// warnings logs each warning once. Without it, every attempt to join would repeat
-// the warning of the one before.
+// warnings logs each warning once, so that repeated join attempts do not flood the log.
 type warnings struct {
 	logger *slog.Logger
 
@@ -21,21 +20,21 @@ func (w *warnings) once(key, msg string, args ...any) {
 	}
 }
 
-// first records a key, and tells whether it is new.
+// first records a key and reports whether it is new.
 func (w *warnings) first(key string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.logged[key] {
 		return false
 	}
-	if len(w.logged) > 1000 { // addresses may come and go for years
+	if len(w.logged) > 1000 { // bound the memory: addresses may come and go for years
 		clear(w.logged)
 	}
 	w.logged[key] = true
 	return true
 }
 
-// has tells whether a key was used before.
+// has reports whether a key was used before.
 func (w *warnings) has(key string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

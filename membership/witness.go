@@ -6,26 +6,24 @@ import (
 	"time"
 )
 
-// Witness tells whether members use the same room log as this one. A copy of a log has the
-// identity of the original. So the members of both may meet, and would store in the copy what is
-// said in the original.
+// Witness checks whether other nodes use the same storage as this one. A copy of the storage has the same ID as its
+// source. Without this check, nodes of both could form one cluster, and store some of its messages in the copy.
 type Witness interface {
-	// Uses reports whether the process with a boot id writes to this member's room log. known is
-	// false while that cannot be told yet.
+	// Uses reports whether the process with the given boot ID writes to this node's storage. known is false until
+	// that can be determined.
 	Uses(ctx context.Context, boot string) (uses, known bool)
 }
 
-// askWitness is the time between two questions about a member that is not known to be of this log.
+// storeCheckInterval is the time between checks of a node that is not known to use this storage.
 const askWitness = 100 * time.Millisecond
 
-// everybody lists all members that gossip knows, those of other logs included.
+// allNodes is a Roster of all nodes in gossip, including those that use different storage.
 type everybody struct{ *Cluster }
 
 // Members implements Roster.
 func (e everybody) Members() []Member { return *e.gossiped.Load() }
 
-// witnessLoop asks about each other member until it is known to use this member's log. A member
-// that does so once does it for good.
+// storeCheckLoop checks every other node until it is known to use this node's storage. That result is permanent.
 func (c *Cluster) witnessLoop(ctx context.Context) {
 	if c.opts.Witness == nil {
 		return
@@ -48,7 +46,7 @@ func (c *Cluster) witnessLoop(ctx context.Context) {
 	})
 }
 
-// setElsewhere records whether a boot uses another log.
+// setForeignStore records whether a node uses different storage.
 func (c *Cluster) setElsewhere(boot string, elsewhere bool) {
 	c.mu.Lock()
 	was, known := c.elsewhere[boot]
@@ -59,18 +57,18 @@ func (c *Cluster) setElsewhere(boot string, elsewhere bool) {
 	}
 }
 
-// isElsewhere reports whether a member uses another log. known is false while that cannot be
-// told. c.mu must be held.
+// usesForeignStore reports whether a node uses different storage. known is false until that can be determined. The
+// caller holds c.mu.
 func (c *Cluster) isElsewhere(m Member) (elsewhere, known bool) {
 	if c.opts.Witness == nil || m.Boot == c.opts.Boot {
 		return false, true
 	}
 	elsewhere, known = c.elsewhere[m.Boot]
-	return elsewhere && m.State != StateJoining, known // who joins may not have begun to write
+	return elsewhere && m.State != StateJoining, known // a joining node may not have written yet
 }
 
-// AwaitWitness returns once it is known of all active members whether they use this member's log.
-// It returns an error if others do not, and would take this member for one of theirs.
+// AwaitWitness waits until the storage of every active node has been checked. It returns an error if all of them use
+// different storage, and one is too old to detect this and would treat this node as a peer.
 func (c *Cluster) AwaitWitness(ctx context.Context) error {
 	changed, stop := c.Watch()
 	defer stop()
@@ -86,12 +84,12 @@ func (c *Cluster) AwaitWitness(ctx context.Context) error {
 	}
 }
 
-// checkOthers returns what AwaitWitness does; known is false if that has to wait.
+// checkOthers returns the result of AwaitWitness. known is false if it is not available yet.
 func (c *Cluster) checkOthers() (known bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var deceived *Member
-	ours := false // whether others use this member's log, too
+	ours := false // whether another node uses this storage
 	for _, m := range *c.gossiped.Load() {
 		if m.Boot == c.opts.Boot || m.State != StateActive {
 			continue
