@@ -3,4 +3,4 @@
 package membership
 
 // processExited is never called on these systems, because pidScope returns no scope.
-func ended(int) bool { return false }
+func processExited(int) bool { return false }

@@ -8,4 +8,4 @@ import (
 )
 
 // processExited reports whether no process has this ID.
-func ended(pid int) bool { return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
+func processExited(pid int) bool { return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }

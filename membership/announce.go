@@ -22,7 +22,7 @@ type announcer struct {
 
 // propagationDelay is how long an update takes to reach other nodes: a little over two gossip rounds. memberlist
 // keeps retransmitting it for longer, but callers need not wait for that.
-const heardWithin = 250 * time.Millisecond
+const propagationDelay = 250 * time.Millisecond
 
 func newAnnouncer(list *memberlist.Memberlist) *announcer {
 	return &announcer{list: list, again: make(chan struct{}, 1), calls: make(chan struct{}, 1)}
@@ -39,8 +39,8 @@ func (a *announcer) call(f func()) {
 
 // announce gossips a changed state, and waits up to propagationDelay for it to spread.
 func (a *announcer) announce() {
-	a.update(heardWithin)
-	mark(a.again)
+	a.update(propagationDelay)
+	signalChan(a.again)
 }
 
 func (a *announcer) update(wait time.Duration) {
@@ -70,7 +70,7 @@ func (a *announcer) repeatLoop(ctx context.Context) {
 // leave announces that this node is leaving, and waits up to propagationDelay for that to spread.
 func (a *announcer) leave() {
 	a.call(func() {
-		a.list.Leave(heardWithin) //nolint:errcheck // its one error is that the time is over
+		a.list.Leave(propagationDelay) //nolint:errcheck // its one error is that the time is over
 	})
 }
 

@@ -25,9 +25,9 @@ type Cluster struct {
 	warnings  *warnings
 	list      *memberlist.Memberlist
 	announcer *announcer
-	outgoing  *outgoing           // memberlist's transport, wrapped to observe join attempts
+	transport *joinTransport      // memberlist's transport, wrapped to observe join attempts
 	keyring   *memberlist.Keyring // nil if gossip is not encrypted
-	reports   *reports            // the nodes that memberlist has reported
+	nodes     *nodeSet            // the nodes that memberlist has reported
 	seeds     []*seed             // from Options.Join; used only by the goroutine that rejoins
 
 	changed chan struct{} // capacity 1: tells Run to rebuild the snapshots
@@ -40,13 +40,13 @@ type Cluster struct {
 	members  atomic.Pointer[[]Member]
 	gossiped atomic.Pointer[[]Member] // members, plus the nodes that use different storage
 
-	mu        sync.Mutex
-	self      meta                       // this node's gossip metadata
-	refused   map[string]bool            // boot IDs that keepLink considers dead
-	elsewhere map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
-	placed    []Member                   // the shards that table was built from
-	watchers  map[chan struct{}]struct{} // the channels that Watch returned
-	unfit     error                      // why this node cannot join the cluster; Run returns it
+	mu           sync.Mutex
+	self         meta                       // this node's gossip metadata
+	refused      map[string]bool            // boot IDs that keepLink considers dead
+	foreignStore map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
+	placed       []Member                   // the shards that table was built from
+	watchers     map[chan struct{}]struct{} // the channels that Watch returned
+	incompatible error                      // why this node cannot join the cluster; Run returns it
 }
 
 // New opens the gossip sockets, so that Self returns the final addresses. It does not join other nodes yet.
@@ -65,11 +65,11 @@ func New(opts Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		opts: opts, logger: opts.Logger, warnings: &warnings{logger: opts.Logger, logged: map[string]bool{}},
-		reports: &reports{nodes: map[string]node{}, lost: map[string]time.Time{}},
+		nodes:   &nodeSet{live: map[string]node{}, lost: map[string]time.Time{}},
 		changed: make(chan struct{}, 1), ready: make(chan struct{}), left: make(chan struct{}),
-		refused: map[string]bool{}, elsewhere: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
+		refused: map[string]bool{}, foreignStore: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
 		self: meta{version: Version, constants: constantsHash(), logID: opts.LogID, Member: Member{
-			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public, witness: opts.Witness != nil,
+			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public, checksStore: opts.Witness != nil,
 		}},
 	}
 	c.table.Store(NewTable(nil))
@@ -86,7 +86,7 @@ func New(opts Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.seeds, err = seedsOf(opts.Join); err != nil {
+	if c.seeds, err = parseSeeds(opts.Join); err != nil {
 		return nil, err
 	}
 	if opts.Transport == nil {
@@ -122,7 +122,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
-	wg.Go(func() { c.witnessLoop(work) })
+	wg.Go(func() { c.storeCheckLoop(work) })
 	wg.Go(func() { // Leave also cancels attempts to join unresponsive addresses
 		select {
 		case <-c.left:
@@ -131,7 +131,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		}
 	})
 	tried, answered := c.rejoin(work)
-	if err := c.misfit(); err != nil {
+	if err := c.incompatibility(); err != nil {
 		return err
 	}
 	if len(c.seeds) > 0 && tried > 0 && answered == 0 && work.Err() == nil {
@@ -155,10 +155,10 @@ func (c *Cluster) Run(ctx context.Context) error {
 }
 
 // incompatibility returns why this node cannot join the cluster, or nil if it can.
-func (c *Cluster) misfit() error {
+func (c *Cluster) incompatibility() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.unfit
+	return c.incompatible
 }
 
 // rebuild builds new snapshots from memberlist's reports, and signals the watchers. It holds mu throughout;
@@ -167,7 +167,7 @@ func (c *Cluster) rebuild() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var members []Member
-	for _, n := range c.reports.known() {
+	for _, n := range c.nodes.known() {
 		m, err := parseMeta(n.meta)
 		if err != nil {
 			continue
@@ -181,10 +181,10 @@ func (c *Cluster) rebuild() {
 	})
 	gossiped := slices.Clone(members)
 	c.gossiped.Store(&gossiped)
-	members = slices.DeleteFunc(members, func(m Member) bool { elsewhere, _ := c.isElsewhere(m); return elsewhere })
+	members = slices.DeleteFunc(members, func(m Member) bool { foreign, _ := c.usesForeignStore(m); return foreign })
 	c.members.Store(&members)
 	shards := Placed(slices.DeleteFunc(slices.Clone(members), func(m Member) bool {
-		_, known := c.isElsewhere(m)
+		_, known := c.usesForeignStore(m)
 		return c.refused[m.Boot] || !known
 	}))
 	if !slices.Equal(shards, c.placed) { // most changes do not concern active shards
@@ -192,12 +192,12 @@ func (c *Cluster) rebuild() {
 		c.table.Store(NewTable(shards))
 	}
 	for w := range c.watchers {
-		mark(w)
+		signalChan(w)
 	}
 }
 
 // signalChan sends on a channel of capacity 1, unless it is full.
-func mark(slot chan struct{}) {
+func signalChan(slot chan struct{}) {
 	select {
 	case slot <- struct{}{}:
 	default:
@@ -256,7 +256,7 @@ func (c *Cluster) Uneasy() bool {
 	if c.list.GetHealthScore() == 0 {
 		return false
 	}
-	return len(*c.members.Load()) > 1 || c.reports.lostLately()
+	return len(*c.members.Load()) > 1 || c.nodes.lostRecently()
 }
 
 // SetState changes this node's state and gossips it.

@@ -11,10 +11,10 @@ import (
 )
 
 // nodeSet holds the live and lost nodes that memberlist has reported.
-type reports struct {
-	mu    sync.Mutex           // lock order: Cluster.mu first, then mu
-	nodes map[string]node      // by memberlist name
-	lost  map[string]time.Time // gossip addresses of nodes that died or left, with the time of the report
+type nodeSet struct {
+	mu   sync.Mutex           // lock order: Cluster.mu first, then mu
+	live map[string]node      // by memberlist name
+	lost map[string]time.Time // gossip addresses of nodes that died or left, with the time of the report
 }
 
 // node is a copy of a memberlist.Node, which memberlist modifies under a private lock.
@@ -24,25 +24,25 @@ type node struct {
 }
 
 // known lists the live nodes.
-func (r *reports) known() []node {
+func (r *nodeSet) known() []node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Collect(maps.Values(r.nodes))
+	return slices.Collect(maps.Values(r.live))
 }
 
 // Nodes lost in the last minute are retried in every rejoin round, and older ones about every 40 seconds. After a
 // long network partition, this list may be all that each side knows of the other.
 const (
-	latelyFor = time.Minute
-	lostFor   = 24 * time.Hour
+	recentLossWindow = time.Minute
+	lostRetention    = 24 * time.Hour
 )
 
 // lostRecently reports whether a node was lost in the last minute.
-func (r *reports) lostLately() bool {
+func (r *nodeSet) lostRecently() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, when := range r.lost {
-		if time.Since(when) < latelyFor {
+		if time.Since(when) < recentLossWindow {
 			return true
 		}
 	}
@@ -50,14 +50,14 @@ func (r *reports) lostLately() bool {
 }
 
 // lostToTry returns the addresses of the lost nodes to retry in this rejoin round.
-func (r *reports) lostToTry() (addrs []string) {
+func (r *nodeSet) lostToTry() (addrs []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for addr, when := range r.lost {
 		switch ago := time.Since(when); {
-		case ago > lostFor:
+		case ago > lostRetention:
 			delete(r.lost, addr)
-		case ago < latelyFor || mathrand.IntN(20) == 0:
+		case ago < recentLossWindow || mathrand.IntN(20) == 0:
 			addrs = append(addrs, addr)
 		}
 	}
@@ -89,10 +89,10 @@ func (d delegate) MergeRemoteState([]byte, bool) {}
 
 // NotifyJoin records a node that has joined.
 func (d delegate) NotifyJoin(n *memberlist.Node) {
-	d.reports.mu.Lock()
-	d.reports.nodes[n.Name] = node{n.Address(), slices.Clone(n.Meta)}
-	d.reports.mu.Unlock()
-	mark(d.changed)
+	d.nodes.mu.Lock()
+	d.nodes.live[n.Name] = node{n.Address(), slices.Clone(n.Meta)}
+	d.nodes.mu.Unlock()
+	signalChan(d.changed)
 }
 
 // NotifyUpdate records a node's changed metadata.
@@ -100,23 +100,23 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) { d.NotifyJoin(n) }
 
 // NotifyLeave records that a node has died or left.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
-	d.reports.mu.Lock()
-	delete(d.reports.nodes, n.Name)
-	d.reports.lost[n.Address()] = time.Now()
-	d.reports.mu.Unlock()
-	mark(d.changed)
+	d.nodes.mu.Lock()
+	delete(d.nodes.live, n.Name)
+	d.nodes.lost[n.Address()] = time.Now()
+	d.nodes.mu.Unlock()
+	signalChan(d.changed)
 }
 
 // NotifyMerge is called with the nodes of another cluster before the two merge. An error prevents the merge.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
-		if err := d.fits(n); err != nil {
+		if err := d.checkNode(n); err != nil {
 			select {
 			case <-d.ready: // this node is already in a cluster, so only the other node is rejected
 				d.warnings.once(err.Error(), "kept apart from a member that does not fit", "err", err)
 			default:
 				d.mu.Lock()
-				d.unfit = err
+				d.incompatible = err
 				d.mu.Unlock()
 			}
 			return err
@@ -126,10 +126,10 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 }
 
 // NotifyAlive is called for each alive message about a node. An error makes memberlist ignore the node.
-func (d delegate) NotifyAlive(n *memberlist.Node) error { return d.fits(n) }
+func (d delegate) NotifyAlive(n *memberlist.Node) error { return d.checkNode(n) }
 
 // checkNode returns an error if a node is incompatible with this cluster.
-func (c *Cluster) fits(n *memberlist.Node) error {
+func (c *Cluster) checkNode(n *memberlist.Node) error {
 	other, err := parseMeta(n.Meta)
 	if err != nil {
 		return err

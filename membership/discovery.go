@@ -11,7 +11,7 @@ import (
 )
 
 // discoveryFile is the content of a file through which processes that share a data directory find each other.
-type notice struct {
+type discoveryFile struct {
 	Gossip string `json:"gossip"`
 	PID    int    `json:"pid"`
 	Kernel string `json:"kernel"` // boot ID of the kernel that PID belongs to
@@ -21,8 +21,8 @@ type notice struct {
 // A process rewrites its discovery file after discoveryRefresh. A process on another host cannot check whether the
 // writer is alive, and removes the file after discoveryExpiry. The margin allows for clock skew.
 const (
-	renewedAfter   = time.Hour
-	forgottenAfter = 24 * time.Hour
+	discoveryRefresh = time.Hour
+	discoveryExpiry  = 24 * time.Hour
 )
 
 // pidScope identifies the kernel and PID namespace in which this process's ID is valid. Both are "" if the system
@@ -39,12 +39,12 @@ var pidScope = sync.OnceValues(func() (kernel, pidns string) {
 })
 
 // outdated reports whether the process that wrote the file has exited, as far as this process can tell.
-func (n notice) outdated(written time.Time) bool {
+func (n discoveryFile) outdated(written time.Time) bool {
 	kernel, pidns := pidScope()
 	if kernel != "" && n.Kernel == kernel && n.PIDNS == pidns {
-		return ended(n.PID)
+		return processExited(n.PID)
 	}
-	return time.Since(written) > forgottenAfter
+	return time.Since(written) > discoveryExpiry
 }
 
 // publish writes this process's discovery file.
@@ -55,13 +55,13 @@ func (c *Cluster) publish() error {
 	if err := os.MkdirAll(filepath.Join(c.opts.Dir, "members"), 0o700); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
-	return c.writeNotice()
+	return c.writeDiscoveryFile()
 }
 
 // unpublish removes this process's discovery file.
 func (c *Cluster) unpublish() {
 	if c.opts.Dir != "" {
-		os.Remove(c.noticePath()) //nolint:errcheck // other members remove outdated notices
+		os.Remove(c.discoveryPath()) //nolint:errcheck // other members remove outdated notices
 	}
 }
 
@@ -71,25 +71,25 @@ func (c *Cluster) renew() {
 	if c.opts.Dir == "" {
 		return
 	}
-	if info, err := os.Stat(c.noticePath()); err == nil && time.Since(info.ModTime()) < renewedAfter {
+	if info, err := os.Stat(c.discoveryPath()); err == nil && time.Since(info.ModTime()) < discoveryRefresh {
 		return
 	}
-	if err := c.writeNotice(); err != nil {
+	if err := c.writeDiscoveryFile(); err != nil {
 		c.warnings.once(err.Error(), "others that start with the data directory may not find this member", "err", err)
 	}
 }
 
-func (c *Cluster) noticePath() string {
+func (c *Cluster) discoveryPath() string {
 	return filepath.Join(c.opts.Dir, "members", c.list.LocalNode().Name)
 }
 
-func (c *Cluster) writeNotice() error {
+func (c *Cluster) writeDiscoveryFile() error {
 	kernel, pidns := pidScope()
-	b, err := json.Marshal(notice{Gossip: c.Self().Gossip, PID: os.Getpid(), Kernel: kernel, PIDNS: pidns})
+	b, err := json.Marshal(discoveryFile{Gossip: c.Self().Gossip, PID: os.Getpid(), Kernel: kernel, PIDNS: pidns})
 	if err != nil {
 		return err
 	}
-	path := c.noticePath()
+	path := c.discoveryPath()
 	if err := os.WriteFile(path+".tmp", b, 0o600); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
@@ -121,7 +121,7 @@ func (c *Cluster) discovered() []string {
 		if err != nil || statErr != nil {
 			continue
 		}
-		var n notice
+		var n discoveryFile
 		// Files are renamed into place when complete, so only a power failure can leave a partial one.
 		if json.Unmarshal(b, &n) != nil || n.Gossip == "" || n.outdated(info.ModTime()) {
 			os.Remove(path) //nolint:errcheck // the next reader tries again

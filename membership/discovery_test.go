@@ -30,25 +30,25 @@ func TestNoticesOfOthersAreJudgedWhereTheirNumbersCount(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, n := range map[string]struct {
-		notice
+		discoveryFile
 		age   time.Duration
 		stays bool
 	}{
-		"lives#1":          {notice{PID: os.Getpid(), Kernel: kernel, PIDNS: pidns}, 0, true},
-		"old-lives#2":      {notice{PID: os.Getpid(), Kernel: kernel, PIDNS: pidns}, 48 * time.Hour, true},
-		"gone#3":           {notice{PID: nobody, Kernel: kernel, PIDNS: pidns}, 0, false},
-		"container#4":      {notice{PID: nobody, Kernel: kernel, PIDNS: "pid:[1]"}, 0, true},
-		"old-container#5":  {notice{PID: nobody, Kernel: kernel, PIDNS: "pid:[1]"}, 48 * time.Hour, false},
-		"machine#6":        {notice{PID: nobody, Kernel: "another"}, 0, true},
-		"before-reboot#7":  {notice{PID: nobody, Kernel: "another"}, 48 * time.Hour, false},
-		"older-version#8":  {notice{PID: nobody, Kernel: kernel}, 0, true},
-		"half-a-notice#9":  {notice{}, 0, false},
-		"half-a-notice#10": {notice{PID: os.Getpid()}, 0, false},
+		"lives#1":          {discoveryFile{PID: os.Getpid(), Kernel: kernel, PIDNS: pidns}, 0, true},
+		"old-lives#2":      {discoveryFile{PID: os.Getpid(), Kernel: kernel, PIDNS: pidns}, 48 * time.Hour, true},
+		"gone#3":           {discoveryFile{PID: nobody, Kernel: kernel, PIDNS: pidns}, 0, false},
+		"container#4":      {discoveryFile{PID: nobody, Kernel: kernel, PIDNS: "pid:[1]"}, 0, true},
+		"old-container#5":  {discoveryFile{PID: nobody, Kernel: kernel, PIDNS: "pid:[1]"}, 48 * time.Hour, false},
+		"machine#6":        {discoveryFile{PID: nobody, Kernel: "another"}, 0, true},
+		"before-reboot#7":  {discoveryFile{PID: nobody, Kernel: "another"}, 48 * time.Hour, false},
+		"older-version#8":  {discoveryFile{PID: nobody, Kernel: kernel}, 0, true},
+		"half-a-notice#9":  {discoveryFile{}, 0, false},
+		"half-a-notice#10": {discoveryFile{PID: os.Getpid()}, 0, false},
 	} {
 		if n.Kernel != "" {
 			n.Gossip = "127.0.0.1:" + name // not to be dialled here
 		}
-		b, err := json.Marshal(n.notice)
+		b, err := json.Marshal(n.discoveryFile)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func TestANoticeTakenAwayIsWrittenAgain(t *testing.T) {
 	if err := c.publish(); err != nil {
 		t.Fatal(err)
 	}
-	path := c.noticePath()
+	path := c.discoveryPath()
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
@@ -87,12 +87,12 @@ func TestANoticeTakenAwayIsWrittenAgain(t *testing.T) {
 	if _, err := os.Stat(path); err != nil {
 		t.Error(err)
 	}
-	old := time.Now().Add(-2 * renewedAfter)
+	old := time.Now().Add(-2 * discoveryRefresh)
 	if err := os.Chtimes(path, old, old); err != nil {
 		t.Fatal(err)
 	}
 	c.renew()
-	if info, err := os.Stat(path); err != nil || time.Since(info.ModTime()) > renewedAfter {
+	if info, err := os.Stat(path); err != nil || time.Since(info.ModTime()) > discoveryRefresh {
 		t.Errorf("an old notice was not renewed: %v", err)
 	}
 	ended, end := context.WithCancel(t.Context())

@@ -127,7 +127,7 @@ func TestStrangersAreNotLetIn(t *testing.T) {
 		}
 		defer stranger.list.Shutdown() //nolint:errcheck // it has run nothing
 		rejoinUntil(t, stranger, 2, 2)
-		if n := len(stranger.reports.known()); n != 1 {
+		if n := len(stranger.nodes.known()); n != 1 {
 			t.Errorf("%s: the stranger knows %d members", name, n)
 		}
 	}

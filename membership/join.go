@@ -21,17 +21,17 @@ import (
 const maxAttempts = 8
 
 // resolveInterval is how long a seed's resolved addresses are cached.
-const lookUpEvery = time.Minute
+const resolveInterval = time.Minute
 
 // seed is a configured address through which to join the cluster.
 type seed struct {
 	host, port string    // as given
 	addrs      []string  // IP:port, from the last lookup
-	lookedUp   time.Time // time of the last lookup
+	resolvedAt time.Time // time of the last lookup
 }
 
 // parseSeeds parses Options.Join.
-func seedsOf(join []string) ([]*seed, error) {
+func parseSeeds(join []string) ([]*seed, error) {
 	var seeds []*seed
 	for _, addr := range join {
 		if addr == "" {
@@ -56,14 +56,14 @@ func CheckJoin(addr string) error {
 func parseSeed(addr string) (*seed, error) {
 	host, text, err := net.SplitHostPort(addr)
 	if err != nil {
-		host, text = addr, strconv.Itoa(firstPort)
+		host, text = addr, strconv.Itoa(defaultPort)
 		if strings.HasPrefix(addr, "[") && strings.HasSuffix(addr, "]") {
 			host = addr[1 : len(addr)-1]
 		}
 	}
 	_, err = netip.ParseAddr(host)
 	if err != nil && (host == "" || strings.ContainsAny(host, ":/[] ")) { // a host with ':' must be an IP address
-		return nil, fmt.Errorf("use host:port, or a host alone ([::1]:%d, or ::1 alone)", firstPort)
+		return nil, fmt.Errorf("use host:port, or a host alone ([::1]:%d, or ::1 alone)", defaultPort)
 	}
 	port, err := strconv.Atoi(text)
 	if err != nil || port < 1 || port > 65535 {
@@ -74,19 +74,19 @@ func parseSeed(addr string) (*seed, error) {
 
 // resolveSeeds resolves the seeds to IP addresses, preferring the family of like. Nodes are identified by IP address,
 // so an unresolved seed would never match one and would be joined again and again.
-func (c *Cluster) lookUp(ctx context.Context, like net.IP) {
-	each(c.seeds, func(s *seed) {
-		if s.addrs != nil && time.Since(s.lookedUp) < lookUpEvery {
+func (c *Cluster) resolveSeeds(ctx context.Context, like net.IP) {
+	runParallel(c.seeds, func(s *seed) {
+		if s.addrs != nil && time.Since(s.resolvedAt) < resolveInterval {
 			return
 		}
-		found, err := addresses(ctx, s.host, like)
+		found, err := resolve(ctx, s.host, like)
 		if err != nil {
 			if ctx.Err() == nil {
 				c.warnings.once("look up "+s.host, "no address for a member to join", "host", s.host, "err", err)
 			}
 			return // keep the previous addresses
 		}
-		s.addrs, s.lookedUp = nil, time.Now()
+		s.addrs, s.resolvedAt = nil, time.Now()
 		for _, ip := range found {
 			s.addrs = append(s.addrs, net.JoinHostPort(ip, s.port))
 		}
@@ -100,7 +100,7 @@ func (c *Cluster) checkReach(host string) error {
 	if !ip.IsLoopback() {
 		return nil
 	}
-	c.lookUp(context.Background(), ip)
+	c.resolveSeeds(context.Background(), ip)
 	for _, s := range c.seeds {
 		if len(s.addrs) > 0 && !slices.ContainsFunc(s.addrs, isLoopback) {
 			return fmt.Errorf("gossip at %s cannot be reached from %s: give --gossip HOST:PORT", host, s.host)
@@ -117,8 +117,8 @@ func isLoopback(addr string) bool {
 // rejoin tries to join the seeds, the discovered nodes and the lost nodes, except current members. It returns how
 // many addresses it tried and how many responded, even if with a rejection.
 func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
-	own, _, _ := net.SplitHostPort(c.Self().Gossip) //nolint:errcheck // then lookUp prefers no family
-	c.lookUp(ctx, net.ParseIP(own))
+	own, _, _ := net.SplitHostPort(c.Self().Gossip) //nolint:errcheck // then resolveSeeds prefers no family
+	c.resolveSeeds(ctx, net.ParseIP(own))
 	try := map[string]bool{}
 	for _, s := range c.seeds {
 		for _, addr := range s.addrs {
@@ -128,14 +128,14 @@ func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 	for _, addr := range c.discovered() {
 		try[addr] = true
 	}
-	for _, addr := range c.reports.lostToTry() {
+	for _, addr := range c.nodes.lostToTry() {
 		try[addr] = true
 	}
-	for _, n := range c.reports.known() {
+	for _, n := range c.nodes.known() {
 		delete(try, n.addr)
 	}
 	var n atomic.Int64
-	each(slices.Sorted(maps.Keys(try)), func(addr string) {
+	runParallel(slices.Sorted(maps.Keys(try)), func(addr string) {
 		if c.join(ctx, addr) {
 			n.Add(1)
 		}
@@ -149,7 +149,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	if ctx.Err() != nil {
 		return false
 	}
-	a, done := c.outgoing.try(ctx, addr)
+	a, done := c.transport.beginAttempt(ctx, addr)
 	defer done()
 	_, err := c.list.Join([]string{addr})
 	if err == nil {
@@ -158,10 +158,10 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 	if first := errors.Unwrap(err); first != nil {
 		err = first // memberlist returns a list, here with one error
 	}
-	answered, why := a.answered()
+	answered, why := a.responded()
 	cause := strings.TrimPrefix(err.Error(), "failed to join "+addr+": ")
 	c.logger.Debug("join", "addr", addr, "err", cause)
-	if !answered || ctx.Err() != nil || c.misfit() != nil || c.warnings.has(cause) {
+	if !answered || ctx.Err() != nil || c.incompatibility() != nil || c.warnings.has(cause) {
 		return answered
 	}
 	if why != nil {
@@ -188,7 +188,7 @@ func (c *Cluster) rejoinLoop(ctx context.Context) {
 }
 
 // runParallel calls f for each element, up to maxAttempts at a time, and waits for all calls.
-func each[T any](all []T, f func(T)) {
+func runParallel[T any](all []T, f func(T)) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	slots := make(chan struct{}, maxAttempts)

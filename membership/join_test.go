@@ -41,7 +41,7 @@ func TestAddressesToJoin(t *testing.T) {
 		"::1": "[::1]:7946", "[::1]": "[::1]:7946", "[::1]:7000": "[::1]:7000",
 		"10.0.0.1:seven": "", "10.0.0.1:0": "", "10.0.0.1:70000": "", "a:1:2": "", "::zz": "", "[::1": "", "a b": "", ":7946": "",
 	} {
-		seeds, err := seedsOf([]string{addr})
+		seeds, err := parseSeeds([]string{addr})
 		if want == "" {
 			if err == nil {
 				t.Errorf("%s was taken", addr)
@@ -78,8 +78,8 @@ func TestSeedsByNameAreJoinedOnce(t *testing.T) {
 	}
 	defer b.list.Shutdown() //nolint:errcheck // it has run nothing
 	rejoinUntil(t, b, 1, 1) // the other alone
-	if !slices.ContainsFunc(b.reports.known(), func(n node) bool { return n.addr == a.Self().Gossip }) {
-		t.Fatalf("it knows %+v", b.reports.known())
+	if !slices.ContainsFunc(b.nodes.known(), func(n node) bool { return n.addr == a.Self().Gossip }) {
+		t.Fatalf("it knows %+v", b.nodes.known())
 	}
 	rejoinUntil(t, b, 0, 0)
 }

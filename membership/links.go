@@ -24,7 +24,7 @@ type Linker interface {
 
 // maxInitialDials is the number of consecutive failures after which a shard that was never reached is considered
 // dead. For a shard that was reached before, gossip decides.
-const firstTries = 3
+const maxInitialDials = 3
 
 // linkLoop keeps a connection to every other shard until ctx ends.
 func (c *Cluster) linkLoop(ctx context.Context) {
@@ -64,7 +64,7 @@ func (c *Cluster) keepLink(ctx context.Context, m Member) {
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, ErrOtherBoot):
 			c.setRefused(m.Boot, true)
 		case !reached:
-			if tries++; tries == firstTries {
+			if tries++; tries == maxInitialDials {
 				c.logger.Warn("a shard was never reached, others serve in its place: is its --advertise right, and its port open?", "shard", m.Name, "addr", m.Client, "err", err)
 				c.setRefused(m.Boot, true)
 			}
@@ -91,6 +91,6 @@ func (c *Cluster) setRefused(boot string, refused bool) {
 		if refused {
 			c.logger.Info("a shard's port refuses connections: taken for dead", "boot", boot)
 		}
-		mark(c.changed)
+		signalChan(c.changed)
 	}
 }

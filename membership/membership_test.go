@@ -66,7 +66,7 @@ func TestGossipAtAName(t *testing.T) {
 // time. After both, the list of members has both changes.
 func TestRebuildsBesideEachOther(t *testing.T) {
 	t.Parallel()
-	c := &Cluster{reports: &reports{nodes: map[string]node{}}, refused: map[string]bool{}}
+	c := &Cluster{nodes: &nodeSet{live: map[string]node{}}, refused: map[string]bool{}}
 	c.members.Store(&[]Member{})
 	entry := func(name string) node {
 		m := meta{version: Version, Member: Member{Name: name, Boot: name + "-boot", Role: RoleRouter, State: StateActive}}
@@ -74,15 +74,15 @@ func TestRebuildsBesideEachOther(t *testing.T) {
 	}
 	for i := range 100 { // the more to copy, the longer a rebuild takes
 		name := fmt.Sprint("old", i)
-		c.reports.nodes[name] = entry(name)
+		c.nodes.live[name] = entry(name)
 	}
 	for range 300 {
 		var wg sync.WaitGroup
 		for _, name := range []string{"a", "b"} {
 			wg.Go(func() {
-				c.reports.mu.Lock()
-				c.reports.nodes[name] = entry(name)
-				c.reports.mu.Unlock()
+				c.nodes.mu.Lock()
+				c.nodes.live[name] = entry(name)
+				c.nodes.mu.Unlock()
 				c.rebuild()
 			})
 		}
@@ -91,7 +91,7 @@ func TestRebuildsBesideEachOther(t *testing.T) {
 			if !slices.ContainsFunc(c.Members(), func(m Member) bool { return m.Name == name }) {
 				t.Fatalf("%s came before the last rebuild began, and is not in it", name)
 			}
-			delete(c.reports.nodes, name)
+			delete(c.nodes.live, name)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (m meta) encode() []byte {
 		cut = "public"
 	}
 	version := strconv.Itoa(m.version)
-	if m.witness {
+	if m.checksStore {
 		version = "0" + version
 	}
 	return []byte(strings.Join([]string{
@@ -55,7 +55,7 @@ func parseMeta(b []byte) (meta, error) {
 	}
 	m := meta{version: version, constants: constants, logID: parts[8], Member: Member{
 		Role: Role(parts[2]), State: State(parts[3]), Cut: parts[4] == "true", Public: parts[4] == "public",
-		Name: parts[5], Boot: parts[6], Client: parts[7], witness: strings.HasPrefix(parts[0], "0"),
+		Name: parts[5], Boot: parts[6], Client: parts[7], checksStore: strings.HasPrefix(parts[0], "0"),
 	}}
 	if err := CheckName(m.Name); err != nil {
 		return meta{}, fmt.Errorf("member name %q: %w", m.Name, err)

@@ -74,19 +74,19 @@ func placeAtOnce(shards []Member, partitions int) []int32 {
 		return cmp.Compare(b.shard, a.shard) // at equal hashes the last shard by name wins, as in the library
 	})
 	owners := make([]int32, partitions)
-	room := make([]int, len(shards)) // remaining capacity of each shard, in partitions
-	for i := range room {
-		room[i] = int(math.Ceil(float64(partitions) / float64(len(shards)) * LoadFactor))
+	capacity := make([]int, len(shards)) // remaining capacity of each shard, in partitions
+	for i := range capacity {
+		capacity[i] = int(math.Ceil(float64(partitions) / float64(len(shards)) * LoadFactor))
 	}
 	var id [8]byte
 	for p := range owners {
 		binary.LittleEndian.PutUint64(id[:], uint64(p))
 		at, _ := slices.BinarySearchFunc(points, xxhash.Sum64(id[:]), func(a point, hash uint64) int { return cmp.Compare(a.hash, hash) })
-		for room[points[at%len(points)].shard] == 0 {
+		for capacity[points[at%len(points)].shard] == 0 {
 			at++
 		}
 		owners[p] = points[at%len(points)].shard
-		room[owners[p]]--
+		capacity[owners[p]]--
 	}
 	return owners
 }

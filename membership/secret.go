@@ -49,14 +49,14 @@ func (s Secret) String() string {
 	return text
 }
 
-var errNoSecret = errors.New("a secret is 32 bytes, as 64 hexadecimal digits or in base64; while px secret changes it, a second one follows after the word next or former")
+var errBadSecret = errors.New("a secret is 32 bytes, as 64 hexadecimal digits or in base64; while px secret changes it, a second one follows after the word next or former")
 
 // parseSecret parses the format of String. Any white space separates the words, so that the value fits in an
 // environment variable.
 func parseSecret(text string) (s Secret, err error) {
 	words := strings.Fields(text)
 	if len(words) != 1 && len(words) != 3 {
-		return s, errNoSecret
+		return s, errBadSecret
 	}
 	if s.Present, err = decodeSecret(words[0]); err != nil || len(words) == 1 {
 		return s, err
@@ -69,7 +69,7 @@ func parseSecret(text string) (s Secret, err error) {
 	case words[1] == formerWord:
 		s.Former = second
 	default:
-		err = errNoSecret
+		err = errBadSecret
 	}
 	return s, err
 }
@@ -80,5 +80,5 @@ func decodeSecret(word string) ([]byte, error) {
 			return b, nil
 		}
 	}
-	return nil, errNoSecret
+	return nil, errBadSecret
 }

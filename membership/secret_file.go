@@ -99,7 +99,7 @@ func (s Secret) Save(file string) error {
 
 // writeSecret writes a temporary file in the same directory, and calls install to give it its final name. The data is
 // synced first: a power failure must not leave an empty secret, with which no process could start.
-func writeSecret(file string, s Secret, place func(written, file string) error) error {
+func writeSecret(file string, s Secret, install func(written, file string) error) error {
 	dir := filepath.Dir(file)
 	tmp, err := os.CreateTemp(dir, "secret-*")
 	if err != nil {
@@ -108,7 +108,7 @@ func writeSecret(file string, s Secret, place func(written, file string) error) 
 	defer os.Remove(tmp.Name()) //nolint:errcheck // it has another name by now, or is not needed
 	_, err = tmp.WriteString(s.String())
 	if err = errors.Join(err, tmp.Sync(), tmp.Close()); err == nil {
-		err = place(tmp.Name(), file)
+		err = install(tmp.Name(), file)
 	}
 	if err == nil {
 		err = syncDir(dir)

@@ -69,7 +69,7 @@ func TestMembersStayTogetherWhileTheirSecretChanges(t *testing.T) {
 	}
 	defer late.list.Shutdown() //nolint:errcheck // it has run nothing
 	rejoinUntil(t, late, 1, 1)
-	if n := len(late.reports.known()); n != 1 {
+	if n := len(late.nodes.known()); n != 1 {
 		t.Errorf("with the former secret one knows %d members", n)
 	}
 }

@@ -38,16 +38,16 @@ type Options struct {
 }
 
 // resolveTimeout limits a DNS lookup.
-const lookupFor = 5 * time.Second
+const resolveTimeout = 5 * time.Second
 
 // defaultPort is the default gossip port, the same as memberlist's.
-const firstPort = 7946
+const defaultPort = 7946
 
 // bindPorts splits Options.Bind into an IP address and the ports to try in turn. Port 0
 // means any.
 func bindPorts(bind string) (host string, ports []int, err error) {
 	if bind == "" {
-		for port := firstPort; port < firstPort+1000; port++ {
+		for port := defaultPort; port < defaultPort+1000; port++ {
 			ports = append(ports, port)
 		}
 		return Loopback(), ports, nil
@@ -63,7 +63,7 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 	if host = bindHost(host); host == "" {
 		return "0.0.0.0", []int{port}, nil
 	}
-	if host, err = address(host, nil); err != nil {
+	if host, err = resolveOne(host, nil); err != nil {
 		return "", nil, fmt.Errorf("gossip address %q: %w", bind, err)
 	}
 	return host, []int{port}, nil
@@ -71,8 +71,8 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 
 // resolveOne returns the first IP address of a host. memberlist needs IP addresses: given a name, it would listen on
 // all interfaces.
-func address(host string, like net.IP) (string, error) {
-	found, err := addresses(context.Background(), host, like)
+func resolveOne(host string, like net.IP) (string, error) {
+	found, err := resolve(context.Background(), host, like)
 	if err != nil {
 		return "", err
 	}
@@ -81,11 +81,11 @@ func address(host string, like net.IP) (string, error) {
 
 // resolve returns the IP addresses of a host. If it has both IPv4 and IPv6 addresses, only those in the family of
 // like are returned. A nil like means IPv4, except on an IPv6-only host.
-func addresses(ctx context.Context, host string, like net.IP) ([]string, error) {
+func resolve(ctx context.Context, host string, like net.IP) ([]string, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []string{ip.String()}, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupFor)
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
@@ -118,7 +118,7 @@ func (o Options) advertised(host string) (string, error) {
 		}
 		return "", nil // memberlist finds an IPv4 address
 	}
-	found, err := address(o.Advertise, ip)
+	found, err := resolveOne(o.Advertise, ip)
 	if err != nil {
 		return "", fmt.Errorf("gossip for others at %s: %w", o.Advertise, err)
 	}
@@ -143,7 +143,7 @@ func (c *Cluster) config(host, advertise string, port int) *memberlist.Config {
 	// default of 4 is too low: if a suspected node's refutation is lost, the others declare it dead. With 24, updates
 	// also survive a network outage of half a second. Older updates are sent only when there is nothing newer.
 	cfg.RetransmitMult = 24
-	cfg.PushPullInterval, cfg.TCPTimeout = 10*time.Second, dialFor
+	cfg.PushPullInterval, cfg.TCPTimeout = 10*time.Second, streamTimeout
 	cfg.GossipToTheDeadTime, cfg.DeadNodeReclaimTime = 30*time.Second, time.Second
 	cfg.EnableCompression, cfg.UDPBufferSize = false, 1400
 	cfg.Label, cfg.SecretKey = c.opts.Cluster, c.opts.Secret

@@ -31,18 +31,18 @@ func (sockets) DialContext(ctx context.Context, addr string) (net.Conn, error) {
 }
 
 // streamTimeout limits a dial, and each direction of a full state exchange.
-const dialFor = 2 * time.Second
+const streamTimeout = 2 * time.Second
 
 // errHungUp is the only symptom of joining a node that has a different secret or cluster name.
 var errHungUp = errors.New("it hangs up without a word")
 
 // joinTransport wraps memberlist's transport to observe and cancel join attempts. It is needed because memberlist's
 // Join takes no context, and returns errors only as text.
-type outgoing struct {
+type joinTransport struct {
 	Transport
 
 	mu       sync.Mutex
-	attempts map[string]*attempt // in progress, by address
+	attempts map[string]*joinAttempt // in progress, by address
 }
 
 // bind starts memberlist, on Options.Transport or on sockets at host and port.
@@ -57,8 +57,8 @@ func (c *Cluster) bind(host, advertise string, port int) error {
 		cfg.BindPort, cfg.AdvertisePort = t.GetAutoBindPort(), t.GetAutoBindPort()
 		transport = sockets{t}
 	}
-	c.outgoing = &outgoing{Transport: transport, attempts: map[string]*attempt{}}
-	cfg.Transport = c.outgoing
+	c.transport = &joinTransport{Transport: transport, attempts: map[string]*joinAttempt{}}
+	cfg.Transport = c.transport
 	list, err := memberlist.Create(cfg)
 	if err != nil {
 		return errors.Join(err, transport.Shutdown())
@@ -83,8 +83,8 @@ func listen(host string, port int, logger *log.Logger) (*memberlist.NetTransport
 
 // beginAttempt starts an attempt to join addr. Until done is called, all streams to addr belong to the attempt, and
 // are closed when ctx ends.
-func (o *outgoing) try(ctx context.Context, addr string) (a *attempt, done func()) {
-	a = &attempt{ctx: ctx}
+func (o *joinTransport) beginAttempt(ctx context.Context, addr string) (a *joinAttempt, done func()) {
+	a = &joinAttempt{ctx: ctx}
 	o.mu.Lock()
 	o.attempts[addr] = a
 	o.mu.Unlock()
@@ -96,7 +96,7 @@ func (o *outgoing) try(ctx context.Context, addr string) (a *attempt, done func(
 }
 
 // DialTimeout implements Transport.
-func (o *outgoing) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
+func (o *joinTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	o.mu.Lock()
 	a := o.attempts[addr]
 	o.mu.Unlock()
@@ -108,11 +108,11 @@ func (o *outgoing) DialTimeout(addr string, timeout time.Duration) (net.Conn, er
 		return nil, err
 	}
 	stop := context.AfterFunc(a.ctx, func() { nc.Close() }) //nolint:errcheck // it ends the reader, which reports more
-	return &attempted{Conn: nc, attempt: a, stop: stop}, nil
+	return &attemptConn{Conn: nc, attempt: a, stop: stop}, nil
 }
 
 // dialWithin dials an address that is being joined.
-func (o *outgoing) dialWithin(ctx context.Context, addr string, timeout time.Duration) (net.Conn, error) {
+func (o *joinTransport) dialWithin(ctx context.Context, addr string, timeout time.Duration) (net.Conn, error) {
 	d, ok := o.Transport.(contextDialer)
 	if !ok {
 		return o.Transport.DialTimeout(addr, timeout)
@@ -123,57 +123,57 @@ func (o *outgoing) dialWithin(ctx context.Context, addr string, timeout time.Dur
 }
 
 // joinAttempt records what happened on the streams of one attempt to join an address.
-type attempt struct {
+type joinAttempt struct {
 	ctx context.Context
 
-	mu     sync.Mutex
-	spoke  bool // data was received
-	hungUp bool // the other side closed the connection
+	mu       sync.Mutex
+	received bool // data was received
+	hungUp   bool // the other side closed the connection
 }
 
 // record notes the result of a read or write. A timeout does not count as a response, because the kernel accepts
 // connections for a frozen process.
-func (a *attempt) heard(read int, err error) {
+func (a *joinAttempt) record(read int, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.spoke = a.spoke || read > 0
+	a.received = a.received || read > 0
 	a.hungUp = a.hungUp || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
 // responded reports whether a program responded at the address. The error is errHungUp if it closed the connection
 // without sending anything. In other cases, memberlist's own error is more useful.
-func (a *attempt) answered() (bool, error) {
+func (a *joinAttempt) responded() (bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.hungUp && !a.spoke {
+	if a.hungUp && !a.received {
 		return true, errHungUp
 	}
-	return a.spoke, nil
+	return a.received, nil
 }
 
 // attemptConn is a stream that belongs to a joinAttempt.
-type attempted struct {
+type attemptConn struct {
 	net.Conn
-	attempt *attempt
+	attempt *joinAttempt
 	stop    func() bool
 }
 
 // Read implements net.Conn.
-func (c *attempted) Read(b []byte) (int, error) {
+func (c *attemptConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.attempt.heard(n, err)
+	c.attempt.record(n, err)
 	return n, err
 }
 
 // Write implements net.Conn.
-func (c *attempted) Write(b []byte) (int, error) {
+func (c *attemptConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
-	c.attempt.heard(0, err)
+	c.attempt.record(0, err)
 	return n, err
 }
 
 // Close implements net.Conn.
-func (c *attempted) Close() error {
+func (c *attemptConn) Close() error {
 	c.stop()
 	return c.Conn.Close()
 }

@@ -15,24 +15,24 @@ type Witness interface {
 }
 
 // storeCheckInterval is the time between checks of a node that is not known to use this storage.
-const askWitness = 100 * time.Millisecond
+const storeCheckInterval = 100 * time.Millisecond
 
 // allNodes is a Roster of all nodes in gossip, including those that use different storage.
-type everybody struct{ *Cluster }
+type allNodes struct{ *Cluster }
 
 // Members implements Roster.
-func (e everybody) Members() []Member { return *e.gossiped.Load() }
+func (e allNodes) Members() []Member { return *e.gossiped.Load() }
 
 // storeCheckLoop checks every other node until it is known to use this node's storage. That result is permanent.
-func (c *Cluster) witnessLoop(ctx context.Context) {
+func (c *Cluster) storeCheckLoop(ctx context.Context) {
 	if c.opts.Witness == nil {
 		return
 	}
-	eachMember(ctx, everybody{c}, func(ctx context.Context, m Member) {
+	eachMember(ctx, allNodes{c}, func(ctx context.Context, m Member) {
 		for m.Boot != c.opts.Boot {
 			uses, known := c.opts.Witness.Uses(ctx, m.Boot)
 			if known && ctx.Err() == nil {
-				c.setElsewhere(m.Boot, !uses)
+				c.setForeignStore(m.Boot, !uses)
 			}
 			if uses {
 				return
@@ -40,31 +40,31 @@ func (c *Cluster) witnessLoop(ctx context.Context) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(askWitness):
+			case <-time.After(storeCheckInterval):
 			}
 		}
 	})
 }
 
 // setForeignStore records whether a node uses different storage.
-func (c *Cluster) setElsewhere(boot string, elsewhere bool) {
+func (c *Cluster) setForeignStore(boot string, foreign bool) {
 	c.mu.Lock()
-	was, known := c.elsewhere[boot]
-	c.elsewhere[boot] = elsewhere
+	was, known := c.foreignStore[boot]
+	c.foreignStore[boot] = foreign
 	c.mu.Unlock()
-	if !known || was != elsewhere {
-		mark(c.changed)
+	if !known || was != foreign {
+		signalChan(c.changed)
 	}
 }
 
 // usesForeignStore reports whether a node uses different storage. known is false until that can be determined. The
 // caller holds c.mu.
-func (c *Cluster) isElsewhere(m Member) (elsewhere, known bool) {
+func (c *Cluster) usesForeignStore(m Member) (foreign, known bool) {
 	if c.opts.Witness == nil || m.Boot == c.opts.Boot {
 		return false, true
 	}
-	elsewhere, known = c.elsewhere[m.Boot]
-	return elsewhere && m.State != StateJoining, known // a joining node may not have written yet
+	foreign, known = c.foreignStore[m.Boot]
+	return foreign && m.State != StateJoining, known // a joining node may not have written yet
 }
 
 // AwaitWitness waits until the storage of every active node has been checked. It returns an error if all of them use
@@ -88,25 +88,25 @@ func (c *Cluster) AwaitWitness(ctx context.Context) error {
 func (c *Cluster) checkOthers() (known bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var deceived *Member
+	var unaware *Member
 	ours := false // whether another node uses this storage
 	for _, m := range *c.gossiped.Load() {
 		if m.Boot == c.opts.Boot || m.State != StateActive {
 			continue
 		}
-		elsewhere, known := c.isElsewhere(m)
+		foreign, known := c.usesForeignStore(m)
 		switch {
 		case !known:
 			return false, nil
-		case !elsewhere:
+		case !foreign:
 			ours = true
-		case !m.witness:
-			deceived = &m
+		case !m.checksStore:
+			unaware = &m
 		}
 	}
-	if ours || deceived == nil {
+	if ours || unaware == nil {
 		return true, nil
 	}
 	return true, fmt.Errorf("%s %s at %s uses another copy of these rooms, and its px is too old to notice that: it would have messages stored here. To run both, give this one a secret of its own: remove the file secret from its data directory, or name another with --secret-file",
-		deceived.Role, deceived.Name, deceived.Client)
+		unaware.Role, unaware.Name, unaware.Client)
 }

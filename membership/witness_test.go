@@ -99,14 +99,14 @@ func TestAMemberThatGossipLostForAMomentIsBack(t *testing.T) {
 	both := func() bool { return len(a.Table().Shards()) == 2 }
 	await(t, a, "a table of two shards", both)
 	name := b.list.LocalNode().Name
-	a.reports.mu.Lock()
-	lost := a.reports.nodes[name]
-	delete(a.reports.nodes, name)
-	a.reports.mu.Unlock()
+	a.nodes.mu.Lock()
+	lost := a.nodes.live[name]
+	delete(a.nodes.live, name)
+	a.nodes.mu.Unlock()
 	a.rebuild()
-	a.reports.mu.Lock()
-	a.reports.nodes[name] = lost
-	a.reports.mu.Unlock()
+	a.nodes.mu.Lock()
+	a.nodes.live[name] = lost
+	a.nodes.mu.Unlock()
 	a.rebuild()
 	await(t, a, "a table of two shards again", both)
 }
