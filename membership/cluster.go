@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -311,12 +310,4 @@ func (c *Cluster) Leave() {
 	c.SetState(StateLeaving)
 	c.announcer.leave()
 	c.leave.Do(func() { close(c.left) })
-}
-
-// NewBoot generates a boot ID, which identifies one run of a process and sorts by start time: 13 digits of Unix
-// milliseconds, '-', and 8 hexadecimal digits.
-func NewBoot() string {
-	var b [4]byte
-	rand.Read(b[:]) //nolint:errcheck // never fails
-	return fmt.Sprintf("%013d-%x", time.Now().UnixMilli(), b)
 }

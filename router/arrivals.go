@@ -79,28 +79,3 @@ func (c *conn) listLogins(command comms.ListArrivals) comms.Event {
 	}
 	return comms.ArrivalList{Arrivals: c.router.logins.list(command)}
 }
-
-// isOperator reports whether the client has the cluster secret or an account with the operator role.
-func (c *conn) isOperator() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.hasSecret || c.router.opts.Names.IsOperator(c.user, c.key)
-}
-
-// operatorHello logs in a client that has the cluster secret, so that it can query data that only a router has.
-func (c *conn) operatorHello(hello comms.Hello, tag string) {
-	err := c.router.opts.Keys.Check(hello.Ticket, comms.AsOperator, hello.User, time.Now())
-	if err == nil {
-		err = c.recordSigner(hello)
-	}
-	if err != nil {
-		c.reply(*comms.AsError(err), tag)
-		return
-	}
-	c.mu.Lock()
-	c.helloDone, c.hasSecret = true, true
-	c.mu.Unlock()
-	c.leaveLobby()
-	c.leaveLobby = func() {} // releases the lobby entry
-	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
-}

@@ -82,3 +82,20 @@ func runQuery(ctx context.Context, room, timeoutCode string, query func(context.
 	}
 	return answer
 }
+
+// edit is an entry in a room's linked list of message edits and deletions. Only relay.run uses it.
+type edit struct {
+	seqs []uint64 // sequences of the affected messages
+	next *edit    // the next edit that was relayed; nil if none yet
+}
+
+// until returns the sequences of the messages edited after c, up to and including last. ok is false if last does not
+// follow c, which means that the relay has left the room in between.
+func (c *edit) until(last *edit) (seqs []uint64, ok bool) {
+	for c != nil && c != last {
+		if c = c.next; c != nil {
+			seqs = append(seqs, c.seqs...)
+		}
+	}
+	return seqs, c != nil
+}

@@ -3,11 +3,43 @@ package router
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/fanout"
 )
+
+// relayRoom fans one room out to this router's clients. It has two rings: one with the shard's lines unchanged, for
+// px clients, and one in the legacy server's format, for legacy clients. Each event arrives once, and is written to
+// all clients from the rings.
+//
+// Legacy clients are notified at once when one of them joins or leaves, and the shard's later notices about those
+// users are skipped. Their ring has its own consecutive numbers, because it omits records such as topic changes.
+type relayRoom struct {
+	relay      *relay
+	room       string
+	records    *fanout.Ring // recent events for px clients, numbered by sequence
+	legacyRing *fanout.Ring // recent events for legacy clients
+	feeds      []*feed      // recent records for HTTP readers, one feed per requested format
+	dirty      bool         // the room is in relay.dirty
+	cache      pageCache    // older records, fetched from the shard
+	line       []byte       // buffer for the event being encoded
+
+	lastEdit  *edit                             // never nil
+	followers map[subscriber]func(comms.Record) // called with each record
+	head      comms.Position                    // position of the last relayed record; used only by relay.run
+
+	mu          sync.Mutex          // locked before any connection's outlet
+	present     map[string]bool     // users whom legacy clients see as present; all values are true
+	local       map[string]presence // users of this router's legacy clients
+	count       int                 // the shard's last count of present users
+	partialList bool                // the shard lists only some of the users, but counts all
+	listed      []string            // the shard's last user list
+	listedAt    uint64              // newest sequence at the last user list; authors of older messages may have left
+	seqs        seqMap              // maps the numbers of legacyRing to sequences
+}
 
 // newRelayRoom creates the state for a room that the relay has just joined.
 func newRelayRoom(r *relay, e client.Joined) *relayRoom {

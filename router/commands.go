@@ -1,12 +1,7 @@
 package router
 
 import (
-	"cmp"
-	"fmt"
-	"time"
-
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 )
 
@@ -49,91 +44,6 @@ func (c *conn) handle(command comms.Command, tag string) {
 	default:
 		c.reject(tag, comms.CodeNotAllowed, "a router does not answer "+command.CommandType()+"; locate the room and ask its shard")
 	}
-}
-
-// hello logs a client in under the requested name, and issues its ticket for the shards.
-func (c *conn) hello(command comms.Hello, tag string) {
-	proxied := command.Ticket != "" && c.router.opts.Public != ""
-	var key string
-	var err error
-	switch {
-	case command.Version != comms.Version:
-		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router speaks protocol version %d", comms.Version)}
-	case c.helloDone, c.legacy != nil:
-		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are logged in already"}
-	case command.As == comms.AsOperator:
-		c.operatorHello(command, tag)
-		return
-	case command.As != "" && command.As != comms.AsClient:
-		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
-	case !c.router.opts.Names.WasRead() && command.User != "": // a client without a name may still run px status, which reports the cause
-		err = accounts.ErrUnread
-	case proxied:
-		key, err = comms.TicketKey(command.Ticket), c.router.opts.Keys.Check(command.Ticket, comms.AsClient, command.User, time.Now())
-		if err == nil {
-			err = c.router.opts.Keys.CheckVisit(command)
-		}
-		if err == nil {
-			c.recordAddress(command)
-		}
-	default:
-		key, err = c.authenticate(command)
-		if names := c.router.opts.Names; names.WasRead() && !names.Given() {
-			err = nil // accounts are not enabled, so every user is a guest
-		}
-	}
-	guest := "" // why the client stays a guest although it tried to register
-	if err != nil && comms.AsError(err).Code == comms.CodeTooMany {
-		guest, err = comms.AsError(err).Message, nil
-	}
-	if err == nil && (proxied || command.From != "") {
-		err = c.recordSigner(command)
-	}
-	if err == nil {
-		claims := command.Claim && !proxied
-		if err = c.setIdentity(command.User, key); err != nil && (key != "" || claims) {
-			c.router.refreshAccounts(c.ctx) // the key may just have been added to the account
-			if proven, _ := c.router.opts.Names.Check(command.User, command.Key); claims && proven {
-				key = command.Key // the registration succeeded, but its response may have been lost
-			}
-			err = c.setIdentity(command.User, key)
-		}
-	}
-	if err != nil {
-		refused := *comms.AsError(err)
-		refused.Cluster = c.router.cluster()
-		c.reply(refused, tag)
-		return
-	}
-	c.recordLogin(c.user, key)
-	if proxied {
-		c.proxy = newProxy(c, command)
-	}
-	c.leaveLobby()
-	c.leaveLobby = func() {} // releases the lobby entry
-	c.setIdleTimeout()
-	router, ticket := c.router.opts, c.ticket()
-	own := key != ""
-	c.reply(comms.Welcome{
-		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
-		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
-		Names: own || router.Names.Given(), // the shard that owns the accounts room is up to a second ahead of the router
-	}, tag)
-}
-
-// setIdentity records the client's user name and key, unless they may not log in. closeUnauthorized takes the same
-// lock, so it cannot miss a client that was checked against outdated accounts.
-func (c *conn) setIdentity(user, key string) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if user != "" {
-		if err := c.router.opts.Names.CheckLogin(user, key); err != nil {
-			return err
-		}
-		c.user = user
-	}
-	c.key, c.helloDone = key, true
-	return nil
 }
 
 // endIfShardsReject closes the connection of a client whose name every shard would reject, and reports whether it did. While

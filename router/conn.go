@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -13,6 +14,42 @@ import (
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/comms/tlsconn"
 )
+
+// conn is a client connection. At most one goroutine, its reader, handles its commands at a time.
+type conn struct {
+	router     *Router
+	reader     *comms.Reader   // reads the commands
+	out        *fanout.Outlet  // writes the events
+	ctx        context.Context // ends with the connection, or with the router
+	cancel     context.CancelFunc
+	closed     chan struct{} // closed once the connection is closed
+	legacy     *legacyClient // nil unless this is a legacy client
+	proxy      *proxy        // nil unless this is a relayed px client
+	leaveLobby func()        // leaves the lobby, which closes connections that do not log in
+
+	isRelay bool // the peer is the router's own relay, over a pipe
+
+	// Only the reader uses these.
+	quit      bool       // the client sent quit
+	pings     int        // number of pings sent since the last command
+	canPark   bool       // idleEntry is usable: the OS can signal incoming data
+	idleEntry idle.Place // entry in idleWatcher while the connection has no reader
+
+	from     net.Addr // remote address of the connection
+	userAddr net.Addr // the user's address; differs from the remote address behind a gateway
+	session  string   // id in the greeting, which clients sign to log in
+	binding  []byte   // see tlsconn.Binding; clients sign it, too
+	unbound  bool     // the connection has TLS, but no channel binding
+
+	mu          sync.Mutex
+	user        string
+	key         string                 // public key with which the client has authenticated; "" for guests
+	helloDone   bool                   // the client has logged in with hello, so it is not a legacy client
+	hasSecret   bool                   // the client has authenticated with the cluster secret
+	signer      comms.Signer           // the cluster secret that admitted the client, if any
+	located     map[string]locatedRoom // by room
+	locateCount uint64                 // number of locate commands so far
+}
 
 // serve greets a connection and handles its commands until it ends or is parked. isRelay marks the connection of the
 // router's own relay, which skips the lobby and TLS. The TLS handshake runs here so that it does not block the accept

@@ -9,6 +9,13 @@ import (
 	"positivity-exchange/membership"
 )
 
+// locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
+type locatedRoom struct {
+	boot       string // boot ID of the node that serves the room
+	served     bool   // the client named the shard itself, so it is connected there
+	lastLocate uint64 // conn.locateCount at the last locate for this room
+}
+
 // reconnectSpread returns the time, in milliseconds, over which the clients of a failed shard spread their
 // reconnects.
 func reconnectSpread(clients int) int64 { return min(int64(clients)/5, 2000) }

@@ -11,99 +11,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-const (
-	// badCodeDelay delays the rejection of a wrong device code.
-	badCodeDelay = time.Second
-	// accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
-	accountsPollInterval = 250 * time.Millisecond
-)
-
-// authenticate checks whether a client may use the name in its hello. It returns the key with which the client has
-// authenticated, or "" for a guest. If the client asks to register an unregistered name, authenticate registers it.
-func (c *conn) authenticate(h comms.Hello) (key string, err error) {
-	if c.unbound && h.Key != "" && !c.router.opts.BehindProxy {
-		return "", errUnbound
-	}
-	if err := c.checkLogin(h); err != nil || h.User == "" || c.isRelay {
-		return "", err
-	}
-	names := c.router.opts.Names
-	proven, err := names.Check(h.User, h.Key)
-	if !proven && h.Key != "" && (!h.Claim || h.Code != "") {
-		c.router.refreshAccounts(c.ctx) // the name may just have been registered through another router
-		proven, err = names.Check(h.User, h.Key)
-	}
-	change := comms.ChangeName{User: h.User, Do: comms.ClaimName, Key: h.Key, Device: h.Device}
-	switch claims := h.Key != "" && h.Claim; {
-	case proven:
-		if h.Device != "" && names.Nameless(h.User, h.Key) {
-			c.router.nameDevice(change)
-		}
-		return h.Key, nil
-	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
-		change.Code = comms.HashInvitation(h.Code)
-	case claims && h.Code != "":
-		change.Do, change.Code = comms.AddKey, comms.HashDeviceCode(h.User, h.Code)
-	case err != nil || !claims:
-		return "", err
-	}
-	if err := comms.CheckOwnName(h.User); err != nil {
-		return "", err
-	}
-	if change.Do == comms.AddKey {
-		return c.registerKey(change)
-	}
-	places := c.router.limiter
-	if err := places.Make(limits.MadeName, c.userAddr); err != nil {
-		return "", err
-	}
-	if key, err = c.registerKey(change); err == nil {
-		return key, nil
-	}
-	places.Unmake(limits.MadeName, c.userAddr)
-	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
-		return "", err
-	}
-	// Accounts are not enabled yet, or the shard did not respond in time. The client is a guest for now.
-	c.router.logger.Debug("a name cannot be claimed", "user", h.User, "err", err)
-	return "", nil
-}
-
-// checkLogin verifies the signature of a hello, made by the user or by a gateway on the user's behalf.
-func (c *conn) checkLogin(h comms.Hello) error {
-	err := c.router.opts.Keys.CheckLogin(h, c.session, c.binding, c.router.opts.BehindProxy)
-	if err == nil {
-		c.recordAddress(h)
-	}
-	return err
-}
-
-// recordAddress records the user's address as reported by a gateway. The hello must have been verified.
-func (c *conn) recordAddress(h comms.Hello) {
-	if h.From != "" {
-		c.userAddr = limits.Address(h.From)
-	}
-}
-
-// errUnbound rejects a key login over a TLS connection that has no channel binding.
-var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not safe enough for a login with a key: it needs TLS 1.3, or 1.2 with Extended Master Secret"}
-
-// registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
-func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {
-	if err = c.router.changeAccount(c.ctx, change); err == nil {
-		if change.Do != comms.ClaimName {
-			c.router.refreshAccounts(c.ctx) // otherwise the key is rejected until the next poll
-		}
-		return change.Key, nil
-	}
-	if comms.AsError(err).Code == comms.CodeBadCode { // the delay slows down guessing
-		select {
-		case <-time.After(badCodeDelay):
-		case <-c.ctx.Done():
-		}
-	}
-	return "", err
-}
+// accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
+const accountsPollInterval = 250 * time.Millisecond
 
 // refreshAccounts brings the account directory up to date.
 func (r *Router) refreshAccounts(ctx context.Context) {
@@ -121,18 +30,6 @@ func (r *Router) changeAccount(ctx context.Context, change comms.ChangeName) err
 		m, _ := r.opts.Gossip.Table().Owner(membership.Partition(accounts.Room))
 		return m.Client
 	}, change)
-}
-
-// nameDevice stores, in the background, the name of a device that was registered without one. Many such devices log
-// in at once after an upgrade, so only one update runs at a time. Skipped devices are retried at their next login.
-func (r *Router) nameDevice(change comms.ChangeName) {
-	if !r.namingDevice.CompareAndSwap(false, true) {
-		return
-	}
-	r.wg.Go(func() {
-		defer r.namingDevice.Store(false)
-		r.changeAccount(r.ctx, change) //nolint:errcheck // the next login tries again
-	})
 }
 
 // errNotAccountOwner rejects a command that only the account's owner may send.

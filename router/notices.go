@@ -9,6 +9,12 @@ import (
 	"positivity-exchange/comms"
 )
 
+// presence tracks one legacy client's user in a relayRoom.
+type presence struct {
+	conns  int       // number of the user's connections that are in the room
+	leftAt time.Time // when the last of those connections left
+}
+
 // leaveNoticeDelay is how long a shard may take to announce that one of this router's users has left.
 const leaveNoticeDelay = 5 * time.Second
 

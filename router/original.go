@@ -9,6 +9,28 @@ import (
 	"positivity-exchange/comms"
 )
 
+// legacyClient is a client of the original Positivity Exchange protocol. It joins rooms through the relay, under the
+// guest name from the router's greeting.
+type legacyClient struct {
+	conn  *conn
+	relay *relay
+	user  string
+
+	mu              cond
+	lastErrorNotice time.Time              // when an error was last sent as a chat message
+	rooms           map[string]*legacyRoom // rooms that the client has joined or is joining, by name
+	backlog         int                    // bytes of unanswered joins, and of messages neither stored nor rejected
+}
+
+// legacyRoom is a legacy client's state in one room, starting with its join_room. The client's mu guards it.
+type legacyRoom struct {
+	client   *legacyClient
+	seat     *client.Seat
+	answered bool // the join was answered
+	messages int  // the client's messages in the room that are in the backlog
+	entered  bool // the client was added to the relayRoom; used only by relay.run
+}
+
 // errorNoticeInterval is the minimum time between errors that are shown to a legacy client as chat messages.
 const errorNoticeInterval = time.Second
 

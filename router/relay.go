@@ -1,11 +1,62 @@
 package router
 
 import (
+	"context"
+	"net"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 )
+
+// relay serves all clients whose rooms go through this router. One session reads their rooms and posts their
+// messages. The relay dispatches each event once, to the relayRoom of its room.
+type relay struct {
+	router  *Router
+	session *client.Relay
+	calls   chan func() // functions for run to call
+
+	// Only run uses these.
+	rooms map[string]*relayRoom // by room
+	dirty []*relayRoom          // rooms whose rings need flushing
+}
+
+// subscriber receives the join, leave and post results for one seat. Its methods run on the relay goroutine and must
+// not block.
+type subscriber interface {
+	// joined is called when the shard has granted the seat.
+	joined(a *relayRoom, answer comms.UserJoinedRoom)
+	// left is called when the seat has ended or was refused. room may be nil, and err is as in client.Unseated.
+	left(a *relayRoom, err error)
+	// posted is called with the outcome of a record that the subscriber has posted.
+	posted(e client.Said)
+}
+
+// selfAddr is the pseudo-address at which the relay's session dials its own router.
+const selfAddr = "self"
+
+// startRelay starts the router's relay.
+func (r *Router) startRelay() *relay {
+	started := &relay{router: r, calls: make(chan func()), rooms: map[string]*relayRoom{}, session: client.NewRelay(client.RelayOptions{
+		Name: r.opts.Name, Boot: r.opts.Boot, Router: selfAddr, Dial: r.dialForRelay, Logger: r.logger,
+		Ticket: func() string {
+			ticket, _ := r.opts.Keys.Issue(comms.AsMember, r.opts.Name, time.Now())
+			return ticket
+		},
+	})}
+	r.wg.Go(started.run)
+	return started
+}
+
+// dialForRelay connects the router's relay to a shard, or to this router.
+func (r *Router) dialForRelay(ctx context.Context, addr string) (net.Conn, error) {
+	if addr != selfAddr {
+		return r.opts.Dial(ctx, addr)
+	}
+	ours, theirs := net.Pipe()
+	r.wg.Go(func() { r.serve(theirs, true) })
+	return ours, nil
+}
 
 // Limits for each relayed client.
 const (

@@ -11,6 +11,21 @@ import (
 	"positivity-exchange/membership"
 )
 
+// proxyRoom is a proxied client's state in one room. The proxy's mu guards it.
+type proxyRoom struct {
+	proxy      *proxy
+	seat       *client.Seat
+	tag        string                // tag of the join_room command
+	joinTimer  *time.Timer           // calls onJoinTimeout; nil once the join was answered
+	timedOut   bool                  // the client was told to retry; its next join_room resumes the pending join
+	granted    *comms.UserJoinedRoom // the shard's response, if it arrived after the timeout
+	answered   bool                  // the join was answered
+	charged    bool                  // the room was new, and was charged to the quota of the client's address
+	leaveReply []byte                // reply to leave_room; nil until the client leaves
+
+	entered bool // the client was added to the relayRoom; used only by relay.run
+}
+
 // lateJoinGrace is how long a timed-out join is kept for the client's retry.
 const lateJoinGrace = 10 * time.Second
 

@@ -10,6 +10,25 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
+// proxy relays the rooms of a px client that cannot reach the shards; see Options.Public. To the client, the router
+// looks like a shard that serves all its rooms.
+//
+// The client resends unacknowledged messages, possibly through another router, and none may be stored twice. Its seat
+// in a room is therefore granted by the shard, and never renewed by the router. When the room moves to another shard,
+// the client is told that it has moved to this router. The client rejoins, and only then resends its messages; see
+// comms.Person.
+type proxy struct {
+	conn       *conn
+	relay      *relay
+	person     comms.Person  // name and key of the user
+	client     string        // id of the client program
+	querySlots chan struct{} // semaphore for commands that wait for a shard
+
+	mu      cond
+	rooms   map[string]*proxyRoom // rooms that the client has joined or is joining, by name
+	backlog int                   // bytes of unacknowledged messages, in all rooms
+}
+
 // disconnectGrace is how long a user stays present after the connection is lost. Shards use the same delay.
 const disconnectGrace = 5 * time.Second
 

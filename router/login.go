@@ -1,0 +1,224 @@
+package router
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/membership"
+)
+
+// hello logs a client in under the requested name, and issues its ticket for the shards.
+func (c *conn) hello(command comms.Hello, tag string) {
+	proxied := command.Ticket != "" && c.router.opts.Public != ""
+	var key string
+	var err error
+	switch {
+	case command.Version != comms.Version:
+		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router speaks protocol version %d", comms.Version)}
+	case c.helloDone, c.legacy != nil:
+		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are logged in already"}
+	case command.As == comms.AsOperator:
+		c.operatorHello(command, tag)
+		return
+	case command.As != "" && command.As != comms.AsClient:
+		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
+	case !c.router.opts.Names.WasRead() && command.User != "": // a client without a name may still run px status, which reports the cause
+		err = accounts.ErrUnread
+	case proxied:
+		key, err = comms.TicketKey(command.Ticket), c.router.opts.Keys.Check(command.Ticket, comms.AsClient, command.User, time.Now())
+		if err == nil {
+			err = c.router.opts.Keys.CheckVisit(command)
+		}
+		if err == nil {
+			c.recordAddress(command)
+		}
+	default:
+		key, err = c.authenticate(command)
+		if names := c.router.opts.Names; names.WasRead() && !names.Given() {
+			err = nil // accounts are not enabled, so every user is a guest
+		}
+	}
+	guest := "" // why the client stays a guest although it tried to register
+	if err != nil && comms.AsError(err).Code == comms.CodeTooMany {
+		guest, err = comms.AsError(err).Message, nil
+	}
+	if err == nil && (proxied || command.From != "") {
+		err = c.recordSigner(command)
+	}
+	if err == nil {
+		claims := command.Claim && !proxied
+		if err = c.setIdentity(command.User, key); err != nil && (key != "" || claims) {
+			c.router.refreshAccounts(c.ctx) // the key may just have been added to the account
+			if proven, _ := c.router.opts.Names.Check(command.User, command.Key); claims && proven {
+				key = command.Key // the registration succeeded, but its response may have been lost
+			}
+			err = c.setIdentity(command.User, key)
+		}
+	}
+	if err != nil {
+		refused := *comms.AsError(err)
+		refused.Cluster = c.router.cluster()
+		c.reply(refused, tag)
+		return
+	}
+	c.recordLogin(c.user, key)
+	if proxied {
+		c.proxy = newProxy(c, command)
+	}
+	c.leaveLobby()
+	c.leaveLobby = func() {} // releases the lobby entry
+	c.setIdleTimeout()
+	router, ticket := c.router.opts, c.ticket()
+	own := key != ""
+	c.reply(comms.Welcome{
+		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
+		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
+		Names: own || router.Names.Given(), // the shard that owns the accounts room is up to a second ahead of the router
+	}, tag)
+}
+
+// setIdentity records the client's user name and key, unless they may not log in. closeUnauthorized takes the same
+// lock, so it cannot miss a client that was checked against outdated accounts.
+func (c *conn) setIdentity(user, key string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if user != "" {
+		if err := c.router.opts.Names.CheckLogin(user, key); err != nil {
+			return err
+		}
+		c.user = user
+	}
+	c.key, c.helloDone = key, true
+	return nil
+}
+
+// operatorHello logs in a client that has the cluster secret, so that it can query data that only a router has.
+func (c *conn) operatorHello(hello comms.Hello, tag string) {
+	err := c.router.opts.Keys.Check(hello.Ticket, comms.AsOperator, hello.User, time.Now())
+	if err == nil {
+		err = c.recordSigner(hello)
+	}
+	if err != nil {
+		c.reply(*comms.AsError(err), tag)
+		return
+	}
+	c.mu.Lock()
+	c.helloDone, c.hasSecret = true, true
+	c.mu.Unlock()
+	c.leaveLobby()
+	c.leaveLobby = func() {} // releases the lobby entry
+	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
+}
+
+// isOperator reports whether the client has the cluster secret or an account with the operator role.
+func (c *conn) isOperator() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.hasSecret || c.router.opts.Names.IsOperator(c.user, c.key)
+}
+
+// badCodeDelay delays the rejection of a wrong device code.
+const badCodeDelay = time.Second
+
+// authenticate checks whether a client may use the name in its hello. It returns the key with which the client has
+// authenticated, or "" for a guest. If the client asks to register an unregistered name, authenticate registers it.
+func (c *conn) authenticate(h comms.Hello) (key string, err error) {
+	if c.unbound && h.Key != "" && !c.router.opts.BehindProxy {
+		return "", errUnbound
+	}
+	if err := c.checkLogin(h); err != nil || h.User == "" || c.isRelay {
+		return "", err
+	}
+	names := c.router.opts.Names
+	proven, err := names.Check(h.User, h.Key)
+	if !proven && h.Key != "" && (!h.Claim || h.Code != "") {
+		c.router.refreshAccounts(c.ctx) // the name may just have been registered through another router
+		proven, err = names.Check(h.User, h.Key)
+	}
+	change := comms.ChangeName{User: h.User, Do: comms.ClaimName, Key: h.Key, Device: h.Device}
+	switch claims := h.Key != "" && h.Claim; {
+	case proven:
+		if h.Device != "" && names.Nameless(h.User, h.Key) {
+			c.router.nameDevice(change)
+		}
+		return h.Key, nil
+	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
+		change.Code = comms.HashInvitation(h.Code)
+	case claims && h.Code != "":
+		change.Do, change.Code = comms.AddKey, comms.HashDeviceCode(h.User, h.Code)
+	case err != nil || !claims:
+		return "", err
+	}
+	if err := comms.CheckOwnName(h.User); err != nil {
+		return "", err
+	}
+	if change.Do == comms.AddKey {
+		return c.registerKey(change)
+	}
+	places := c.router.limiter
+	if err := places.Make(limits.MadeName, c.userAddr); err != nil {
+		return "", err
+	}
+	if key, err = c.registerKey(change); err == nil {
+		return key, nil
+	}
+	places.Unmake(limits.MadeName, c.userAddr)
+	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
+		return "", err
+	}
+	// Accounts are not enabled yet, or the shard did not respond in time. The client is a guest for now.
+	c.router.logger.Debug("a name cannot be claimed", "user", h.User, "err", err)
+	return "", nil
+}
+
+// checkLogin verifies the signature of a hello, made by the user or by a gateway on the user's behalf.
+func (c *conn) checkLogin(h comms.Hello) error {
+	err := c.router.opts.Keys.CheckLogin(h, c.session, c.binding, c.router.opts.BehindProxy)
+	if err == nil {
+		c.recordAddress(h)
+	}
+	return err
+}
+
+// recordAddress records the user's address as reported by a gateway. The hello must have been verified.
+func (c *conn) recordAddress(h comms.Hello) {
+	if h.From != "" {
+		c.userAddr = limits.Address(h.From)
+	}
+}
+
+// errUnbound rejects a key login over a TLS connection that has no channel binding.
+var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not safe enough for a login with a key: it needs TLS 1.3, or 1.2 with Extended Master Secret"}
+
+// registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
+func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {
+	if err = c.router.changeAccount(c.ctx, change); err == nil {
+		if change.Do != comms.ClaimName {
+			c.router.refreshAccounts(c.ctx) // otherwise the key is rejected until the next poll
+		}
+		return change.Key, nil
+	}
+	if comms.AsError(err).Code == comms.CodeBadCode { // the delay slows down guessing
+		select {
+		case <-time.After(badCodeDelay):
+		case <-c.ctx.Done():
+		}
+	}
+	return "", err
+}
+
+// nameDevice stores, in the background, the name of a device that was registered without one. Many such devices log
+// in at once after an upgrade, so only one update runs at a time. Skipped devices are retried at their next login.
+func (r *Router) nameDevice(change comms.ChangeName) {
+	if !r.namingDevice.CompareAndSwap(false, true) {
+		return
+	}
+	r.wg.Go(func() {
+		defer r.namingDevice.Store(false)
+		r.changeAccount(r.ctx, change) //nolint:errcheck // the next login tries again
+	})
+}
