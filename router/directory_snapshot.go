@@ -1,0 +1,71 @@
+package router
+
+import (
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// directory is an immutable snapshot of all rooms. Greeting a client therefore takes no lock, which matters when
+// another router fails and all its clients reconnect at once.
+type directory struct {
+	rooms    []comms.Room // sorted by name
+	greeting []comms.Room // shown to new clients: the rooms from the rooms file, then others
+}
+
+// newDirectory creates a directory from sorted rooms. Its greeting starts with the rooms in first.
+func newDirectory(rooms, first []comms.Room) *directory {
+	d := &directory{rooms: rooms}
+	shown := map[string]bool{}
+	for _, room := range first {
+		if i, ok := d.find(room.Name); ok {
+			shown[room.Name] = true
+			d.greeting = append(d.greeting, d.rooms[i])
+		}
+	}
+	for _, room := range rooms {
+		if len(d.greeting) >= comms.GreetingRooms {
+			break
+		}
+		if !shown[room.Name] {
+			d.greeting = append(d.greeting, room)
+		}
+	}
+	d.greeting = d.greeting[:min(len(d.greeting), comms.GreetingRooms)]
+	return d
+}
+
+func byName(a, b comms.Room) int { return strings.Compare(a.Name, b.Name) }
+
+// sortedRooms returns a copy of rooms that is sorted by name and has no duplicates.
+func sortedRooms(rooms []comms.Room) []comms.Room {
+	rooms = slices.Clone(rooms)
+	slices.SortFunc(rooms, byName)
+	return slices.CompactFunc(rooms, func(a, b comms.Room) bool { return a.Name == b.Name })
+}
+
+// find returns the index of the room, or the index at which it would be inserted.
+func (d *directory) find(name string) (i int, ok bool) {
+	return slices.BinarySearchFunc(d.rooms, comms.Room{Name: name}, byName)
+}
+
+// replaceRooms returns rooms with the entries of removed taken out and those of added merged in. All three must be
+// sorted.
+func replaceRooms(rooms, removed, added []comms.Room) []comms.Room {
+	list := make([]comms.Room, 0, len(rooms)+len(added))
+	for _, room := range rooms {
+		for len(added) > 0 && added[0].Name < room.Name {
+			list, added = append(list, added[0]), added[1:]
+		}
+		for len(removed) > 0 && removed[0].Name < room.Name {
+			removed = removed[1:]
+		}
+		again := len(added) > 0 && added[0].Name == room.Name
+		gone := len(removed) > 0 && removed[0].Name == room.Name
+		if !again && !gone {
+			list = append(list, room)
+		}
+	}
+	return append(list, added...)
+}
