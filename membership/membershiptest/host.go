@@ -10,27 +10,26 @@ import (
 	"time"
 )
 
-// Host is a process's place in the network. A process that is started again has
-// another Host, perhaps with the same IP.
+// Host is one process on the network. A restarted process gets a new Host, possibly with the same IP.
 type Host struct {
 	network *Network
 	ip      string
 
 	// Guarded by the network's mu.
 	dead       bool          // Kill or PowerOff was called
-	poweredOff bool          // nothing at its IP answers, not even to refuse
+	poweredOff bool          // the IP does not respond, not even with a refusal
 	frozen     bool          // between Freeze and Thaw
 	thawed     chan struct{} // closed while the host is not frozen
 	nextPort   int
 	listeners  map[int]*listener
-	gossip     *transport // nil: the gossip library does not run here
+	gossip     *transport // nil if memberlist does not run here
 }
 
-// IP is the host's address.
+// IP returns the host's address.
 func (h *Host) IP() string { return h.ip }
 
-// Freeze stops the host as SIGSTOP stops a process: it reads nothing, what it
-// writes stays with it, and packets to and from it are lost.
+// Freeze stops the host like SIGSTOP: it reads nothing, its writes are held back, and packets to and from it are
+// lost.
 func (h *Host) Freeze() {
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
@@ -40,7 +39,7 @@ func (h *Host) Freeze() {
 	}
 }
 
-// Thaw ends a Freeze. What the host wrote meanwhile is sent.
+// Thaw ends a Freeze, and sends the writes that were held back.
 func (h *Host) Thaw() {
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
@@ -75,19 +74,18 @@ func (h *Host) WaitThawed() error {
 
 var errDead = fmt.Errorf("the host was killed: %w", syscall.ECANCELED)
 
-// Dead tells whether Kill or PowerOff was called.
+// Dead reports whether Kill or PowerOff was called.
 func (h *Host) Dead() bool {
 	h.network.mu.Lock()
 	defer h.network.mu.Unlock()
 	return h.dead
 }
 
-// Kill ends the host as SIGKILL ends a process: its streams are reset, dials to it
-// refused. The caller must stop the goroutines that use the host.
+// Kill ends the host like SIGKILL: its streams are reset, and dials to it are refused. The caller must stop the
+// goroutines that use the host.
 func (h *Host) Kill() { h.end(false) }
 
-// PowerOff ends the host as a power cut ends a machine: the others get neither a
-// reset nor a refusal, only silence.
+// PowerOff ends the host like a power failure: peers get neither a reset nor a refusal.
 func (h *Host) PowerOff() { h.end(true) }
 
 func (h *Host) end(silently bool) {
@@ -99,7 +97,7 @@ func (h *Host) end(silently bool) {
 	}
 	for _, s := range n.streams {
 		if s.from == h && h.frozen {
-			s.queue, s.ended = nil, false // nothing more of what it wrote arrives
+			s.queue, s.ended = nil, false // writes that were held back are lost
 		}
 	}
 	h.thaw()
@@ -118,7 +116,7 @@ func (h *Host) end(silently bool) {
 	}
 }
 
-// Listen opens a port; 0 means any. addr may name the host or nothing.
+// Listen opens the port in addr, or any port for 0. The host in addr is ignored.
 func (h *Host) Listen(addr string) (net.Listener, error) {
 	_, port, err := splitAddr(addr)
 	if err != nil {
@@ -141,9 +139,8 @@ func (h *Host) listen(port int) (*listener, error) {
 	return l, nil
 }
 
-// Dial connects to a listener. The error of a refused dial wraps
-// syscall.ECONNREFUSED. While there is a cut on the way, or no host at the
-// address, Dial tries again each second until ctx ends.
+// Dial connects to a listener. The error of a refused dial wraps syscall.ECONNREFUSED. While the route is cut, or no
+// host has the address, Dial retries every second until ctx ends.
 func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := h.dial(ctx, addr)
 	if err != nil {

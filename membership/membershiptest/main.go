@@ -6,9 +6,8 @@ import (
 	"go.uber.org/goleak"
 )
 
-// Main runs a package's tests and fails if goroutines are left, as goleak.VerifyTestMain does. It waits
-// longer for them: the gossip library leaves its last probes to their timeouts, which are some seconds long
-// when the machine was busy.
+// Main runs a package's tests and fails if goroutines leak, like goleak.VerifyTestMain. It waits longer for them,
+// because memberlist lets its last probes time out, which takes seconds on a busy machine.
 func Main(m *testing.M) { goleak.VerifyTestMain(patient{m}) }
 
 type patient struct{ *testing.M }
@@ -16,7 +15,7 @@ type patient struct{ *testing.M }
 // Run implements goleak.TestingM.
 func (p patient) Run() int {
 	code := p.M.Run()
-	for tries := 0; tries < 20 && goleak.Find() != nil; tries++ { // each looks for half a second
+	for tries := 0; tries < 20 && goleak.Find() != nil; tries++ { // each Find waits half a second
 	}
 	return code
 }

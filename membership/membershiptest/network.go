@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// Network connects hosts. Make it with New.
+// Network is an in-memory network of hosts. Create it with New.
 type Network struct {
 	latency bool // data takes time to arrive, see EnableLatency
 
 	mu      sync.Mutex // guards all below, and the fields of hosts, streams and views
 	rng     *rand.Rand
-	hosts   map[string]*Host // by IP; of several with one IP the newest
-	ips     int              // IPs given out
+	hosts   map[string]*Host // the newest host for each IP
+	ips     int              // number of IPs assigned
 	cut     map[[2]string]bool
 	delays  map[string]time.Duration // by IP, see SetDelay
-	loss    float64                  // share of packets that are lost
-	streams []*stream                // in the order of their making; connect removes finished ones
-	pruneAt int                      // length of streams at which it next does so
+	loss    float64                  // fraction of packets that are lost
+	streams []*stream                // in creation order; connect prunes finished ones
+	pruneAt int                      // length of streams at which connect next prunes
 	traffic Traffic
 }
 
@@ -28,18 +28,16 @@ type Traffic struct {
 	Packets     int64
 	PacketBytes int64
 	StreamBytes int64
-	Connections int64 // that were opened
+	Connections int64 // total opened
 }
 
-// New makes a network without hosts. The seed decides which packets are lost and
-// how long data takes.
+// New creates a network without hosts. The seed determines packet loss and latency.
 func New(seed uint64) *Network {
 	return &Network{rng: rand.New(rand.NewPCG(seed, seed)), hosts: map[string]*Host{}, cut: map[[2]string]bool{}, delays: map[string]time.Duration{}}
 }
 
-// EnableLatency makes streams and dials take time, drawn from the seed: a
-// fraction of a millisecond mostly, up to 20 ms now and then. Call it before the
-// first Dial. Packets always arrive at once.
+// EnableLatency adds random latency to streams and dials: usually a fraction of a millisecond, and occasionally up to
+// 20 ms. Call it before the first Dial. Packets always arrive at once.
 func (n *Network) EnableLatency() { n.latency = true }
 
 // Host adds a host with an IP of its own.
@@ -71,9 +69,8 @@ func (n *Network) Cut(a, b *Host) {
 	n.SetCut(b, a, true)
 }
 
-// SetCut stops the data from one host to another, or lets it go on. What was
-// written to a stream meanwhile then arrives. A cut also holds for a host that
-// replaces one of the two.
+// SetCut blocks or unblocks traffic from one host to another. Stream data written during a cut arrives when it ends.
+// A cut also applies to a host that replaces either of the two.
 func (n *Network) SetCut(from, to *Host, cut bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -92,7 +89,7 @@ func (n *Network) SetDelay(h *Host, d time.Duration) {
 	n.delays[h.ip] = d
 }
 
-// Lose loses this share of all packets; streams lose nothing.
+// Lose sets the fraction of packets that are dropped. Streams lose nothing.
 func (n *Network) Lose(share float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -109,14 +106,14 @@ func (n *Network) Heal() {
 	n.resume()
 }
 
-// Traffic is what was sent so far.
+// Traffic returns the totals sent so far.
 func (n *Network) Traffic() Traffic {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.traffic
 }
 
-// OpenConnections is how many connections have both their ends now.
+// OpenConnections returns the number of connections that are open at both ends.
 func (n *Network) OpenConnections() (connections int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -128,12 +125,12 @@ func (n *Network) OpenConnections() (connections int) {
 	return connections / 2 // each has a stream in either direction
 }
 
-// connected tells whether data passes between two hosts in both directions.
+// connected reports whether data passes between two hosts in both directions.
 func (n *Network) connected(a, b *Host) bool {
 	return !n.cut[[2]string{a.ip, b.ip}] && !n.cut[[2]string{b.ip, a.ip}]
 }
 
-// delay draws how long data takes from one host to another.
+// delay returns a random latency from one host to another.
 func (n *Network) delay(from, to *Host) time.Duration {
 	d := n.delays[from.ip] + n.delays[to.ip]
 	if !n.latency {
@@ -146,8 +143,7 @@ func (n *Network) delay(from, to *Host) time.Duration {
 	return d
 }
 
-// resume has all readers look again, since a cut or a frozen sender may hold nothing
-// back any more.
+// resume wakes all readers after a cut or a freeze has ended.
 func (n *Network) resume() {
 	for _, s := range n.streams {
 		mark(s.readable)

@@ -25,13 +25,13 @@ type stream struct {
 	ended bool    // the last chunk was pushed
 
 	writerGone bool // the writer closed, or its host is dead
-	readerGone bool // likewise
+	readerGone bool // the reader closed, or its host is dead
 
 	readDeadline, writeDeadline time.Time     // zero: none
-	readable, writable          chan struct{} // one slot each: something changed
+	readable, writable          chan struct{} // capacity 1; signalled on every change
 }
 
-// held tells whether a cut or a frozen sender holds the data back.
+// held reports whether a cut or a frozen sender holds the data back.
 func (s *stream) held() bool {
 	return s.from.frozen || s.network.cut[[2]string{s.from.ip, s.to.ip}]
 }
@@ -40,7 +40,7 @@ func (s *stream) held() bool {
 type chunk struct {
 	arrives time.Time
 	data    []byte
-	end     error // of the last chunk, which has no data: io.EOF or ECONNRESET
+	end     error // io.EOF or ECONNRESET in the last chunk, which has no data
 }
 
 // wake makes a blocked read and a blocked write look at the stream again.
@@ -49,7 +49,7 @@ func (s *stream) wake() {
 	mark(s.writable)
 }
 
-// mark fills a one-slot channel unless it is full.
+// signalChan sends on a channel of capacity 1, unless it is full.
 func mark(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -72,8 +72,8 @@ func (s *stream) push(c chunk) {
 	mark(s.readable)
 }
 
-// tryRead reads what has arrived. If that is nothing, until is when to try again,
-// unless the stream is marked readable before; zero: only then.
+// tryRead reads the data that has arrived. If there is none, the caller retries when readable is signalled, or at
+// until if that is not zero.
 func (s *stream) tryRead(b []byte) (n int, until time.Time, err error) {
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()
@@ -107,8 +107,8 @@ func (s *stream) tryRead(b []byte) (n int, until time.Time, err error) {
 	return n, until, nil
 }
 
-// tryWrite writes what the buffer has room for. If that is nothing, until is when
-// to try again, as for tryRead. A powered-off reader gives no error: the buffer fills.
+// tryWrite writes as much as fits in the buffer. If nothing fits, until is as for tryRead. A powered-off reader
+// causes no error: the buffer just fills.
 func (s *stream) tryWrite(b []byte) (n int, until time.Time, err error) {
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()
@@ -132,8 +132,7 @@ func (s *stream) tryWrite(b []byte) (n int, until time.Time, err error) {
 
 func past(deadline, now time.Time) bool { return !deadline.IsZero() && !deadline.After(now) }
 
-// await blocks until the one-slot channel is marked or the time, unless it is zero, has
-// come.
+// await blocks until the channel is signalled, or until the given time if it is not zero.
 func await(marked chan struct{}, until time.Time) {
 	if until.IsZero() {
 		<-marked
@@ -156,7 +155,7 @@ type conn struct {
 
 // connect makes a connection from a to b.
 func (n *Network) connect(a, b *Host, from, to address) (ours, theirs *conn) {
-	if len(n.streams) >= n.pruneAt { // not each time: 200 members have 40,000 connections
+	if len(n.streams) >= n.pruneAt { // amortised, because 200 nodes have 40,000 connections
 		n.streams = slices.DeleteFunc(n.streams, func(s *stream) bool { return s.readerGone && s.writerGone })
 		n.pruneAt = 2 * len(n.streams)
 	}

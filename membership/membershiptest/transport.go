@@ -13,7 +13,7 @@ import (
 // gossipPort is the port of every host's gossip.
 const gossipPort = 7946
 
-// transport carries the real gossip library's packets and streams.
+// transport carries memberlist's packets and streams.
 type transport struct {
 	*listener
 	packets chan *memberlist.Packet
@@ -31,7 +31,7 @@ func (h *Host) Gossip() (membership.Transport, error) {
 	return h.gossip, nil
 }
 
-// GossipAddr is the host:port of the host's gossip.
+// GossipAddr returns the host's gossip address as host:port.
 func (h *Host) GossipAddr() string { return joinAddr(h.ip, gossipPort).String() }
 
 // FinalAdvertiseAddr implements memberlist.Transport.
@@ -74,7 +74,7 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	return t.host.Dial(ctx, addr)
 }
 
-// DialContext has a dial to join a member end with its context.
+// DialContext lets a join attempt cancel its dial.
 func (t *transport) DialContext(ctx context.Context, addr string) (net.Conn, error) {
 	return t.host.Dial(ctx, addr)
 }

@@ -11,17 +11,16 @@ import (
 	"positivity-exchange/membership"
 )
 
-// Views simulates the membership of all processes of a cluster, without the gossip
-// library. Each process has a View, which learns of the others' changes after a
-// random time and takes a silent process for dead. Make it with NewViews.
+// Views simulates cluster membership without memberlist. Each process has a View, which learns of the others' changes
+// after a random delay and considers unreachable processes dead. Create it with NewViews.
 type Views struct {
 	network *Network // its mu guards all fields of Views and View
 	rng     *rand.Rand
 	all     []*View
-	tables  map[string]*membership.Table // by their shards: equal views share a table
+	tables  map[string]*membership.Table // by shard list, so that equal views share a table
 }
 
-// NewViews makes the views of processes on n. The seed decides how late they are.
+// NewViews creates the views of the processes on n. The seed determines their delays.
 func NewViews(n *Network, seed uint64) *Views {
 	return &Views{network: n, rng: rand.New(rand.NewPCG(seed, ^seed)), tables: map[string]*membership.Table{}}
 }
@@ -32,7 +31,7 @@ type View struct {
 	views    *Views
 	host     *Host
 	self     membership.Member
-	version  int               // of self, one more at each change
+	version  int               // incremented at each change of self
 	left     bool              // Leave was called
 	isolated bool              // see SetIsolated
 	others   map[*View]*notion // processes that this one has heard of
@@ -42,17 +41,17 @@ type View struct {
 	watchers []chan struct{}
 }
 
-// notion is what one process knows of another, and the change of it under way.
+// peerState is what one process knows about another, and any pending change to that.
 type notion struct {
-	member  membership.Member // as it was when the last news arrived
+	member  membership.Member // as of the last update received
 	version int
 	alive   bool
 
-	changeAt  time.Time // when the change under way is noticed; zero: there is none
-	reachable bool      // the change is news (true) or a death (false)
+	changeAt  time.Time // when the pending change takes effect; zero if there is none
+	reachable bool      // the pending change is an update (true) or a failure (false)
 }
 
-// Add makes the view of a process that starts. At first it knows itself alone.
+// Add creates the view of a starting process, which at first knows only itself.
 func (v *Views) Add(h *Host, self membership.Member) *View {
 	v.network.mu.Lock()
 	defer v.network.mu.Unlock()
@@ -100,7 +99,7 @@ func (v *Views) update(now time.Time) {
 	}
 }
 
-// look updates what m knows of another process, and tells whether that changed.
+// observe updates what m knows about another process, and reports whether that changed.
 func (m *View) look(other *View, now time.Time) (changed bool) {
 	reachable := m.views.heard(m, other)
 	known := m.others[other]
@@ -131,8 +130,8 @@ func (m *View) look(other *View, now time.Time) (changed bool) {
 	return true
 }
 
-// noticeAfter draws how long m takes to notice news of another process, or its
-// death. A killed process mostly refuses m's connection, which m notices at once.
+// detectionDelay returns a random time after which m notices an update or the failure of another process. A killed
+// process usually refuses m's connection, which m notices at once.
 func (m *View) noticeAfter(other *View, reachable bool) time.Duration {
 	v := m.views
 	refused := other.host.dead && !other.host.poweredOff && v.network.connected(m.host, other.host)
@@ -147,7 +146,7 @@ func (m *View) noticeAfter(other *View, reachable bool) time.Duration {
 	return v.between(1100*time.Millisecond, 2500*time.Millisecond)
 }
 
-// heard tells whether news of b reaches a: directly, or through a third process.
+// canGossip reports whether updates from b reach a, directly or through a third process.
 func (v *Views) heard(a, b *View) bool {
 	gossips := func(m *View) bool { return !m.left && !m.isolated && !m.host.dead && !m.host.frozen }
 	direct := func(a, b *View) bool { return gossips(a) && gossips(b) && v.network.connected(a.host, b.host) }
@@ -156,21 +155,21 @@ func (v *Views) heard(a, b *View) bool {
 	})
 }
 
-// SetIsolated cuts the process's gossip off, and none of its other connections.
+// SetIsolated blocks or unblocks the process's gossip, without affecting its other connections.
 func (m *View) SetIsolated(isolated bool) {
 	m.views.network.mu.Lock()
 	defer m.views.network.mu.Unlock()
 	m.isolated = isolated
 }
 
-// Leave ends the process's part in the gossip.
+// Leave removes the process from gossip.
 func (m *View) Leave() {
 	m.views.network.mu.Lock()
 	defer m.views.network.mu.Unlock()
 	m.left = true
 }
 
-// rebuild makes the list of members and the table anew, as membership.Cluster does.
+// rebuild recomputes the node list and the table, as membership.Cluster does.
 func (m *View) rebuild() {
 	m.members = []membership.Member{m.self}
 	for _, other := range m.views.all {
@@ -191,28 +190,28 @@ func (m *View) rebuild() {
 	}
 }
 
-// Self is this process as it presents itself.
+// Self returns this process's current description.
 func (m *View) Self() membership.Member {
 	m.views.network.mu.Lock()
 	defer m.views.network.mu.Unlock()
 	return m.self
 }
 
-// Table is the current table.
+// Table returns the current partition table.
 func (m *View) Table() *membership.Table {
 	m.views.network.mu.Lock()
 	defer m.views.network.mu.Unlock()
 	return m.table
 }
 
-// Members lists the members that this process takes for alive, and itself.
+// Members lists the nodes that this process considers alive, including itself.
 func (m *View) Members() []membership.Member {
 	m.views.network.mu.Lock()
 	defer m.views.network.mu.Unlock()
 	return slices.Clone(m.members)
 }
 
-// Watch returns a one-slot channel that is marked after every change of members.
+// Watch returns a channel that is signalled after every change of the nodes.
 func (m *View) Watch() (changed <-chan struct{}, stop func()) {
 	c := make(chan struct{}, 1)
 	m.views.network.mu.Lock()
@@ -225,21 +224,20 @@ func (m *View) Watch() (changed <-chan struct{}, stop func()) {
 	}
 }
 
-// Alive tells whether the process takes this boot for alive.
+// Alive reports whether this process considers the node with this boot ID alive.
 func (m *View) Alive(boot string) bool {
 	return slices.ContainsFunc(m.Members(), func(o membership.Member) bool { return o.Boot == boot && !o.Cut })
 }
 
-// SetState changes what the process says of itself.
+// SetState changes the state that the process announces.
 func (m *View) SetState(s membership.State) {
 	m.change(func(own *membership.Member) { own.State = s })
 }
 
-// SetCut says whether the process can reach the room log.
+// SetCut announces that the process has lost or regained access to storage.
 func (m *View) SetCut(cut bool) { m.change(func(own *membership.Member) { own.Cut = cut }) }
 
-// change returns after a while, as the real one does once it has gossiped the
-// change.
+// change applies edit and then sleeps, as membership.Cluster blocks while it gossips a change.
 func (m *View) change(edit func(*membership.Member)) {
 	v := m.views
 	v.network.mu.Lock()

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Within waits until done, on a bubble's clock or the real one, and returns how
-// long it took. The test ends where that is longer than limit.
+// Within polls until done returns true, and returns how long that took. It fails the test after limit. It works on
+// the real clock and in a synctest bubble.
 func Within(t testing.TB, what string, limit time.Duration, done func() bool) time.Duration {
 	t.Helper()
 	start := time.Now()

@@ -17,41 +17,42 @@ import (
 )
 
 const (
-	lookBack        = 2000                  // messages among which those about alerts are found after a restart
+	lookBack        = 2000                  // messages that are searched for alerts when a tracker starts
 	lookBackRecords = 50_000                // bounds that search if edits and reactions outnumber the messages
-	maxBoardBytes   = 4 << 20               // of the messages that a board remembers
+	maxBoardBytes   = 4 << 20               // memory limit for the messages of one tracker
 	messageOverhead = 256                   // bytes that a remembered message costs in addition to its text
-	boardRests      = time.Minute           // between two looks whether a board is still needed
-	recordPause     = 20 * time.Millisecond // between two looks for the record of a new message
-	recordPauses    = 100                   // after which its ID is assumed to belong to a message outside the board
+	boardRests      = time.Minute           // between checks whether a tracker is still needed
+	recordPause     = 20 * time.Millisecond // between polls for the record of a new message
+	recordPauses    = 100                   // polls after which the ID is assumed to belong to an untracked message
 )
 
-// board knows the messages that tell of alerts in a room. All it knows is from the room's records: other routers write
-// such messages, too, and people answer and delete them. While alerts fire, it follows the room.
+// alertTracker tracks the alert messages of one webhook in its room. Its state comes only from the room's records,
+// because other routers also post such messages, and users reply to them and delete them. It follows the room while
+// alerts are firing.
 type board struct {
 	handler *Handler
 	from    *caller
-	ready   chan struct{} // closed once it knows the room's records, or err is set
+	ready   chan struct{} // closed once the history is loaded, or err is set
 	err     error
-	users   int // requests that use it; the Handler's mu guards it
+	users   int // requests that use the tracker; guarded by Handler.mu
 
 	mu       sync.Mutex
-	reading  bool           // the newest records are being read: what comes meanwhile waits in heard
-	heard    []comms.Record // in their order
-	messages []*message     // by sequence
+	reading  bool           // the history is being loaded; new records wait in pending
+	heard    []comms.Record // in order of arrival
+	messages []*message     // sorted by sequence
 }
 
-// message is a stored message about alerts.
+// alertMessage is a stored message about alerts.
 type message struct {
 	notice.AlertMessage
 	group string
-	taker string // who answered it first, and takes care of the alerts; "": nobody yet
+	taker string // the first user to reply, who thereby claims the alerts; "" if none
 }
 
-// idOfAlerts begins the ID of a message about alerts. The group, a dot and the message's key follow.
+// alertIDPrefix starts the ID of an alert message. It is followed by the group, a dot and the message's key.
 const idOfAlerts = "al."
 
-// tellAlerts posts the outages that the room does not have yet, and updates the messages about the others.
+// postAlerts posts the outages that the room does not have yet, and updates the messages about the others.
 func (h *Handler) tellAlerts(ctx context.Context, from *caller, n notice.Notice) error {
 	b := h.useBoard(from)
 	defer h.leaveBoard(b)
@@ -78,8 +79,8 @@ func (h *Handler) tellAlerts(ctx context.Context, from *caller, n notice.Notice)
 	return ctx.Err()
 }
 
-// post stores a new message and waits until the board has it. Routers that post the same outage use the same ID, so the
-// room stores only one of their messages; the caller's next plan shows whether that one is complete.
+// post stores a new message and waits until the tracker has seen it. Routers that post the same outage use the same
+// ID, so the room stores only one of their messages; the caller's next plan shows whether that one is complete.
 func (b *board) post(ctx context.Context, group string, plan notice.AlertPlan) error {
 	key := plan.Key
 	for {
@@ -100,7 +101,7 @@ func (b *board) post(ctx context.Context, group string, plan notice.AlertPlan) e
 				return ctx.Err()
 			}
 		}
-		// The room remembers the ID from a message that has expired, or that the board has forgotten.
+		// The room remembers the ID from a message that has expired, or that the tracker has dropped.
 		key = fmt.Sprint(plan.Key, ".", time.Now().Unix()/60)
 	}
 }
@@ -110,7 +111,7 @@ func isRefused(err error, code string) bool {
 	return errors.As(err, &refused) && refused.Code == code
 }
 
-// useBoard returns the board of a hook's room. Call leaveBoard after its use.
+// acquireTracker returns a webhook's tracker, and starts one if necessary. Call releaseTracker afterwards.
 func (h *Handler) useBoard(from *caller) *board {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -130,7 +131,7 @@ func (h *Handler) leaveBoard(b *board) {
 	b.users--
 }
 
-// run keeps the board up to date as long as it is needed.
+// run keeps the tracker up to date for as long as it is needed.
 func (b *board) run() {
 	ctx, cancel := context.WithCancel(b.handler.ctx)
 	defer cancel()
@@ -153,7 +154,7 @@ func (b *board) run() {
 	}
 }
 
-// retire takes the board away if it is over, or if nobody needs it. It reports whether it did.
+// retire unregisters the tracker if it has stopped or is no longer needed, and reports whether it did.
 func (b *board) retire(over bool) bool {
 	h := b.handler
 	h.mu.Lock()
@@ -165,7 +166,7 @@ func (b *board) retire(over bool) bool {
 	return true
 }
 
-// fires reports whether some alerts have not ended.
+// fires reports whether any tracked alert is still firing.
 func (b *board) fires() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -186,7 +187,8 @@ func (b *board) group(group string) (found []notice.AlertMessage) {
 	return found
 }
 
-// find returns the message with a sequence, or nil and the index at which it would be. The caller holds mu.
+// find returns the message with the given sequence, or nil and the index at which it would be inserted. The caller
+// holds mu.
 func (b *board) find(seq uint64) (*message, int) {
 	i, found := slices.BinarySearchFunc(b.messages, seq, func(m *message, seq uint64) int { return cmp.Compare(m.Seq, seq) })
 	if !found {
@@ -195,7 +197,7 @@ func (b *board) find(seq uint64) (*message, int) {
 	return b.messages[i], i
 }
 
-// read looks for messages about alerts in the room's newest records.
+// load searches the room's newest records for alert messages.
 func (b *board) read(ctx context.Context) error {
 	takers := map[uint64]string{} // the author of the first reply to each message
 	for before, messages, records := uint64(comms.MaxSeq), 0, 0; before > 1 && messages < lookBack && records < lookBackRecords; {
@@ -232,7 +234,7 @@ func (b *board) read(ctx context.Context) error {
 	return nil
 }
 
-// hear follows the room's next record.
+// onRecord applies a new record, or queues it while the history is being loaded.
 func (b *board) hear(r comms.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -243,7 +245,7 @@ func (b *board) hear(r comms.Record) {
 	}
 }
 
-// note takes a record into account: a message about alerts, an answer to one, or a change of its text. The caller holds mu.
+// apply updates the tracker with a record: an alert message, a reply to one, or an edit. The caller holds mu.
 func (b *board) note(r comms.Record) {
 	if b.add(r) {
 		return
@@ -276,7 +278,7 @@ func (b *board) add(r comms.Record) bool {
 	return true
 }
 
-// trim forgets the oldest messages when the board exceeds its memory bound. Resolved ones go first, but firing ones
+// trim drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but firing ones
 // accumulate too if the sender never reports an end. The newest quarter always stays, because requests in progress
 // wait for their messages. The caller holds mu.
 func (b *board) trim() {
@@ -353,7 +355,7 @@ func (b *board) edit(ctx context.Context, seq uint64, text string) error {
 		m.Expired = true
 		return errExpired
 	}
-	if err == nil { // the next notice may come before the room's record does
+	if err == nil { // the next notification may arrive before the edit's record
 		b.hear(comms.Record{Fields: comms.ChangeOf(seq, text).Fields()})
 	}
 	return err

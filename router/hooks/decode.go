@@ -116,7 +116,7 @@ func charsetOf(data []byte, declared string) (charset encoding.Encoding, name st
 		return nil, "", &refusal{http.StatusUnsupportedMediaType, fmt.Sprintf("the charset %q is not supported; send UTF-8", declared)}
 	case name == "utf-8" && startsWithASCII16(data, 0):
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "UTF-16", nil
-	case name == "utf-8", name == "windows-1252" && utf8.Valid(data): // which is also the index's name for Latin-1 and ASCII
+	case name == "utf-8", name == "windows-1252" && utf8.Valid(data): // htmlindex also maps Latin-1 and ASCII to windows-1252
 		return nil, "UTF-8", nil
 	}
 	return charset, declared, nil

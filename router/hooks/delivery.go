@@ -13,27 +13,28 @@ import (
 	"positivity-exchange/comms"
 )
 
-// repeatedWithin is how long a tool that got no "ok" may take to send the same again. Later, it says it anew.
+// retryWindow is how long an identical request counts as a retry of one that did not succeed. After that, it is a new
+// message.
 const repeatedWithin = time.Minute
 
-// DeliveryPrefix begins the id of a message that its sender may deliver again, perhaps to another router.
+// DeliveryPrefix starts the ID of a message that its sender may deliver again, possibly to another router.
 const DeliveryPrefix = "in."
 
-// delivery is a message on its way into a room.
+// delivery is a message that is being stored.
 type delivery struct {
-	awaited bool          // a sender waits for its end; the Handler's mu guards it
-	done    chan struct{} // closed at its end
-	err     error         // why it is refused; read it after done
+	awaited bool          // a request is waiting for the result; guarded by Handler.mu
+	done    chan struct{} // closed when the result is known
+	err     error         // the result; valid once done is closed
 }
 
-// deliver has a message stored. It returns when ctx ends, or sender, which ends when the sender hangs up; the
-// message goes on all the same. If it comes again, deliver waits for the one that is under way.
+// deliver stores a message and waits for the result. It returns early if ctx ends or the sender disconnects, which
+// cancels sender, but the message is still stored. A retry waits for the delivery that is already in progress.
 func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) error {
 	textHash := sha256.Sum256([]byte(n.Text)) // Headers and the URL contribute to the text, too.
 	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
 	h.mu.Lock()
 	d := h.deliveries[key]
-	if d == nil || d.awaited { // two senders may say the same
+	if d == nil || d.awaited { // two concurrent senders may post the same text
 		kept, ok := acquire(nil, slices.Repeat([]slots{from.kept}, 1+len(n.Text)/comms.MaxContent)...)
 		if !ok {
 			h.mu.Unlock()
@@ -59,19 +60,19 @@ func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) err
 	if err := cmp.Or(sender.Err(), ctx.Err()); err != nil {
 		return err
 	}
-	if d.err != nil || !n.Repeats { // what comes next is new, even if it says the same
+	if d.err != nil || !n.Repeats { // the next request is a new message, even if it is identical
 		h.forget(key, d)
 	}
 	return d.err
 }
 
-// store has a delivery stored under an id by which the room recognises it if it comes again.
+// store posts a delivery under an ID by which the room recognises a retry.
 func (h *Handler) store(d *delivery, key string, from *caller, n post) {
 	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage}
 	switch {
 	case n.Delivery != "":
 		p.ID = DeliveryPrefix + n.Delivery
-	case n.Repeats: // perhaps to another router
+	case n.Repeats: // the retry may go to another router
 		p.ID = fmt.Sprint(DeliveryPrefix, hex.EncodeToString(n.bodyHash[:12]), ".", time.Now().Unix()/60)
 	default:
 		p.ID = comms.NewSessionID()
@@ -85,7 +86,7 @@ func (h *Handler) store(d *delivery, key string, from *caller, n post) {
 	})
 }
 
-// forget has the next request with a key be a new delivery. The caller holds mu.
+// forget removes a delivery, so that the next request with its key starts a new one. The caller holds mu.
 func (h *Handler) forget(key string, d *delivery) {
 	if h.deliveries[key] == d {
 		delete(h.deliveries, key)

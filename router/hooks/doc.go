@@ -1,11 +1,11 @@
-// Package hooks has rooms store what tools post by HTTP, such as Alertmanager, Gitea or curl. A tool has the secret of
-// a hook, which stands for a name and a room: see accounts.Hook. What the tool says is read by package notice.
+// Package hooks handles incoming webhooks: it stores what integrations such as Alertmanager, Gitea or curl post over
+// HTTP. A request authenticates with a webhook's token, which stands for a user and a room; see accounts.Hook.
+// Package notice converts the body to text, and the router provides the server and the rooms. Start with handler.go.
 //
-// Most tools never repeat what fails, so a message that takes long goes on after its sender was told so. Others repeat
-// everything they got no "ok" for. So that nothing is stored twice, each message has an id by which the room's owner
-// recognises it: delivery.go chooses it.
+// Most senders never retry, so a slow message is still stored after its request has timed out. Others retry
+// everything that did not return "ok". To make posts idempotent, delivery.go gives each message an ID by which the
+// shard recognises a retry.
 //
-// Alerts are different. All that is told of a group of them stands in one message, which is edited until all is well:
-// see board.go. What a board knows comes from the room's records alone, so several routers may tell of the same alerts,
-// and a restart loses nothing.
+// Alerts are handled differently: their message is edited until they are resolved; see alerts.go. That state comes
+// only from the room's records, so several routers can report the same alerts, and a restart loses nothing.
 package hooks

@@ -21,52 +21,54 @@ import (
 )
 
 const (
-	maxRequests  = 100             // that are under way with the secret of a hook, apart from slow uploads
-	maxOfName    = 25              // of those, for one name
-	maxStrangers = 500             // that are under way without one; only ntfy's form may have it in the body
+	maxRequests  = 100             // concurrent authenticated requests, except slow uploads
+	maxOfName    = 25              // the same, per user
+	maxStrangers = 500             // concurrent requests that are not authenticated yet; ntfy's format has the token in the body
 	maxParsing   = 4               // bodies that are decoded and parsed at once, which takes many times their size in memory
-	maxKept      = 500             // messages of one name that are not stored yet; a long one counts once for each comms.MaxContent bytes
-	storedWithin = 4 * time.Second // that a sender waits: Gitea gives up after 5 s
+	maxKept      = 500             // unstored messages per user; a long one counts once for each comms.MaxContent bytes
+	storedWithin = 4 * time.Second // how long a sender waits for the result; Gitea gives up after 5 s
 )
 
-// Rooms are the rooms of the cluster. The router reaches them.
+// Rooms gives the Handler access to the cluster's rooms. The router implements it.
 type Rooms interface {
-	// Say has a message of up to parts.MaxText bytes stored, and returns once it is. again tells whether it may be stored already.
+	// Say posts a message of up to parts.MaxText bytes, and returns once it is stored. again means that it may be
+	// stored already.
 	Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error
-	// Edit gives a message of the same name another text.
+	// Edit replaces the text of one of the user's messages.
 	Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error
 	// History returns a page of a room's records.
 	History(ctx context.Context, q comms.History) (comms.HistoryPage, error)
-	// Follow has heard called with each new record of a room until ctx ends. It returns once that has begun; ended is
-	// closed if the room lets the person hear no more. heard must not block.
+	// Follow calls onRecord with each new record of a room until ctx ends. It returns once the subscription is
+	// active. ended is closed when the subscription ends, for example because the user has lost access. onRecord must
+	// not block.
 	Follow(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (ended <-chan struct{}, err error)
 }
 
-// Options configures a Handler; all are needed.
+// Options configures a Handler. All fields are required.
 type Options struct {
 	Names     *accounts.Directory
 	ReadNames func(context.Context) // brings Names up to date
 	Rooms     Rooms
-	Go        func(func()) // runs a function for whose end the router waits
+	Go        func(func()) // starts a goroutine that the router waits for at shutdown
 	Logger    *slog.Logger
 }
 
-// Handler answers tools that post.
+// Handler serves webhook posts.
 type Handler struct {
 	Options
 	ctx       context.Context
-	requests  slots // requests under way with a hook's secret
+	requests  slots // authenticated requests in progress
 	slow      slots // slow uploads, which no longer count as requests
-	strangers slots // requests without a secret in the URL or a header
+	strangers slots // requests without a token in the URL or a header
 	parsing   slots
 
 	mu         sync.Mutex
-	shares     map[string]*share    // by name; a name that has hooks keeps its own for ever
-	deliveries map[string]*delivery // that their senders may repeat, by Handler.deliver's key
-	boards     map[string]*board    // by the key of the hook
+	shares     map[string]*share    // by user name; entries are never removed
+	deliveries map[string]*delivery // deliveries that may be retried, by the key from Handler.deliver
+	boards     map[string]*board    // by webhook key
 }
 
-// New makes a Handler, which serves until ctx ends.
+// New creates a Handler, which serves until ctx ends.
 func New(ctx context.Context, opts Options) *Handler {
 	return &Handler{
 		Options: opts, ctx: ctx,
@@ -75,15 +77,15 @@ func New(ctx context.Context, opts Options) *Handler {
 	}
 }
 
-// share is what the hooks of one name have under way. It is bounded, so that a tool which says too much, or whose room
-// stores nothing, keeps no others from posting.
+// userQuota limits the work in progress for one user's webhooks, so that a noisy integration or a stalled room does
+// not block other users.
 type share struct {
 	requests slots
 	slow     slots
 	kept     slots // messages that are not stored yet
 }
 
-// shareOf returns the share of a name.
+// quotaOf returns a user's quota, and creates it if necessary.
 func (h *Handler) shareOf(name string) *share {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,14 +97,14 @@ func (h *Handler) shareOf(name string) *share {
 	return s
 }
 
-// caller is a hook whose secret a request has.
+// caller is the webhook that a request has authenticated as.
 type caller struct {
 	accounts.Hook
 	*share
-	key string // comms.HookKey of the secret
+	key string // comms.HookKey of the token
 }
 
-// person returns for whom the hook speaks.
+// person returns the user as whom the webhook posts.
 func (c *caller) person() comms.Person { return comms.Person{User: c.User, Key: c.key} }
 
 var (
@@ -113,7 +115,7 @@ var (
 	errEmpty  = &refusal{http.StatusBadRequest, "there is nothing in it that could be shown"}
 )
 
-// refusal is the answer to a request of which nothing is stored.
+// httpError is the response to a request of which nothing is stored.
 type refusal struct {
 	status int
 	why    string
@@ -121,12 +123,12 @@ type refusal struct {
 
 func (r *refusal) Error() string { return r.why }
 
-// ServeHTTP has a room store what a tool posts, and answers once that is done.
+// ServeHTTP posts a webhook request to its room, and responds once the message is stored.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	n, err := h.take(w, req)
 	var refused *refusal
 	var byRoom *client.RefusedError
-	answer := "ok" // Slack's senders take nothing else for a success, not even a line end.
+	answer := "ok" // Slack senders accept only this exact body, without a newline.
 	if n.omitted > 0 {
 		answer = "stored without its middle, " + omission(n.omitted) + "\n"
 	}
@@ -135,7 +137,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, refused.why, refused.status)
 	case errors.As(err, &byRoom) && byRoom.Code != comms.CodeTooMany && !comms.Retryable(byRoom.Code):
 		http.Error(w, byRoom.Message, http.StatusForbidden)
-	case err != nil: // not 429, which many tools take for a final no
+	case err != nil: // not 429, which many senders treat as permanent
 		h.Logger.Debug("a tool has to wait", "err", err)
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "not stored yet; send it again", http.StatusServiceUnavailable)
@@ -155,7 +157,7 @@ type post struct {
 	omitted  int64 // bytes that are missing from the middle of Text
 }
 
-// take reads a request, and returns what it says once that is stored.
+// process authenticates, reads and stores a request, and returns its parsed form.
 func (h *Handler) take(w http.ResponseWriter, req *http.Request) (p post, err error) {
 	began := time.Now()
 	from, err := h.find(req, "")
@@ -184,7 +186,7 @@ func (h *Handler) take(w http.ResponseWriter, req *http.Request) (p post, err er
 	if err != nil {
 		return p, err
 	}
-	// The request's own context would end with a sender that hangs up, and the message goes on.
+	// Do not use the request's context: the message must be stored even if the sender disconnects.
 	ctx, cancel := context.WithTimeout(h.ctx, storedWithin-waited)
 	defer cancel()
 	// Waiting has no timeout: the request holds a slot, and most senders would not repeat it.
@@ -257,7 +259,7 @@ func parse(req *http.Request, u upload) (p post, err error) {
 	return p, nil
 }
 
-// find returns the hook whose secret a request has. topic is as in notice.Secrets.
+// authenticate returns the webhook whose token is in the request. topic is as in notice.Secrets.
 func (h *Handler) find(req *http.Request, topic string) (*caller, error) {
 	secrets := notice.Secrets(req, topic)
 	for try := range 2 {
@@ -270,7 +272,7 @@ func (h *Handler) find(req *http.Request, topic string) (*caller, error) {
 				return &caller{hook, h.shareOf(hook.User), key}, nil
 			}
 		}
-		if try == 0 && len(secrets) > 0 { // it may have been made a moment ago
+		if try == 0 && len(secrets) > 0 { // the webhook may just have been created
 			h.ReadNames(req.Context())
 		}
 	}

@@ -8,8 +8,9 @@ import (
 	"positivity-exchange/client/parts"
 )
 
-// What is kept of a text that is longer than parts.MaxText. A build's error is at the end. The rest of parts.MaxText is
-// for the notice of the omission, and for a title from the request's headers.
+// Bytes kept from the start and the end of a text that is longer than parts.MaxText. Most go to the end, where a
+// build's error is. The rest of parts.MaxText is left for the omission notice, and for a title from the request's
+// headers.
 const (
 	logStart = 8 << 10
 	logEnd   = parts.MaxText - logStart - 24<<10

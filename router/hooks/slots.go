@@ -2,7 +2,7 @@ package hooks
 
 import "time"
 
-// slots limits how many of something exist at once. It holds a value for each.
+// slots is a counting semaphore.
 type slots chan struct{}
 
 // lease is the slots that one request holds.

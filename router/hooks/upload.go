@@ -18,7 +18,7 @@ const (
 	slowAfter     = time.Second   // an upload that takes longer counts as slow
 	slowTimeout   = 6 * time.Hour // for the whole of a slow upload; other requests have the server's read timeout
 	maxSlow       = 64            // slow uploads at once
-	maxSlowOfName = 32            // of those, for one name
+	maxSlowOfName = 32            // the same, per user
 )
 
 var (
@@ -73,7 +73,7 @@ func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller
 	return u, readFailure(err, timedOut)
 }
 
-// readFailure returns the answer to an error from reading a body, or nil if there was none.
+// readFailure converts an error from reading a body to a response. It returns nil for nil.
 func readFailure(err error, timedOut *refusal) error {
 	var refused *refusal
 	switch {
@@ -87,7 +87,7 @@ func readFailure(err error, timedOut *refusal) error {
 
 // readWhole reads a body of up to limit bytes.
 func readWhole(req *http.Request, limit int64) (upload, error) {
-	if req.ContentLength > limit && req.Header.Get("Expect") != "" { // Other senders read no answer while they write.
+	if req.ContentLength > limit && req.Header.Get("Expect") != "" { // Senders without Expect do not read the response while they write.
 		return upload{}, errTooLong
 	}
 	data, err := readAtMost(req.Body, limit)

@@ -40,7 +40,7 @@ func outageID(labels string, start time.Time) string {
 	return half(labels) + half(labels+start.UTC().Format(time.RFC3339Nano))
 }
 
-// readAlerts returns the alerts in a body, or nil if it is no notification of Alertmanager or Grafana.
+// readAlerts returns the alerts in a body, or nil if it is not a notification from Alertmanager or Grafana.
 func readAlerts(root *value, secrets []string) *Alerts {
 	list := root.get("alerts")
 	if root.get("groupKey").str() == "" || !list.is(kindArray) || len(list.items) == 0 ||

@@ -216,8 +216,8 @@ func count(entries []entry) string {
 	return fmt.Sprintf("%d alerts", len(entries))
 }
 
-// period returns since when alerts fire, or how long they did. With partial, some of the message's alerts are no longer
-// reported, so the stored message knows more about the beginning than the sender does.
+// period returns when the alerts began to fire, or how long they lasted. partial means that some of the message's
+// alerts are no longer reported, so the stored message has a better start time than the notification.
 func period(shared *alert, old AlertMessage, partial bool) string {
 	start := shared.start
 	if m := headLine.FindStringSubmatch(old.Text); shared.firing && partial && m != nil {

@@ -172,8 +172,8 @@ func toUTF8(data, charset string) (text string, ok bool) {
 	return text, utf8.ValidString(text) && !strings.Contains(text, "\x00")
 }
 
-// readMultipart reads a multipart form. Text files are displayed. Other files are named as not stored, so that a
-// screenshot does not cost the alert that it belongs to.
+// readMultipart reads a multipart form. Text files are displayed. Other files are listed as not stored, so that an
+// attached screenshot does not get its alert rejected.
 func readMultipart(body []byte, boundary, charset string) (c content, err error) {
 	reader := multipart.NewReader(bytes.NewReader(body), boundary)
 	hasText := false

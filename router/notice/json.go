@@ -38,8 +38,8 @@ type value struct {
 	taken bool
 }
 
-// validJSON returns text as valid JSON, or nil if it is no JSON object or array. Shell scripts put raw line ends and tabs
-// into strings and Slack accepts that, so these are escaped.
+// validJSON returns text as valid JSON, or nil if it is not a JSON object or array. Shell scripts put raw newlines
+// and tabs into strings and Slack accepts that, so these are escaped.
 func validJSON(text string) []byte {
 	text = strings.TrimSpace(text)
 	if !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") {

@@ -1,10 +1,10 @@
-// Package notice converts the body of a webhook request, such as one from Alertmanager, Gitea or curl, to the text of a
-// message. It has no sockets, no clock and no state.
+// Package notice converts the body of a webhook request, such as one from Alertmanager, Gitea or curl, to the text of
+// a message. It has no sockets, no clock and no state. Start with Read in notice.go.
 //
-// body.go removes a form, and json.go parses JSON within limits. The first reader that recognizes the JSON displays it:
-// alerts.go for Alertmanager and Grafana, repository.go for GitHub, Gitea, Forgejo and GitLab, and chat.go for bodies
-// written for other chats, with layout.go for their blocks and markup.go for their markup. push.go handles ntfy and
-// Gotify. outages.go decides which message an alert belongs to, and alerttext.go writes that message.
+// body.go unwraps forms, and json.go parses JSON within limits. The first reader that recognizes the JSON displays
+// it: alerts.go for Alertmanager and Grafana, repository.go for GitHub, Gitea, Forgejo and GitLab, and chat.go for
+// bodies written for other chats, with layout.go for their blocks and markup.go for their markup. push.go handles
+// ntfy and Gotify. outages.go decides which message an alert belongs to, and alerttext.go writes that message.
 package notice
 
 import (
@@ -18,24 +18,24 @@ import (
 
 // Notice is the content of a webhook request.
 type Notice struct {
-	Text     string  // valid UTF-8 of any length; "": there is nothing to show
-	Quiet    bool    // there is nothing to show, and nothing wrong: a build has begun, somebody has set a label
-	Delivery string  // names this delivery, also when it is sent again, in 24 of 0-9 and a-f; "" if the sender has no name for it
-	Group    string  // alerts: names their group, in 16 of 0-9 and a-f; "" for all else
+	Text     string  // valid UTF-8 of any length; "" if there is nothing to show
+	Quiet    bool    // a valid event that needs no message, such as a started build or a new label
+	Delivery string  // delivery ID that is stable across retries, as 24 hex digits; "" if the sender provides none
+	Group    string  // ID of the alert group, as 16 hex digits; "" unless the request contains alerts
 	Alerts   *Alerts // set with Group; Text is then the first message that an empty room would get
-	Repeats  bool    // the sender repeats by itself what was no success, without a name for it
-	AsJSON   bool    // the sender takes only ntfy's JSON for a success; all others take "ok"
-	Topic    string  // ntfy's, from JSON or a form
+	Repeats  bool    // the sender retries failed requests, but provides no delivery ID
+	AsJSON   bool    // the sender expects ntfy's JSON response instead of "ok"
+	Topic    string  // the ntfy topic, from JSON or a form
 }
 
 // ErrTooLarge is wrapped by the errors for a body that has too many parts or is nested too deeply.
 var ErrTooLarge = errors.New("the request is too large")
 
-// deliveryHeaders name a delivery. X-Request-ID is none of them: proxies write a new one at each attempt.
+// deliveryHeaders carry a delivery ID. X-Request-ID is excluded, because proxies generate a new one for each attempt.
 var deliveryHeaders = []string{"Idempotency-Key", "X-GitHub-Delivery", "X-Gitea-Delivery", "X-Forgejo-Delivery", "X-Gitlab-Event-UUID", "Request-ID"}
 
-// Read returns what a request says. Text has none of its Secrets: some tools write theirs into the message.
-// An error is permanent, and its text is meant for the sender.
+// Read parses a webhook request. The request's Secrets are removed from Text, because some senders copy their token
+// into the message. An error is permanent, and its text is meant for the sender.
 func Read(req *http.Request, body []byte) (n Notice, err error) {
 	if err := n.readBody(req, body); err != nil {
 		return Notice{}, err
@@ -79,7 +79,8 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 	return nil
 }
 
-// display returns the text for a body that is no alert and no repository event. root is its JSON, or an empty object.
+// display returns the text for a body that is neither an alert nor a repository event. root is its JSON, or an empty
+// object.
 func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	form := &value{kind: kindObject, items: c.fields}
 	var text string
@@ -94,14 +95,14 @@ func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	return join("\n", text, cmp.Or(readChat(req, form), outline(form)), join("\n", c.files...))
 }
 
-// hash returns a short name for a long one, in twice as many letters as bytes.
+// hash returns the first bytes of the SHA-256 of name, in hexadecimal.
 func hash(name string, bytes int) string {
 	sum := sha256.Sum256([]byte(name))
 	return hex.EncodeToString(sum[:bytes])
 }
 
-// Secrets returns whatever in a request may be a hook's secret: 26 small letters and digits. Each tool has it where the
-// service for which it was made has its own. The topic is Notice.Topic.
+// Secrets returns everything in a request that looks like a webhook token: 26 lower-case letters and digits. Each
+// sender puts the token where the service that it was written for expects it. topic is Notice.Topic.
 func Secrets(req *http.Request, topic string) (found []string) {
 	_, credentials, _ := strings.Cut(req.Header.Get("Authorization"), " ")
 	user, password, _ := req.BasicAuth()

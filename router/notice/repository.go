@@ -11,10 +11,10 @@ import (
 // maxCommits is how many commits of a push are listed.
 const maxCommits = 5
 
-// event is what GitHub, Gitea, Forgejo and GitLab post. Each has a part of these fields.
+// event is a webhook payload from GitHub, Gitea, Forgejo or GitLab. Each service fills a subset of the fields.
 type event struct {
-	subject              // some events have no other
-	Before, After string // the commits on which a branch stood and stands: zeros if there was or is none
+	subject              // some events have their subject at the top level
+	Before, After string // the branch's old and new commit; all zeros if it was created or deleted
 	Forced        bool
 	Compare       string
 	CompareURL    string `json:"compare_url"`
@@ -38,7 +38,7 @@ type event struct {
 		}
 	}
 
-	// GitLab's
+	// GitLab.
 	ObjectKind        string `json:"object_kind"`
 	TotalCommitsCount int    `json:"total_commits_count"`
 	UserUsername      string `json:"user_username"`
@@ -51,17 +51,17 @@ type event struct {
 	BuildName   string `json:"build_name"`
 	BuildStatus string `json:"build_status"`
 
-	fields map[string]*subject // by their names; those that are no objects are empty
+	fields map[string]*subject // top-level fields by name; empty for those that are not objects
 }
 
 // subject is what an event is about: an issue, a build, a comment.
 type subject struct {
 	Action, Title, Name, Context, Environment, Page, Ref, Login string
-	Conclusion, Status, State, Type                             string // how it ended
-	Body, Note, Content                                         string // what somebody wrote
+	Conclusion, Status, State, Type                             string // the outcome
+	Body, Note, Content                                         string // user-written text
 	Number, IID                                                 int
 	Merged                                                      bool
-	URL                                                         string // elsewhere than at GitLab, it is for programs
+	URL                                                         string // an API URL, except in GitLab
 	HTMLURL                                                     string `json:"html_url"`
 	TargetURL                                                   string `json:"target_url"`
 	DeployableURL                                               string `json:"deployable_url"`
@@ -69,7 +69,8 @@ type subject struct {
 	HeadBranch                                                  string `json:"head_branch"`
 }
 
-// deeds says what people have done, by the services' words for it. Others are not worth a message, such as a label set.
+// actionVerbs maps the services' action names to the verbs in messages. Other actions, such as adding a label, are
+// not posted.
 var deeds = map[string]string{
 	"opened": "opened", "open": "opened", "reopened": "reopened", "reopen": "reopened",
 	"closed": "closed", "close": "closed", "closed_by_user": "closed", "merge": "merged",
@@ -79,14 +80,15 @@ var deeds = map[string]string{
 	"added": "added", "removed": "removed", "publicized": "published", "privatized": "hid",
 }
 
-// ends says how something ended that runs by itself. What has not ended yet, or had nothing to do, is not worth a message.
+// outcomeFormats maps the status of a build, check or deployment to a message. Unfinished and skipped runs are not
+// posted.
 var ends = map[string]string{
 	"success": "✅ %s succeeded", "failure": "❌ %s failed", "failed": "❌ %s failed", "error": "❌ %s failed",
 	"timed_out": "❌ %s took too long", "startup_failure": "❌ %s could not start", "action_required": "❗ %s waits for somebody",
 	"cancelled": "%s was cancelled", "canceled": "%s was cancelled",
 }
 
-// readEvent says in a sentence what happened in a repository. It is false for anything else.
+// readEvent describes a repository event in n.Text. It returns false if the request is not such an event.
 func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	var e event
 	json.Unmarshal(body, &e) //nolint:errcheck // fields of another type than expected stay empty
@@ -96,7 +98,7 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 		return true
 	}
 	where := cmp.Or(e.Repository.FullName, e.Project.Path, e.Organization.Login)
-	if kind == "" || where == "" && e.Sender.Login == "" { // Gitea has the header in Slack's form, too
+	if kind == "" || where == "" && e.Sender.Login == "" { // Gitea also sends the header with Slack-formatted bodies
 		return false
 	}
 	json.Unmarshal(body, &e.fields) //nolint:errcheck // the same
@@ -107,7 +109,7 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	return true
 }
 
-// field returns the first field that is there, with something in it, or else the event's own ones.
+// field returns the first non-empty field with one of the names, or else the event's top-level subject.
 func (e *event) field(names ...string) *subject {
 	for _, name := range names {
 		if s := e.fields[name]; s != nil && *s != (subject{}) {
@@ -141,7 +143,7 @@ func (e *event) tell(kind string) string {
 		return join(" ", who, "changed the wiki:", about.name(), e.link(about))
 	case "workflow_run", "workflow_job", "check_run", "deployment_status", "status", "pipeline", "build", "deployment":
 		return e.end(kind)
-	case "release": // GitHub also tells of its creation
+	case "release": // GitHub sends "created" in addition to "published"
 		if e.Action == "created" {
 			return ""
 		}
@@ -169,7 +171,7 @@ func (e *event) tell(kind string) string {
 	return join(" ", who, did, strings.ReplaceAll(strings.Replace(kind, "issues", "issue", 1), "_", " "), about.name(), e.link(about))
 }
 
-// push tells of commits, or of a branch or tag without new ones.
+// push describes pushed commits, or a created or deleted branch or tag.
 func (e *event) push() string {
 	ref, isTag := strings.CutPrefix(e.Ref, "refs/tags/")
 	ref = oneLine(strings.TrimPrefix(ref, "refs/heads/"))
@@ -202,7 +204,7 @@ func (e *event) push() string {
 	return strings.Join(lines, "\n")
 }
 
-// end tells how a build, a check or a deployment ended.
+// outcome describes the result of a build, check or deployment.
 func (e *event) end(kind string) string {
 	run := e.field("object_attributes", kind)
 	end := ends[cmp.Or(run.Conclusion, e.BuildStatus, run.State, run.Status)]
@@ -240,7 +242,8 @@ func (e *event) actionRun() string {
 	return oneLine(join(" ", bold(cmp.Or(e.Run.Repository.FullName, e.Repository.FullName)), outcome, e.Run.HTMLURL))
 }
 
-// review tells of a verdict. GitHub also posts one without a word for each comment, which has an event of its own.
+// review describes a pull request review. Empty reviews are skipped: GitHub sends one for each comment, which also
+// has its own event.
 func (e *event) review(who string, about, review *subject) string {
 	verdict, words := review.State+review.Type, cmp.Or(review.Body, review.Content)
 	did := ""
@@ -259,7 +262,7 @@ func (e *event) review(who string, about, review *subject) string {
 	return join("\n", join(" ", who, did, about.name(), cmp.Or(e.link(review), e.link(about))), quote(words))
 }
 
-// name returns how people call the subject: its number and its title.
+// name returns the subject's number and title.
 func (s *subject) name() string {
 	number := ""
 	if n := cmp.Or(s.Number, s.IID); n != 0 {

@@ -16,7 +16,7 @@ import (
 const fence = "```"
 
 var (
-	// what programs write for terminals: colours and the like, links, and what a progress line has shown before
+	// escapes matches terminal escape sequences, and progress matches text that a carriage return overwrites.
 	escapes  = regexp.MustCompile("\x1b(?:\\[[0-9;:?]*[ -/]*[@-~]|\\][^\a\x1b\n]*(?:\a|\x1b\\\\)|[()][0-9A-Z])")
 	progress = regexp.MustCompile(`[^\n]*\r([^\r\n])`)
 
@@ -58,7 +58,7 @@ func tidy(text string) string {
 	return strings.Trim(text, "\n")
 }
 
-// shorten cuts a text to a number of bytes, including the mark that says so. It returns "" if nothing would be left.
+// shorten truncates text to limit bytes, including the ellipsis. It returns "" if nothing would be left.
 func shorten(text string, limit int) string {
 	const cutMark = " …"
 	if len(text) <= limit {
@@ -91,21 +91,21 @@ func labelled(label, text string) string {
 	return label + " " + text
 }
 
-// join joins what is not empty.
+// join joins the parts that are not blank.
 func join(with string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return strings.TrimSpace(s) == "" }), with)
 }
 
-// oneLine returns what somebody wrote as a title, without the line ends that would let it pass for more than that.
+// oneLine collapses all white space, so that a user-written title cannot fake further lines of the message.
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// firstLine returns the first line of what somebody wrote.
+// firstLine returns the first line of text, with white space collapsed.
 func firstLine(text string) string {
 	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	return oneLine(line)
 }
 
-// quote marks each line of what somebody wrote: none can pass for one of the tool's.
+// quote prefixes each line of user-written text, so that none can be mistaken for the integration's own output.
 func quote(text string) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""
@@ -113,7 +113,7 @@ func quote(text string) string {
 	return "> " + strings.ReplaceAll(displayed(text), "\n", "\n> ")
 }
 
-// absolute writes a time that stays true wherever and whenever the message is read.
+// absolute formats a time in UTC, so that it is correct wherever and whenever the message is read.
 func absolute(at time.Time) string { return at.UTC().Format("2 Jan 15:04 UTC") }
 
 func bold(text string) string {

@@ -1,5 +1,5 @@
-// Package page writes a part of a room's conversation as a web page: plain HTML without scripts, in which what people
-// say stays text. It asks nobody for anything.
+// Package page renders part of a room's history as a web page: plain HTML without scripts, with all user content
+// escaped. It does no I/O of its own; the router fetches the records and serves the result.
 package page
 
 import (
@@ -24,23 +24,22 @@ var room = template.Must(template.ParseFS(files, "room.html"))
 func Style() []byte {
 	css, err := files.ReadFile("style.css")
 	if err != nil {
-		panic(err) // it is embedded
+		panic(err) // the file is embedded
 	}
 	return css
 }
 
-// Policy is the Content-Security-Policy of all pages: a browser loads the style sheet, and nothing else. It runs
-// nothing.
+// Policy is the Content-Security-Policy of all pages. It allows only the style sheet.
 const Policy = "default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// Page is a web page with a part of a room's conversation.
+// Page is a web page that shows part of a room's history.
 type Page struct {
 	Room, Topic string
-	Found       bool      // search engines may have it
-	Day         time.Time // of which the page is; zero: it has the newest messages
-	Top         string    // leads from the page's address to the folder of all pages
-	Before      Link      // what was said before; may be empty
-	After       Link      // and after that
+	Found       bool      // search engines may index the page
+	Day         time.Time // the day shown; zero for the page of newest messages
+	Top         string    // relative URL of the directory of all pages
+	Before      Link      // link to older messages; may be empty
+	After       Link      // link to newer messages; may be empty
 	Lines       []Line
 }
 
@@ -53,38 +52,38 @@ type Line struct {
 	At        time.Time
 	NewDay    bool // the first one of its day on the page
 	User      string
-	GoesOn    bool // the line above is by the same person
-	Notice    bool // it reads as a sentence, which begins with the name
+	GoesOn    bool // continues a run of messages by the same user
+	Notice    bool // shown as a sentence that starts with the user's name, as for /me
 	To        comms.Answer
-	Quote     string // beginning of the answered message, if the page has it
+	Quote     string // start of the message replied to, if it is on the page
 	Blocks    []Block
-	Preview   []Block // beginning of a folded message; nil: it is not folded
-	Left      int     // how many lines of it are folded
+	Preview   []Block // start of a folded message; nil if it is not folded
+	Left      int     // number of lines hidden by folding
 	Edited    bool
 	Reactions []Reaction
 }
 
-// Reaction is an emoji that people have given a message.
+// Reaction is an emoji with the users who have added it to a message.
 type Reaction struct {
 	Emoji, By string
 	Count     int
 }
 
-// Block is a fenced block of code, or what stands between two.
+// Block is a fenced code block, or the text between such blocks.
 type Block struct {
 	Code  bool
 	Spans []markup.Span
 }
 
 const (
-	foldedFrom = 14               // lines from which on a message is folded, such as a log that somebody has pasted
-	previewed  = 6                // lines of it that are shown
-	quoted     = 100              // characters that are shown of an answered message
-	pause      = 10 * time.Minute // of talk, after which the name comes again
+	foldedFrom = 14               // messages with at least this many lines are folded
+	previewed  = 6                // lines shown of a folded message
+	quoted     = 100              // characters quoted from the message replied to
+	pause      = 10 * time.Minute // gap between messages after which the user's name is repeated
 )
 
-// Lines returns records of a room as pages show them. Edits and reactions are seen at their messages, and deleted
-// messages are left out. So are the roles that people were given, which are not everybody's business.
+// Lines converts a room's records for display. Edits and reactions appear on their messages. Deleted messages are
+// omitted, and so are role changes, which are not public.
 func Lines(room string, records []comms.Record) (lines []Line) {
 	var joiner client.Joiner
 	var said []comms.Record
@@ -143,7 +142,7 @@ func newLine(r comms.Record) Line {
 	return l
 }
 
-// blocks parts what a text says from its fenced blocks of code.
+// blocks splits a text into prose and fenced code blocks.
 func blocks(text string) (all []Block) {
 	for _, span := range markup.Spans(text) {
 		if len(all) == 0 || all[len(all)-1].Code != span.Block {
@@ -155,7 +154,7 @@ func blocks(text string) (all []Block) {
 	return all
 }
 
-// beginning returns a text as one line of at most so many characters.
+// excerpt returns text as one line of at most limit characters.
 func beginning(text string, most int) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if runes := []rune(text); len(runes) > most {
@@ -164,13 +163,13 @@ func beginning(text string, most int) string {
 	return text
 }
 
-// Write writes the page.
+// Write renders the page as HTML.
 func (p *Page) Write(to io.Writer) error {
 	p.Topic = markup.Clean(p.Topic)
 	return room.Execute(to, p)
 }
 
-// Title is what a browser calls the page.
+// Title returns the page's HTML title.
 func (p *Page) Title() string {
 	if p.Day.IsZero() {
 		return "#" + p.Room
@@ -178,8 +177,8 @@ func (p *Page) Title() string {
 	return fmt.Sprintf("#%s, %s", p.Room, DayText(p.Day))
 }
 
-// DayText is what people read of a day.
+// DayText formats a date for display.
 func DayText(day time.Time) string { return day.Format("Monday 2 January 2006") }
 
-// DayText returns the day of the line.
+// DayText returns the line's date, formatted for display.
 func (l Line) DayText() string { return DayText(l.At) }
