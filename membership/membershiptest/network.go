@@ -146,6 +146,6 @@ func (n *Network) delay(from, to *Host) time.Duration {
 // resume wakes all readers after a cut or a freeze has ended.
 func (n *Network) resume() {
 	for _, s := range n.streams {
-		mark(s.readable)
+		signalChan(s.readable)
 	}
 }

@@ -45,12 +45,12 @@ type chunk struct {
 
 // wake makes a blocked read and a blocked write look at the stream again.
 func (s *stream) wake() {
-	mark(s.readable)
-	mark(s.writable)
+	signalChan(s.readable)
+	signalChan(s.writable)
 }
 
 // signalChan sends on a channel of capacity 1, unless it is full.
-func mark(c chan struct{}) {
+func signalChan(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
@@ -69,7 +69,7 @@ func (s *stream) push(c chunk) {
 	}
 	s.ended = c.end != nil
 	s.queue = append(s.queue, c)
-	mark(s.readable)
+	signalChan(s.readable)
 }
 
 // tryRead reads the data that has arrived. If there is none, the caller retries when readable is signalled, or at
@@ -103,7 +103,7 @@ func (s *stream) tryRead(b []byte) (n int, until time.Time, err error) {
 	if first.data = first.data[n:]; len(first.data) == 0 {
 		s.queue = s.queue[1:]
 	}
-	mark(s.writable)
+	signalChan(s.writable)
 	return n, until, nil
 }
 
@@ -226,7 +226,7 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 	c.in.network.mu.Lock()
 	defer c.in.network.mu.Unlock()
 	c.in.readDeadline = t
-	mark(c.in.readable)
+	signalChan(c.in.readable)
 	return nil
 }
 
@@ -235,6 +235,6 @@ func (c *conn) SetWriteDeadline(t time.Time) error {
 	c.out.network.mu.Lock()
 	defer c.out.network.mu.Unlock()
 	c.out.writeDeadline = t
-	mark(c.out.writable)
+	signalChan(c.out.writable)
 	return nil
 }

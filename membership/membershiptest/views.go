@@ -31,10 +31,10 @@ type View struct {
 	views    *Views
 	host     *Host
 	self     membership.Member
-	version  int               // incremented at each change of self
-	left     bool              // Leave was called
-	isolated bool              // see SetIsolated
-	others   map[*View]*notion // processes that this one has heard of
+	version  int                  // incremented at each change of self
+	left     bool                 // Leave was called
+	isolated bool                 // see SetIsolated
+	others   map[*View]*peerState // processes that this one has heard of
 
 	members  []membership.Member
 	table    *membership.Table
@@ -42,7 +42,7 @@ type View struct {
 }
 
 // peerState is what one process knows about another, and any pending change to that.
-type notion struct {
+type peerState struct {
 	member  membership.Member // as of the last update received
 	version int
 	alive   bool
@@ -55,7 +55,7 @@ type notion struct {
 func (v *Views) Add(h *Host, self membership.Member) *View {
 	v.network.mu.Lock()
 	defer v.network.mu.Unlock()
-	own := &View{views: v, host: h, self: self, others: map[*View]*notion{}}
+	own := &View{views: v, host: h, self: self, others: map[*View]*peerState{}}
 	v.all = append(v.all, own)
 	own.rebuild()
 	return own
@@ -89,7 +89,7 @@ func (v *Views) update(now time.Time) {
 		}
 		changed := false
 		for _, other := range v.all {
-			if other != viewer && viewer.look(other, now) {
+			if other != viewer && viewer.observe(other, now) {
 				changed = true
 			}
 		}
@@ -100,14 +100,14 @@ func (v *Views) update(now time.Time) {
 }
 
 // observe updates what m knows about another process, and reports whether that changed.
-func (m *View) look(other *View, now time.Time) (changed bool) {
-	reachable := m.views.heard(m, other)
+func (m *View) observe(other *View, now time.Time) (changed bool) {
+	reachable := m.views.canGossip(m, other)
 	known := m.others[other]
 	if known == nil {
 		if !reachable {
 			return false
 		}
-		known = &notion{}
+		known = &peerState{}
 		m.others[other] = known
 	}
 	upToDate := known.alive == reachable && (!reachable || known.version == other.version)
@@ -117,7 +117,7 @@ func (m *View) look(other *View, now time.Time) (changed bool) {
 	}
 	if known.changeAt.IsZero() || known.reachable != reachable {
 		known.reachable = reachable
-		known.changeAt = now.Add(m.noticeAfter(other, reachable))
+		known.changeAt = now.Add(m.detectionDelay(other, reachable))
 	}
 	if now.Before(known.changeAt) {
 		return false
@@ -132,7 +132,7 @@ func (m *View) look(other *View, now time.Time) (changed bool) {
 
 // detectionDelay returns a random time after which m notices an update or the failure of another process. A killed
 // process usually refuses m's connection, which m notices at once.
-func (m *View) noticeAfter(other *View, reachable bool) time.Duration {
+func (m *View) detectionDelay(other *View, reachable bool) time.Duration {
 	v := m.views
 	refused := other.host.dead && !other.host.poweredOff && v.network.connected(m.host, other.host)
 	switch {
@@ -147,7 +147,7 @@ func (m *View) noticeAfter(other *View, reachable bool) time.Duration {
 }
 
 // canGossip reports whether updates from b reach a, directly or through a third process.
-func (v *Views) heard(a, b *View) bool {
+func (v *Views) canGossip(a, b *View) bool {
 	gossips := func(m *View) bool { return !m.left && !m.isolated && !m.host.dead && !m.host.frozen }
 	direct := func(a, b *View) bool { return gossips(a) && gossips(b) && v.network.connected(a.host, b.host) }
 	return direct(a, b) || slices.ContainsFunc(v.all, func(c *View) bool {
@@ -186,7 +186,7 @@ func (m *View) rebuild() {
 		m.views.tables[key] = m.table
 	}
 	for _, w := range m.watchers {
-		mark(w)
+		signalChan(w)
 	}
 }
 

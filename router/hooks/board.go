@@ -17,45 +17,45 @@ import (
 )
 
 const (
-	lookBack        = 2000                  // messages that are searched for alerts when a tracker starts
-	lookBackRecords = 50_000                // bounds that search if edits and reactions outnumber the messages
-	maxBoardBytes   = 4 << 20               // memory limit for the messages of one tracker
-	messageOverhead = 256                   // bytes that a remembered message costs in addition to its text
-	boardRests      = time.Minute           // between checks whether a tracker is still needed
-	recordPause     = 20 * time.Millisecond // between polls for the record of a new message
-	recordPauses    = 100                   // polls after which the ID is assumed to belong to an untracked message
+	lookBack           = 2000                  // messages that are searched for alerts when a tracker starts
+	lookBackRecords    = 50_000                // bounds that search if edits and reactions outnumber the messages
+	maxTrackerBytes    = 4 << 20               // memory limit for the messages of one tracker
+	messageOverhead    = 256                   // bytes that a remembered message costs in addition to its text
+	trackerIdleCheck   = time.Minute           // between checks whether a tracker is still needed
+	recordPollInterval = 20 * time.Millisecond // between polls for the record of a new message
+	maxRecordPolls     = 100                   // polls after which the ID is assumed to belong to an untracked message
 )
 
 // alertTracker tracks the alert messages of one webhook in its room. Its state comes only from the room's records,
 // because other routers also post such messages, and users reply to them and delete them. It follows the room while
 // alerts are firing.
-type board struct {
+type alertTracker struct {
 	handler *Handler
 	from    *caller
 	ready   chan struct{} // closed once the history is loaded, or err is set
 	err     error
-	users   int // requests that use the tracker; guarded by Handler.mu
+	refs    int // requests that use the tracker; guarded by Handler.mu
 
 	mu       sync.Mutex
-	reading  bool           // the history is being loaded; new records wait in pending
-	heard    []comms.Record // in order of arrival
-	messages []*message     // sorted by sequence
+	loading  bool            // the history is being loaded; new records wait in pending
+	pending  []comms.Record  // in order of arrival
+	messages []*alertMessage // sorted by sequence
 }
 
 // alertMessage is a stored message about alerts.
-type message struct {
+type alertMessage struct {
 	notice.AlertMessage
-	group string
-	taker string // the first user to reply, who thereby claims the alerts; "" if none
+	group     string
+	claimedBy string // the first user to reply, who thereby claims the alerts; "" if none
 }
 
 // alertIDPrefix starts the ID of an alert message. It is followed by the group, a dot and the message's key.
-const idOfAlerts = "al."
+const alertIDPrefix = "al."
 
 // postAlerts posts the outages that the room does not have yet, and updates the messages about the others.
-func (h *Handler) tellAlerts(ctx context.Context, from *caller, n notice.Notice) error {
-	b := h.useBoard(from)
-	defer h.leaveBoard(b)
+func (h *Handler) postAlerts(ctx context.Context, from *caller, n notice.Notice) error {
+	b := h.acquireTracker(from)
+	defer h.releaseTracker(b)
 	select {
 	case <-b.ready:
 	case <-ctx.Done():
@@ -81,22 +81,22 @@ func (h *Handler) tellAlerts(ctx context.Context, from *caller, n notice.Notice)
 
 // post stores a new message and waits until the tracker has seen it. Routers that post the same outage use the same
 // ID, so the room stores only one of their messages; the caller's next plan shows whether that one is complete.
-func (b *board) post(ctx context.Context, group string, plan notice.AlertPlan) error {
+func (b *alertTracker) post(ctx context.Context, group string, plan notice.AlertPlan) error {
 	key := plan.Key
 	for {
 		isPosted := func() bool {
 			return slices.ContainsFunc(b.group(group), func(m notice.AlertMessage) bool { return m.Key == key })
 		}
-		p := client.Pending{Room: b.from.Room, ID: idOfAlerts + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
+		p := client.Pending{Room: b.from.Room, ID: alertIDPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
 		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && !isRefused(err, comms.CodeConflict) {
 			return err
 		}
-		for range recordPauses {
+		for range maxRecordPolls {
 			if isPosted() {
 				return nil
 			}
 			select {
-			case <-time.After(recordPause):
+			case <-time.After(recordPollInterval):
 			case <-ctx.Done():
 				return ctx.Err()
 			}
@@ -112,71 +112,71 @@ func isRefused(err error, code string) bool {
 }
 
 // acquireTracker returns a webhook's tracker, and starts one if necessary. Call releaseTracker afterwards.
-func (h *Handler) useBoard(from *caller) *board {
+func (h *Handler) acquireTracker(from *caller) *alertTracker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b := h.boards[from.key]
+	b := h.trackers[from.key]
 	if b == nil {
-		b = &board{handler: h, from: from, ready: make(chan struct{}), reading: true}
-		h.boards[from.key] = b
+		b = &alertTracker{handler: h, from: from, ready: make(chan struct{}), loading: true}
+		h.trackers[from.key] = b
 		h.Go(b.run)
 	}
-	b.users++
+	b.refs++
 	return b
 }
 
-func (h *Handler) leaveBoard(b *board) {
+func (h *Handler) releaseTracker(b *alertTracker) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	b.users--
+	b.refs--
 }
 
 // run keeps the tracker up to date for as long as it is needed.
-func (b *board) run() {
+func (b *alertTracker) run() {
 	ctx, cancel := context.WithCancel(b.handler.ctx)
 	defer cancel()
-	ended, err := b.handler.Rooms.Follow(ctx, b.from.person(), b.from.Room, b.hear)
+	ended, err := b.handler.Rooms.Follow(ctx, b.from.person(), b.from.Room, b.onRecord)
 	if err == nil {
-		err = b.read(ctx)
+		err = b.load(ctx)
 	}
 	b.err = err
 	close(b.ready)
-	tick := time.NewTicker(boardRests)
+	tick := time.NewTicker(trackerIdleCheck)
 	defer tick.Stop()
-	for over := err != nil; !b.retire(over); {
+	for stopped := err != nil; !b.retire(stopped); {
 		select {
 		case <-tick.C:
 		case <-ended:
-			over = true
+			stopped = true
 		case <-ctx.Done():
-			over = true
+			stopped = true
 		}
 	}
 }
 
 // retire unregisters the tracker if it has stopped or is no longer needed, and reports whether it did.
-func (b *board) retire(over bool) bool {
+func (b *alertTracker) retire(stopped bool) bool {
 	h := b.handler
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !over && (b.users > 0 || b.fires()) {
+	if !stopped && (b.refs > 0 || b.fires()) {
 		return false
 	}
-	delete(h.boards, b.from.key)
+	delete(h.trackers, b.from.key)
 	return true
 }
 
 // fires reports whether any tracked alert is still firing.
-func (b *board) fires() bool {
+func (b *alertTracker) fires() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.ContainsFunc(b.messages, (*message).fires)
+	return slices.ContainsFunc(b.messages, (*alertMessage).fires)
 }
 
-func (m *message) fires() bool { return notice.Fires(m.Text) && !m.Expired }
+func (m *alertMessage) fires() bool { return notice.Fires(m.Text) && !m.Expired }
 
 // group returns the messages about a group of alerts, oldest first.
-func (b *board) group(group string) (found []notice.AlertMessage) {
+func (b *alertTracker) group(group string) (found []notice.AlertMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, m := range b.messages {
@@ -189,8 +189,8 @@ func (b *board) group(group string) (found []notice.AlertMessage) {
 
 // find returns the message with the given sequence, or nil and the index at which it would be inserted. The caller
 // holds mu.
-func (b *board) find(seq uint64) (*message, int) {
-	i, found := slices.BinarySearchFunc(b.messages, seq, func(m *message, seq uint64) int { return cmp.Compare(m.Seq, seq) })
+func (b *alertTracker) find(seq uint64) (*alertMessage, int) {
+	i, found := slices.BinarySearchFunc(b.messages, seq, func(m *alertMessage, seq uint64) int { return cmp.Compare(m.Seq, seq) })
 	if !found {
 		return nil, i
 	}
@@ -198,8 +198,8 @@ func (b *board) find(seq uint64) (*message, int) {
 }
 
 // load searches the room's newest records for alert messages.
-func (b *board) read(ctx context.Context) error {
-	takers := map[uint64]string{} // the author of the first reply to each message
+func (b *alertTracker) load(ctx context.Context) error {
+	firstReplier := map[uint64]string{} // the author of the first reply to each message
 	for before, messages, records := uint64(comms.MaxSeq), 0, 0; before > 1 && messages < lookBack && records < lookBackRecords; {
 		page, err := b.handler.Rooms.History(ctx, comms.History{Room: b.from.Room, Before: before, Limit: comms.MaxPage, Brief: true})
 		if err != nil {
@@ -216,37 +216,37 @@ func (b *board) read(ctx context.Context) error {
 			}
 			messages++
 			if to, _, is := r.Answer(); is && r.User != b.from.User {
-				takers[to.Seq] = r.User
+				firstReplier[to.Seq] = r.User
 			}
-			if b.add(r) && takers[r.Seq] != "" {
-				b.claim(r.Seq, takers[r.Seq])
+			if b.add(r) && firstReplier[r.Seq] != "" {
+				b.claim(r.Seq, firstReplier[r.Seq])
 			}
 		}
 		b.mu.Unlock()
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.reading = false
-	for _, r := range b.heard {
-		b.note(r)
+	b.loading = false
+	for _, r := range b.pending {
+		b.apply(r)
 	}
-	b.heard = nil
+	b.pending = nil
 	return nil
 }
 
 // onRecord applies a new record, or queues it while the history is being loaded.
-func (b *board) hear(r comms.Record) {
+func (b *alertTracker) onRecord(r comms.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.reading {
-		b.heard = append(b.heard, r)
+	if b.loading {
+		b.pending = append(b.pending, r)
 	} else {
-		b.note(r)
+		b.apply(r)
 	}
 }
 
 // apply updates the tracker with a record: an alert message, a reply to one, or an edit. The caller holds mu.
-func (b *board) note(r comms.Record) {
+func (b *alertTracker) apply(r comms.Record) {
 	if b.add(r) {
 		return
 	}
@@ -264,15 +264,15 @@ func (b *board) note(r comms.Record) {
 }
 
 // add remembers a record if it is a message about alerts, and reports whether it is one. The caller holds mu.
-func (b *board) add(r comms.Record) bool {
-	rest, is := strings.CutPrefix(r.ID, idOfAlerts)
+func (b *alertTracker) add(r comms.Record) bool {
+	rest, is := strings.CutPrefix(r.ID, alertIDPrefix)
 	if !is || r.User != b.from.User || r.Fields.ChangesMessages() {
 		return false
 	}
 	if m, i := b.find(r.Seq); m == nil {
 		group, key, _ := strings.Cut(rest, ".")
 		stored := notice.AlertMessage{Seq: r.Seq, Key: key, Text: r.Content, Stored: time.UnixMilli(r.Time)}
-		b.messages = slices.Insert(b.messages, i, &message{AlertMessage: stored, group: group})
+		b.messages = slices.Insert(b.messages, i, &alertMessage{AlertMessage: stored, group: group})
 		b.trim()
 	}
 	return true
@@ -281,20 +281,20 @@ func (b *board) add(r comms.Record) bool {
 // trim drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but firing ones
 // accumulate too if the sender never reports an end. The newest quarter always stays, because requests in progress
 // wait for their messages. The caller holds mu.
-func (b *board) trim() {
+func (b *alertTracker) trim() {
 	size := 0
 	for _, m := range b.messages {
 		size += messageOverhead + len(m.Text)
 	}
 	for _, firing := range []bool{false, true} {
-		if size <= maxBoardBytes {
+		if size <= maxTrackerBytes {
 			return
 		}
 		newer := size
-		b.messages = slices.DeleteFunc(b.messages, func(m *message) bool {
+		b.messages = slices.DeleteFunc(b.messages, func(m *alertMessage) bool {
 			cost := messageOverhead + len(m.Text)
 			newer -= cost
-			forget := size > maxBoardBytes && newer > maxBoardBytes/4 && m.fires() == firing
+			forget := size > maxTrackerBytes && newer > maxTrackerBytes/4 && m.fires() == firing
 			if forget {
 				size -= cost
 			}
@@ -304,14 +304,14 @@ func (b *board) trim() {
 }
 
 // claim records that a user handles the alerts of a message, unless another user was first. The caller holds mu.
-func (b *board) claim(seq uint64, user string) {
+func (b *alertTracker) claim(seq uint64, user string) {
 	m, _ := b.find(seq)
-	if m == nil || m.taker != "" || !m.fires() {
+	if m == nil || m.claimedBy != "" || !m.fires() {
 		return
 	}
-	m.taker = user
+	m.claimedBy = user
 	b.handler.Go(func() {
-		ctx, cancel := context.WithTimeout(b.handler.ctx, storedWithin)
+		ctx, cancel := context.WithTimeout(b.handler.ctx, storeTimeout)
 		defer cancel()
 		if err := b.edit(ctx, seq, ""); err != nil { // the next notification adds the claim
 			b.handler.Logger.Debug("cannot add a claim to an alert message", "err", err)
@@ -323,7 +323,7 @@ func (b *board) claim(seq uint64, user string) {
 var errExpired = errors.New("the message has expired")
 
 // editAll applies edits, oldest message first.
-func (b *board) editAll(ctx context.Context, edits map[uint64]string) error {
+func (b *alertTracker) editAll(ctx context.Context, edits map[uint64]string) error {
 	for _, seq := range slices.Sorted(maps.Keys(edits)) {
 		if err := b.edit(ctx, seq, edits[seq]); err != nil {
 			return err
@@ -333,17 +333,17 @@ func (b *board) editAll(ctx context.Context, edits map[uint64]string) error {
 }
 
 // edit replaces the text of a message, and adds who has claimed the alerts. With "", it only adds the claim.
-func (b *board) edit(ctx context.Context, seq uint64, text string) error {
+func (b *alertTracker) edit(ctx context.Context, seq uint64, text string) error {
 	b.mu.Lock()
 	m, _ := b.find(seq)
 	if m == nil {
 		b.mu.Unlock()
 		return nil
 	}
-	old, taker := m.Text, m.taker
+	old, claimedBy := m.Text, m.claimedBy
 	b.mu.Unlock()
-	if text = cmp.Or(text, old); taker != "" {
-		text = notice.ClaimedBy(text, taker)
+	if text = cmp.Or(text, old); claimedBy != "" {
+		text = notice.ClaimedBy(text, claimedBy)
 	}
 	if text == old {
 		return nil
@@ -356,7 +356,7 @@ func (b *board) edit(ctx context.Context, seq uint64, text string) error {
 		return errExpired
 	}
 	if err == nil { // the next notification may arrive before the edit's record
-		b.hear(comms.Record{Fields: comms.ChangeOf(seq, text).Fields()})
+		b.onRecord(comms.Record{Fields: comms.ChangeOf(seq, text).Fields()})
 	}
 	return err
 }

@@ -32,8 +32,8 @@ type alertRoom struct {
 func (r *alertRoom) store(record comms.Record) {
 	record.Seq = uint64(len(r.records) + 1)
 	r.records = append(r.records, record)
-	for _, heard := range r.followers {
-		time.AfterFunc(r.delay+time.Duration(record.Seq), func() { heard(record) })
+	for _, onRecord := range r.followers {
+		time.AfterFunc(r.delay+time.Duration(record.Seq), func() { onRecord(record) })
 	}
 }
 
@@ -64,10 +64,10 @@ func (r *alertRoom) History(_ context.Context, q comms.History) (comms.HistoryPa
 	return comms.HistoryPage{Records: slices.Clone(r.records[max(0, end-q.Limit):end])}, nil
 }
 
-func (r *alertRoom) Follow(_ context.Context, _ comms.Person, _ string, heard func(comms.Record)) (<-chan struct{}, error) {
+func (r *alertRoom) Follow(_ context.Context, _ comms.Person, _ string, onRecord func(comms.Record)) (<-chan struct{}, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.followers = append(r.followers, heard)
+	r.followers = append(r.followers, onRecord)
 	return nil, nil
 }
 
@@ -89,9 +89,9 @@ func (r *alertRoom) startRouter(t *testing.T) func(status string, hosts ...strin
 		body := `{"groupKey":"g","status":"` + status + `","alerts":[{"labels":{"host":"` + strings.Join(hosts, `"}},{"labels":{"host":"`) + `"}}]}`
 		n, err := notice.Read(httptest.NewRequest("POST", "/", nil), []byte(body))
 		if err == nil {
-			ctx, cancel := context.WithTimeout(t.Context(), storedWithin)
+			ctx, cancel := context.WithTimeout(t.Context(), storeTimeout)
 			defer cancel()
-			err = h.tellAlerts(ctx, &caller{Hook: accounts.Hook{User: "alerts"}}, n)
+			err = h.postAlerts(ctx, &caller{Hook: accounts.Hook{User: "alerts"}}, n)
 		}
 		if err != nil {
 			t.Error(err)
@@ -160,13 +160,13 @@ func TestRestartedRouterLooksBackByMessages(t *testing.T) {
 
 func TestBoardMemoryIsBounded(t *testing.T) {
 	for _, mark := range []string{"✅", "🔥"} {
-		b := &board{from: &caller{Hook: accounts.Hook{User: "alerts"}}}
-		b.note(comms.Record{Seq: 1, User: "alerts", ID: idOfAlerts + "old.x", Content: "🔥 a disk"})
+		b := &alertTracker{from: &caller{Hook: accounts.Hook{User: "alerts"}}}
+		b.apply(comms.Record{Seq: 1, User: "alerts", ID: alertIDPrefix + "old.x", Content: "🔥 a disk"})
 		text := mark + strings.Repeat("x", 10_000)
 		for seq := range uint64(1000) {
-			b.note(comms.Record{Seq: seq + 2, User: "alerts", ID: fmt.Sprint(idOfAlerts, seq, ".x"), Content: text})
+			b.apply(comms.Record{Seq: seq + 2, User: "alerts", ID: fmt.Sprint(alertIDPrefix, seq, ".x"), Content: text})
 		}
-		if len(b.messages)*len(text) > maxBoardBytes+len(text) || len(b.group("999")) != 1 {
+		if len(b.messages)*len(text) > maxTrackerBytes+len(text) || len(b.group("999")) != 1 {
 			t.Errorf("%s: the board has %d messages", mark, len(b.messages))
 		}
 		if mark == "✅" && len(b.group("old")) != 1 {

@@ -20,7 +20,7 @@ import (
 	"positivity-exchange/resources/textfile"
 )
 
-var errBinary = &refusal{http.StatusUnsupportedMediaType, "the body is binary, and px stores only text; if it is compressed, send Content-Encoding: gzip"}
+var errBinary = &httpError{http.StatusUnsupportedMediaType, "the body is binary, and px stores only text; if it is compressed, send Content-Encoding: gzip"}
 
 // decode returns the text of an upload in UTF-8, with up to limit bytes after decompression. A multipart body is only
 // decompressed, because each of its parts has its own charset.
@@ -57,13 +57,13 @@ func decompress(encodings []string, data []byte, limit int64) ([]byte, error) {
 	case "deflate":
 		r, err = zlib.NewReader(bytes.NewReader(data))
 	default:
-		return nil, &refusal{http.StatusUnsupportedMediaType, fmt.Sprintf("Content-Encoding %q is not supported; use gzip, deflate or no compression", name)}
+		return nil, &httpError{http.StatusUnsupportedMediaType, fmt.Sprintf("Content-Encoding %q is not supported; use gzip, deflate or no compression", name)}
 	}
 	if err == nil {
 		data, err = readAtMost(r, limit)
 	}
 	if err != nil && !errors.Is(err, errTooLong) {
-		return nil, &refusal{http.StatusBadRequest, fmt.Sprintf("cannot decompress the body with Content-Encoding %s: %v", name, err)}
+		return nil, &httpError{http.StatusBadRequest, fmt.Sprintf("cannot decompress the body with Content-Encoding %s: %v", name, err)}
 	}
 	return data, err
 }
@@ -90,7 +90,7 @@ func toUTF8(data []byte, declared string, isLog bool) (string, error) {
 	case isLog && err == nil:
 		return escapeInvalid(data), nil
 	}
-	return "", &refusal{http.StatusBadRequest, "the body is not valid " + name + "; send UTF-8, or declare the charset, as in Content-Type: text/plain; charset=windows-1252"}
+	return "", &httpError{http.StatusBadRequest, "the body is not valid " + name + "; send UTF-8, or declare the charset, as in Content-Type: text/plain; charset=windows-1252"}
 }
 
 const byteOrderMark = "\uFEFF"
@@ -113,7 +113,7 @@ func charsetOf(data []byte, declared string) (charset encoding.Encoding, name st
 	}
 	switch {
 	case err != nil, charset == encoding.Replacement:
-		return nil, "", &refusal{http.StatusUnsupportedMediaType, fmt.Sprintf("the charset %q is not supported; send UTF-8", declared)}
+		return nil, "", &httpError{http.StatusUnsupportedMediaType, fmt.Sprintf("the charset %q is not supported; send UTF-8", declared)}
 	case name == "utf-8" && startsWithASCII16(data, 0):
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "UTF-16", nil
 	case name == "utf-8", name == "windows-1252" && utf8.Valid(data): // htmlindex also maps Latin-1 and ASCII to windows-1252

@@ -15,7 +15,7 @@ import (
 
 // retryWindow is how long an identical request counts as a retry of one that did not succeed. After that, it is a new
 // message.
-const repeatedWithin = time.Minute
+const retryWindow = time.Minute
 
 // DeliveryPrefix starts the ID of a message that its sender may deliver again, possibly to another router.
 const DeliveryPrefix = "in."
@@ -35,7 +35,7 @@ func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) err
 	h.mu.Lock()
 	d := h.deliveries[key]
 	if d == nil || d.awaited { // two concurrent senders may post the same text
-		kept, ok := acquire(nil, slices.Repeat([]slots{from.kept}, 1+len(n.Text)/comms.MaxContent)...)
+		kept, ok := acquire(nil, slices.Repeat([]slots{from.unstored}, 1+len(n.Text)/comms.MaxContent)...)
 		if !ok {
 			h.mu.Unlock()
 			return errBusy
@@ -79,7 +79,7 @@ func (h *Handler) store(d *delivery, key string, from *caller, n post) {
 	}
 	d.err = h.Rooms.Say(h.ctx, from.person(), p, n.Delivery != "" || n.Repeats)
 	close(d.done)
-	time.AfterFunc(repeatedWithin, func() {
+	time.AfterFunc(retryWindow, func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.forget(key, d)

@@ -21,12 +21,12 @@ import (
 )
 
 const (
-	maxRequests  = 100             // concurrent authenticated requests, except slow uploads
-	maxOfName    = 25              // the same, per user
-	maxStrangers = 500             // concurrent requests that are not authenticated yet; ntfy's format has the token in the body
-	maxParsing   = 4               // bodies that are decoded and parsed at once, which takes many times their size in memory
-	maxKept      = 500             // unstored messages per user; a long one counts once for each comms.MaxContent bytes
-	storedWithin = 4 * time.Second // how long a sender waits for the result; Gitea gives up after 5 s
+	maxRequests        = 100             // concurrent authenticated requests, except slow uploads
+	maxRequestsPerUser = 25              // the same, per user
+	maxUnauthenticated = 500             // concurrent requests that are not authenticated yet; ntfy's format has the token in the body
+	maxParsing         = 4               // bodies that are decoded and parsed at once, which takes many times their size in memory
+	maxUnstored        = 500             // unstored messages per user; a long one counts once for each comms.MaxContent bytes
+	storeTimeout       = 4 * time.Second // how long a sender waits for the result; Gitea gives up after 5 s
 )
 
 // Rooms gives the Handler access to the cluster's rooms. The router implements it.
@@ -41,7 +41,7 @@ type Rooms interface {
 	// Follow calls onRecord with each new record of a room until ctx ends. It returns once the subscription is
 	// active. ended is closed when the subscription ends, for example because the user has lost access. onRecord must
 	// not block.
-	Follow(ctx context.Context, who comms.Person, room string, heard func(comms.Record)) (ended <-chan struct{}, err error)
+	Follow(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (ended <-chan struct{}, err error)
 }
 
 // Options configures a Handler. All fields are required.
@@ -56,43 +56,43 @@ type Options struct {
 // Handler serves webhook posts.
 type Handler struct {
 	Options
-	ctx       context.Context
-	requests  slots // authenticated requests in progress
-	slow      slots // slow uploads, which no longer count as requests
-	strangers slots // requests without a token in the URL or a header
-	parsing   slots
+	ctx             context.Context
+	requests        slots // authenticated requests in progress
+	slow            slots // slow uploads, which no longer count as requests
+	unauthenticated slots // requests without a token in the URL or a header
+	parsing         slots
 
 	mu         sync.Mutex
-	shares     map[string]*share    // by user name; entries are never removed
-	deliveries map[string]*delivery // deliveries that may be retried, by the key from Handler.deliver
-	boards     map[string]*board    // by webhook key
+	quotas     map[string]*userQuota    // by user name; entries are never removed
+	deliveries map[string]*delivery     // deliveries that may be retried, by the key from Handler.deliver
+	trackers   map[string]*alertTracker // by webhook key
 }
 
 // New creates a Handler, which serves until ctx ends.
 func New(ctx context.Context, opts Options) *Handler {
 	return &Handler{
 		Options: opts, ctx: ctx,
-		requests: make(slots, maxRequests), slow: make(slots, maxSlow), strangers: make(slots, maxStrangers), parsing: make(slots, maxParsing),
-		shares: map[string]*share{}, deliveries: map[string]*delivery{}, boards: map[string]*board{},
+		requests: make(slots, maxRequests), slow: make(slots, maxSlow), unauthenticated: make(slots, maxUnauthenticated), parsing: make(slots, maxParsing),
+		quotas: map[string]*userQuota{}, deliveries: map[string]*delivery{}, trackers: map[string]*alertTracker{},
 	}
 }
 
 // userQuota limits the work in progress for one user's webhooks, so that a noisy integration or a stalled room does
 // not block other users.
-type share struct {
+type userQuota struct {
 	requests slots
 	slow     slots
-	kept     slots // messages that are not stored yet
+	unstored slots // messages that are not stored yet
 }
 
 // quotaOf returns a user's quota, and creates it if necessary.
-func (h *Handler) shareOf(name string) *share {
+func (h *Handler) quotaOf(name string) *userQuota {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := h.shares[name]
+	s := h.quotas[name]
 	if s == nil {
-		s = &share{make(slots, maxOfName), make(slots, maxSlowOfName), make(slots, maxKept)}
-		h.shares[name] = s
+		s = &userQuota{make(slots, maxRequestsPerUser), make(slots, maxSlowPerUser), make(slots, maxUnstored)}
+		h.quotas[name] = s
 	}
 	return s
 }
@@ -100,7 +100,7 @@ func (h *Handler) shareOf(name string) *share {
 // caller is the webhook that a request has authenticated as.
 type caller struct {
 	accounts.Hook
-	*share
+	*userQuota
 	key string // comms.HookKey of the token
 }
 
@@ -108,25 +108,25 @@ type caller struct {
 func (c *caller) person() comms.Person { return comms.Person{User: c.User, Key: c.key} }
 
 var (
-	errBusy   = errors.New("there is too much to do")
-	errUnread = errors.New("it is not known yet which hooks there are")
-	errNoHook = &refusal{http.StatusNotFound, "no such hook: its address is wrong, or was taken back"}
-	errReads  = &refusal{http.StatusForbidden, "this hook reads, and does not post: px hook makes one that does"}
-	errEmpty  = &refusal{http.StatusBadRequest, "there is nothing in it that could be shown"}
+	errBusy           = errors.New("there is too much to do")
+	errAccountsUnread = errors.New("it is not known yet which hooks there are")
+	errNoHook         = &httpError{http.StatusNotFound, "no such hook: its address is wrong, or was taken back"}
+	errReadOnly       = &httpError{http.StatusForbidden, "this hook reads, and does not post: px hook makes one that does"}
+	errEmpty          = &httpError{http.StatusBadRequest, "there is nothing in it that could be shown"}
 )
 
 // httpError is the response to a request of which nothing is stored.
-type refusal struct {
-	status int
-	why    string
+type httpError struct {
+	status  int
+	message string
 }
 
-func (r *refusal) Error() string { return r.why }
+func (r *httpError) Error() string { return r.message }
 
 // ServeHTTP posts a webhook request to its room, and responds once the message is stored.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	n, err := h.take(w, req)
-	var refused *refusal
+	n, err := h.process(w, req)
+	var refused *httpError
 	var byRoom *client.RefusedError
 	answer := "ok" // Slack senders accept only this exact body, without a newline.
 	if n.omitted > 0 {
@@ -134,7 +134,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 	switch {
 	case errors.As(err, &refused):
-		http.Error(w, refused.why, refused.status)
+		http.Error(w, refused.message, refused.status)
 	case errors.As(err, &byRoom) && byRoom.Code != comms.CodeTooMany && !comms.Retryable(byRoom.Code):
 		http.Error(w, byRoom.Message, http.StatusForbidden)
 	case err != nil: // not 429, which many senders treat as permanent
@@ -158,19 +158,19 @@ type post struct {
 }
 
 // process authenticates, reads and stores a request, and returns its parsed form.
-func (h *Handler) take(w http.ResponseWriter, req *http.Request) (p post, err error) {
+func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err error) {
 	began := time.Now()
-	from, err := h.find(req, "")
+	from, err := h.authenticate(req, "")
 	var pools []slots
 	switch {
 	case err == nil:
 		pools = []slots{from.requests, h.requests}
 	case err == errNoHook && strings.Trim(req.URL.Path, "/") == "":
-		pools = []slots{h.strangers}
+		pools = []slots{h.unauthenticated}
 	default:
 		return p, err
 	}
-	held, ok := acquire(time.After(storedWithin), pools...)
+	held, ok := acquire(time.After(storeTimeout), pools...)
 	if !ok {
 		return p, errBusy
 	}
@@ -187,7 +187,7 @@ func (h *Handler) take(w http.ResponseWriter, req *http.Request) (p post, err er
 		return p, err
 	}
 	// Do not use the request's context: the message must be stored even if the sender disconnects.
-	ctx, cancel := context.WithTimeout(h.ctx, storedWithin-waited)
+	ctx, cancel := context.WithTimeout(h.ctx, storeTimeout-waited)
 	defer cancel()
 	// Waiting has no timeout: the request holds a slot, and most senders would not repeat it.
 	h.parsing <- struct{}{}
@@ -205,7 +205,7 @@ func (h *Handler) take(w http.ResponseWriter, req *http.Request) (p post, err er
 	case p.Text == "":
 		return p, errEmpty
 	case p.Group != "":
-		return p, h.tellAlerts(ctx, from, p.Notice)
+		return p, h.postAlerts(ctx, from, p.Notice)
 	}
 	return p, h.deliver(ctx, req.Context(), from, p)
 }
@@ -218,7 +218,7 @@ var topicField = regexp.MustCompile(`(?:"(?i:topic)"\s*:\s*"|(?:^|&)topic=|name=
 func (h *Handler) receiveWithTopic(req *http.Request) (upload, *caller, error) {
 	u, err := readWhole(req, maxTopicBody)
 	if err != nil {
-		return u, nil, readFailure(err, errBroken)
+		return u, nil, readFailure(err, errInterrupted)
 	}
 	text, err := decode(req, u, maxTopicBody)
 	if err != nil {
@@ -228,7 +228,7 @@ func (h *Handler) receiveWithTopic(req *http.Request) (upload, *caller, error) {
 	if match == nil {
 		return u, nil, errNoHook
 	}
-	from, err := h.find(req, string(match[1]))
+	from, err := h.authenticate(req, string(match[1]))
 	return u, from, err
 }
 
@@ -248,11 +248,11 @@ func parse(req *http.Request, u upload) (p post, err error) {
 	p.Notice, err = notice.Read(req, body)
 	switch {
 	case errors.Is(err, notice.ErrTooLarge):
-		return p, &refusal{http.StatusRequestEntityTooLarge, err.Error()}
+		return p, &httpError{http.StatusRequestEntityTooLarge, err.Error()}
 	case err != nil:
-		return p, &refusal{http.StatusBadRequest, err.Error()}
+		return p, &httpError{http.StatusBadRequest, err.Error()}
 	case len(p.Text) > parts.MaxText && json.Valid(body):
-		return p, &refusal{http.StatusRequestEntityTooLarge, parts.TooLong(len(p.Text)).Message}
+		return p, &httpError{http.StatusRequestEntityTooLarge, parts.TooLong(len(p.Text)).Message}
 	case len(p.Text) > parts.MaxText:
 		p.Text, p.omitted = shorten(p.Text, p.omitted)
 	}
@@ -260,16 +260,16 @@ func parse(req *http.Request, u upload) (p post, err error) {
 }
 
 // authenticate returns the webhook whose token is in the request. topic is as in notice.Secrets.
-func (h *Handler) find(req *http.Request, topic string) (*caller, error) {
+func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error) {
 	secrets := notice.Secrets(req, topic)
 	for try := range 2 {
 		for _, secret := range secrets {
 			key := comms.HookKey(secret)
 			switch hook, ok := h.Names.Hook(key); {
 			case ok && hook.Reads:
-				return nil, errReads
+				return nil, errReadOnly
 			case ok:
-				return &caller{hook, h.shareOf(hook.User), key}, nil
+				return &caller{hook, h.quotaOf(hook.User), key}, nil
 			}
 		}
 		if try == 0 && len(secrets) > 0 { // the webhook may just have been created
@@ -277,7 +277,7 @@ func (h *Handler) find(req *http.Request, topic string) (*caller, error) {
 		}
 	}
 	if !h.Names.WasRead() {
-		return nil, errUnread
+		return nil, errAccountsUnread
 	}
 	return nil, errNoHook
 }

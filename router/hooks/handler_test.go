@@ -55,7 +55,7 @@ func TestNoToolKeepsOthersFromPosting(t *testing.T) {
 		}
 		hungUp, hangUp := context.WithCancel(ctx)
 		hangUp()
-		for i := range 2 * maxKept {
+		for i := range 2 * maxUnstored {
 			post(hungUp, "noisy", strings.NewReader(fmt.Sprint("line ", i)))
 		}
 		endless, end := io.Pipe()

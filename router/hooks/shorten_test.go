@@ -66,20 +66,20 @@ func TestUnstoredLongMessagesAreBoundedBySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecorder(t)
 		r.stalled = make(chan struct{})
-		from := &caller{share: r.handler.shareOf("ci")}
+		from := &caller{userQuota: r.handler.quotaOf("ci")}
 		ctx := t.Context()
-		for i := range 2 * maxKept {
+		for i := range 2 * maxUnstored {
 			var p post
 			p.Text = fmt.Sprint(i, strings.Repeat("x", parts.MaxText-10))
 			go r.handler.deliver(ctx, ctx, from, p)
-			if synctest.Wait(); len(from.kept) > maxKept-16 {
+			if synctest.Wait(); len(from.unstored) > maxUnstored-16 {
 				break
 			}
 		}
 		close(r.stalled)
 		synctest.Wait()
-		if got := len(r.take()); got != maxKept/16 || len(from.kept) != 0 {
-			t.Errorf("%d messages were kept, want %d; %d slots are still held", got, maxKept/16, len(from.kept))
+		if got := len(r.take()); got != maxUnstored/16 || len(from.unstored) != 0 {
+			t.Errorf("%d messages were kept, want %d; %d slots are still held", got, maxUnstored/16, len(from.unstored))
 		}
 	})
 }

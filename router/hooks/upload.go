@@ -15,18 +15,18 @@ const (
 	maxLog       = 1 << 30  // bytes of an uploaded log; only its beginning and its end are kept
 	keptStart    = 32 << 10 // bytes kept of a long log's beginning; enough for logStart in any charset
 
-	slowAfter     = time.Second   // an upload that takes longer counts as slow
-	slowTimeout   = 6 * time.Hour // for the whole of a slow upload; other requests have the server's read timeout
-	maxSlow       = 64            // slow uploads at once
-	maxSlowOfName = 32            // the same, per user
+	slowAfter      = time.Second   // an upload that takes longer counts as slow
+	slowTimeout    = 6 * time.Hour // for the whole of a slow upload; other requests have the server's read timeout
+	maxSlow        = 64            // slow uploads at once
+	maxSlowPerUser = 32            // the same, per user
 )
 
 var (
-	errTooLong     = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 1 MiB, or more than 64 KiB with the token in it; upload a long log uncompressed, with curl -T"}
-	errLogTooLong  = &refusal{http.StatusRequestEntityTooLarge, "nothing was stored: the log has more than 1 GiB; pipe it through tail"}
-	errBroken      = &refusal{http.StatusBadRequest, "nothing was stored: the request was interrupted or took too long"}
-	errTooSlow     = &refusal{http.StatusRequestTimeout, "nothing was stored: the upload took more than 6 hours; write the log to a file and send that"}
-	errTooManySlow = &refusal{http.StatusServiceUnavailable, "nothing was stored: too many slow uploads are in progress; write the log to a file and send that"}
+	errTooLong     = &httpError{http.StatusRequestEntityTooLarge, "the body has more than 1 MiB, or more than 64 KiB with the token in it; upload a long log uncompressed, with curl -T"}
+	errLogTooLong  = &httpError{http.StatusRequestEntityTooLarge, "nothing was stored: the log has more than 1 GiB; pipe it through tail"}
+	errInterrupted = &httpError{http.StatusBadRequest, "nothing was stored: the request was interrupted or took too long"}
+	errTooSlow     = &httpError{http.StatusRequestTimeout, "nothing was stored: the upload took more than 6 hours; write the log to a file and send that"}
+	errTooManySlow = &httpError{http.StatusServiceUnavailable, "nothing was stored: too many slow uploads are in progress; write the log to a file and send that"}
 )
 
 // upload is the body of a request, as it was sent.
@@ -58,7 +58,7 @@ func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller
 	}()
 	select {
 	case <-done:
-		return u, readFailure(err, errBroken)
+		return u, readFailure(err, errInterrupted)
 	case <-time.After(slowAfter):
 	}
 	timedOut := errTooManySlow
@@ -74,15 +74,15 @@ func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller
 }
 
 // readFailure converts an error from reading a body to a response. It returns nil for nil.
-func readFailure(err error, timedOut *refusal) error {
-	var refused *refusal
+func readFailure(err error, timedOut *httpError) error {
+	var refused *httpError
 	switch {
 	case err == nil, errors.As(err, &refused):
 		return err
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return timedOut
 	}
-	return errBroken
+	return errInterrupted
 }
 
 // readWhole reads a body of up to limit bytes.

@@ -235,11 +235,11 @@ func TestSlowUploads(t *testing.T) {
 		r := newRecorder(t)
 		start := r.serveBuilds(t)
 		var builds []*build
-		for range maxSlowOfName + 1 {
+		for range maxSlowPerUser + 1 {
 			builds = append(builds, start())
 			time.Sleep(2 * slowAfter)
 		}
-		if status := <-builds[maxSlowOfName].status; status != 503 {
+		if status := <-builds[maxSlowPerUser].status; status != 503 {
 			t.Errorf("one upload too many: got %d, want 503", status)
 		}
 		if status, _ := r.send("PUT", "/hook/TOKEN", "", iotest.HalfReader(strings.NewReader("quick"))); status != 200 {
@@ -252,7 +252,7 @@ func TestSlowUploads(t *testing.T) {
 			t.Errorf("after a silent hour: got %d, want 200", status)
 		}
 		builds[1].nc.Close()
-		for _, b := range builds[2:maxSlowOfName] {
+		for _, b := range builds[2:maxSlowPerUser] {
 			if status := <-b.status; status != 408 {
 				t.Errorf("an upload without an end: got %d, want 408", status)
 			}

@@ -71,7 +71,7 @@ type subject struct {
 
 // actionVerbs maps the services' action names to the verbs in messages. Other actions, such as adding a label, are
 // not posted.
-var deeds = map[string]string{
+var actionVerbs = map[string]string{
 	"opened": "opened", "open": "opened", "reopened": "reopened", "reopen": "reopened",
 	"closed": "closed", "close": "closed", "closed_by_user": "closed", "merge": "merged",
 	"created": "created", "create": "created", "deleted": "deleted", "delete": "deleted", "published": "published",
@@ -82,7 +82,7 @@ var deeds = map[string]string{
 
 // outcomeFormats maps the status of a build, check or deployment to a message. Unfinished and skipped runs are not
 // posted.
-var ends = map[string]string{
+var outcomeFormats = map[string]string{
 	"success": "✅ %s succeeded", "failure": "❌ %s failed", "failed": "❌ %s failed", "error": "❌ %s failed",
 	"timed_out": "❌ %s took too long", "startup_failure": "❌ %s could not start", "action_required": "❗ %s waits for somebody",
 	"cancelled": "%s was cancelled", "canceled": "%s was cancelled",
@@ -102,7 +102,7 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 		return false
 	}
 	json.Unmarshal(body, &e.fields) //nolint:errcheck // the same
-	if text := e.tell(kind); text != "" {
+	if text := e.describe(kind); text != "" {
 		n.Text = join(" ", bold(oneLine(where)), markdown(displayed(text)))
 	}
 	n.Quiet = n.Text == ""
@@ -119,7 +119,7 @@ func (e *event) field(names ...string) *subject {
 	return &e.subject
 }
 
-func (e *event) tell(kind string) string {
+func (e *event) describe(kind string) string {
 	who := oneLine(cmp.Or(e.Sender.Login, e.UserUsername, e.User.Username))
 	about := e.field("pull_request", "merge_request", "issue", "discussion", "object_attributes", "alert", "rule", "key", "member", "team", kind)
 	switch kind {
@@ -142,7 +142,7 @@ func (e *event) tell(kind string) string {
 		}
 		return join(" ", who, "changed the wiki:", about.name(), e.link(about))
 	case "workflow_run", "workflow_job", "check_run", "deployment_status", "status", "pipeline", "build", "deployment":
-		return e.end(kind)
+		return e.outcome(kind)
 	case "release": // GitHub sends "created" in addition to "published"
 		if e.Action == "created" {
 			return ""
@@ -153,7 +153,7 @@ func (e *event) tell(kind string) string {
 		comment = e.field("object_attributes")
 	}
 	if words := cmp.Or(comment.Body, comment.Note); words != "" && comment != &e.subject {
-		if deeds[cmp.Or(e.Action, comment.Action, "create")] != "created" {
+		if actionVerbs[cmp.Or(e.Action, comment.Action, "create")] != "created" {
 			return ""
 		}
 		return join("\n", join(" ", who, "commented on", about.name(), e.link(comment)), quote(words))
@@ -161,7 +161,7 @@ func (e *event) tell(kind string) string {
 	if review := e.field("review"); review != &e.subject {
 		return e.review(who, about, review)
 	}
-	did := deeds[cmp.Or(e.Action, about.Action)]
+	did := actionVerbs[cmp.Or(e.Action, about.Action)]
 	if about.Merged && did == "closed" {
 		did = "merged"
 	}
@@ -205,9 +205,9 @@ func (e *event) push() string {
 }
 
 // outcome describes the result of a build, check or deployment.
-func (e *event) end(kind string) string {
+func (e *event) outcome(kind string) string {
 	run := e.field("object_attributes", kind)
-	end := ends[cmp.Or(run.Conclusion, e.BuildStatus, run.State, run.Status)]
+	end := outcomeFormats[cmp.Or(run.Conclusion, e.BuildStatus, run.State, run.Status)]
 	if end == "" {
 		return ""
 	}
@@ -233,7 +233,7 @@ func (e *event) actionRun() string {
 	outcome := workflow + " ended: " + status
 	if e.Action == "recover" {
 		outcome = "✅ " + workflow + " recovered"
-	} else if format := ends[status]; format != "" {
+	} else if format := outcomeFormats[status]; format != "" {
 		outcome = fmt.Sprintf(format, workflow)
 	}
 	if e.Run.PrettyRef != "" {

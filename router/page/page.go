@@ -76,37 +76,37 @@ type Block struct {
 }
 
 const (
-	foldedFrom = 14               // messages with at least this many lines are folded
-	previewed  = 6                // lines shown of a folded message
-	quoted     = 100              // characters quoted from the message replied to
-	pause      = 10 * time.Minute // gap between messages after which the user's name is repeated
+	foldThreshold = 14               // messages with at least this many lines are folded
+	previewLines  = 6                // lines shown of a folded message
+	quoteLength   = 100              // characters quoted from the message replied to
+	groupGap      = 10 * time.Minute // gap between messages after which the user's name is repeated
 )
 
 // Lines converts a room's records for display. Edits and reactions appear on their messages. Deleted messages are
 // omitted, and so are role changes, which are not public.
 func Lines(room string, records []comms.Record) (lines []Line) {
 	var joiner client.Joiner
-	var said []comms.Record
+	var joined []comms.Record
 	for _, r := range records {
 		if m, whole := joiner.Add(client.Message{Room: room, Record: r}); whole {
-			said = append(said, m.Record)
+			joined = append(joined, m.Record)
 		}
 	}
 	for _, m := range joiner.Unfinished() {
-		said = append(said, m.Record)
+		joined = append(joined, m.Record)
 	}
 	texts := map[uint64]string{}
-	for _, r := range said {
+	for _, r := range joined {
 		if !Shows(r) {
 			continue
 		}
 		l := newLine(r)
-		l.Quote = beginning(markup.Clean(texts[l.To.Seq]), quoted)
+		l.Quote = excerpt(markup.Clean(texts[l.To.Seq]), quoteLength)
 		_, texts[r.Seq], _ = r.Answer()
 		if len(lines) > 0 {
 			above := lines[len(lines)-1]
 			l.NewDay = above.At.Format(time.DateOnly) != l.At.Format(time.DateOnly)
-			l.GoesOn = !l.NewDay && !l.Notice && !above.Notice && above.User == l.User && l.At.Sub(above.At) < pause
+			l.GoesOn = !l.NewDay && !l.Notice && !above.Notice && above.User == l.User && l.At.Sub(above.At) < groupGap
 		}
 		lines = append(lines, l)
 	}
@@ -135,8 +135,8 @@ func newLine(r comms.Record) Line {
 	if r.Kind == comms.KindTopic {
 		l.Notice, text = true, l.User+" set the topic: "+text
 	}
-	if n := strings.Count(text, "\n") + 1; n >= foldedFrom {
-		l.Preview, l.Left = blocks(strings.Join(strings.SplitN(text, "\n", previewed+1)[:previewed], "\n")), n-previewed
+	if n := strings.Count(text, "\n") + 1; n >= foldThreshold {
+		l.Preview, l.Left = blocks(strings.Join(strings.SplitN(text, "\n", previewLines+1)[:previewLines], "\n")), n-previewLines
 	}
 	l.Blocks = blocks(text)
 	return l
@@ -155,10 +155,10 @@ func blocks(text string) (all []Block) {
 }
 
 // excerpt returns text as one line of at most limit characters.
-func beginning(text string, most int) string {
+func excerpt(text string, limit int) string {
 	text = strings.Join(strings.Fields(text), " ")
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most-1]) + "…"
+	if runes := []rune(text); len(runes) > limit {
+		return string(runes[:limit-1]) + "…"
 	}
 	return text
 }
