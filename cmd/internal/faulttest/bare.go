@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// askEvery is how often a bare reader pings its shard. After silentFor without a frame it
-// asks a router for the room again.
+// pingInterval is how often a rawReader pings its shard. If no frame arrives for readTimeout, the reader locates its
+// room again through a router.
 const (
 	askEvery  = 500 * time.Millisecond
 	silentFor = 2 * time.Second
@@ -22,9 +22,9 @@ const (
 
 var errRestless = errors.New("restless")
 
-// reader follows a room from its first record on without the SDK, which would hide gaps and
-// duplicates. It writes every record into the history as the shard sent it. A slow one now and then
-// stops reading for a while; a restless one drops its connection every few seconds.
+// rawReader follows a room from its first record without the SDK, which would hide gaps and duplicates. It adds every
+// record to the history exactly as the shard sent it. A slow reader occasionally stops reading; a restless one drops
+// its connection every few seconds.
 type reader struct {
 	load       *Load
 	room, user string
@@ -34,7 +34,7 @@ type reader struct {
 	last       comms.Position
 }
 
-// errMoved tells a bare reader that another shard serves its room.
+// movedError reports that another shard serves the room.
 type errMoved struct {
 	addr string
 	wait time.Duration
@@ -42,7 +42,7 @@ type errMoved struct {
 
 func (e errMoved) Error() string { return "the room is served at " + e.addr }
 
-// begin starts the reader, which ends with the run, and returns once it is in its room.
+// start starts the reader and returns once it has joined its room. The reader stops when the run ends.
 func (r *reader) begin(ctx context.Context) error {
 	in := make(chan struct{})
 	r.load.readers.Go(func() { r.run(r.load.reading, sync.OnceFunc(func() { close(in) })) })
@@ -54,7 +54,7 @@ func (r *reader) begin(ctx context.Context) error {
 	}
 }
 
-// run reads until ctx ends. It calls in at each join.
+// run reads and reconnects until ctx is done. It calls in after each join.
 func (r *reader) run(ctx context.Context, in func()) {
 	addr := ""
 	for ctx.Err() == nil {
@@ -74,13 +74,13 @@ func (r *reader) run(ctx context.Context, in func()) {
 	}
 }
 
-// note writes into the history what the reader saw.
+// record adds an event that the reader observed to the history.
 func (r *reader) note(kind checker.Kind, e checker.Event) {
 	e.Kind, e.Room, e.Who = kind, r.room, r.user
 	r.load.history.Add(e)
 }
 
-// bareDial opens a connection and sends hello.
+// rawDial opens a connection, sends hello and waits for the welcome.
 func bareDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn, comms.Welcome, error) {
 	d := net.Dialer{Timeout: comms.DialTimeout}
 	nc, err := d.DialContext(ctx, "tcp", addr)
@@ -110,7 +110,7 @@ func bareDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn,
 	return nil, comms.Welcome{}, err
 }
 
-// bareLocate asks a router for a ticket and where the room is.
+// locate asks a router for a ticket and for the address of the room's shard.
 func (r *reader) bareLocate(ctx context.Context) (addr, ticket string, err error) {
 	err = errors.New("no router")
 	for _, router := range r.load.routers {
@@ -140,9 +140,8 @@ func (r *reader) bareLocate(ctx context.Context) (addr, ticket string, err error
 	return "", "", err
 }
 
-// enter joins the room at the shard that serves it, and returns the users shown there. It
-// asks a router again while shards redirect it in a circle, as they do when one after the
-// other loses the log.
+// enter joins the room on the shard that serves it and returns the users listed as present. It locates the room again
+// if shards redirect it in a loop, which happens when they lose access to storage one after another.
 func (r *reader) enter(ctx context.Context) (conn *comms.Conn, users []string, err error) {
 	for ctx.Err() == nil {
 		addr, ticket, err := r.bareLocate(ctx)
@@ -178,7 +177,7 @@ func (r *reader) joinAt(ctx context.Context, addr, ticket string) (conn *comms.C
 	return conn, users, "", nil
 }
 
-// joinOnce joins and returns the users shown, or the address of a redirect.
+// joinOnce sends one join and returns the users listed as present, or the address of a redirect.
 func joinOnce(conn *comms.Conn, room string) (users []string, next string, err error) {
 	if err := conn.WriteCommand(comms.JoinRoom{Room: room}); err != nil {
 		return nil, "", err
@@ -202,8 +201,8 @@ func joinOnce(conn *comms.Conn, room string) (users []string, next string, err e
 	}
 }
 
-// bare joins the room at addr, or at the address that a router names. It writes all
-// records into the history until the connection ends or the room moves.
+// readConn joins the room at addr, or at the address that a router returns if addr is empty. It adds all records to
+// the history until the connection closes or the room moves.
 func (r *reader) bare(ctx context.Context, addr string, in func()) error {
 	located, ticket, err := r.bareLocate(ctx)
 	if err != nil {

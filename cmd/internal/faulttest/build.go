@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// Build builds px below dir and returns its path. The tag "failpoint" gives it its
-// failpoints.
+// Build builds px in dir and returns the binary's path. The build tag "failpoint" enables failpoints.
 func Build(dir string, tags ...string) (string, error) {
 	path := filepath.Join(dir, strings.Join(append([]string{"px"}, tags...), "-"))
 	out, err := exec.Command("go", "build", "-ldflags=-w", "-tags", strings.Join(tags, ","), "-o", path, "positivity-exchange/cmd/px").CombinedOutput()
@@ -19,15 +18,14 @@ func Build(dir string, tags ...string) (string, error) {
 	return path, nil
 }
 
-// places are the failpoints that every process of a run can be stopped at; see
-// package shard/failpoint.
+// stopPoints are the failpoints at which any process of a run can be stopped; see package shard/failpoint.
 var places = []string{
 	"roomlog.append.beforeBegin", "roomlog.append.inTx", "roomlog.append.afterCommit",
 	"roomlog.acquire.inTx", "roomlog.acquire.afterCommit", "roomlog.release.inTx", "roomlog.release.afterCommit", "roomlog.beat.inWrite",
 }
 
-// failpoints returns the variable that prepares all places of a process. A place stops
-// the process once a file of its name is in the folder.
+// failpoints returns the environment variable that configures a process's failpoints. A failpoint stops the process
+// once a file with its name exists in folder.
 func failpoints(folder string) (env string, err error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return "", err

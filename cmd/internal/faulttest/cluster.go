@@ -19,32 +19,32 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// Place is where a process runs.
+// Place describes the host on which a process runs.
 type Place struct {
-	Host string // address it listens on; "" means 127.0.0.1
-	// Start starts the process, in a network namespace for example; nil: cmd.Start.
+	Host string // listen address; "" means 127.0.0.1
+	// Start starts the process, for example in a network namespace. Nil means cmd.Start.
 	Start func(cmd *exec.Cmd) error
-	Args  []string // more flags of px, as --data to another directory
+	Args  []string // extra px flags, such as a different --data
 }
 
-// Options configures a Cluster; Dir and Binary are needed.
+// Options configures a Cluster. Dir and Binary are required.
 type Options struct {
-	Dir     string             // logs and, unless Place says otherwise, data
-	Binary  string             // px, from Build
-	Shards  int                // at the start; 0: 3
-	Routers int                // 0: 2
-	Up      bool               // one px up with that many shards instead of processes
-	Beside  bool               // and a shard and a router of their own beside that px up
-	NATS    []*natstest.Server // the room log; nil: SQLite
+	Dir     string             // holds logs and, unless Place overrides it, data
+	Binary  string             // path of px, from Build
+	Shards  int                // initial number; 0 means 3
+	Routers int                // 0 means 2
+	Up      bool               // run all shards in one px up process
+	Beside  bool               // also run a separate shard and router next to px up
+	NATS    []*natstest.Server // storage servers; nil means SQLite
 	Place   func(name string) Place
-	Site    *Site // places processes on its machines; the cluster closes it
-	// DiskSize is of a disk that the Site is to put below the data directory.
+	Site    *Site // runs processes on its machines; closed by the cluster
+	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
 	DiskSize int64
-	Args     []string // more flags of every process
-	Public   bool     // routers pass on between people and shards, which people do not reach; with a Site
+	Args     []string // extra flags for every process
+	Public   bool     // routers relay all client traffic; requires Site
 }
 
-// Cluster is the processes of one run.
+// Cluster is the set of processes of one run.
 type Cluster struct {
 	opts  Options
 	data  string
@@ -52,14 +52,14 @@ type Cluster struct {
 	peers *peer.Pool
 
 	mu      sync.Mutex
-	all     []*Process // in the order of starting
+	all     []*Process // in start order
 	routers map[string]string
-	claimed map[string]bool // names of processes that episodes have claimed; all values are true
-	oneNATS bool            // a server of the room log is away
+	claimed map[string]bool // names of processes claimed by episodes; all values are true
+	oneNATS bool            // an episode has taken a NATS server down
 	starts  int
 }
 
-// StartCluster starts the processes that opts ask for.
+// StartCluster starts the processes that opts describes.
 func StartCluster(ctx context.Context, opts Options) (*Cluster, error) {
 	if opts.Shards == 0 {
 		opts.Shards = 3
@@ -118,13 +118,12 @@ func (c *Cluster) start(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// StartShard starts a shard and waits until it serves.
+// StartShard starts a shard and waits until it is ready.
 func (c *Cluster) StartShard(name string, more ...string) (*Process, error) {
 	return c.launch("shard", name, more...)
 }
 
-// StartRouter starts a router and waits until it is ready. A name that ran
-// before gets the addresses that it had.
+// StartRouter starts a router and waits until it is ready. A restarted router keeps its client address.
 func (c *Cluster) StartRouter(name string) (*Process, error) {
 	p, err := c.launch("router", name)
 	if err == nil {
@@ -146,8 +145,8 @@ func (c *Cluster) StartUp(name string) (*Process, error) {
 	return p, err
 }
 
-// launch starts a process and waits until it is ready. It returns the process with an
-// error, too. On a full disk it tries again, since the nemesis frees the disk soon.
+// launch starts a process and waits until it is ready. It returns the process even with an error. If the disk is full
+// it retries, because the nemesis frees the disk soon.
 func (c *Cluster) launch(kind, name string, more ...string) (*Process, error) {
 	for deadline := time.Now().Add(fullFor); ; pass(context.Background(), 200*time.Millisecond) {
 		p, err := c.launchOnce(kind, name, more...)
@@ -157,7 +156,7 @@ func (c *Cluster) launch(kind, name string, more ...string) (*Process, error) {
 	}
 }
 
-// fullFor is longer than any nemesis keeps a disk full.
+// diskFullTimeout is longer than any nemesis keeps a disk full.
 const fullFor = 15 * time.Second
 
 func (c *Cluster) launchOnce(kind, name string, more ...string) (*Process, error) {
@@ -168,8 +167,8 @@ func (c *Cluster) launchOnce(kind, name string, more ...string) (*Process, error
 	return p, c.admit(p)
 }
 
-// begin starts a process and does not wait until it is ready; admit does that.
-// The process stops at its first passage of the failpoint place, if one is named.
+// spawn starts a process without waiting until it is ready; admit does that. If place is not empty, the process stops
+// the first time it reaches that failpoint.
 func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, error) {
 	where := c.opts.Place(name)
 	if where.Host == "" {
@@ -186,7 +185,7 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	if addr == "" {
 		addr = where.Host + ":0"
 		if c.opts.Public {
-			addr = where.Host + ":8080" // known before the router listens
+			addr = where.Host + ":8080" // --public needs the port in advance
 		}
 	}
 	args := []string{kind, "--data", c.data, "--gossip", where.Host + ":0"}
@@ -204,7 +203,7 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	if c.opts.NATS != nil {
 		args = append(args, "--log", natstest.URLs(c.opts.NATS))
 	}
-	if c.opts.Site != nil { // all people have the driver's address there
+	if c.opts.Site != nil { // all clients connect from the driver's address
 		args = append(args, "--shared-address", c.opts.Site.Net.Host())
 	}
 	env, err := failpoints(p.points)
@@ -218,14 +217,13 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	cmd.Env = append(os.Environ(), env)
 	opts := child.Options{Name: name, Log: p.Log, Start: where.Start}
 	if kind == "up" {
-		opts.Ready = "ready router" // px up prints a line for each member; its router's comes last
+		opts.Ready = "ready router" // px up prints a line per node, the router's last
 	}
 	p.Process, err = child.Start(cmd, opts)
 	return p, err
 }
 
-// admit waits until a process that begin started is ready, and makes it one of
-// the cluster's.
+// admit waits until a spawned process is ready and adds it to the cluster.
 func (c *Cluster) admit(p *Process) error {
 	err := p.awaitReady()
 	if err != nil {
@@ -237,7 +235,7 @@ func (c *Cluster) admit(p *Process) error {
 	return err
 }
 
-// Live lists the processes of a kind that have not ended, in the order of starting.
+// Live returns the running processes of a kind, in start order.
 func (c *Cluster) Live(kind string) (list []*Process) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -256,7 +254,7 @@ func (c *Cluster) All() []*Process {
 	return slices.Clone(c.all)
 }
 
-// Named is the newest living process of a name; nil if there is none.
+// Named returns the newest running process with the given name, or nil.
 func (c *Cluster) Named(name string) *Process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -268,8 +266,7 @@ func (c *Cluster) Named(name string) *Process {
 	return nil
 }
 
-// Routers lists the client addresses of all routers, whether they live or not:
-// what clients are configured with.
+// Routers returns the client addresses of all routers, running or not. Clients are configured with this list.
 func (c *Cluster) Routers() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -281,12 +278,11 @@ func (c *Cluster) Routers() []string {
 	return list
 }
 
-// NATS lists the servers of the room log; none on SQLite.
+// NATS returns the storage servers, or nil for SQLite.
 func (c *Cluster) NATS() []*natstest.Server { return c.opts.NATS }
 
-// claim marks a process as taken by an episode, and all that are started under its name
-// later. It fails if another episode has the name, or if fewer than left unclaimed shards
-// would remain.
+// claim reserves a process for an episode, along with any process started later under the same name. It fails if
+// another episode has claimed the name, or if fewer than left unclaimed shards would remain.
 func (c *Cluster) claim(p *Process, left int) bool {
 	free := 0
 	for _, q := range c.Live("shard") {
@@ -311,7 +307,7 @@ func (c *Cluster) unclaim(p *Process) {
 	delete(c.claimed, p.Name)
 }
 
-// claimNATS lets one episode at a time take a server of the room log away.
+// claimNATS ensures that only one episode at a time takes a NATS server down.
 func (c *Cluster) claimNATS() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -326,7 +322,7 @@ func (c *Cluster) unclaimNATS() {
 	c.oneNATS = false
 }
 
-// logged counts lines of all processes' logs that hold a text.
+// countLogged counts the occurrences of text in the logs of all processes.
 func (c *Cluster) logged(text string) (n int) {
 	for _, p := range c.All() {
 		n += strings.Count(p.Logged(), text)
@@ -334,7 +330,7 @@ func (c *Cluster) logged(text string) (n int) {
 	return n
 }
 
-// Surprises lists processes that ended and should not have.
+// Surprises returns an error for each process that exited unexpectedly.
 func (c *Cluster) Surprises() (errs []error) {
 	for _, p := range c.All() {
 		p.mu.Lock()
@@ -347,7 +343,7 @@ func (c *Cluster) Surprises() (errs []error) {
 	return errs
 }
 
-// Close ends every process and waits.
+// Close kills every process and waits for it to exit.
 func (c *Cluster) Close() error {
 	for _, p := range c.All() {
 		p.Kill()
@@ -362,6 +358,6 @@ func (c *Cluster) Close() error {
 	return errors.Join(errs...)
 }
 
-// drainWithin is how long a shard may take to end in order: the drain's own
-// deadline, its farewell, and what a loaded machine adds.
+// drainTimeout is how long a graceful shutdown of a shard may take: the drain's own deadline, saying goodbye to
+// clients, and a margin for a loaded machine.
 const drainWithin = 15 * time.Second

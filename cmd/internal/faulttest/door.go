@@ -14,24 +14,24 @@ import (
 	"positivity-exchange/comms"
 )
 
-// door is a room whose owner shuts somebody out and lets them in, again and again, who speaks
-// whenever that is possible. Its records are not in the history that package checker gets: they name
-// the ids of changed roles, which only the shards know.
+// accessTest is a room whose owner repeatedly revokes and restores the access of one user, who posts whenever
+// possible. Its records are not part of the checker's history, because role changes have IDs that only the shards
+// know.
 type door struct {
 	load  *Load
 	room  string
 	owner string
-	eve   string             // is shut out
-	roles [2]string          // with which she is out, and in
+	eve   string             // the user whose access is revoked
+	roles [2]string          // eve's role without access, and with access
 	key   ed25519.PrivateKey // the owner's
 
 	mu   sync.Mutex
-	shut int               // how often that was acknowledged
-	said map[string]uint64 // messages that were acknowledged: their sequences by id
+	shut int               // number of acknowledged revocations
+	said map[string]uint64 // sequences of acknowledged messages, by ID
 }
 
-// newDoors returns an open room, from which eve is banned, and a private one, of which she is now and
-// then a member.
+// newAccessTests returns a test with a public room, from which eve is banned, and one with a private room, from whose
+// members she is removed.
 func newDoors(l *Load) []*door {
 	return []*door{
 		{load: l, room: "bans", owner: "ban-owner", eve: "ban-eve", roles: [2]string{comms.RoleBanned, ""}},
@@ -39,7 +39,7 @@ func newDoors(l *Load) []*door {
 	}
 }
 
-// begin makes the room and begins. It ends with the load's writers.
+// start creates the room and starts both users. They stop with the load's writers.
 func (d *door) begin(ctx context.Context) error {
 	d.said = map[string]uint64{}
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
@@ -54,7 +54,7 @@ func (d *door) begin(ctx context.Context) error {
 	}
 	drop(owner)
 	options := client.Options{Routers: d.load.routers, User: d.eve}
-	if comms.IsPrivate(d.room) { // no guest is a member
+	if comms.IsPrivate(d.room) { // guests cannot be members
 		_, options.Key, err = ed25519.GenerateKey(nil)
 		options.Claim = true
 	}
@@ -73,7 +73,7 @@ func (d *door) begin(ctx context.Context) error {
 	return nil
 }
 
-// turn lets eve in and shuts her out, in turn. Each is tried until it is acknowledged.
+// toggleAccess alternately grants and revokes eve's access. Each change is retried until it is acknowledged.
 func (d *door) turn(ctx context.Context, owner, eve *client.Session) {
 	defer owner.Close() //nolint:errcheck // never fails
 	for n := 1; ctx.Err() == nil; n++ {
@@ -93,7 +93,7 @@ func (d *door) turn(ctx context.Context, owner, eve *client.Session) {
 	}
 }
 
-// cannotRead has eve ask for what was said, while she is out.
+// checkCannotRead fails the run if eve can read the room's history while she has no access.
 func (d *door) cannotRead(ctx context.Context, eve *client.Session) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -102,7 +102,7 @@ func (d *door) cannotRead(ctx context.Context, eve *client.Session) {
 	}
 }
 
-// speak says something every few milliseconds, and comes back once that is possible.
+// postLoop posts every few milliseconds, and rejoins the room whenever it can.
 func (d *door) speak(ctx context.Context, s *client.Session) {
 	defer s.Close() //nolint:errcheck // never fails
 	beat := time.NewTicker(20 * time.Millisecond)
@@ -154,8 +154,8 @@ func (d *door) checkAt(ctx context.Context, router string) error {
 	return nil
 }
 
-// check compares the room's records with what was acknowledged: nobody speaks who is shut out,
-// nothing is there twice, and nothing is lost.
+// check compares the room's records with the acknowledgements: no message was posted without access, stored twice or
+// lost.
 func (d *door) check(all []comms.Record) error {
 	var errs []error
 	out, shut, there := comms.IsPrivate(d.room), 0, map[string]bool{}
@@ -187,7 +187,7 @@ func (d *door) check(all []comms.Record) error {
 			errs = append(errs, fmt.Errorf("%d was acknowledged and is lost", seq))
 		}
 	}
-	if shut != d.shut && shut != d.shut+1 { // the last one may have no answer
+	if shut != d.shut && shut != d.shut+1 { // the last one may be unacknowledged
 		errs = append(errs, fmt.Errorf("she is shut out %d times in the room, %d were acknowledged", shut, d.shut))
 	}
 	return errors.Join(errs...)

@@ -18,21 +18,21 @@ import (
 	"positivity-exchange/comms"
 )
 
-// secondThoughts is the room in which somebody edits and deletes messages. The checker's history
-// does not have it, since there each message has one text.
+// editRoom is the room in which messages are edited and deleted. It is not part of the checker's history, which
+// assumes one text per message.
 const secondThoughts = "second-thoughts"
 
-// editor talks in secondThoughts, edits and deletes what it has said. What was deleted must not
-// come back, whatever happens, and every reader must end with the same texts.
+// editor posts, edits and deletes messages in editRoom. Deleted text must never reappear, whatever the faults, and
+// all readers must end up with the same texts.
 type editor struct {
 	load *Load
 	rand *rand.Rand
 	key  ed25519.PrivateKey
 
 	mu      sync.Mutex
-	said    map[uint64][]string // by sequence: all texts that a message has had, or may have had
-	deleted map[uint64][]string // the same of messages that are deleted for certain
-	told    []string            // what a reader has been told of the room, by sequence less 1
+	said    map[uint64][]string // every text that a message had or may have had, by sequence
+	deleted map[uint64][]string // like texts, for messages whose deletion was acknowledged
+	told    []string            // the reader's view of the room, indexed by sequence - 1
 }
 
 func newEditor(l *Load, seed uint64) *editor {
@@ -41,7 +41,7 @@ func newEditor(l *Load, seed uint64) *editor {
 	return e
 }
 
-// come makes the room, and has the editor, a reader and newcomers begin.
+// start creates the room and starts the editor, a reader and periodic new readers.
 func (e *editor) come(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()
@@ -88,7 +88,7 @@ func (e *editor) come(ctx context.Context) error {
 	return nil
 }
 
-// change says something, or changes what was said.
+// change posts, edits or deletes one message at random.
 func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan client.Message) {
 	text := fmt.Sprintf("text-%d.", e.rand.Uint64())
 	e.mu.Lock()
@@ -136,7 +136,7 @@ func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan cl
 	delete(e.said, seq)
 }
 
-// newcomer reads the room around a deleted message.
+// newcomer connects as a new client and checks a page that starts at a deleted message.
 func (e *editor) newcomer(ctx context.Context) {
 	e.mu.Lock()
 	deleted := maps.Clone(e.deleted)
@@ -146,7 +146,7 @@ func (e *editor) newcomer(ctx context.Context) {
 	}
 	s, err := e.load.connect(ctx, "newcomer")
 	if err != nil {
-		return // there are faults
+		return // expected during faults
 	}
 	defer s.Close() //nolint:errcheck // never fails
 	drop(s)
@@ -159,7 +159,7 @@ func (e *editor) newcomer(ctx context.Context) {
 	}
 }
 
-// check compares records with what must be deleted by now.
+// check fails the run if records reveal the text of a deleted message.
 func (e *editor) check(who string, records []comms.Record, deleted map[uint64][]string) {
 	for _, r := range records {
 		if _, gone := deleted[r.Seq]; gone && r.Content != comms.DeletedWords {
@@ -175,7 +175,7 @@ func (e *editor) check(who string, records []comms.Record, deleted map[uint64][]
 	}
 }
 
-// follow keeps what a reader is told until ctx ends.
+// follow applies the records that the reader receives to its view until ctx is done.
 func (e *editor) follow(ctx context.Context, s *client.Session) {
 	for {
 		select {
@@ -201,14 +201,14 @@ func (e *editor) follow(ctx context.Context, s *client.Session) {
 	}
 }
 
-// hasTold reports whether the reader was told of all records up to seq.
+// hasReceived reports whether the reader has received all records up to seq.
 func (e *editor) hasTold(seq uint64) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return uint64(len(e.told)) >= seq
 }
 
-// end compares the room, as a new shard reads it, with all that was done and told.
+// checkFinal compares the room, as read through a new shard, with the deletions and with the reader's view.
 func (e *editor) end(ctx context.Context, s *client.Session) error {
 	all, err := people.ReadRoom(ctx, s, secondThoughts)
 	if err != nil {

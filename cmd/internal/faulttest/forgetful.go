@@ -12,13 +12,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// forgetful is a room with traffic that removes what is older than keepsFor.
+// retentionRoom is a room with traffic whose messages expire after retentionPeriod.
 const (
 	forgetful = "forgetful"
 	keepsFor  = 2 * time.Second
 )
 
-// makeForgetful makes the room. The checker learns the records about that, since nobody has sent them as messages.
+// createRetentionRoom creates retentionRoom. It adds the records of the setup to the history, because no writer sent
+// them and the checker would otherwise reject them.
 func (l *Load) makeForgetful(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()

@@ -17,15 +17,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// convergeWithin is how long a cluster may take after a phase until all rooms are
-// writable, all tables are equal, and presence is right. The driver waits for up to
-// convergePatient: only the final report knows how much time the machine itself added.
+// convergeLimit is how long a cluster may take after a phase until all rooms are writable, all partition tables are
+// equal and presence is correct. The driver waits for up to convergeTimeout, because only the final report knows how
+// much delay the machine itself added.
 const (
 	convergeWithin  = 10 * time.Second
 	convergePatient = 40 * time.Second
 )
 
-// status asks a router (or a px up) what it knows of the cluster.
+// status fetches the cluster status from a router or px up process.
 func (p *Process) status(ctx context.Context) (report comms.StatusReport, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -41,9 +41,8 @@ func (p *Process) status(ctx context.Context) (report comms.StatusReport, err er
 	return report, json.NewDecoder(resp.Body).Decode(&report)
 }
 
-// OneTable checks invariant I8: every living process has the same table, and every
-// router lists exactly the living processes. It returns that table, or an error that
-// names the process that differs.
+// OneTable checks invariant I8: all running processes have the same partition table, and every router lists exactly
+// the running processes. It returns that table, or an error that names the process that differs.
 func (c *Cluster) OneTable(ctx context.Context) (table string, err error) {
 	tables := map[string]string{}
 	for _, p := range append(c.Live("router"), c.Live("up")...) {
@@ -69,7 +68,7 @@ func (c *Cluster) OneTable(ctx context.Context) (table string, err error) {
 		}
 		slices.Sort(names)
 		slices.Sort(want)
-		// The members of a px up have no process of their own.
+		// The nodes of px up are not separate processes.
 		if p.Kind == "router" && !c.opts.Up && !slices.Equal(names, want) {
 			return "", fmt.Errorf("%s has the members %v, alive are %v", p.Name, names, want)
 		}
@@ -104,8 +103,7 @@ func (c *Cluster) tableOf(ctx context.Context, addr string) (string, error) {
 	return report.Table, nil
 }
 
-// converge waits until invariants I8 and I12 hold and returns how long that
-// took from the last heal on.
+// converge waits until invariants I8 and I12 hold and returns the time since the last fault was healed.
 func converge(ctx context.Context, c *Cluster, l *Load, healed time.Time) (time.Duration, error) {
 	var why error
 	for {
@@ -126,7 +124,7 @@ func converge(ctx context.Context, c *Cluster, l *Load, healed time.Time) (time.
 	}
 }
 
-// presence waits until every room shows exactly its participants.
+// awaitPresence waits until every room lists exactly its readers as present.
 func presence(ctx context.Context, l *Load, healed time.Time) error {
 	s, err := l.connect(ctx, "looker")
 	if err != nil {
@@ -153,7 +151,7 @@ func presence(ctx context.Context, l *Load, healed time.Time) error {
 	return nil
 }
 
-// participants joins a room and returns the other users that it shows.
+// participants joins a room and returns the other users that it lists as present.
 func participants(ctx context.Context, l *Load, room string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, silentFor)
 	defer cancel()
@@ -166,7 +164,7 @@ func participants(ctx context.Context, l *Load, room string) ([]string, error) {
 	return slices.DeleteFunc(users, func(u string) bool { return u == r.user }), nil
 }
 
-// usage is what a process takes.
+// usage is the resource usage of a process.
 type usage struct {
 	rss int // KiB
 	fds int
@@ -192,8 +190,8 @@ func (p *Process) usage() (u usage, err error) {
 
 var goroutineLine = regexp.MustCompile(`(?m)^goroutine \d+ `)
 
-// goroutines counts a process's goroutines. It ends the process with SIGQUIT, which
-// makes the Go runtime print them.
+// goroutines counts a process's goroutines. It terminates the process with SIGQUIT, which makes the Go runtime print
+// them.
 func (p *Process) goroutines() (int, error) {
 	p.MayEnd()
 	before := len(goroutineLine.FindAllString(p.Logged(), -1))
@@ -206,10 +204,9 @@ func (p *Process) goroutines() (int, error) {
 	return len(goroutineLine.FindAllString(p.Logged(), -1)) - before, nil
 }
 
-// Bounds of invariant I10 for a process without sessions. Each process has a fixed part
-// with its connections to other members; some for each partition whose rooms it listed
-// (database, write-ahead log, index, a goroutine of database/sql); and more for each
-// partition that it holds.
+// Bounds of invariant I10 for a process without sessions. Each process gets a base allowance, which covers its
+// connections to other nodes; an allowance per partition file whose rooms it has listed (database, write-ahead log,
+// index, and a database/sql goroutine); and an allowance per partition that it owns.
 const (
 	mostKiB           = 256 << 10
 	fdsAnyway         = 60
@@ -220,10 +217,9 @@ const (
 	goroutinesOfOwned = 6
 )
 
-// bounded checks invariant I10 of all living processes, whose sessions have all
-// ended, and ends them.
+// checkResources checks invariant I10 for all running processes and terminates them. All sessions must have ended.
 func bounded(ctx context.Context, c *Cluster) (lines []string, errs []error) {
-	parts := map[string]int{} // partitions held
+	parts := map[string]int{} // owned partitions, by process name
 	for _, p := range append(c.Live("router"), c.Live("up")...) {
 		var report comms.StatusReport
 		var why error
@@ -255,7 +251,7 @@ func bounded(ctx context.Context, c *Cluster) (lines []string, errs []error) {
 		}
 		held := parts[p.Name]
 		var u usage
-		// database/sql closes what was idle for 5 s between 5 and 10 s after its last use.
+		// database/sql closes an idle connection 5 to 10 s after its last use.
 		err := until(ctx, convergePatient, "base line of descriptors of "+p.Name, func() bool {
 			u, _ = p.usage()
 			return u.fds <= fdsAnyway+fdsOfFile*len(files)+fdsOfPartition*held

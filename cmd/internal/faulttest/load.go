@@ -15,15 +15,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// LoadOptions configures the load. A zero field has the default in its comment.
+// LoadOptions configures the load. Zero fields get the stated defaults.
 type LoadOptions struct {
-	Rooms      int           // 40
-	Writers    int           // of each room: 3
-	Readers    int           // of each room: 2, SDK and bare in turn
-	HotWriters int           // of the hot room: 20
-	Every      time.Duration // how often a room's writers send together: 150 ms
-	Grace      time.Duration // for what is unacknowledged in the end: 20 s
-	Guests     bool          // nobody has a name of their own until beginRights
+	Rooms      int           // default 40
+	Writers    int           // per room; default 3
+	Readers    int           // per room, alternately SDK and raw; default 2
+	HotWriters int           // writers in the hot room; default 20
+	Every      time.Duration // interval between messages in a room; default 150 ms
+	Grace      time.Duration // final wait for acknowledgements; default 20 s
+	Guests     bool          // no user has an account until startAccountUsers
 }
 
 func (o *LoadOptions) fill() {
@@ -43,7 +43,7 @@ func (o *LoadOptions) fill() {
 	}
 }
 
-// Load simulates the people of a run.
+// Load simulates the users of a run.
 type Load struct {
 	opts    LoadOptions
 	routers []string
@@ -52,19 +52,19 @@ type Load struct {
 	logf    func(format string, args ...any)
 
 	founder          *client.Session // creates rooms
-	writers, readers sync.WaitGroup  // goroutines that end with talking, and with reading
+	writers, readers sync.WaitGroup  // goroutines that stop with writeCtx and readCtx
 	stopWriters      context.CancelFunc
 	stopReaders      context.CancelFunc
 	talking, reading context.Context
-	speakers         []*people.Person // in Rooms, as all that follow
+	speakers         []*people.Person // this and the next two fields cover the rooms in Rooms
 	listeners        []*people.Person
 	bare             []*reader
-	restart          map[string]bool // speakers that restart now and then
+	restart          map[string]bool // names of the senders that restart periodically
 	editor           *editor
 	doors            []*door
 
 	mu     sync.Mutex
-	quiet  []string // rooms that were written to once
+	quiet  []string // rooms that were written to only once
 	probes int
 	errs   []error
 }
@@ -78,7 +78,7 @@ func newLoad(opts LoadOptions, routers []string, history *checker.History, seed 
 	return l
 }
 
-// Hot is the name of the room with most writers.
+// Hot returns the name of the room with the most writers.
 func (l *Load) Hot() string { return "hot" }
 
 // Rooms lists the rooms with traffic.
@@ -93,8 +93,7 @@ func (l *Load) Rooms() []string {
 	return append(names, forgetful)
 }
 
-// begin has everybody enter their rooms: first all who speak, then all who read. It returns
-// once they talk.
+// start joins all users to their rooms, writers first and then readers. It returns once the writers are sending.
 func (l *Load) begin(ctx context.Context) (err error) {
 	l.talking, l.stopWriters = context.WithCancel(ctx)
 	l.reading, l.stopReaders = context.WithCancel(ctx)
@@ -145,7 +144,7 @@ func (l *Load) begin(ctx context.Context) (err error) {
 			r := l.listener(name, room, n == 3, rng)
 			enter(func(ctx context.Context) error { return r.Enter(ctx, room) })
 			stay := people.Stay{Least: time.Second, More: 8 * time.Second}
-			if room == forgetful { // the reader misses what is removed meanwhile
+			if room == forgetful { // the reader misses messages that expire while it is away
 				stay.Away = 5 * keepsFor
 			}
 			if n == 6 || stay.Away > 0 {
@@ -170,7 +169,7 @@ func (l *Load) begin(ctx context.Context) (err error) {
 	}
 }
 
-// rng returns new random numbers, which follow from the seed.
+// rng returns a new random source derived from the seed.
 func (l *Load) rng() *rand.Rand { return rand.New(rand.NewPCG(l.rand.Uint64(), 2)) }
 
 func (l *Load) person(name string) *people.Person {
@@ -184,8 +183,8 @@ func (l *Load) writersOf(room string) int {
 	return l.opts.Writers
 }
 
-// beat is when the k-th writer of the i-th room speaks. The rooms' beats are spread over time.
-// Else all rooms would send in the same instant, and pauses would show the queue at the log.
+// beat returns the send schedule of the k-th writer of the i-th room. Rooms are staggered; otherwise all would send
+// at the same instant, and pauses would measure queueing in storage.
 func (l *Load) beat(i, k int) people.Beat {
 	n := l.writersOf(l.Rooms()[i])
 	every := l.opts.Every * time.Duration(n)
@@ -195,8 +194,8 @@ func (l *Load) beat(i, k int) people.Beat {
 	return people.Beat{Every: every, Offset: l.opts.Every*time.Duration(i)/time.Duration(l.opts.Rooms+1) + every*time.Duration(k)/time.Duration(n)}
 }
 
-// speak has somebody talk in a room until the talk ends. With again set they also restart
-// every few seconds, and repeat what is unacknowledged, as a restarted client does.
+// startWriter makes w post to a room until the writers stop. If again is set, w also restarts every few seconds and
+// resends unacknowledged messages, as a restarted client does.
 func (l *Load) speak(w *people.Person, room string, beat people.Beat, rng *rand.Rand, again bool) {
 	l.writers.Go(func() { w.Talk(l.talking, room, beat, rng) })
 	if again {
@@ -204,8 +203,8 @@ func (l *Load) speak(w *people.Person, room string, beat people.Beat, rng *rand.
 	}
 }
 
-// comeAndGo has somebody leave and enter again until the talk ends, however long it takes to
-// enter while there are faults.
+// startReconnecting makes p disconnect and rejoin repeatedly until the writers stop. A rejoin is retried for as long
+// as faults prevent it.
 func (l *Load) comeAndGo(p *people.Person, stay people.Stay, rng *rand.Rand, enter func() error) {
 	l.writers.Go(func() {
 		p.ComeAndGo(l.talking, stay, rng, func() error { //nolint:errcheck // the run has ended
@@ -220,8 +219,8 @@ func (l *Load) comeAndGo(p *people.Person, stay people.Stay, rng *rand.Rand, ent
 	})
 }
 
-// enterAndLeaveWord has somebody enter a room, and say one thing in another one, which then is
-// quiet: people are in more rooms than one.
+// joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. Real users
+// are in several rooms, too.
 func (l *Load) enterAndLeaveWord(ctx context.Context, w *people.Person, room string) error {
 	quiet := l.newQuiet("q-" + w.Name)
 	if err := l.create(ctx, quiet); err != nil {
@@ -234,7 +233,7 @@ func (l *Load) enterAndLeaveWord(ctx context.Context, w *people.Person, room str
 	return nil
 }
 
-// create makes rooms. A room may exist already, if an answer was lost.
+// create creates rooms. An existing room is not an error, because an earlier response may have been lost.
 func (l *Load) create(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		if err := createRoom(ctx, l.founder, name); err != nil {
@@ -258,8 +257,7 @@ func createRoom(ctx context.Context, s *client.Session, name string) error {
 	return nil
 }
 
-// endTalk ends the talk, and has the writers leave once their messages are acknowledged, or
-// opts.Grace is over.
+// finishWriting stops the writers and disconnects them once their messages are acknowledged or opts.Grace has passed.
 func (l *Load) endTalk() {
 	l.stopWriters()
 	l.writers.Wait()
@@ -276,7 +274,7 @@ func (l *Load) endTalk() {
 	}
 }
 
-// end ends what is left of the load.
+// stop stops the rest of the load.
 func (l *Load) end() {
 	l.stopReaders()
 	l.readers.Wait()
@@ -291,7 +289,7 @@ func (l *Load) end() {
 	}
 }
 
-// connect logs a user in at any router.
+// connect logs a user in at a random router.
 func (l *Load) connect(ctx context.Context, user string) (*client.Session, error) {
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
 	defer cancel()

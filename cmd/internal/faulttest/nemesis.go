@@ -16,22 +16,21 @@ import (
 // Nemesis is one kind of fault.
 type Nemesis struct {
 	Name string
-	// Needs returns why the nemesis is impossible with this cluster, machine or
-	// user; "" if it is possible. Nil: it always is.
+	// Needs returns the reason why the nemesis cannot run with this cluster, machine or system user, or "" if it can.
+	// If Needs is nil, the nemesis can always run.
 	Needs func(c *Cluster) string
-	// Least and Most bound the length that a schedule draws.
+	// Least and Most bound the episode length that a schedule picks.
 	Least, Most time.Duration
-	// Limits bound the pauses of rooms whose shard is harmed, and Others those of
-	// all other rooms.
+	// Limits bounds the pauses of rooms on the affected shards, and Others those of all other rooms.
 	Limits, Others Limits
-	// Still: no room may move.
+	// Still means that no room may move to another shard.
 	Still bool
-	// Run harms the cluster, waits for e.Length and heals it before it returns,
-	// also when ctx ends early. An error is a failure of the run.
+	// Run injects the fault, waits for e.Length and heals the fault before it returns, even if ctx is cancelled
+	// early. An error fails the run.
 	Run func(ctx context.Context, e *Episode) error
 }
 
-// Limits of pauses; a zero figure bounds nothing.
+// Limits bounds the percentiles of pauses. A zero field means no limit.
 type Limits struct{ P50, P99, Max time.Duration }
 
 // Limits that several nemeses share.
@@ -43,7 +42,7 @@ var (
 	others  = Limits{Max: 500 * time.Millisecond}
 )
 
-// Nemeses lists all there are.
+// Nemeses returns all nemeses.
 func Nemeses() []Nemesis {
 	return slices.Concat(
 		moveNemeses(),
@@ -63,10 +62,10 @@ func Nemeses() []Nemesis {
 	)
 }
 
-// Episode is one run of a nemesis.
+// Episode is one execution of a nemesis.
 type Episode struct {
 	Nemesis Nemesis
-	ID      string // "7-kill": unique in its run
+	ID      string // unique within the run, such as "7-kill"
 	Length  time.Duration
 	Rand    *rand.Rand
 	Cluster *Cluster
@@ -81,8 +80,8 @@ type Episode struct {
 	notes   []string
 }
 
-// Began writes into the history that targets are harmed now. Pauses are measured from
-// here. Only the first call counts.
+// Began records in the history that the fault hits targets now. Pauses are measured from this point. Only the first
+// call has an effect.
 func (e *Episode) Began(targets ...string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -101,8 +100,8 @@ func (e *Episode) Note(format string, args ...any) {
 	e.notes = append(e.notes, fmt.Sprintf(format, args...))
 }
 
-// Claim takes a process for this episode until it ends; false if another one
-// has it, or if not one healthy shard would be left.
+// Claim reserves a process until the episode ends. It returns false if another episode has claimed the process, or if
+// no healthy shard would remain.
 func (e *Episode) Claim(p *Process) bool {
 	if p == nil || !p.Alive() || !e.Cluster.claim(p, 1) {
 		return false
@@ -113,7 +112,7 @@ func (e *Episode) Claim(p *Process) bool {
 	return true
 }
 
-// Shard claims a living shard: at random, the hot room's owner, or the newest.
+// Shard claims a running shard: a random one, the hot room's owner or the newest.
 func (e *Episode) Shard() (*Process, error) {
 	list := e.Cluster.Live("shard")
 	e.Rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
@@ -144,8 +143,8 @@ func (e *Episode) first(list []*Process) (*Process, error) {
 	return nil, errBusy
 }
 
-// Missed returns err, for a fault that could not be injected. Where episodes overlap,
-// another one may be the reason, so that err is only noted in the report.
+// Missed handles the error of a fault that could not be injected. It returns err unless episodes overlap: then
+// another episode may be the cause, and err is only noted in the report.
 func (e *Episode) Missed(err error) error {
 	if err == nil || e.alone {
 		return err
@@ -154,10 +153,10 @@ func (e *Episode) Missed(err error) error {
 	return nil
 }
 
-// errBusy ends an episode that finds no free process. The run goes on.
+// errBusy ends an episode that finds no unclaimed process. It does not fail the run.
 var errBusy = fmt.Errorf("all that it could harm is harmed already")
 
-// unclaim lets other episodes have the processes that this one has claimed.
+// unclaim releases the processes that this episode has claimed.
 func (e *Episode) unclaim() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -167,7 +166,7 @@ func (e *Episode) unclaim() {
 	e.claimed = nil
 }
 
-// end gives the claimed processes back and writes the end of the fault into the history.
+// end releases the claimed processes and records the end of the fault in the history.
 func (e *Episode) end() {
 	e.unclaim()
 	e.mu.Lock()

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Files that arm what an append answers; see package shard/failpoint.
+// Names of the files that arm the append failpoints; see package shard/failpoint.
 const (
 	armSlow   = "append-slow"
 	armRefuse = "append-refuse"
 	armLose   = "append-lose"
 )
 
-// answers arms the failpoints that fail appends, as long as their files exist.
+// appendFailpoints returns the settings of the failpoints that delay or fail appends while their files exist.
 func answers(folder string) (env string) {
 	for _, a := range []struct{ place, file string }{
 		{"roomlog.append.beforeBegin=delay:700ms-1200ms", armSlow},
@@ -34,9 +34,8 @@ func answerNemeses() []Nemesis {
 	}
 }
 
-// answer makes appends of the hot room's owner fail until one has failed. With armSlow
-// appends are slow, so that a writer has sent more messages when it learns that one
-// was refused.
+// failAppend arms the failpoints on the hot room's owner until one append has failed. With armSlow, appends are also
+// delayed, so that a writer has sent more messages by the time it learns that one was rejected.
 func answer(files ...string) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		p, err := e.OwnerOf(e.Load.Hot())

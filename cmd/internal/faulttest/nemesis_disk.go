@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// freedWithin is how long after a full disk was freed a message may still be refused.
+// diskRecoveryLimit is how long messages may still be rejected after a full disk is freed.
 const freedWithin = time.Second
 
-// answeredWithin is how long an answer may take that is an error "at once": a
-// command waits a second for a partition that is not there.
+// rejectLimit is how long an "immediate" error response may take. A command waits one second for an unavailable
+// partition.
 const answeredWithin = 1500 * time.Millisecond
 
 func diskNemeses() []Nemesis {
-	// What is sent just before waits for as long as it lasts, and two seconds more.
+	// A message sent just before the fault waits for its whole length, plus two seconds.
 	lasts := func(most time.Duration) Limits { return Limits{Max: most + 2*time.Second} }
 	return []Nemesis{
 		{Name: "disk-full", Needs: onDisk, Least: 3 * time.Second, Most: 8 * time.Second, Limits: lasts(8 * time.Second), Others: lasts(8 * time.Second), Still: true, Run: diskFull},
@@ -33,8 +33,8 @@ func onDisk(c *Cluster) string {
 	return onNetwork(c)
 }
 
-// diskFull fills the disk to the last byte and frees it. Meanwhile each message gets an
-// answer at once, acknowledged messages are kept, and no process needs a restart.
+// diskFull fills the disk completely and then frees it. Meanwhile every message must get a prompt response,
+// acknowledged messages must survive, and no process may need a restart.
 func diskFull(ctx context.Context, e *Episode) error {
 	d := e.Cluster.opts.Site.Disk
 	room := e.Load.Rooms()[1]
@@ -42,13 +42,13 @@ func diskFull(ctx context.Context, e *Episode) error {
 	if err := d.Fill(); err != nil {
 		return err
 	}
-	// The log's files have some room left, so that the first messages are stored. All
-	// others must be refused at once.
+	// The storage files have some spare space, so the first messages are stored. All later ones must be rejected
+	// promptly.
 	acked, unanswered, refused := 0, 0, map[string]int{}
 	var worst time.Duration
 	var err error
 	full := time.Now()
-	// On a busy machine, so few messages come that the files may have room for all of them for a while.
+	// On a busy machine so few messages arrive that the spare space may last for a while.
 	lasts := func() bool {
 		since := time.Since(full)
 		return since < e.Length || len(refused) == 0 && since < e.Nemesis.Most
@@ -97,9 +97,8 @@ func diskFull(ctx context.Context, e *Episode) error {
 	return errors.Join(err, wait)
 }
 
-// diskStall freezes the file system that all shards share, while two of them do not
-// reach each other. Each of the two has the other for dead by gossip, and sees no new
-// heartbeat of it, as of no other shard.
+// diskStall freezes the file system that all shards share while two of them are cut off from each other. Gossip tells
+// each of the two that the other is dead, and neither sees a new heartbeat from any shard.
 func diskStall(ctx context.Context, e *Episode) error {
 	site := e.Cluster.opts.Site
 	c, _, err := e.betweenTwo()
@@ -115,7 +114,7 @@ func diskStall(ctx context.Context, e *Episode) error {
 	froze := site.Disk.Freeze()
 	pass(ctx, e.Length)
 	thawed := site.Disk.Thaw()
-	// A second in which a shard could wrongly take partitions from living ones.
+	// Allow a second in which a shard could wrongly take partitions from live shards.
 	pass(ctx, time.Second)
 	most := 0
 	for p, n := range e.Cluster.moves() {

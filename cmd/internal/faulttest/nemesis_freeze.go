@@ -28,13 +28,13 @@ func freezeNemeses() []Nemesis {
 }
 
 const (
-	successorAcks = 100         // of the successor, before a zombie wakes
-	wakesWithin   = time.Second // until a woken zombie has sent its sessions to the successor
-	longestStop   = time.Second // of a shard, without any effect on others
+	successorAcks = 100         // messages that the successor acknowledges before a zombie resumes
+	wakesWithin   = time.Second // for a resumed zombie to redirect its sessions
+	longestStop   = time.Second // longest freeze of a shard that must not affect the others
 )
 
-// zombie stops the hot room's owner, anywhere or at a place of its append, lets
-// its successor acknowledge a hundred messages, and wakes it.
+// zombie freezes the hot room's owner, either immediately or at the given append failpoint, waits until its successor
+// has acknowledged successorAcks messages, and resumes it.
 func zombie(place string) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		hot := e.Load.Hot()
@@ -53,7 +53,7 @@ func zombie(place string) func(context.Context, *Episode) error {
 		}
 		e.Began(p.Name)
 		refused := strings.Count(p.Logged(), "append refused")
-		p.MayEnd() // if it holds a file's lock its successor ends it by force
+		p.MayEnd() // its successor kills it if it holds a file lock
 		defer p.MustLive()
 		before := e.Load.Acked(hot)
 		taken := until(ctx, e.takeOver(), "successor that has acknowledged a hundred messages", func() bool {
@@ -68,7 +68,7 @@ func zombie(place string) func(context.Context, *Episode) error {
 	}
 }
 
-// woken checks that a woken zombie sends its sessions away and stores nothing.
+// checkResumed checks that a resumed zombie redirects its sessions and stores nothing.
 func (e *Episode) woken(ctx context.Context, p *Process, w *witness, place string, refused int) error {
 	start := time.Now()
 	if !w.sentWithin(wakesWithin+e.slack()) && p.Alive() {
@@ -100,8 +100,8 @@ func (e *Episode) slack() time.Duration {
 	return 3 * time.Second
 }
 
-// takeOver bounds the wait for a successor; beside other episodes the log may
-// have to elect leaders first.
+// takeoverTimeout bounds the wait for a successor. It is longer when episodes overlap, because NATS may have to elect
+// leaders first.
 func (e *Episode) takeOver() time.Duration {
 	if e.alone {
 		return 12 * time.Second
@@ -117,7 +117,7 @@ func zombieAcquiring(ctx context.Context, e *Episode) error {
 		return err
 	}
 	place := e.acquiring()
-	q.MayEnd() // as zombie
+	q.MayEnd() // see zombie
 	defer q.MustLive()
 	e.Began(p.Name, q.Name)
 	p.Kill()
@@ -136,7 +136,7 @@ func zombieAcquiring(ctx context.Context, e *Episode) error {
 	return errors.Join(e.Missed(hit), free, again, err)
 }
 
-// stops freezes a shard several times, so briefly that no table may change.
+// briefFreezes freezes a shard several times, so briefly that no partition table may change.
 func stops(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -159,7 +159,7 @@ func stops(ctx context.Context, e *Episode) error {
 	return watched()
 }
 
-// slow has other processes use all processors.
+// burnCPU starts processes that saturate all CPUs.
 func slow(ctx context.Context, e *Episode) error {
 	watched := e.watchTables(ctx)
 	e.Began("all")
@@ -182,8 +182,8 @@ func slow(ctx context.Context, e *Episode) error {
 	return watched()
 }
 
-// watchTables watches the tables of all shards except some. The returned function ends
-// that, and returns an error if a table has changed.
+// watchTables polls the partition tables of all shards except the given ones. The returned function stops polling and
+// returns an error if a table has changed.
 func (e *Episode) watchTables(ctx context.Context, but ...*Process) func() error {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -198,7 +198,7 @@ func (e *Episode) watchTables(ctx context.Context, but ...*Process) func() error
 			for ; ctx.Err() == nil; pass(ctx, 50*time.Millisecond) {
 				now, err := e.Cluster.tableOf(ctx, p.Client)
 				if err != nil {
-					continue // slow, or killed by an episode beside this one
+					continue // slow, or killed by an overlapping episode
 				}
 				if last != "" && now != last {
 					mu.Lock()

@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// handOverNemeses cut a hand-over between two living shards short, at each of its
-// steps in the room log. They kill or freeze the shard that takes that step.
+// handOverNemeses interrupt a handover between two live shards at each of its storage steps, by killing or freezing
+// the shard that performs the step.
 func handOverNemeses() (list []Nemesis) {
 	for _, step := range []string{"acquire.inTx", "acquire.afterCommit", "release.inTx", "release.afterCommit"} {
 		list = append(list,
@@ -35,16 +35,15 @@ func needsStep(step string) func(*Cluster) string {
 	}
 }
 
-// handOver is a hand-over of rooms from one living shard to another that joins.
+// handOver is a transfer of rooms from a live shard (the giver) to a joining one (the taker).
 type handOver struct {
 	*Episode
 	giver, taker *Process
 	admitted     chan error // whether the taker became ready
 }
 
-// cutHandOver starts one more shard, which is given the hot room and others, and
-// stops or kills at step whichever of the two takes that step. The new shard leaves
-// in the end.
+// interruptHandOver starts a new shard that is assigned the hot room, among others, and freezes or kills whichever of
+// the two shards performs step. The new shard leaves at the end.
 func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		h := handOver{Episode: e, admitted: make(chan error, 1)}
@@ -56,7 +55,7 @@ func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
 		if takes {
 			victim = h.taker
 		}
-		victim.MayEnd() // a successor ends it by force if it holds a file's lock
+		victim.MayEnd() // a successor kills it if it holds a file lock
 		forced := e.Cluster.logged(endedByForce)
 		hit := until(ctx, startWithin, fmt.Sprintf("%s at %s", victim.Name, step), func() bool { return victim.State() == 'T' || !victim.Alive() })
 		e.Began(victim.Name)
@@ -68,7 +67,7 @@ func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
 		free := until(ctx, e.takeOver(), "room that is writable again", func() bool { return len(e.Load.notWritable(struck)) == 0 })
 		var wrong error
 		if !kill && strings.HasSuffix(step, ".inTx") {
-			if wrong = e.Load.visitAll(ctx, e.takeOver()); wrong == nil { // the lock may be that of a room which others visit, such as a private one
+			if wrong = e.Load.visitAll(ctx, e.takeOver()); wrong == nil { // the locked partition may have no regular traffic
 				wrong = until(ctx, e.takeOver(), "end of "+victim.Name+", which holds a file's lock", func() bool { return !victim.Alive() })
 			}
 		}
@@ -84,7 +83,7 @@ func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
 	}
 }
 
-// begin starts the taker. The one that takes the step stops at its failpoint.
+// start starts the taker. The shard that performs the step stops at its failpoint.
 func (h *handOver) begin(place string, takes bool) (err error) {
 	hot := h.Load.Hot()
 	if h.giver, err = h.OwnerOf(hot); err != nil {
@@ -103,8 +102,7 @@ func (h *handOver) begin(place string, takes bool) (err error) {
 	return nil
 }
 
-// killed kills the victim and starts it again under its name, before anybody can
-// have its heartbeat for silent.
+// killAndRestart kills the victim and restarts it under the same name before its heartbeat can time out.
 func (h *handOver) killed(victim *Process) error {
 	victim.Kill()
 	again, err := h.Cluster.StartShard(victim.Name)
@@ -116,7 +114,7 @@ func (h *handOver) killed(victim *Process) error {
 	return err
 }
 
-// end starts the giver again if it has ended, and lets the taker leave.
+// end restarts the giver if it has exited, and shuts the taker down.
 func (h *handOver) end() error {
 	if !h.giver.Alive() {
 		if _, err := h.Cluster.StartShard(h.giver.Name); err != nil {
@@ -124,12 +122,12 @@ func (h *handOver) end() error {
 		}
 	}
 	if !h.Claim(h.taker) {
-		return nil // it has ended, or another episode has it
+		return nil // it has exited, or another episode has claimed it
 	}
 	return h.taker.Terminate(drainWithin)
 }
 
-// nameFor is a name with which a new shard is given a room.
+// nameFor returns a name under which a new shard would be assigned room.
 func (c *Cluster) nameFor(room string) string {
 	var shards []membership.Member
 	for _, p := range c.Live("shard") {
@@ -141,7 +139,7 @@ func (c *Cluster) nameFor(room string) string {
 	})
 }
 
-// visitAll enters every room, so that somebody wants each partition.
+// visitAll joins every room, so that every partition is in demand.
 func (l *Load) visitAll(ctx context.Context, within time.Duration) error {
 	s, err := l.connect(ctx, "visitor")
 	if err != nil {
@@ -167,6 +165,5 @@ func (l *Load) visitAll(ctx context.Context, within time.Duration) error {
 	return errors.Join(errs...)
 }
 
-// endedByForce is what a shard logs when it ends a frozen process that holds a
-// file's lock.
+// killedLockHolder is what a shard logs when it kills a frozen process that holds a file lock.
 const endedByForce = "ending a process"

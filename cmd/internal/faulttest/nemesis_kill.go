@@ -24,7 +24,7 @@ func needsThree(c *Cluster) string {
 	return ""
 }
 
-// kill kills a shard, which comes back later.
+// kill kills a shard and restarts it later.
 func kill(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -37,7 +37,7 @@ func kill(ctx context.Context, e *Episode) error {
 	return err
 }
 
-// killTwo ends two at once.
+// killTwo kills two shards at once.
 func killTwo(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -55,8 +55,7 @@ func killTwo(ctx context.Context, e *Episode) error {
 	return e.startAgain(p, q)
 }
 
-// killAgain kills the hot room's owner and then, during the take-over, another shard,
-// which may be the successor.
+// killAgain kills the hot room's owner and then, during the failover, another shard, which may be the successor.
 func killAgain(ctx context.Context, e *Episode) error {
 	p, q, err := e.hotAndAnother()
 	if err != nil {
@@ -70,7 +69,7 @@ func killAgain(ctx context.Context, e *Episode) error {
 	return e.startAgain(p, q)
 }
 
-// window kills the hot room's owner at a failpoint of its append.
+// killAt returns a nemesis that kills the hot room's owner at an append failpoint.
 func window(name, place string) Nemesis {
 	return Nemesis{Name: name, Least: 2 * time.Second, Most: 4 * time.Second, Limits: crash, Others: others, Run: func(ctx context.Context, e *Episode) error {
 		p, err := e.OwnerOf(e.Load.Hot())
@@ -88,8 +87,8 @@ func window(name, place string) Nemesis {
 	}}
 }
 
-// killAcquiring kills a successor while it takes over: its owner record is written, or
-// nearly, and no other process has read it.
+// killAcquiring kills a successor during a takeover, just before or after it commits its owner record and before any
+// other process has read it.
 func killAcquiring(ctx context.Context, e *Episode) error {
 	p, q, err := e.hotAndAnother()
 	if err != nil {
@@ -115,7 +114,7 @@ func (e *Episode) hotAndAnother() (owner, other *Process, err error) {
 	return owner, other, err
 }
 
-// startAgain starts shards that have ended, under their names.
+// restartShards restarts shards that have exited, under the same names.
 func (e *Episode) startAgain(shards ...*Process) error {
 	for _, p := range shards {
 		if _, err := e.Cluster.StartShard(p.Name); err != nil {
@@ -125,7 +124,7 @@ func (e *Episode) startAgain(shards ...*Process) error {
 	return nil
 }
 
-// acquiring draws a place within a take-over.
+// acquireFailpoint picks a random failpoint within a takeover.
 func (e *Episode) acquiring() string {
 	if e.Rand.IntN(2) == 0 && e.Cluster.NATS() == nil {
 		return "roomlog.acquire.inTx"

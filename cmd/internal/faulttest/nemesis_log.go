@@ -12,11 +12,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// refusesWithin is how long a message to a shard whose log is cut may stay without an
-// answer.
+// storageCutLimit is how long a shard that is cut off from storage may leave a message unanswered.
 const (
 	refusesWithin = 3 * time.Second
-	cutNoise      = 500 * time.Millisecond // what the machine adds
+	cutNoise      = 500 * time.Millisecond // margin for a loaded machine
 )
 
 func logNemeses() []Nemesis {
@@ -32,7 +31,7 @@ func logOnNetwork(c *Cluster) string {
 	return onNetwork(c)
 }
 
-// logCut cuts a shard off all servers of its log. Gossip and clients still reach it.
+// logCut cuts a shard off from all its storage servers. Gossip and clients still reach it.
 func logCut(ctx context.Context, e *Episode) error {
 	room := e.Load.Rooms()[e.Rand.IntN(len(e.Load.Rooms()))]
 	p, err := e.OwnerOf(room)
@@ -69,9 +68,8 @@ func logCut(ctx context.Context, e *Episode) error {
 	return errors.Join(err, heal(), e.heals(ctx))
 }
 
-// sentOn posts a message to a room that shard serves. It returns the first answer, which
-// may be a redirect to another shard, and how long that took. It returns once the message
-// is acknowledged or refused.
+// postAndTime posts a message to a room that shard serves. It returns a description of the first response, which may
+// be a redirect to another shard, and its latency. It blocks until the message is acknowledged or rejected.
 func (l *Load) sentOn(ctx context.Context, s *client.Session, room, shard string) (what string, took time.Duration, err error) {
 	id, content, start := comms.NewIDSource().Next(), "cut off", time.Now()
 	event := func(kind checker.Kind, e checker.Event) {

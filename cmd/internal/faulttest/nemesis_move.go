@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// mostShards is how many shards a run has at most.
+// maxShards is the maximum number of shards in a run.
 const mostShards = 5
 
 func moveNemeses() []Nemesis {
@@ -18,7 +18,7 @@ func moveNemeses() []Nemesis {
 	}
 }
 
-// join lets a shard join; where there are enough, the newest one leaves first.
+// join adds a shard. If there are maxShards already, the newest leaves first.
 func join(ctx context.Context, e *Episode) error {
 	if live := e.Cluster.Live("shard"); len(live) >= mostShards {
 		p := live[len(live)-1]
@@ -36,7 +36,7 @@ func join(ctx context.Context, e *Episode) error {
 	return err
 }
 
-// drain lets a shard leave (SIGTERM) and, later, come back.
+// drain shuts a shard down with SIGTERM and restarts it later.
 func drain(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -53,7 +53,7 @@ func drain(ctx context.Context, e *Episode) error {
 	return err
 }
 
-// drainByCommand lets a shard leave as an operator does, with px drain, and come back.
+// drainByCommand shuts a shard down with px drain, as an operator would, and restarts it later.
 func drainByCommand(ctx context.Context, e *Episode) error {
 	if len(e.Cluster.Live("router")) == 0 {
 		return errBusy
@@ -64,7 +64,7 @@ func drainByCommand(ctx context.Context, e *Episode) error {
 	}
 	e.Began(p.Name)
 	p.MayEnd()
-	if err := e.Cluster.command(ctx, "drain", e.Cluster.operator(), p.Name); err != nil && e.alone { // on a full disk, px says what the shard could not give up
+	if err := e.Cluster.command(ctx, "drain", e.Cluster.operator(), p.Name); err != nil && e.alone { // on a full disk, px drain reports partitions that were not released
 		return err
 	}
 	pass(ctx, e.Length)
@@ -72,7 +72,7 @@ func drainByCommand(ctx context.Context, e *Episode) error {
 	return err
 }
 
-// rolling ends every shard in order and starts it again, twice.
+// rolling performs two rolling restarts of all shards.
 func rolling(ctx context.Context, e *Episode) error {
 	for range 2 {
 		for _, p := range e.Cluster.Live("shard") {
@@ -93,8 +93,8 @@ func rolling(ctx context.Context, e *Episode) error {
 	return nil
 }
 
-// freeName is the first name that fits and that no shard had: one that had it may
-// be about to come back.
+// freeName returns the first name that fits and that no shard has used. A shard that has exited may be about to
+// restart under its name.
 func (c *Cluster) freeName(fits func(name string) bool) string {
 	had := map[string]bool{}
 	for _, p := range c.All() {

@@ -12,21 +12,21 @@ import (
 	"positivity-exchange/cmd/internal/faulttest/netns"
 )
 
-// healWithin is how long a cluster may take to one table once a cut is whole.
+// healLimit is how long a cluster may take to agree on one partition table after a network cut is healed.
 const healWithin = 5 * time.Second
 
-// goesOn limits the pauses during a cut that leaves clients a way to every shard, and
-// every shard a way to the log.
+// unaffected limits the pauses during a cut in which clients still reach every shard and every shard still reaches
+// storage.
 var goesOn = Limits{Max: 500 * time.Millisecond}
 
-// changesOnce limits the pauses where the members' tables stay different. A partition
-// may change its owner once then, and its rooms pause as after a silent shard.
+// changesOnce limits the pauses while the nodes' tables disagree. A partition may then change its owner once, and its
+// rooms pause as they do for an unresponsive shard.
 var changesOnce = Limits{Max: 5 * time.Second}
 
 func netNemeses() []Nemesis {
 	on := func(n Nemesis) Nemesis {
 		n.Needs, n.Least, n.Most = onNetwork, 4*time.Second, 8*time.Second
-		if n.Limits == silence { // longer than the pause that is allowed
+		if n.Limits == silence { // the fault must outlast the allowed pause
 			n.Least, n.Most = 7*time.Second, 10*time.Second
 		}
 		return n
@@ -55,12 +55,12 @@ func onNetwork(c *Cluster) string {
 	return ""
 }
 
-// loss drops UDP packets at random. Up to 20 % no member may be taken for dead.
+// loss drops UDP packets at random. At up to 20% loss, no node may be declared dead.
 func loss(percent int) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		before, err := e.Cluster.OneTable(ctx)
 		if err != nil && e.alone {
-			return err // else another episode is at work
+			return err // with overlapping episodes, tables may differ
 		}
 		e.Began("all")
 		heal, err := e.Cluster.opts.Site.Net.LoseUDP(percent)
@@ -82,8 +82,8 @@ func loss(percent int) func(context.Context, *Episode) error {
 	}
 }
 
-// alone takes a shard's cable off the bridge: neither members nor clients reach it. It
-// still reaches a log that is a file.
+// isolate disconnects a shard from the network, so that neither nodes nor clients reach it. It can still access
+// SQLite storage.
 func alone(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -102,7 +102,7 @@ func alone(ctx context.Context, e *Episode) error {
 	return errors.Join(net.Rejoin(m), e.heals(ctx))
 }
 
-// halves cuts shards and routers into two random halves.
+// halves partitions the shards and routers into two random halves.
 func halves(ctx context.Context, e *Episode) error {
 	all := append(e.Cluster.Live("shard"), e.Cluster.Live("router")...)
 	e.Rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
@@ -116,15 +116,14 @@ func routersFromShards(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, nil, "routers from shards", netns.Cut{From: site.addrs(e.Cluster.Live("router")...), To: site.addrs(e.Cluster.Live("shard")...), Both: true})
 }
 
-// gossipCut cuts gossip between all members. The log, clients and the members' other
-// connections work. No partition may change its owner more than once, however long
-// the cut lasts.
+// gossipCut blocks gossip between all nodes. Storage, clients and other connections between nodes still work. No
+// partition may change its owner more than once, however long the cut lasts.
 func gossipCut(ctx context.Context, e *Episode) error {
 	all := e.Cluster.opts.Site.addrs(append(e.Cluster.Live("shard"), e.Cluster.Live("router")...)...)
 	return e.cut(ctx, nil, "gossip of all", netns.Cut{From: all, To: all, Ports: allGossipPorts()})
 }
 
-// oneWay drops what a shard sends to other members; it still receives.
+// oneWay drops what a shard sends to other nodes. The shard still receives.
 func oneWay(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -135,7 +134,7 @@ func oneWay(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, []*Process{p}, p.Name, netns.Cut{From: site.addrs(p), To: site.addrs(rest...)})
 }
 
-// bridge cuts two shards off each other; all others reach both.
+// bridge cuts two shards off from each other. All other nodes reach both.
 func bridge(ctx context.Context, e *Episode) error {
 	c, what, err := e.betweenTwo()
 	if err != nil {
@@ -144,8 +143,7 @@ func bridge(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, nil, what, c)
 }
 
-// betweenTwo is a cut between two random shards. An episode beside this one may have killed
-// all others.
+// cutBetweenTwo returns a cut between two random shards, or errBusy if overlapping episodes have left fewer than two.
 func (e *Episode) betweenTwo() (c netns.Cut, what string, err error) {
 	all := e.Cluster.Live("shard")
 	if len(all) < 2 {
@@ -156,8 +154,7 @@ func (e *Episode) betweenTwo() (c netns.Cut, what string, err error) {
 	return netns.Cut{From: site.addrs(all[0]), To: site.addrs(all[1]), Both: true}, all[0].Name + " from " + all[1].Name, nil
 }
 
-// swizzle cuts all shards and routers off each other one by one, and heals them
-// one by one in another order.
+// swizzle cuts off the shards and routers one by one, then reconnects them one by one in a different order.
 func swizzle(ctx context.Context, e *Episode) error {
 	all := append(e.Cluster.Live("shard"), e.Cluster.Live("router")...)
 	site := e.Cluster.opts.Site
@@ -187,7 +184,7 @@ func swizzle(ctx context.Context, e *Episode) error {
 // cut applies a cut for the episode's length. Partitions may change their owner
 // once meanwhile.
 func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.Cut) error {
-	if len(c.From) == 0 || len(c.To) == 0 { // all of one side are dead
+	if len(c.From) == 0 || len(c.To) == 0 { // all processes on one side are dead
 		return errBusy
 	}
 	targets := what
@@ -218,12 +215,12 @@ func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.
 	return errors.Join(err, e.heals(ctx))
 }
 
-// heals waits until all have one table again, as they must within healWithin
-// where nothing else goes on.
+// awaitOneTable waits until all nodes have the same partition table again. Unless episodes overlap, that must happen
+// within healLimit.
 func (e *Episode) heals(ctx context.Context) error {
 	start := time.Now()
 	var why error
-	var slowest time.Duration // look at all tables: what the machine adds
+	var slowest time.Duration // slowest poll of all tables, a measure of machine load
 	err := until(ctx, 2*healWithin, "single table", func() bool {
 		look := time.Now()
 		_, why = e.Cluster.OneTable(ctx)
@@ -243,8 +240,8 @@ func (e *Episode) heals(ctx context.Context) error {
 	return nil
 }
 
-// moves returns how often each partition has changed its owner. One that nobody held may be acquired at first use,
-// and then go where the table of the day has it: that is one move.
+// moves returns how often each partition has changed its owner. An unowned partition may be acquired on first use and
+// then handed to the shard that the current table names; that counts as one move.
 func (c *Cluster) moves() map[string]int {
 	count := map[string]int{}
 	for _, p := range c.All() {
@@ -258,7 +255,7 @@ func (c *Cluster) moves() map[string]int {
 	return count
 }
 
-// loggedOf returns what all processes have logged about a partition.
+// partitionLog returns what all processes have logged about a partition.
 func (c *Cluster) loggedOf(partition string) string {
 	var lines strings.Builder
 	for _, p := range c.All() {

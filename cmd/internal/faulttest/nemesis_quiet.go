@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/client"
 )
 
-// zombieQuiet freezes the owner of a room that only its successor's clients write to.
-// So no refused append tells the woken owner that it is deposed.
+// zombieQuiet freezes the owner of a room to which only its successor's clients write. The resumed owner therefore
+// cannot learn from a rejected append that it has been replaced.
 func zombieQuiet(ctx context.Context, e *Episode) error {
 	room := e.Load.newQuiet("quiet-" + e.ID)
 	if err := e.Load.create(ctx, room); err != nil {
@@ -39,7 +39,7 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	}
 	defer p.Thaw()
 	e.Began(p.Name)
-	p.MayEnd() // as zombie
+	p.MayEnd() // see zombie
 	defer p.MustLive()
 	limited, cancel := context.WithTimeout(ctx, e.takeOver())
 	defer cancel()
@@ -62,15 +62,14 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 		return err
 	}
 	if !e.alone || e.Cluster.Named(p.Name) != p {
-		return nil // it was ended by force, and cannot tell the reader
+		return nil // it was killed and cannot redirect the reader
 	}
 	err = until(ctx, time.Until(woke.Add(judged(wakesWithin)+e.slack())), "reader without a router who has all messages", func() bool { return reader.last.Load() == successorAcks })
 	e.Note("%s had %d messages %s after that", reader.session.User(), reader.last.Load(), time.Since(woke).Round(time.Millisecond))
 	return errors.Join(err, reader.leave())
 }
 
-// routerless is a reader whose way to all routers is cut. Only shards can tell it
-// where its room is.
+// routerless is a reader that is cut off from all routers. Only shards can tell it where its room is.
 type routerless struct {
 	routers []string
 	session *client.Session
@@ -83,7 +82,7 @@ type routerless struct {
 	conns []net.Conn // to routers
 }
 
-// enterRouterless joins a room and then cuts the way to the routers.
+// enterRouterless joins a room and then cuts the reader off from the routers.
 func (l *Load) enterRouterless(ctx context.Context, room, user string) (*routerless, error) {
 	r := &routerless{routers: l.routers, ended: make(chan struct{})}
 	ctx, cancel := context.WithTimeout(ctx, startWithin)
@@ -120,7 +119,7 @@ func (r *routerless) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return nc, nil
 }
 
-// read holds the room's messages to their order.
+// read checks that the room's messages arrive in order and without gaps.
 func (r *routerless) read() {
 	defer close(r.ended)
 	for e := range r.session.Events() {
@@ -134,7 +133,7 @@ func (r *routerless) read() {
 	}
 }
 
-// leave ends the reader and returns what was wrong with what it read.
+// leave closes the reader and returns the first ordering error that it saw.
 func (r *routerless) leave() error {
 	r.session.Close() //nolint:errcheck // never fails
 	<-r.ended

@@ -15,8 +15,8 @@ func releaseNemeses() []Nemesis {
 	}
 }
 
-// releasing tells the hot room's owner to leave, and freezes it while it releases its
-// first partition: the owner record says released, or nearly, and no session was told.
+// freezeReleasing sends SIGTERM to the hot room's owner and freezes it while it releases its first partition: just
+// before or after it commits the owner record, and before it notifies any session.
 func releasing(ctx context.Context, e *Episode) (p *Process, hit error, err error) {
 	if p, err = e.OwnerOf(e.Load.Hot()); err != nil {
 		return nil, nil, err
@@ -33,7 +33,7 @@ func releasing(ctx context.Context, e *Episode) (p *Process, hit error, err erro
 	return p, e.Missed(hit), nil
 }
 
-// killReleasing kills it there.
+// killReleasing kills a shard while it releases a partition.
 func killReleasing(ctx context.Context, e *Episode) error {
 	p, hit, err := releasing(ctx, e)
 	if err != nil {
@@ -45,8 +45,8 @@ func killReleasing(ctx context.Context, e *Episode) error {
 	return errors.Join(hit, err)
 }
 
-// zombieReleasing wakes it after its rooms have gone to others. It must then leave in
-// order.
+// zombieReleasing freezes a shard while it releases a partition, and resumes it after other shards have taken over
+// its rooms. It must then shut down cleanly.
 func zombieReleasing(ctx context.Context, e *Episode) error {
 	p, hit, err := releasing(ctx, e)
 	if err != nil {
@@ -58,7 +58,7 @@ func zombieReleasing(ctx context.Context, e *Episode) error {
 	p.Thaw()
 	var left error
 	select {
-	case <-p.Ended(): // left in order, or ended by force before
+	case <-p.Ended(): // shut down cleanly, or killed earlier
 	case <-time.After(drainWithin):
 		left = fmt.Errorf("%s woke while it left and has not left after %s", p.Name, drainWithin)
 		p.Kill()

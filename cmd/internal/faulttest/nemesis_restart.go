@@ -17,16 +17,16 @@ func restartNemeses() []Nemesis {
 	}
 }
 
-// startAgain is the longest time from a shard's end to its next start. Only processes
-// that were connected to it can know of its end by then.
+// maxRestartDelay is the longest time between a shard's exit and its restart. Within that time, only processes that
+// were connected to the shard can notice the exit.
 const startAgain = 300 * time.Millisecond
 
-// restart kills a shard and starts it again at once, at another address.
+// restart kills a shard and restarts it immediately at a different address.
 func restart(ctx context.Context, e *Episode) error {
 	return restartAt(ctx, e, func(*Process) []string { return nil })
 }
 
-// restartThere does so at the same address.
+// restartSameAddr kills a shard and restarts it immediately at the same address.
 func restartThere(ctx context.Context, e *Episode) error {
 	return restartAt(ctx, e, func(p *Process) []string { return []string{"--listen", p.Client} })
 }
@@ -48,8 +48,8 @@ func restartAt(ctx context.Context, e *Episode, args func(*Process) []string) er
 	return nil
 }
 
-// restartFrozen starts a shard of the name of one that stands still. When that
-// one wakes it must find that it is not the newest of its name, and end.
+// restartFrozen starts a shard under the name of a frozen one. When the frozen shard resumes, it must detect that it
+// has been superseded, and exit.
 func restartFrozen(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
@@ -74,8 +74,8 @@ func restartFrozen(ctx context.Context, e *Episode) error {
 	return err
 }
 
-// twin starts a second shard under the name of a living one. It must be refused with an
-// error that has the name, and no room may notice.
+// duplicateName starts a second shard under the name of a live one. The new shard must fail with an error that
+// includes the name, and no room may be affected.
 func twin(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {

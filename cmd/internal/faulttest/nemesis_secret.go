@@ -16,10 +16,11 @@ func secretNemeses() []Nemesis {
 	}
 }
 
-// secretWithin is how long a step may take: px refuses to go on while another nemesis has a member stand still.
+// rotationStepTimeout is how long one rotation step may take. px refuses to continue while another nemesis keeps a
+// node frozen.
 const secretWithin = time.Minute
 
-// changeSecret gives the cluster a new secret, as an operator does. Afterwards the former one opens no shard.
+// rotateSecret rotates the cluster secret as an operator would. Afterwards every shard must reject the old secret.
 func changeSecret(ctx context.Context, e *Episode) error {
 	if len(e.Cluster.Live("router")) == 0 {
 		return errBusy
@@ -44,7 +45,7 @@ func changeSecret(ctx context.Context, e *Episode) error {
 		pass(ctx, e.Length/3)
 	}
 	for _, p := range e.Cluster.Live("shard") {
-		// One that stood still meanwhile reads the file once it goes on.
+		// A shard that was frozen meanwhile reloads the file when it resumes.
 		err := until(ctx, convergePatient, "refusal of the former secret by "+p.Name, func() bool {
 			asking, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
@@ -58,7 +59,7 @@ func changeSecret(ctx context.Context, e *Episode) error {
 	return nil
 }
 
-// readSecret has the driver use the cluster's secret as it is now.
+// readSecret reloads the cluster secret that the driver uses.
 func (c *Cluster) readSecret() error {
 	secret, err := membership.ReadSecret(c.data, "", "")
 	if err == nil {

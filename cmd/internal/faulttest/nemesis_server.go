@@ -19,10 +19,10 @@ func serverNemeses() []Nemesis {
 	}
 }
 
-// killRouter kills one router; rooms go on.
+// killRouter kills one router. Rooms must not be affected.
 func killRouter(ctx context.Context, e *Episode) error { return e.killRouters(ctx, 1) }
 
-// killRouters kills all of them at once.
+// killRouters kills all routers at once.
 func killRouters(ctx context.Context, e *Episode) error {
 	return e.killRouters(ctx, len(e.Cluster.Live("router")))
 }
@@ -73,11 +73,10 @@ func (e *Episode) killRouters(ctx context.Context, n int) error {
 	return errors.Join(errs...)
 }
 
-// letInWithin bounds the login of a client that came while no router lived, from the
-// moment that one lives again.
+// loginLimit bounds the login of a client that started while no router was running, measured from a router's restart.
 const letInWithin = 2 * time.Second
 
-// comeIn logs a user in and enters the hot room. The returned channel gets the result.
+// joinAsync logs a user in and joins the hot room in the background. The returned channel receives the result.
 func (l *Load) comeIn(ctx context.Context, user string) <-chan error {
 	result := make(chan error, 1)
 	go func() {
@@ -102,12 +101,11 @@ func needsNATS(c *Cluster) string {
 	return ""
 }
 
-// killNATS kills one of the servers of the room log, which leads some of its
-// streams, and starts it again.
+// killNATS kills one of the NATS servers, which leads some of the streams, and restarts it.
 func killNATS(ctx context.Context, e *Episode) error { return e.killNATS(ctx, nil) }
 
-// killNATSAndShard kills the server that leads most streams together with a shard,
-// as when a machine loses its power.
+// killNATSAndShard kills a shard together with the NATS server that leads the most streams, as when a machine loses
+// power.
 func killNATSAndShard(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// slowLogFile, in a process's folder of failpoints, delays its log while it exists.
+// slowLogFile is the file in a process's failpoint directory that delays its storage writes while it exists.
 const slowLogFile = "slow-log"
 
-// slowLog arms a process so.
+// slowLogFailpoints returns the settings of the failpoints that slowLogFile arms.
 func slowLog(folder string) string {
 	file := filepath.Join(folder, slowLogFile)
 	return "roomlog.append.beforeBegin=delay:50ms-500ms@" + file + ";roomlog.beat.inWrite=delay:50ms-500ms@" + file + ";"
@@ -43,8 +43,8 @@ func delayLog(ctx context.Context, e *Episode) error {
 	return errors.Join(errs...)
 }
 
-// slowLink limits a shard's cable to 64 KiB/s. It takes no owner of the hot room, whose
-// traffic alone is more than that.
+// slowLink limits a shard's network link to 64 KiB/s. It never picks the owner of the hot room, whose traffic alone
+// exceeds that.
 func slowLink(ctx context.Context, e *Episode) error {
 	list := e.Cluster.Live("shard")
 	e.Rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })

@@ -17,9 +17,8 @@ func suspendNemeses() []Nemesis {
 	}
 }
 
-// noticedWithin is how long the shard beside a suspended px up may take until it
-// serves all rooms. Clients have to notice that a router is silent too, and gossip
-// doubts itself while most members are.
+// suspendTakeoverLimit is how long the separate shard may take to serve all rooms after px up is suspended. Clients
+// must also notice that a router is unresponsive, and gossip slows its failure detection while most nodes are silent.
 const noticedWithin = 14 * time.Second
 
 func needsUp(beside bool) func(*Cluster) string {
@@ -31,13 +30,13 @@ func needsUp(beside bool) func(*Cluster) string {
 	}
 }
 
-// suspend stops a whole px up, as Ctrl-Z does, and lets it go on.
+// suspend stops a whole px up process, as Ctrl-Z does, and resumes it.
 func suspend(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "", func(*Process) error { return nil })
 }
 
-// suspendBeside does so while another shard of the cluster lives: that one takes
-// over all rooms, unless px up happens to be inside a transaction.
+// suspendBeside suspends px up while a separate shard is running. That shard takes over all rooms, unless px up
+// happens to be inside a transaction.
 func suspendBeside(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "", func(up *Process) error {
 		struck := time.Now()
@@ -49,9 +48,8 @@ func suspendBeside(ctx context.Context, e *Episode) error {
 	})
 }
 
-// suspendInside stops px up inside a transaction. The shard beside it takes over all
-// rooms but those of that partition. It must wait for these: it may end no process
-// that has a router, too.
+// suspendInside suspends px up inside a transaction. The separate shard takes over all rooms except those of the
+// locked partition. It must wait for these, because it may not kill a process that also runs a router.
 func suspendInside(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "roomlog.append.inTx", func(up *Process) error {
 		struck := time.Now()
@@ -60,18 +58,18 @@ func suspendInside(ctx context.Context, e *Episode) error {
 			for _, room := range e.Load.notWritable(struck) {
 				partitions[membership.Partition(room)] = true
 			}
-			return len(partitions) == 1 || len(partitions) == 0 && e.blockedBy(up) // it has only a quiet room
+			return len(partitions) == 1 || len(partitions) == 0 && e.blockedBy(up) // the locked partition has only an idle room
 		})
 	})
 }
 
-// blockedBy reports whether a shard has said that it waits for a suspended px up.
+// blockedBy reports whether a shard has logged that it is waiting for the suspended px up.
 func (e *Episode) blockedBy(up *Process) bool {
 	return e.Cluster.logged(fmt.Sprint("pid=", up.PID())) > 0
 }
 
-// suspend stops px up, anywhere or at a failpoint, runs meanwhile, and lets px up go on
-// after the episode's length. Nothing else may have ended or continued it.
+// suspend stops px up, either immediately or at a failpoint, calls meanwhile, and resumes px up after the episode's
+// length. It fails if anything else has killed or resumed the process.
 func (e *Episode) suspend(ctx context.Context, place string, meanwhile func(up *Process) error) error {
 	p, err := e.first(e.Cluster.Live("up"))
 	if err != nil {

@@ -15,7 +15,7 @@ func (l *Load) fail(format string, args ...any) {
 	l.errs = append(l.errs, fmt.Errorf(format, args...))
 }
 
-// newQuiet names a room that is written to once.
+// newQuiet registers a room that is written to only once, and returns its unique name.
 func (l *Load) newQuiet(name string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -36,28 +36,27 @@ func (l *Load) standing(room string) (now checker.Standing) {
 	return now
 }
 
-// Acked is how many messages of a room were acknowledged so far.
+// Acked returns how many messages in a room have been acknowledged.
 func (l *Load) Acked(room string) int { return l.standing(room).Acknowledged }
 
-// Owner is the stable name of the shard that serves a room, as far as clients know.
+// Owner returns the stable name of the shard that serves a room, as last seen by clients.
 func (l *Load) Owner(room string) string {
 	name, _, _ := strings.Cut(l.standing(room).Owner, "@")
 	return name
 }
 
-// Moves is how often rooms changed their owner so far.
+// Moves returns how often rooms have changed their owner.
 func (l *Load) Moves() (n int) {
 	l.history.Ask(func(c *checker.Checker) { n = c.Moves() })
 	return n
 }
 
-// notWritable lists the rooms in which nothing was acknowledged that was due
-// after t.
+// notWritable lists the rooms in which no message that was due after t has been acknowledged.
 func (l *Load) notWritable(t time.Time) []string {
 	return slices.DeleteFunc(l.Rooms(), func(room string) bool { return l.standing(room).LastDue > l.history.At(t) })
 }
 
-// readersOf lists who reads a room. Once the writers have left, they are all that it shows.
+// readersOf lists a room's readers. Once the writers have left, only these may be listed as present.
 func (l *Load) readersOf(room string) (who []string) {
 	for _, p := range l.listeners {
 		if p.In(room) {

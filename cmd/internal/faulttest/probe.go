@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// probe is a bare connection in a room that shows how a single message is answered. It
-// neither follows a room that moves nor repeats a message.
+// probe is a raw connection to a room that reveals the response to a single message. It neither follows redirects nor
+// retries.
 type probe struct {
 	load       *Load
 	room, user string
@@ -34,14 +34,13 @@ func (l *Load) openProbe(ctx context.Context, room string) (*probe, error) {
 
 func (p *probe) close() { p.conn.Close() } //nolint:errcheck // nothing is lost
 
-// send sends one message and returns what it is answered: "" if it was
-// acknowledged, else the code of an error or the kind of event that sends the
-// probe away. What the store refused must not be in the room; anything else that
-// was not acknowledged may be.
+// send sends one message and returns the response: "" for an acknowledgement, otherwise an error code or the kind of
+// the event that redirected or closed the probe. A message that storage rejected must not be in the room; any other
+// unacknowledged message may be.
 func (p *probe) send(ctx context.Context) (code string, err error) {
 	stop := context.AfterFunc(ctx, func() { p.conn.Close() }) //nolint:errcheck // ends the reads below
 	defer stop()
-	// It is long, so that it soon uses up the room that files have left on a full disk.
+	// A long message quickly uses up the files' spare space on a full disk.
 	content := "probe at " + time.Now().Format(time.RFC3339Nano) + strings.Repeat(".", comms.MaxContent-100)
 	id := p.ids.Next()
 	event := func(kind checker.Kind, e checker.Event) {
@@ -51,7 +50,7 @@ func (p *probe) send(ctx context.Context) (code string, err error) {
 	event(checker.Send, checker.Event{Hash: checker.Hash(content)})
 	defer func() {
 		switch {
-		case code == comms.CodeStorage: // certainly not in the log
+		case code == comms.CodeStorage: // definitely not stored
 			event(checker.Error, checker.Event{Code: code})
 		case code != "" || err != nil:
 			event(checker.Unknown, checker.Event{})

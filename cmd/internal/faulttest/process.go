@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// startWithin is how long a process may take until it is ready.
+// startTimeout is how long a process may take to become ready.
 const startWithin = child.StartWithin
 
 // Process is one px process that the driver owns.
@@ -22,13 +22,13 @@ type Process struct {
 	Name   string // stable name of the shard or router
 	Kind   string // "shard", "router" or "up"
 	Client string // address for clients
-	HTTP   string // a router's, for health and status
-	Log    string // file of its standard error
+	HTTP   string // routers only: address for health and status
+	Log    string // file that receives its standard error
 
-	points string // folder of its failpoints' files
+	points string // directory of the files that arm its failpoints
 
 	mu     sync.Mutex
-	mayEnd bool // the driver ended it, or allowed it to end
+	mayEnd bool // an exit is expected
 }
 
 // awaitReady waits for the ready line of a started process.
@@ -38,14 +38,14 @@ func (p *Process) awaitReady() error {
 	return err
 }
 
-// MayEnd allows the process to end from now on.
+// MayEnd marks an exit of the process as expected.
 func (p *Process) MayEnd() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.mayEnd = true
 }
 
-// MustLive takes MayEnd back, unless the process has ended.
+// MustLive undoes MayEnd, unless the process has already exited.
 func (p *Process) MustLive() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -54,14 +54,13 @@ func (p *Process) MustLive() {
 	}
 }
 
-// Kill ends it without notice and waits.
+// Kill kills the process and waits for it to exit.
 func (p *Process) Kill() {
 	p.MayEnd()
 	p.Process.Kill()
 }
 
-// Terminate sends SIGTERM and waits. The process must end with exit code 0 within the
-// given time.
+// Terminate sends SIGTERM and waits. The process must exit with status 0 within the given time.
 func (p *Process) Terminate(within time.Duration) error {
 	p.MayEnd()
 	return p.Process.Terminate(context.Background(), within)
@@ -76,7 +75,7 @@ func (p *Process) Freeze(ctx context.Context) error {
 // Thaw continues a frozen process.
 func (p *Process) Thaw() { p.Signal(syscall.SIGCONT) }
 
-// State is its state in /proc: 'T' stopped, 'Z' ended.
+// State returns the process state from /proc: 'T' if stopped, 'Z' if exited.
 func (p *Process) State() byte {
 	state, _, err := roomlog.ProcessStat(p.PID())
 	if err != nil {
@@ -89,9 +88,8 @@ func (p *Process) awaitState(ctx context.Context, want byte, within time.Duratio
 	return until(ctx, within, fmt.Sprintf("%s in state %c", p.Name, want), func() bool { return p.State() == want })
 }
 
-// FreezeAt freezes the process at its next passage of a failpoint and returns once it
-// has stopped there. Each place works once in a process's life. Without a place it
-// freezes the process at once.
+// FreezeAt freezes the process the next time it reaches the failpoint place, and returns once it has stopped there.
+// Each failpoint fires only once per process. If place is empty, the process is frozen immediately.
 func (p *Process) FreezeAt(ctx context.Context, place string, within time.Duration) error {
 	if place == "" {
 		return p.Freeze(ctx)
@@ -103,17 +101,17 @@ func (p *Process) FreezeAt(ctx context.Context, place string, within time.Durati
 	return p.awaitState(ctx, 'T', within)
 }
 
-// arm lets a failpoint of the process act from now on.
+// arm enables a failpoint of the process.
 func (p *Process) arm(place string) error {
 	return os.WriteFile(filepath.Join(p.points, place), nil, 0o600)
 }
 
-// disarm takes arm back. A failpoint that stops the process has done so itself.
+// disarm disables a failpoint. One that has stopped the process has already removed its file.
 func (p *Process) disarm(place string) {
 	os.Remove(filepath.Join(p.points, place)) //nolint:errcheck // see above
 }
 
-// until waits for a condition.
+// waitFor polls done until it returns true, the timeout expires or ctx is done.
 func until(ctx context.Context, within time.Duration, what string, done func() bool) error {
 	for deadline := time.Now().Add(within); !done(); pass(ctx, 2*time.Millisecond) {
 		switch {
@@ -126,7 +124,7 @@ func until(ctx context.Context, within time.Duration, what string, done func() b
 	return nil
 }
 
-// pass lets d pass, or less if ctx ends.
+// sleep waits for d or until ctx is done.
 func pass(ctx context.Context, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()

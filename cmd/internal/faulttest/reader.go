@@ -8,11 +8,11 @@ import (
 	"positivity-exchange/cmd/internal/people"
 )
 
-// presentFor is how long somebody whose connection has ended is shown as present, at least, in ms.
+// presenceGraceMillis is the minimum time for which a disconnected user is still listed as present.
 const presentFor = 5000
 
-// listener returns somebody who reads a room with the SDK, and checks who is shown there. A slow
-// one now and then stops reading for a while.
+// listener returns a user who reads a room with the SDK and checks its presence events. A slow listener occasionally
+// stops reading.
 func (l *Load) listener(name, room string, slow bool, rng *rand.Rand) *people.Person {
 	p := l.person(name)
 	p.Reads = true
@@ -27,22 +27,21 @@ func (l *Load) listener(name, room string, slow bool, rng *rand.Rand) *people.Pe
 	return p
 }
 
-// dawdle lets a slow reader pause after a message, now and then.
+// maybeStall occasionally pauses a slow reader after a message.
 func (l *Load) dawdle(rng *rand.Rand) {
 	if rng.IntN(40) == 0 {
 		pass(l.talking, time.Duration(rng.IntN(1500))*time.Millisecond)
 	}
 }
 
-// shown is who a reader is shown as present: nobody may be shown as having left who goes on
-// speaking.
+// presenceCheck verifies one reader's presence events: a user who keeps posting must not be reported as having left.
 type shown struct {
 	load       *Load
 	room, user string
 	slow       bool
-	left       map[string]int64 // when users that stay in the room were shown as having left, Unix ms
-	spoke      map[string]int64 // when users last spoke, by the clocks of shards
-	began      map[string]int64 // when users began to speak after a silence in which they may have been away
+	left       map[string]int64 // when users who stay in the room were reported as having left, in Unix ms
+	spoke      map[string]int64 // when users last posted, by the shards' clocks
+	began      map[string]int64 // when users resumed posting after a gap in which they may have been away
 }
 
 func (s *shown) saw(e client.Event) {
@@ -54,7 +53,7 @@ func (s *shown) saw(e client.Event) {
 			s.began[e.User] = e.Time
 		}
 		s.spoke[e.User] = e.Time
-		// What is said just before a leave may be stored after it: a busy store takes seconds.
+		// A message sent just before a leave may be stored after it, because busy storage takes seconds.
 		if at, gone := s.left[e.User]; gone && e.Time > at && e.Time-s.began[e.User] > presentFor {
 			s.load.fail("I12 converges: #%s: %s was shown %s as having left, who then speaks at %d", s.room, s.user, e.User, e.Seq)
 		}

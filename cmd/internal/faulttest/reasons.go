@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// reasons is a test that remembers its errors, so that the end of a long output can
-// repeat them: CI often shows only that.
+// errorRecorder is a testing.TB that remembers its errors, so that they can be repeated at the end of a long output.
+// CI often shows only the end.
 type reasons struct {
 	testing.TB
 
@@ -46,7 +46,7 @@ func (r *reasons) Fatalf(format string, args ...any) {
 	r.TB.Fatalf(format, args...)
 }
 
-// again logs the first errors once more.
+// logSummary logs the first errors again.
 func (r *reasons) again() {
 	r.Helper()
 	r.mu.Lock()

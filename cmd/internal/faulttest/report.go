@@ -10,14 +10,14 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// figures are the pauses that one nemesis cost.
+// pauseStats holds the pauses that one nemesis caused.
 type figures struct {
 	nemesis      Nemesis
 	hit, others  []time.Duration
 	worst, other checker.Pause
 }
 
-// report prints counts and pauses, and holds the latter to their limits.
+// report prints counts and pauses, and checks the pauses against their limits.
 func (r *run) report(c *checker.Report, usage []string) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d, %d phases, history of %d lines, %d rooms\n", r.plan.Seed, len(r.plan.Phases), c.Lines, c.Rooms)
@@ -68,8 +68,8 @@ func (r *run) report(c *checker.Report, usage []string) {
 	}
 }
 
-// noteFigures adds a line for each pause to the file that PX_FAULT_FIGURES
-// names, from which scripts/faults makes one table of many runs.
+// exportPauses appends a line per pause to the file named by PX_FAULT_FIGURES, from which scripts/faults builds one
+// table for many runs.
 func (r *run) noteFigures(c *checker.Report) error {
 	path := os.Getenv("PX_FAULT_FIGURES")
 	if path == "" {
@@ -103,8 +103,8 @@ func (r *run) solo(nemesis string) bool {
 	return !slices.ContainsFunc(r.episodes, func(e *Episode) bool { return e.Nemesis.Name == nemesis && !e.alone })
 }
 
-// figures groups the pauses by nemesis. A planned nemesis has the pauses of the rooms'
-// moves during its episodes, any other those at the moment of its fault.
+// pausesByNemesis groups the pauses by nemesis. A planned operation is charged with the pauses of the room moves
+// during its episodes, and any other nemesis with the pauses at the moment of its fault.
 func (r *run) figures(c *checker.Report) (list []*figures) {
 	of := func(id string) *figures {
 		i := slices.IndexFunc(r.episodes, func(e *Episode) bool { return e.ID == id })
@@ -125,7 +125,7 @@ func (r *run) figures(c *checker.Report) (list []*figures) {
 	for _, p := range pauses {
 		id := p.Event.Name
 		if id == "" {
-			// A move: the last episode that began before it is its cause.
+			// A move is attributed to the last episode that began before it.
 			for _, e := range c.Events {
 				if e.Name != "" && e.At <= p.Event.At {
 					id = e.Name
@@ -168,9 +168,9 @@ func rounded(list []time.Duration) (out []time.Duration) {
 	return out
 }
 
-// judged is the pause at which a run fails: three times the limit, since other work on
-// the machine lengthens pauses by more than the driver can measure. PX_FAULT_STRICT=1
-// takes the limit itself, for an idle machine. The report prints both in any case.
+// failThreshold returns the pause at which a run fails. That is three times the limit, because other work on the
+// machine lengthens pauses by more than the driver can measure. With PX_FAULT_STRICT=1, for an idle machine, it is
+// the limit itself. The report always prints both the pause and the limit.
 func judged(limit time.Duration) time.Duration {
 	if os.Getenv("PX_FAULT_STRICT") != "" {
 		return limit

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/client"
 )
 
-// beginRights has people with names of their own do what guests cannot: edit and delete messages,
-// ban somebody, and talk in a private room.
+// startAccountUsers starts the users who need accounts: they edit and delete messages, ban a user, and post in a
+// private room.
 func (l *Load) beginRights(ctx context.Context) error {
 	if err := l.editor.come(ctx); err != nil {
 		return err
@@ -23,7 +23,7 @@ func (l *Load) beginRights(ctx context.Context) error {
 	return nil
 }
 
-// checkRights checks what they have done, as new processes read it.
+// checkAccountUsers verifies the rooms of those users by reading them through newly started processes.
 func (l *Load) checkRights(ctx context.Context, router string) error {
 	before := len(l.errs)
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}})

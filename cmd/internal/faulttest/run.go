@@ -25,20 +25,20 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// Plan is one run.
+// Plan describes one run.
 type Plan struct {
-	Seed    uint64                        // of the load; the schedule is Phases
+	Seed    uint64                        // seeds the load; Phases has its own seeds
 	Replay  string                        // command that repeats the run, printed when it fails
 	Build   func() (px string, err error) // returns the path of px
-	NATS    int                           // servers of the room log; 0: SQLite
+	NATS    int                           // number of NATS servers; 0 means SQLite
 	Cluster Options
 	Load    LoadOptions
 	Phases  []Phase
-	Course  func(ctx context.Context, r *run) // steps after the phases; nil: none
-	// FewestMoves is how often rooms must move at least; 0 means 1, less than 0 none.
+	Course  func(ctx context.Context, r *run) // optional steps after the phases
+	// FewestMoves is the minimum number of room moves. Zero means 1, and a negative value means no minimum.
 	FewestMoves int
-	Between     time.Duration // quiet after each phase; 0: 3 s
-	NoFigures   bool          // pauses are printed and not judged
+	Between     time.Duration // quiet time after each phase; 0 means 3 s
+	NoFigures   bool          // print pauses without checking their limits
 }
 
 // run is one execution of a Plan.
@@ -50,11 +50,11 @@ type run struct {
 	history *checker.History
 
 	episodes  []*Episode
-	converged []time.Duration // time to converge, of each phase
+	converged []time.Duration // convergence time of each phase
 	late      atomic.Int64    // longest delay of the driver's own timers
 }
 
-// Execute runs a plan. Each broken promise is an error of t.
+// Execute runs a plan and reports each violated guarantee as an error of t.
 func Execute(t testing.TB, plan Plan) {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "px-fault-")
@@ -111,7 +111,7 @@ func Execute(t testing.TB, plan Plan) {
 	defer cancel()
 	began := r.load.begin(ctx)
 	if began == nil {
-		pass(ctx, 2*between) // the base line of pauses
+		pass(ctx, 2*between) // measure the baseline for pauses
 		for _, phase := range plan.Phases {
 			r.phase(ctx, phase)
 		}
@@ -131,8 +131,7 @@ func Execute(t testing.TB, plan Plan) {
 	}
 }
 
-// watchMachine measures by how much the driver's own timers are late. A busy machine may
-// add as much to any pause.
+// watchMachine measures how late the driver's own timers fire. A busy machine may add as much to any pause.
 func (r *run) watchMachine(ctx context.Context) {
 	const wait = 5 * time.Millisecond
 	for ctx.Err() == nil {
@@ -190,7 +189,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 	if r.plan.Between == 0 {
 		r.plan.Between = between
 	}
-	// Rooms may still be going home; the next phase may ask that none moves.
+	// Wait for rooms to finish moving back, because the next phase may forbid moves.
 	for moves, calm := r.load.Moves(), time.Now(); time.Since(calm) < r.plan.Between && ctx.Err() == nil; pass(ctx, 20*time.Millisecond) {
 		if now := r.load.Moves(); now != moves && time.Since(start) < convergePatient {
 			moves, calm = now, time.Now()
@@ -198,8 +197,8 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 	}
 }
 
-// finish ends the load, checks the processes, and reads the rooms back through new processes. It
-// returns what the history has shown, and what the processes took.
+// finish stops the load, checks the processes, and reads the rooms back through new processes. It returns the
+// checker's report and the processes' resource usage.
 func (r *run) finish(ctx context.Context, began error) (report *checker.Report, usage []string) {
 	if began != nil {
 		r.t.Errorf("the load did not come in: %v", began)
@@ -233,7 +232,7 @@ func (r *run) finish(ctx context.Context, began error) (report *checker.Report, 
 	return report, usage
 }
 
-// judge has each broken promise fail the test, and prints the figures.
+// evaluate fails the test for each violated invariant and prints the report.
 func (r *run) judge(report *checker.Report, usage []string) {
 	for _, b := range report.Breaches {
 		r.t.Errorf("BREACH %s", b)
@@ -244,7 +243,7 @@ func (r *run) judge(report *checker.Report, usage []string) {
 	r.report(report, usage)
 }
 
-// readersEnd waits until every reader has all of its room.
+// awaitReaders waits until every reader has received all records of its room.
 func (r *run) readersEnd(ctx context.Context) error {
 	s, err := r.load.connect(ctx, "head")
 	if err != nil {
@@ -262,7 +261,7 @@ func (r *run) readersEnd(ctx context.Context) error {
 		}
 		return page.Head, nil
 	}
-	if len(r.load.doors) > 0 { // people with names of their own have come, the editor among them
+	if len(r.load.doors) > 0 { // the users with accounts, including the editor, were started
 		last, err := head(secondThoughts)
 		errs = append(errs, err, until(ctx, convergePatient, fmt.Sprintf("reader of edits at the head %d", last), func() bool { return r.load.editor.hasTold(last) }))
 	}
@@ -282,7 +281,7 @@ func (r *run) readersEnd(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// drop discards a session's events.
+// discardEvents drains a session's events in the background.
 func drop(s *client.Session) {
 	go func() {
 		for range s.Events() { //nolint:revive // not needed
@@ -290,8 +289,7 @@ func drop(s *client.Session) {
 	}()
 }
 
-// final kills all processes and reads all rooms back through a new shard, router and
-// client.
+// readBack kills all processes and reads all rooms back through a new shard, router and client.
 func (r *run) final(ctx context.Context) error {
 	for _, p := range r.cluster.All() {
 		p.Kill()
@@ -340,7 +338,7 @@ func (r *run) final(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// hit reports whether an episode's targets include the shard of owner, name@addr.
+// isTarget reports whether an episode's targets include owner, which has the form name@addr.
 func hit(targets, owner string) bool {
 	name, _, _ := strings.Cut(owner, "@")
 	return slices.Contains(strings.Split(targets, ","), name)

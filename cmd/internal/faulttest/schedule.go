@@ -24,9 +24,9 @@ func (e Entry) String() string {
 	return fmt.Sprintf("%s at %s for %s", e.Nemesis, e.At.Round(time.Millisecond), e.Length.Round(time.Millisecond))
 }
 
-// Draw makes the schedule of a seed: phases that fill about the time given,
-// each with one episode in the first half, two or three that overlap in the
-// second. Nemeses are dealt like cards, so that each comes before one repeats.
+// Draw generates a schedule of about the given length from a seed. Phases in the first half have one episode, and
+// those in the second half two or three that overlap. Nemeses are dealt like cards, so each is used before any
+// repeats.
 func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	var deck []Nemesis
@@ -60,14 +60,13 @@ func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase)
 	return phases
 }
 
-// Each makes a schedule in which the named nemeses come one after another,
-// each with its least length.
+// Each returns a schedule that runs the named nemeses one after another, each for its minimum length.
 func Each(seed uint64, names ...string) (phases []Phase) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for _, name := range names {
 		n, err := named(name)
 		if err != nil {
-			panic(err) // a test that names none must not pass
+			panic(err) // a test with a misspelled name must not pass
 		}
 		phases = append(phases, Phase{{name, 0, n.Least, r.Uint64()}})
 	}
@@ -86,5 +85,5 @@ func named(name string) (Nemesis, error) {
 	return Nemesis{}, fmt.Errorf("there is no nemesis %q; there are %s", name, strings.Join(names, ", "))
 }
 
-// between is the quiet time after a phase, for its pauses' base line.
+// quietTime is the idle time after a phase, which provides the baseline for pauses.
 const between = 3 * time.Second

@@ -10,20 +10,19 @@ import (
 	"positivity-exchange/cmd/internal/faulttest/netns"
 )
 
-// Site is a network and a disk for one cluster. Each process has a machine on the network,
-// which can be cut; the disk can be full, or frozen. A Site needs root. The cluster that
-// uses it closes it.
+// Site is a virtual network and disk for one cluster. Each process has its own machine on the network. Links can be
+// cut, and the disk can be filled or frozen. A Site requires root. The cluster that uses it closes it.
 type Site struct {
 	Net  *netns.Network
-	Disk *disk.Disk // nil: the data is where other tests' is
+	Disk *disk.Disk // nil if the data is in an ordinary directory
 
 	mu       sync.Mutex
 	machines map[string]*netns.Machine
-	starts   map[string]int // of processes on each
+	starts   map[string]int // number of processes started on each machine
 }
 
-// Processes on a Site gossip at one of these ports of their machine, each at
-// the next: the one before it may still stand there, or live.
+// Each process started on a machine gossips on the next port of this range, because its predecessor may still be
+// frozen or running.
 const (
 	gossipPort  = 7946
 	gossipPorts = 16
@@ -36,8 +35,8 @@ func allGossipPorts() (ports []int) {
 	return ports
 }
 
-// NewSite makes a Site without machines and without a disk. The error wraps
-// netns.ErrUnavailable if this machine or user cannot have one.
+// NewSite returns a Site without machines or a disk. The error wraps netns.ErrUnavailable if this host or user cannot
+// create one.
 func NewSite() (*Site, error) {
 	n, err := netns.New()
 	if err != nil {
@@ -46,7 +45,7 @@ func NewSite() (*Site, error) {
 	return &Site{Net: n, machines: map[string]*netns.Machine{}, starts: map[string]int{}}, nil
 }
 
-// mount puts a disk below the data directory, if one can be had here.
+// mount mounts a disk at the data directory, if the host supports it.
 func (s *Site) mount(dir string, size int64) error {
 	if size == 0 {
 		return nil
@@ -59,7 +58,7 @@ func (s *Site) mount(dir string, size int64) error {
 	return err
 }
 
-// Machine is the machine of a process's name. A restarted process keeps it.
+// Machine returns the machine for a process name, creating it if necessary. A restarted process keeps its machine.
 func (s *Site) Machine(name string) (*netns.Machine, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +84,7 @@ func (s *Site) place(name string) Place {
 	return Place{Host: m.Addr(), Start: m.Start, Args: []string{"--gossip", fmt.Sprintf("%s:%d", m.Addr(), port)}}
 }
 
-// addrs are the addresses of processes.
+// addrs returns the IP addresses of processes.
 func (s *Site) addrs(processes ...*Process) (list []string) {
 	for _, p := range processes {
 		if m, err := s.Machine(p.Name); err == nil {
@@ -95,7 +94,7 @@ func (s *Site) addrs(processes ...*Process) (list []string) {
 	return list
 }
 
-// Close removes it all; the processes must have ended.
+// Close removes the network and the disk. All processes must have exited.
 func (s *Site) Close() error {
 	err := s.Net.Close()
 	if s.Disk != nil {

@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// step does a part of Plan.Course, and waits until the cluster has converged. The report has the
-// longest pause of each room meanwhile.
+// step runs one step of Plan.Course and waits until the cluster has converged. The report lists each room's longest
+// pause during the step.
 func (r *run) step(ctx context.Context, name string, do func() error) {
 	r.t.Helper()
 	r.history.Add(checker.Event{Kind: checker.Fault, Who: name})
@@ -29,7 +29,7 @@ func (r *run) step(ctx context.Context, name string, do func() error) {
 	}
 }
 
-// longest writes the longest time that a message took in each room, for each step, and checks it.
+// reportSteps prints and checks the highest message latency in each room during each step.
 func (r *run) longest(b *strings.Builder, c *checker.Report, noise time.Duration) {
 	if r.plan.Course == nil {
 		return
@@ -54,7 +54,7 @@ func (r *run) longest(b *strings.Builder, c *checker.Report, noise time.Duration
 	b.WriteString("\n")
 }
 
-// command runs a command of px as an operator does, whose keys are in the cluster's folder.
+// command runs a px command as an operator whose home directory is inside the cluster's directory.
 func (c *Cluster) command(ctx context.Context, name string, flags []string, args ...string) error {
 	cmd := exec.CommandContext(ctx, c.opts.Binary, slices.Concat([]string{name}, flags, args)...)
 	home := filepath.Join(c.opts.Dir, "operator")
@@ -65,12 +65,12 @@ func (c *Cluster) command(ctx context.Context, name string, flags []string, args
 	return nil
 }
 
-// operator is the flags of a command that takes the cluster's secret.
+// operatorFlags returns the flags for a command that needs the cluster secret.
 func (c *Cluster) operator() []string {
 	return []string{"--router", strings.Join(c.Routers(), ","), "--data", c.data}
 }
 
-// store is the flags of a command that opens what is stored.
+// storeFlags returns the flags for a command that opens the storage.
 func (c *Cluster) store() []string {
 	if c.NATS() == nil {
 		return []string{"--data", c.data}

@@ -10,18 +10,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// witness is a session that stays at one shard until that shard ends it. It has no router
-// and no time limit. Its records go into the history.
+// pinnedSession is a session that stays on one shard until that shard redirects or disconnects it. It uses no router
+// and has no timeout. Its records go into the history.
 type witness struct {
 	load *Load
 	room string
 	user string
 	conn *comms.Conn
-	sent chan struct{} // closed once the shard has sent it to another one, or hung up
-	why  error         // set before sent is closed
+	sent chan struct{} // closed once the shard has redirected or disconnected it
+	why  error         // set before done is closed
 }
 
-// attend opens a witness at the shard that serves a room.
+// openPinned opens a pinnedSession on the shard that serves a room.
 func attend(ctx context.Context, l *Load, room, user string) (*witness, error) {
 	r := &reader{load: l, room: room, user: user}
 	addr := ""
@@ -86,13 +86,13 @@ func (w *witness) watch() {
 	}
 }
 
-// leave ends the witness.
+// leave closes the session.
 func (w *witness) leave() {
 	w.conn.Close() //nolint:errcheck // it is over
 	<-w.sent
 }
 
-// sentWithin waits for up to d and reports whether the shard has ended the witness.
+// endedWithin waits for up to d and reports whether the shard has ended the session.
 func (w *witness) sentWithin(d time.Duration) bool {
 	select {
 	case <-w.sent:
