@@ -16,8 +16,8 @@ import (
 // pingInterval is how often a rawReader pings its shard. If no frame arrives for readTimeout, the reader locates its
 // room again through a router.
 const (
-	askEvery  = 500 * time.Millisecond
-	silentFor = 2 * time.Second
+	pingInterval = 500 * time.Millisecond
+	readTimeout  = 2 * time.Second
 )
 
 var errRestless = errors.New("restless")
@@ -25,7 +25,7 @@ var errRestless = errors.New("restless")
 // rawReader follows a room from its first record without the SDK, which would hide gaps and duplicates. It adds every
 // record to the history exactly as the shard sent it. A slow reader occasionally stops reading; a restless one drops
 // its connection every few seconds.
-type reader struct {
+type rawReader struct {
 	load       *Load
 	room, user string
 	rand       *rand.Rand
@@ -35,17 +35,17 @@ type reader struct {
 }
 
 // movedError reports that another shard serves the room.
-type errMoved struct {
+type movedError struct {
 	addr string
 	wait time.Duration
 }
 
-func (e errMoved) Error() string { return "the room is served at " + e.addr }
+func (e movedError) Error() string { return "the room is served at " + e.addr }
 
 // start starts the reader and returns once it has joined its room. The reader stops when the run ends.
-func (r *reader) begin(ctx context.Context) error {
+func (r *rawReader) start(ctx context.Context) error {
 	in := make(chan struct{})
-	r.load.readers.Go(func() { r.run(r.load.reading, sync.OnceFunc(func() { close(in) })) })
+	r.load.readers.Go(func() { r.run(r.load.readCtx, sync.OnceFunc(func() { close(in) })) })
 	select {
 	case <-in:
 		return nil
@@ -55,40 +55,40 @@ func (r *reader) begin(ctx context.Context) error {
 }
 
 // run reads and reconnects until ctx is done. It calls in after each join.
-func (r *reader) run(ctx context.Context, in func()) {
+func (r *rawReader) run(ctx context.Context, in func()) {
 	addr := ""
 	for ctx.Err() == nil {
-		err := r.bare(ctx, addr, in)
+		err := r.readConn(ctx, addr, in)
 		if ctx.Err() != nil {
 			return
 		}
-		var moved errMoved
+		var moved movedError
 		if addr = ""; errors.As(err, &moved) {
 			addr = moved.addr
-			r.note(checker.Redirect, checker.Event{Owner: addr})
-			pass(ctx, moved.wait)
+			r.record(checker.Redirect, checker.Event{Owner: addr})
+			sleep(ctx, moved.wait)
 			continue
 		}
-		r.note(checker.Disconnect, checker.Event{Code: fmt.Sprint(err)})
-		pass(ctx, 50*time.Millisecond+time.Duration(r.rand.IntN(100))*time.Millisecond)
+		r.record(checker.Disconnect, checker.Event{Code: fmt.Sprint(err)})
+		sleep(ctx, 50*time.Millisecond+time.Duration(r.rand.IntN(100))*time.Millisecond)
 	}
 }
 
 // record adds an event that the reader observed to the history.
-func (r *reader) note(kind checker.Kind, e checker.Event) {
+func (r *rawReader) record(kind checker.Kind, e checker.Event) {
 	e.Kind, e.Room, e.Who = kind, r.room, r.user
 	r.load.history.Add(e)
 }
 
 // rawDial opens a connection, sends hello and waits for the welcome.
-func bareDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn, comms.Welcome, error) {
+func rawDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn, comms.Welcome, error) {
 	d := net.Dialer{Timeout: comms.DialTimeout}
 	nc, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, comms.Welcome{}, err
 	}
 	conn := comms.NewClientConn(nc)
-	conn.SetIdle(silentFor)
+	conn.SetIdle(readTimeout)
 	stop := context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends the reads below
 	defer stop()
 	if err = conn.WriteCommand(hello); err == nil {
@@ -111,12 +111,12 @@ func bareDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn,
 }
 
 // locate asks a router for a ticket and for the address of the room's shard.
-func (r *reader) bareLocate(ctx context.Context) (addr, ticket string, err error) {
+func (r *rawReader) locate(ctx context.Context) (addr, ticket string, err error) {
 	err = errors.New("no router")
 	for _, router := range r.load.routers {
 		var conn *comms.Conn
 		var welcome comms.Welcome
-		conn, welcome, err = bareDial(ctx, router, comms.Hello{Version: comms.Version, User: r.user})
+		conn, welcome, err = rawDial(ctx, router, comms.Hello{Version: comms.Version, User: r.user})
 		if err != nil {
 			continue
 		}
@@ -142,9 +142,9 @@ func (r *reader) bareLocate(ctx context.Context) (addr, ticket string, err error
 
 // enter joins the room on the shard that serves it and returns the users listed as present. It locates the room again
 // if shards redirect it in a loop, which happens when they lose access to storage one after another.
-func (r *reader) enter(ctx context.Context) (conn *comms.Conn, users []string, err error) {
+func (r *rawReader) enter(ctx context.Context) (conn *comms.Conn, users []string, err error) {
 	for ctx.Err() == nil {
-		addr, ticket, err := r.bareLocate(ctx)
+		addr, ticket, err := r.locate(ctx)
 		if err != nil {
 			return nil, nil, fmt.Errorf("locate: %w", err)
 		}
@@ -155,14 +155,14 @@ func (r *reader) enter(ctx context.Context) (conn *comms.Conn, users []string, e
 			}
 			addr = next
 		}
-		pass(ctx, 20*time.Millisecond)
+		sleep(ctx, 20*time.Millisecond)
 	}
 	return nil, nil, fmt.Errorf("#%s is not found: %w", r.room, ctx.Err())
 }
 
 // joinAt joins the room at addr, or returns the address to which that shard redirects.
-func (r *reader) joinAt(ctx context.Context, addr, ticket string) (conn *comms.Conn, users []string, next string, err error) {
-	conn, _, err = bareDial(ctx, addr, comms.Hello{Version: comms.Version, User: r.user, Ticket: ticket})
+func (r *rawReader) joinAt(ctx context.Context, addr, ticket string) (conn *comms.Conn, users []string, next string, err error) {
+	conn, _, err = rawDial(ctx, addr, comms.Hello{Version: comms.Version, User: r.user, Ticket: ticket})
 	if err != nil {
 		return nil, nil, "", err
 	}
@@ -203,15 +203,15 @@ func joinOnce(conn *comms.Conn, room string) (users []string, next string, err e
 
 // readConn joins the room at addr, or at the address that a router returns if addr is empty. It adds all records to
 // the history until the connection closes or the room moves.
-func (r *reader) bare(ctx context.Context, addr string, in func()) error {
-	located, ticket, err := r.bareLocate(ctx)
+func (r *rawReader) readConn(ctx context.Context, addr string, in func()) error {
+	located, ticket, err := r.locate(ctx)
 	if err != nil {
 		return fmt.Errorf("locate: %w", err)
 	}
 	if addr == "" {
 		addr = located
 	}
-	conn, welcome, err := bareDial(ctx, addr, comms.Hello{Version: comms.Version, User: r.user, Ticket: ticket})
+	conn, welcome, err := rawDial(ctx, addr, comms.Hello{Version: comms.Version, User: r.user, Ticket: ticket})
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func (r *reader) bare(ctx context.Context, addr string, in func()) error {
 			if conn.WriteCommand(comms.Ping{N: n}) != nil {
 				return
 			}
-			pass(ctx, askEvery)
+			sleep(ctx, pingInterval)
 		}
 	})
 	after := r.last
@@ -240,7 +240,7 @@ func (r *reader) bare(ctx context.Context, addr string, in func()) error {
 	for {
 		select {
 		case <-again:
-			if r.load.talking.Err() == nil {
+			if r.load.writeCtx.Err() == nil {
 				return errRestless
 			}
 		default:
@@ -251,25 +251,25 @@ func (r *reader) bare(ctx context.Context, addr string, in func()) error {
 		}
 		switch e := e.(type) {
 		case comms.UserJoinedRoom:
-			r.note(checker.Joined, checker.Event{Seq: r.last.Seq, Epoch: e.Epoch, Owner: welcome.Name + "@" + addr})
+			r.record(checker.Joined, checker.Event{Seq: r.last.Seq, Epoch: e.Epoch, Owner: welcome.Name + "@" + addr})
 			in()
 		case comms.UserMessage:
-			r.note(checker.Deliver, checker.Event{Seq: e.Seq, Epoch: e.Epoch, Author: e.User, ID: e.ID, Hash: checker.Hash(e.Content)})
+			r.record(checker.Deliver, checker.Event{Seq: e.Seq, Epoch: e.Epoch, Author: e.User, ID: e.ID, Hash: checker.Hash(e.Content)})
 			r.last = comms.Position{Seq: e.Seq, Epoch: e.Epoch}
 			if r.slow {
-				r.load.dawdle(r.rand)
+				r.load.maybeStall(r.rand)
 			}
 		case comms.HistoryCut:
 			kind := checker.Cut
 			if e.At >= r.last.Seq {
 				kind = checker.Removed
 			}
-			r.note(kind, checker.Event{Seq: e.At})
+			r.record(kind, checker.Event{Seq: e.At})
 			r.last = comms.Position{Seq: e.At}
 		case comms.RoomMoved:
-			return errMoved{e.Addr, 0}
+			return movedError{e.Addr, 0}
 		case comms.Redirect:
-			return errMoved{e.Addr, time.Duration(e.Retry) * time.Millisecond}
+			return movedError{e.Addr, time.Duration(e.Retry) * time.Millisecond}
 		case comms.Error:
 			return &e
 		case comms.Goodbye:

@@ -19,7 +19,7 @@ func Build(dir string, tags ...string) (string, error) {
 }
 
 // stopPoints are the failpoints at which any process of a run can be stopped; see package shard/failpoint.
-var places = []string{
+var stopPoints = []string{
 	"roomlog.append.beforeBegin", "roomlog.append.inTx", "roomlog.append.afterCommit",
 	"roomlog.acquire.inTx", "roomlog.acquire.afterCommit", "roomlog.release.inTx", "roomlog.release.afterCommit", "roomlog.beat.inWrite",
 }
@@ -31,8 +31,8 @@ func failpoints(folder string) (env string, err error) {
 		return "", err
 	}
 	env = "PX_FAILPOINTS="
-	for _, place := range places {
+	for _, place := range stopPoints {
 		env += place + "=stop@" + filepath.Join(folder, place) + ";"
 	}
-	return env + slowLog(folder) + answers(folder), nil
+	return env + slowLogFailpoints(folder) + appendFailpoints(folder), nil
 }

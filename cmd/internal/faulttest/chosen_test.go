@@ -23,7 +23,7 @@ func TestChosen(t *testing.T) {
 	}
 	list := strings.Split(names, ",")
 	for _, name := range list {
-		if _, err := named(name); err != nil {
+		if _, err := nemesisByName(name); err != nil {
 			t.Fatal(err)
 		}
 	}

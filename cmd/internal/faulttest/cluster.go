@@ -51,12 +51,12 @@ type Cluster struct {
 	keys  comms.Keys
 	peers *peer.Pool
 
-	mu      sync.Mutex
-	all     []*Process // in start order
-	routers map[string]string
-	claimed map[string]bool // names of processes claimed by episodes; all values are true
-	oneNATS bool            // an episode has taken a NATS server down
-	starts  int
+	mu          sync.Mutex
+	all         []*Process // in start order
+	routers     map[string]string
+	claimed     map[string]bool // names of processes claimed by episodes; all values are true
+	natsClaimed bool            // an episode has taken a NATS server down
+	starts      int
 }
 
 // StartCluster starts the processes that opts describes.
@@ -148,7 +148,7 @@ func (c *Cluster) StartUp(name string) (*Process, error) {
 // launch starts a process and waits until it is ready. It returns the process even with an error. If the disk is full
 // it retries, because the nemesis frees the disk soon.
 func (c *Cluster) launch(kind, name string, more ...string) (*Process, error) {
-	for deadline := time.Now().Add(fullFor); ; pass(context.Background(), 200*time.Millisecond) {
+	for deadline := time.Now().Add(diskFullTimeout); ; sleep(context.Background(), 200*time.Millisecond) {
 		p, err := c.launchOnce(kind, name, more...)
 		if err == nil || !strings.Contains(err.Error(), "no space left on device") || time.Now().After(deadline) {
 			return p, err
@@ -157,10 +157,10 @@ func (c *Cluster) launch(kind, name string, more ...string) (*Process, error) {
 }
 
 // diskFullTimeout is longer than any nemesis keeps a disk full.
-const fullFor = 15 * time.Second
+const diskFullTimeout = 15 * time.Second
 
 func (c *Cluster) launchOnce(kind, name string, more ...string) (*Process, error) {
-	p, err := c.begin(kind, name, "", more...)
+	p, err := c.spawn(kind, name, "", more...)
 	if err != nil {
 		return p, err
 	}
@@ -169,7 +169,7 @@ func (c *Cluster) launchOnce(kind, name string, more ...string) (*Process, error
 
 // spawn starts a process without waiting until it is ready; admit does that. If place is not empty, the process stops
 // the first time it reaches that failpoint.
-func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, error) {
+func (c *Cluster) spawn(kind, name, place string, more ...string) (*Process, error) {
 	where := c.opts.Place(name)
 	if where.Host == "" {
 		where.Host = "127.0.0.1"
@@ -180,7 +180,7 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	c.mu.Unlock()
 	p := &Process{
 		Name: name, Kind: kind, Log: filepath.Join(c.opts.Dir, fmt.Sprintf("%02d-%s.log", number, name)),
-		points: filepath.Join(c.opts.Dir, fmt.Sprintf("arm-%02d-%s", number, name)),
+		failpointDir: filepath.Join(c.opts.Dir, fmt.Sprintf("arm-%02d-%s", number, name)),
 	}
 	if addr == "" {
 		addr = where.Host + ":0"
@@ -206,7 +206,7 @@ func (c *Cluster) begin(kind, name, place string, more ...string) (*Process, err
 	if c.opts.Site != nil { // all clients connect from the driver's address
 		args = append(args, "--shared-address", c.opts.Site.Net.Host())
 	}
-	env, err := failpoints(p.points)
+	env, err := failpoints(p.failpointDir)
 	if err == nil && place != "" {
 		err = p.arm(place)
 	}
@@ -311,19 +311,19 @@ func (c *Cluster) unclaim(p *Process) {
 func (c *Cluster) claimNATS() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	had := c.oneNATS
-	c.oneNATS = true
+	had := c.natsClaimed
+	c.natsClaimed = true
 	return !had
 }
 
 func (c *Cluster) unclaimNATS() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.oneNATS = false
+	c.natsClaimed = false
 }
 
 // countLogged counts the occurrences of text in the logs of all processes.
-func (c *Cluster) logged(text string) (n int) {
+func (c *Cluster) countLogged(text string) (n int) {
 	for _, p := range c.All() {
 		n += strings.Count(p.Logged(), text)
 	}
@@ -360,4 +360,4 @@ func (c *Cluster) Close() error {
 
 // drainTimeout is how long a graceful shutdown of a shard may take: the drain's own deadline, saying goodbye to
 // clients, and a margin for a loaded machine.
-const drainWithin = 15 * time.Second
+const drainTimeout = 15 * time.Second

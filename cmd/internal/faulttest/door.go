@@ -17,7 +17,7 @@ import (
 // accessTest is a room whose owner repeatedly revokes and restores the access of one user, who posts whenever
 // possible. Its records are not part of the checker's history, because role changes have IDs that only the shards
 // know.
-type door struct {
+type accessTest struct {
 	load  *Load
 	room  string
 	owner string
@@ -25,24 +25,24 @@ type door struct {
 	roles [2]string          // eve's role without access, and with access
 	key   ed25519.PrivateKey // the owner's
 
-	mu   sync.Mutex
-	shut int               // number of acknowledged revocations
-	said map[string]uint64 // sequences of acknowledged messages, by ID
+	mu      sync.Mutex
+	revoked int               // number of acknowledged revocations
+	acked   map[string]uint64 // sequences of acknowledged messages, by ID
 }
 
 // newAccessTests returns a test with a public room, from which eve is banned, and one with a private room, from whose
 // members she is removed.
-func newDoors(l *Load) []*door {
-	return []*door{
+func newAccessTests(l *Load) []*accessTest {
+	return []*accessTest{
 		{load: l, room: "bans", owner: "ban-owner", eve: "ban-eve", roles: [2]string{comms.RoleBanned, ""}},
 		{load: l, room: comms.NewPrivateRoom("board"), owner: "board-owner", eve: "board-eve", roles: [2]string{"", comms.RoleMember}},
 	}
 }
 
 // start creates the room and starts both users. They stop with the load's writers.
-func (d *door) begin(ctx context.Context) error {
-	d.said = map[string]uint64{}
-	ctx, cancel := context.WithTimeout(ctx, startWithin)
+func (d *accessTest) start(ctx context.Context) error {
+	d.acked = map[string]uint64{}
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	var err error
 	if _, d.key, err = ed25519.GenerateKey(nil); err != nil {
@@ -52,7 +52,7 @@ func (d *door) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	drop(owner)
+	discardEvents(owner)
 	options := client.Options{Routers: d.load.routers, User: d.eve}
 	if comms.IsPrivate(d.room) { // guests cannot be members
 		_, options.Key, err = ed25519.GenerateKey(nil)
@@ -68,33 +68,33 @@ func (d *door) begin(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, owner.Close())
 	}
-	d.load.writers.Go(func() { d.turn(d.load.talking, owner, eve) })
-	d.load.writers.Go(func() { d.speak(d.load.talking, eve) })
+	d.load.writers.Go(func() { d.toggleAccess(d.load.writeCtx, owner, eve) })
+	d.load.writers.Go(func() { d.postLoop(d.load.writeCtx, eve) })
 	return nil
 }
 
 // toggleAccess alternately grants and revokes eve's access. Each change is retried until it is acknowledged.
-func (d *door) turn(ctx context.Context, owner, eve *client.Session) {
+func (d *accessTest) toggleAccess(ctx context.Context, owner, eve *client.Session) {
 	defer owner.Close() //nolint:errcheck // never fails
 	for n := 1; ctx.Err() == nil; n++ {
 		fact := comms.Fact{Key: comms.FactRole + d.eve, Value: d.roles[n%2]}
 		err := owner.SetFact(ctx, d.room, fact)
 		for err != nil && ctx.Err() == nil {
-			pass(ctx, 50*time.Millisecond)
+			sleep(ctx, 50*time.Millisecond)
 			err = owner.SetFact(ctx, d.room, fact)
 		}
 		if err == nil && fact.Value == d.roles[0] {
 			d.mu.Lock()
-			d.shut++
+			d.revoked++
 			d.mu.Unlock()
-			d.cannotRead(ctx, eve)
+			d.checkCannotRead(ctx, eve)
 		}
-		pass(ctx, 200*time.Millisecond+rand.N(800*time.Millisecond))
+		sleep(ctx, 200*time.Millisecond+rand.N(800*time.Millisecond))
 	}
 }
 
 // checkCannotRead fails the run if eve can read the room's history while she has no access.
-func (d *door) cannotRead(ctx context.Context, eve *client.Session) {
+func (d *accessTest) checkCannotRead(ctx context.Context, eve *client.Session) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if page, err := eve.History(ctx, comms.History{Room: d.room, Before: comms.MaxSeq, Limit: 1}); err == nil {
@@ -103,7 +103,7 @@ func (d *door) cannotRead(ctx context.Context, eve *client.Session) {
 }
 
 // postLoop posts every few milliseconds, and rejoins the room whenever it can.
-func (d *door) speak(ctx context.Context, s *client.Session) {
+func (d *accessTest) postLoop(ctx context.Context, s *client.Session) {
 	defer s.Close() //nolint:errcheck // never fails
 	beat := time.NewTicker(20 * time.Millisecond)
 	defer beat.Stop()
@@ -128,7 +128,7 @@ func (d *door) speak(ctx context.Context, s *client.Session) {
 			case client.Message:
 				if e.Mine {
 					d.mu.Lock()
-					d.said[e.ID] = e.Seq
+					d.acked[e.ID] = e.Seq
 					d.mu.Unlock()
 				}
 			}
@@ -137,7 +137,7 @@ func (d *door) speak(ctx context.Context, s *client.Session) {
 }
 
 // checkAt reads the room as its owner, and checks it.
-func (d *door) checkAt(ctx context.Context, router string) error {
+func (d *accessTest) checkAt(ctx context.Context, router string) error {
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: d.owner, Key: d.key, EventBuffer: -1})
 	if err != nil {
 		return err
@@ -150,13 +150,13 @@ func (d *door) checkAt(ctx context.Context, router string) error {
 	if err != nil {
 		return fmt.Errorf("#%s: %w", d.room, err)
 	}
-	d.load.logf("#%s: %s was shut out %d times, %d messages were acknowledged", d.room, d.eve, d.shut, len(d.said))
+	d.load.logf("#%s: %s was shut out %d times, %d messages were acknowledged", d.room, d.eve, d.revoked, len(d.acked))
 	return nil
 }
 
 // check compares the room's records with the acknowledgements: no message was posted without access, stored twice or
 // lost.
-func (d *door) check(all []comms.Record) error {
+func (d *accessTest) check(all []comms.Record) error {
 	var errs []error
 	out, shut, there := comms.IsPrivate(d.room), 0, map[string]bool{}
 	for i, r := range all {
@@ -177,18 +177,18 @@ func (d *door) check(all []comms.Record) error {
 		if there[r.ID] {
 			errs = append(errs, fmt.Errorf("%d is there twice", r.Seq))
 		}
-		if seq := d.said[r.ID]; seq != 0 && seq != r.Seq {
+		if seq := d.acked[r.ID]; seq != 0 && seq != r.Seq {
 			errs = append(errs, fmt.Errorf("%d was acknowledged as %d", r.Seq, seq))
 		}
 		there[r.ID] = true
 	}
-	for id, seq := range d.said {
+	for id, seq := range d.acked {
 		if !there[id] {
 			errs = append(errs, fmt.Errorf("%d was acknowledged and is lost", seq))
 		}
 	}
-	if shut != d.shut && shut != d.shut+1 { // the last one may be unacknowledged
-		errs = append(errs, fmt.Errorf("she is shut out %d times in the room, %d were acknowledged", shut, d.shut))
+	if shut != d.revoked && shut != d.revoked+1 { // the last one may be unacknowledged
+		errs = append(errs, fmt.Errorf("she is shut out %d times in the room, %d were acknowledged", shut, d.revoked))
 	}
 	return errors.Join(errs...)
 }

@@ -23,9 +23,9 @@ func TestDoorsAreChecked(t *testing.T) {
 		for i := range records {
 			records[i].Seq = uint64(i) + 1
 		}
-		d := &door{eve: "eve", roles: [2]string{"banned", ""}, shut: 1, said: map[string]uint64{"1": 2}}
+		d := &accessTest{eve: "eve", roles: [2]string{"banned", ""}, revoked: 1, acked: map[string]uint64{"1": 2}}
 		if strings.HasPrefix(want, "is there") {
-			d.said["1"] = 1
+			d.acked["1"] = 1
 		}
 		err := d.check(records)
 		if err == nil && want != "" || err != nil && (want == "" || !strings.Contains(err.Error(), want)) {

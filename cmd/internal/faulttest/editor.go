@@ -20,7 +20,7 @@ import (
 
 // editRoom is the room in which messages are edited and deleted. It is not part of the checker's history, which
 // assumes one text per message.
-const secondThoughts = "second-thoughts"
+const editRoom = "second-thoughts"
 
 // editor posts, edits and deletes messages in editRoom. Deleted text must never reappear, whatever the faults, and
 // all readers must end up with the same texts.
@@ -30,20 +30,20 @@ type editor struct {
 	key  ed25519.PrivateKey
 
 	mu      sync.Mutex
-	said    map[uint64][]string // every text that a message had or may have had, by sequence
+	texts   map[uint64][]string // every text that a message had or may have had, by sequence
 	deleted map[uint64][]string // like texts, for messages whose deletion was acknowledged
-	told    []string            // the reader's view of the room, indexed by sequence - 1
+	view    []string            // the reader's view of the room, indexed by sequence - 1
 }
 
 func newEditor(l *Load, seed uint64) *editor {
-	e := &editor{load: l, rand: rand.New(rand.NewPCG(seed, 4)), said: map[uint64][]string{}, deleted: map[uint64][]string{}}
+	e := &editor{load: l, rand: rand.New(rand.NewPCG(seed, 4)), texts: map[uint64][]string{}, deleted: map[uint64][]string{}}
 	_, e.key, _ = ed25519.GenerateKey(nil) //nolint:errcheck // never fails
 	return e
 }
 
 // start creates the room and starts the editor, a reader and periodic new readers.
-func (e *editor) come(ctx context.Context) error {
-	limited, cancel := context.WithTimeout(ctx, startWithin)
+func (e *editor) start(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	s, err := client.Connect(limited, client.Options{Routers: e.load.routers, User: "editor", Key: e.key, Claim: true})
 	if err == nil && !s.Own() {
@@ -62,28 +62,28 @@ func (e *editor) come(ctx context.Context) error {
 	}()
 	reader, err := e.load.connect(ctx, "reader-of-edits")
 	if err == nil {
-		err = cmp.Or(createRoom(limited, s, secondThoughts), s.Join(limited, secondThoughts, nil))
+		err = cmp.Or(createRoom(limited, s, editRoom), s.Join(limited, editRoom, nil))
 	}
 	if err != nil {
 		return fmt.Errorf("editor: %w", err)
 	}
 	e.load.writers.Go(func() {
 		defer s.Close() //nolint:errcheck // never fails
-		for e.load.talking.Err() == nil {
-			e.change(e.load.talking, s, stored)
-			pass(e.load.talking, time.Duration(e.rand.IntN(300))*time.Millisecond)
+		for e.load.writeCtx.Err() == nil {
+			e.change(e.load.writeCtx, s, stored)
+			sleep(e.load.writeCtx, time.Duration(e.rand.IntN(300))*time.Millisecond)
 		}
 	})
 	e.load.writers.Go(func() {
-		for e.load.talking.Err() == nil {
-			pass(e.load.talking, 2*time.Second)
-			e.newcomer(e.load.talking)
+		for e.load.writeCtx.Err() == nil {
+			sleep(e.load.writeCtx, 2*time.Second)
+			e.newcomer(e.load.writeCtx)
 		}
 	})
-	go reader.Join(e.load.reading, secondThoughts, client.FromStart) //nolint:errcheck // it ends with the run
+	go reader.Join(e.load.readCtx, editRoom, client.FromStart) //nolint:errcheck // it ends with the run
 	e.load.readers.Go(func() {
 		defer reader.Close() //nolint:errcheck // never fails
-		e.follow(e.load.reading, reader)
+		e.follow(e.load.readCtx, reader)
 	})
 	return nil
 }
@@ -92,11 +92,11 @@ func (e *editor) come(ctx context.Context) error {
 func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan client.Message) {
 	text := fmt.Sprintf("text-%d.", e.rand.Uint64())
 	e.mu.Lock()
-	seqs := slices.Sorted(maps.Keys(e.said))
+	seqs := slices.Sorted(maps.Keys(e.texts))
 	e.mu.Unlock()
 	do := e.rand.IntN(4)
 	if do < 2 || len(seqs) == 0 {
-		id, err := s.Post(secondThoughts, text)
+		id, err := s.Post(editRoom, text)
 		if err != nil {
 			e.load.fail("editor: post: %w", err)
 			return
@@ -106,7 +106,7 @@ func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan cl
 			case m := <-stored:
 				if m.ID == id {
 					e.mu.Lock()
-					e.said[m.Seq] = []string{text}
+					e.texts[m.Seq] = []string{text}
 					e.mu.Unlock()
 					return
 				}
@@ -118,22 +118,22 @@ func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan cl
 	seq := seqs[e.rand.IntN(len(seqs))]
 	if do == 2 {
 		e.mu.Lock()
-		e.said[seq] = append(e.said[seq], text)
+		e.texts[seq] = append(e.texts[seq], text)
 		e.mu.Unlock()
-		if err := s.Edit(ctx, secondThoughts, seq, text); err != nil && ctx.Err() == nil {
+		if err := s.Edit(ctx, editRoom, seq, text); err != nil && ctx.Err() == nil {
 			e.load.fail("editor: edit %d: %w", seq, err)
 		}
 		return
 	}
-	err := s.Delete(ctx, secondThoughts, seq)
+	err := s.Delete(ctx, editRoom, seq)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err == nil {
-		e.deleted[seq] = e.said[seq]
+		e.deleted[seq] = e.texts[seq]
 	} else if ctx.Err() == nil {
 		e.load.fail("editor: delete %d: %w", seq, err)
 	}
-	delete(e.said, seq)
+	delete(e.texts, seq)
 }
 
 // newcomer connects as a new client and checks a page that starts at a deleted message.
@@ -149,9 +149,9 @@ func (e *editor) newcomer(ctx context.Context) {
 		return // expected during faults
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	drop(s)
+	discardEvents(s)
 	for from := range deleted {
-		page, err := s.History(ctx, comms.History{Room: secondThoughts, From: from, Limit: 50})
+		page, err := s.History(ctx, comms.History{Room: editRoom, From: from, Limit: 50})
 		if err == nil {
 			e.check("a newcomer", page.Records, deleted)
 		}
@@ -187,14 +187,14 @@ func (e *editor) follow(ctx context.Context, s *client.Session) {
 				continue
 			}
 			e.mu.Lock()
-			if m.Seq != uint64(len(e.told)+1) {
-				e.load.fail("the reader of edits gets %d after %d", m.Seq, len(e.told))
+			if m.Seq != uint64(len(e.view)+1) {
+				e.load.fail("the reader of edits gets %d after %d", m.Seq, len(e.view))
 			}
-			e.told = append(e.told, m.Content)
+			e.view = append(e.view, m.Content)
 			fact, _ := m.Fields.Fact()
 			seqs, _ := fact.Messages()
 			for _, seq := range seqs {
-				e.told[seq-1] = cmp.Or(fact.Value, comms.DeletedWords)
+				e.view[seq-1] = cmp.Or(fact.Value, comms.DeletedWords)
 			}
 			e.mu.Unlock()
 		}
@@ -202,15 +202,15 @@ func (e *editor) follow(ctx context.Context, s *client.Session) {
 }
 
 // hasReceived reports whether the reader has received all records up to seq.
-func (e *editor) hasTold(seq uint64) bool {
+func (e *editor) hasReceived(seq uint64) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return uint64(len(e.told)) >= seq
+	return uint64(len(e.view)) >= seq
 }
 
 // checkFinal compares the room, as read through a new shard, with the deletions and with the reader's view.
-func (e *editor) end(ctx context.Context, s *client.Session) error {
-	all, err := people.ReadRoom(ctx, s, secondThoughts)
+func (e *editor) checkFinal(ctx context.Context, s *client.Session) error {
+	all, err := people.ReadRoom(ctx, s, editRoom)
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (e *editor) end(ctx context.Context, s *client.Session) error {
 	defer e.mu.Unlock()
 	e.check("a new shard", all, e.deleted)
 	var wrong []string
-	for i, text := range e.told {
+	for i, text := range e.view {
 		if i >= len(all) || all[i].Content != text {
 			wrong = append(wrong, fmt.Sprintf("%d: %q", i+1, text))
 		}
@@ -226,6 +226,6 @@ func (e *editor) end(ctx context.Context, s *client.Session) error {
 	if len(wrong) > 0 {
 		return fmt.Errorf("the reader of edits ends with other texts than the room: %s", strings.Join(wrong, ", "))
 	}
-	e.load.logf("%d messages were edited and deleted, %d are deleted; the reader has %d of %d records", len(e.said)+len(e.deleted), len(e.deleted), len(e.told), len(all))
+	e.load.logf("%d messages were edited and deleted, %d are deleted; the reader has %d of %d records", len(e.texts)+len(e.deleted), len(e.deleted), len(e.view), len(all))
 	return nil
 }

@@ -21,8 +21,8 @@ import (
 // equal and presence is correct. The driver waits for up to convergeTimeout, because only the final report knows how
 // much delay the machine itself added.
 const (
-	convergeWithin  = 10 * time.Second
-	convergePatient = 40 * time.Second
+	convergeLimit   = 10 * time.Second
+	convergeTimeout = 40 * time.Second
 )
 
 // status fetches the cluster status from a router or px up process.
@@ -117,15 +117,15 @@ func converge(ctx context.Context, c *Cluster, l *Load, healed time.Time) (time.
 		if why == nil {
 			return took, nil
 		}
-		if took > convergePatient || ctx.Err() != nil {
+		if took > convergeTimeout || ctx.Err() != nil {
 			return took, fmt.Errorf("I12 converges: %s after the last fault: %w", took.Round(time.Millisecond), why)
 		}
-		pass(ctx, 20*time.Millisecond)
+		sleep(ctx, 20*time.Millisecond)
 	}
 }
 
 // awaitPresence waits until every room lists exactly its readers as present.
-func presence(ctx context.Context, l *Load, healed time.Time) error {
+func awaitPresence(ctx context.Context, l *Load, healed time.Time) error {
 	s, err := l.connect(ctx, "looker")
 	if err != nil {
 		return err
@@ -142,10 +142,10 @@ func presence(ctx context.Context, l *Load, healed time.Time) error {
 			if err == nil && slices.Equal(shown, want) {
 				break
 			}
-			if time.Since(healed) > convergePatient || ctx.Err() != nil {
+			if time.Since(healed) > convergeTimeout || ctx.Err() != nil {
 				return fmt.Errorf("I12 converges: #%s shows %v, there are %v; %v", room, shown, want, err)
 			}
-			pass(ctx, 100*time.Millisecond)
+			sleep(ctx, 100*time.Millisecond)
 		}
 	}
 	return nil
@@ -153,9 +153,9 @@ func presence(ctx context.Context, l *Load, healed time.Time) error {
 
 // participants joins a room and returns the other users that it lists as present.
 func participants(ctx context.Context, l *Load, room string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, silentFor)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	r := &reader{load: l, room: room, user: "looker"}
+	r := &rawReader{load: l, room: room, user: "looker"}
 	conn, users, err := r.enter(ctx)
 	if err != nil {
 		return nil, err
@@ -208,22 +208,22 @@ func (p *Process) goroutines() (int, error) {
 // connections to other nodes; an allowance per partition file whose rooms it has listed (database, write-ahead log,
 // index, and a database/sql goroutine); and an allowance per partition that it owns.
 const (
-	mostKiB           = 256 << 10
-	fdsAnyway         = 60
-	fdsOfFile         = 3
-	fdsOfPartition    = 8
-	goroutinesAnyway  = 120
-	goroutinesOfFile  = 1
-	goroutinesOfOwned = 6
+	maxRSSKiB              = 256 << 10
+	baseFDs                = 60
+	fdsPerFile             = 3
+	fdsPerPartition        = 8
+	baseGoroutines         = 120
+	goroutinesPerFile      = 1
+	goroutinesPerPartition = 6
 )
 
 // checkResources checks invariant I10 for all running processes and terminates them. All sessions must have ended.
-func bounded(ctx context.Context, c *Cluster) (lines []string, errs []error) {
+func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []error) {
 	parts := map[string]int{} // owned partitions, by process name
 	for _, p := range append(c.Live("router"), c.Live("up")...) {
 		var report comms.StatusReport
 		var why error
-		err := until(ctx, convergePatient, "status of "+p.Name, func() bool {
+		err := waitFor(ctx, convergeTimeout, "status of "+p.Name, func() bool {
 			report, why = p.status(ctx)
 			return why == nil
 		})
@@ -252,9 +252,9 @@ func bounded(ctx context.Context, c *Cluster) (lines []string, errs []error) {
 		held := parts[p.Name]
 		var u usage
 		// database/sql closes an idle connection 5 to 10 s after its last use.
-		err := until(ctx, convergePatient, "base line of descriptors of "+p.Name, func() bool {
+		err := waitFor(ctx, convergeTimeout, "base line of descriptors of "+p.Name, func() bool {
 			u, _ = p.usage()
-			return u.fds <= fdsAnyway+fdsOfFile*len(files)+fdsOfPartition*held
+			return u.fds <= baseFDs+fdsPerFile*len(files)+fdsPerPartition*held
 		})
 		n, err2 := p.goroutines()
 		lines = append(lines, fmt.Sprintf("%-4s %3d partitions, %4d MiB, %4d descriptors, %4d goroutines", p.Name, held, u.rss>>10, u.fds, n))
@@ -263,10 +263,10 @@ func bounded(ctx context.Context, c *Cluster) (lines []string, errs []error) {
 				errs = append(errs, fmt.Errorf("I10 bounded: %w", e))
 			}
 		}
-		if u.rss > mostKiB {
+		if u.rss > maxRSSKiB {
 			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d MiB without a session", p.Name, u.rss>>10))
 		}
-		if n > goroutinesAnyway+goroutinesOfFile*len(files)+goroutinesOfOwned*held {
+		if n > baseGoroutines+goroutinesPerFile*len(files)+goroutinesPerPartition*held {
 			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d goroutines without a session and with %d partitions", p.Name, n, held))
 		}
 	}

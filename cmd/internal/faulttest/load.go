@@ -26,7 +26,7 @@ type LoadOptions struct {
 	Guests     bool          // no user has an account until startAccountUsers
 }
 
-func (o *LoadOptions) fill() {
+func (o *LoadOptions) setDefaults() {
 	for _, f := range []struct {
 		value     *int
 		otherwise int
@@ -51,17 +51,17 @@ type Load struct {
 	rand    *rand.Rand
 	logf    func(format string, args ...any)
 
-	founder          *client.Session // creates rooms
-	writers, readers sync.WaitGroup  // goroutines that stop with writeCtx and readCtx
-	stopWriters      context.CancelFunc
-	stopReaders      context.CancelFunc
-	talking, reading context.Context
-	speakers         []*people.Person // this and the next two fields cover the rooms in Rooms
-	listeners        []*people.Person
-	bare             []*reader
-	restart          map[string]bool // names of the senders that restart periodically
-	editor           *editor
-	doors            []*door
+	creator           *client.Session // creates rooms
+	writers, readers  sync.WaitGroup  // goroutines that stop with writeCtx and readCtx
+	stopWriters       context.CancelFunc
+	stopReaders       context.CancelFunc
+	writeCtx, readCtx context.Context
+	senders           []*people.Person // this and the next two fields cover the rooms in Rooms
+	listeners         []*people.Person
+	rawReaders        []*rawReader
+	restart           map[string]bool // names of the senders that restart periodically
+	editor            *editor
+	accessTests       []*accessTest
 
 	mu     sync.Mutex
 	quiet  []string // rooms that were written to only once
@@ -70,7 +70,7 @@ type Load struct {
 }
 
 func newLoad(opts LoadOptions, routers []string, history *checker.History, seed uint64, logf func(string, ...any)) *Load {
-	opts.fill()
+	opts.setDefaults()
 	l := &Load{
 		opts: opts, routers: routers, history: history, rand: rand.New(rand.NewPCG(seed, 1)), logf: logf, restart: map[string]bool{},
 	}
@@ -90,19 +90,19 @@ func (l *Load) Rooms() []string {
 	if l.opts.Guests {
 		return names
 	}
-	return append(names, forgetful)
+	return append(names, retentionRoom)
 }
 
 // start joins all users to their rooms, writers first and then readers. It returns once the writers are sending.
-func (l *Load) begin(ctx context.Context) (err error) {
-	l.talking, l.stopWriters = context.WithCancel(ctx)
-	l.reading, l.stopReaders = context.WithCancel(ctx)
-	if l.founder, err = l.connect(ctx, "founder"); err != nil {
+func (l *Load) start(ctx context.Context) (err error) {
+	l.writeCtx, l.stopWriters = context.WithCancel(ctx)
+	l.readCtx, l.stopReaders = context.WithCancel(ctx)
+	if l.creator, err = l.connect(ctx, "founder"); err != nil {
 		return err
 	}
-	drop(l.founder)
+	discardEvents(l.creator)
 	if !l.opts.Guests {
-		if err := l.makeForgetful(ctx); err != nil {
+		if err := l.createRetentionRoom(ctx); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func (l *Load) begin(ctx context.Context) (err error) {
 	failed := make(chan error, 1000)
 	enter := func(run func(context.Context) error) {
 		came.Go(func() {
-			limited, cancel := context.WithTimeout(ctx, 2*startWithin)
+			limited, cancel := context.WithTimeout(ctx, 2*startTimeout)
 			defer cancel()
 			if err := run(limited); err != nil {
 				failed <- err
@@ -124,11 +124,11 @@ func (l *Load) begin(ctx context.Context) (err error) {
 	for i, room := range l.Rooms() {
 		for k := range l.writersOf(room) {
 			w := l.person(fmt.Sprintf("w%d-%d", i, k))
-			l.speakers = append(l.speakers, w)
+			l.senders = append(l.senders, w)
 			rng, again := l.rng(), (i*l.opts.Writers+k)%10 == 1
 			l.restart[w.Name] = again
-			enter(func(ctx context.Context) error { return l.enterAndLeaveWord(ctx, w, room) })
-			talks = append(talks, func() { l.speak(w, room, l.beat(i, k), rng, again) })
+			enter(func(ctx context.Context) error { return l.joinWithQuietRoom(ctx, w, room) })
+			talks = append(talks, func() { l.startWriter(w, room, l.beat(i, k), rng, again) })
 		}
 	}
 	came.Wait()
@@ -136,25 +136,25 @@ func (l *Load) begin(ctx context.Context) (err error) {
 		for k := range l.opts.Readers {
 			name, rng, n := fmt.Sprintf("r%d-%d", i, k), l.rng(), (i*l.opts.Readers+k)%10
 			if k%2 == 1 {
-				r := &reader{load: l, room: room, user: name, rand: rng, slow: n == 3, restless: n == 6}
-				l.bare = append(l.bare, r)
-				enter(r.begin)
+				r := &rawReader{load: l, room: room, user: name, rand: rng, slow: n == 3, restless: n == 6}
+				l.rawReaders = append(l.rawReaders, r)
+				enter(r.start)
 				continue
 			}
 			r := l.listener(name, room, n == 3, rng)
 			enter(func(ctx context.Context) error { return r.Enter(ctx, room) })
 			stay := people.Stay{Least: time.Second, More: 8 * time.Second}
-			if room == forgetful { // the reader misses messages that expire while it is away
-				stay.Away = 5 * keepsFor
+			if room == retentionRoom { // the reader misses messages that expire while it is away
+				stay.Away = 5 * retentionPeriod
 			}
 			if n == 6 || stay.Away > 0 {
-				talks = append(talks, func() { l.comeAndGo(r, stay, rng, func() error { return r.Enter(l.reading, room) }) })
+				talks = append(talks, func() { l.startReconnecting(r, stay, rng, func() error { return r.Enter(l.readCtx, room) }) })
 			}
 		}
 	}
 	came.Wait()
 	if !l.opts.Guests {
-		if err := l.beginRights(ctx); err != nil {
+		if err := l.startAccountUsers(ctx); err != nil {
 			return err
 		}
 	}
@@ -196,21 +196,21 @@ func (l *Load) beat(i, k int) people.Beat {
 
 // startWriter makes w post to a room until the writers stop. If again is set, w also restarts every few seconds and
 // resends unacknowledged messages, as a restarted client does.
-func (l *Load) speak(w *people.Person, room string, beat people.Beat, rng *rand.Rand, again bool) {
-	l.writers.Go(func() { w.Talk(l.talking, room, beat, rng) })
+func (l *Load) startWriter(w *people.Person, room string, beat people.Beat, rng *rand.Rand, again bool) {
+	l.writers.Go(func() { w.Talk(l.writeCtx, room, beat, rng) })
 	if again {
-		l.comeAndGo(w, people.Stay{Least: time.Second, More: 8 * time.Second}, l.rng(), func() error { return l.enterAndLeaveWord(l.reading, w, room) })
+		l.startReconnecting(w, people.Stay{Least: time.Second, More: 8 * time.Second}, l.rng(), func() error { return l.joinWithQuietRoom(l.readCtx, w, room) })
 	}
 }
 
 // startReconnecting makes p disconnect and rejoin repeatedly until the writers stop. A rejoin is retried for as long
 // as faults prevent it.
-func (l *Load) comeAndGo(p *people.Person, stay people.Stay, rng *rand.Rand, enter func() error) {
+func (l *Load) startReconnecting(p *people.Person, stay people.Stay, rng *rand.Rand, enter func() error) {
 	l.writers.Go(func() {
-		p.ComeAndGo(l.talking, stay, rng, func() error { //nolint:errcheck // the run has ended
+		p.ComeAndGo(l.writeCtx, stay, rng, func() error { //nolint:errcheck // the run has ended
 			for {
 				err := enter()
-				if err == nil || l.reading.Err() != nil {
+				if err == nil || l.readCtx.Err() != nil {
 					return err
 				}
 				l.logf("%s comes again: %v", p.Name, err)
@@ -221,7 +221,7 @@ func (l *Load) comeAndGo(p *people.Person, stay people.Stay, rng *rand.Rand, ent
 
 // joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. Real users
 // are in several rooms, too.
-func (l *Load) enterAndLeaveWord(ctx context.Context, w *people.Person, room string) error {
+func (l *Load) joinWithQuietRoom(ctx context.Context, w *people.Person, room string) error {
 	quiet := l.newQuiet("q-" + w.Name)
 	if err := l.create(ctx, quiet); err != nil {
 		return err
@@ -236,7 +236,7 @@ func (l *Load) enterAndLeaveWord(ctx context.Context, w *people.Person, room str
 // create creates rooms. An existing room is not an error, because an earlier response may have been lost.
 func (l *Load) create(ctx context.Context, names ...string) error {
 	for _, name := range names {
-		if err := createRoom(ctx, l.founder, name); err != nil {
+		if err := createRoom(ctx, l.creator, name); err != nil {
 			return err
 		}
 	}
@@ -244,7 +244,7 @@ func (l *Load) create(ctx context.Context, names ...string) error {
 }
 
 func createRoom(ctx context.Context, s *client.Session, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, startWithin)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	err := s.Create(ctx, name, "")
 	var refused *client.RefusedError
@@ -258,12 +258,12 @@ func createRoom(ctx context.Context, s *client.Session, name string) error {
 }
 
 // finishWriting stops the writers and disconnects them once their messages are acknowledged or opts.Grace has passed.
-func (l *Load) endTalk() {
+func (l *Load) finishWriting() {
 	l.stopWriters()
 	l.writers.Wait()
-	over, cancel := context.WithTimeout(l.reading, l.opts.Grace)
+	over, cancel := context.WithTimeout(l.readCtx, l.opts.Grace)
 	defer cancel()
-	for _, w := range l.speakers {
+	for _, w := range l.senders {
 		for w.Unanswered() > 0 && people.Pause(over, 5*time.Millisecond) {
 		}
 		if n := w.Unanswered(); n > 0 {
@@ -275,13 +275,13 @@ func (l *Load) endTalk() {
 }
 
 // stop stops the rest of the load.
-func (l *Load) end() {
+func (l *Load) stop() {
 	l.stopReaders()
 	l.readers.Wait()
-	if l.founder != nil {
-		l.founder.Close() //nolint:errcheck // never fails
+	if l.creator != nil {
+		l.creator.Close() //nolint:errcheck // never fails
 	}
-	for _, p := range slices.Concat(l.speakers, l.listeners) {
+	for _, p := range slices.Concat(l.senders, l.listeners) {
 		p.Leave()
 		if err := p.Err(); err != nil {
 			l.fail("%w", err)
@@ -291,7 +291,7 @@ func (l *Load) end() {
 
 // connect logs a user in at a random router.
 func (l *Load) connect(ctx context.Context, user string) (*client.Session, error) {
-	ctx, cancel := context.WithTimeout(ctx, startWithin)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	routers := slices.Clone(l.routers)
 	rand.Shuffle(len(routers), func(i, j int) { routers[i], routers[j] = routers[j], routers[i] })

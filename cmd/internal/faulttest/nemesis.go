@@ -35,11 +35,11 @@ type Limits struct{ P50, P99, Max time.Duration }
 
 // Limits that several nemeses share.
 var (
-	planned = Limits{20 * time.Millisecond, 100 * time.Millisecond, 500 * time.Millisecond}
-	crash   = Limits{200 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second}
-	silence = Limits{2 * time.Second, 3 * time.Second, 5 * time.Second}
-	frozen  = Limits{2500 * time.Millisecond, 3500 * time.Millisecond, 5500 * time.Millisecond} // inside a transaction
-	others  = Limits{Max: 500 * time.Millisecond}
+	plannedLimits   = Limits{20 * time.Millisecond, 100 * time.Millisecond, 500 * time.Millisecond}
+	crashLimits     = Limits{200 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second}
+	silenceLimits   = Limits{2 * time.Second, 3 * time.Second, 5 * time.Second}
+	frozenLimits    = Limits{2500 * time.Millisecond, 3500 * time.Millisecond, 5500 * time.Millisecond} // inside a transaction
+	bystanderLimits = Limits{Max: 500 * time.Millisecond}
 )
 
 // Nemeses returns all nemeses.
@@ -57,7 +57,7 @@ func Nemeses() []Nemesis {
 		logNemeses(),
 		slowNemeses(),
 		diskNemeses(),
-		answerNemeses(),
+		appendNemeses(),
 		secretNemeses(),
 	)
 }
@@ -126,15 +126,15 @@ func (e *Episode) Shard() (*Process, error) {
 			list = slices.Insert(list, 0, all[len(all)-1])
 		}
 	}
-	return e.first(list)
+	return e.claimFirst(list)
 }
 
 // OwnerOf claims the shard that serves a room.
 func (e *Episode) OwnerOf(room string) (*Process, error) {
-	return e.first([]*Process{e.Cluster.Named(e.Load.Owner(room))})
+	return e.claimFirst([]*Process{e.Cluster.Named(e.Load.Owner(room))})
 }
 
-func (e *Episode) first(list []*Process) (*Process, error) {
+func (e *Episode) claimFirst(list []*Process) (*Process, error) {
 	for _, p := range list {
 		if e.Claim(p) {
 			return p, nil

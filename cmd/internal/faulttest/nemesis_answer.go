@@ -16,7 +16,7 @@ const (
 )
 
 // appendFailpoints returns the settings of the failpoints that delay or fail appends while their files exist.
-func answers(folder string) (env string) {
+func appendFailpoints(folder string) (env string) {
 	for _, a := range []struct{ place, file string }{
 		{"roomlog.append.beforeBegin=delay:700ms-1200ms", armSlow},
 		{"roomlog.append.refuse=fail", armRefuse},
@@ -27,16 +27,16 @@ func answers(folder string) (env string) {
 	return env
 }
 
-func answerNemeses() []Nemesis {
+func appendNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "refuse", Least: time.Second, Most: 3 * time.Second, Limits: Limits{Max: 5 * time.Second}, Others: others, Still: true, Run: answer(armSlow, armRefuse)},
-		{Name: "lose-answer", Least: time.Second, Most: 3 * time.Second, Limits: others, Others: others, Still: true, Run: answer(armLose)},
+		{Name: "refuse", Least: time.Second, Most: 3 * time.Second, Limits: Limits{Max: 5 * time.Second}, Others: bystanderLimits, Still: true, Run: failAppend(armSlow, armRefuse)},
+		{Name: "lose-answer", Least: time.Second, Most: 3 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: failAppend(armLose)},
 	}
 }
 
 // failAppend arms the failpoints on the hot room's owner until one append has failed. With armSlow, appends are also
 // delayed, so that a writer has sent more messages by the time it learns that one was rejected.
-func answer(files ...string) func(context.Context, *Episode) error {
+func failAppend(files ...string) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		p, err := e.OwnerOf(e.Load.Hot())
 		if err != nil {
@@ -56,9 +56,9 @@ func answer(files ...string) func(context.Context, *Episode) error {
 				return err
 			}
 		}
-		err = until(ctx, 5*time.Second, "append that fails", func() bool { return failed() > before })
+		err = waitFor(ctx, 5*time.Second, "append that fails", func() bool { return failed() > before })
 		disarm()
-		pass(ctx, e.Length)
+		sleep(ctx, e.Length)
 		if err != nil {
 			return fmt.Errorf("of %s: %w", p.Name, err)
 		}

@@ -8,29 +8,29 @@ import (
 )
 
 // diskRecoveryLimit is how long messages may still be rejected after a full disk is freed.
-const freedWithin = time.Second
+const diskRecoveryLimit = time.Second
 
 // rejectLimit is how long an "immediate" error response may take. A command waits one second for an unavailable
 // partition.
-const answeredWithin = 1500 * time.Millisecond
+const rejectLimit = 1500 * time.Millisecond
 
 func diskNemeses() []Nemesis {
 	// A message sent just before the fault waits for its whole length, plus two seconds.
 	lasts := func(most time.Duration) Limits { return Limits{Max: most + 2*time.Second} }
 	return []Nemesis{
-		{Name: "disk-full", Needs: onDisk, Least: 3 * time.Second, Most: 8 * time.Second, Limits: lasts(8 * time.Second), Others: lasts(8 * time.Second), Still: true, Run: diskFull},
-		{Name: "disk-stall", Needs: onDisk, Least: 3 * time.Second, Most: 6 * time.Second, Limits: lasts(7 * time.Second), Others: lasts(7 * time.Second), Run: diskStall},
+		{Name: "disk-full", Needs: needsDisk, Least: 3 * time.Second, Most: 8 * time.Second, Limits: lasts(8 * time.Second), Others: lasts(8 * time.Second), Still: true, Run: diskFull},
+		{Name: "disk-stall", Needs: needsDisk, Least: 3 * time.Second, Most: 6 * time.Second, Limits: lasts(7 * time.Second), Others: lasts(7 * time.Second), Run: diskStall},
 	}
 }
 
-func onDisk(c *Cluster) string {
+func needsDisk(c *Cluster) string {
 	if c.opts.Site == nil || c.opts.Site.Disk == nil {
 		return "its data is on no disk of its own"
 	}
 	if len(c.opts.NATS) > 0 {
 		return "its rooms are on its log's servers' disks"
 	}
-	return onNetwork(c)
+	return needsNetwork(c)
 }
 
 // diskFull fills the disk completely and then frees it. Meanwhile every message must get a prompt response,
@@ -53,7 +53,7 @@ func diskFull(ctx context.Context, e *Episode) error {
 		since := time.Since(full)
 		return since < e.Length || len(refused) == 0 && since < e.Nemesis.Most
 	}
-	for ; lasts() && ctx.Err() == nil; pass(ctx, 50*time.Millisecond) {
+	for ; lasts() && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 		start := time.Now()
 		code, failed := e.Load.sendOnce(ctx, room, 5*time.Second)
 		worst = max(worst, time.Since(start))
@@ -73,23 +73,23 @@ func diskFull(ctx context.Context, e *Episode) error {
 	case err != nil:
 	case len(refused) == 0 && unanswered == 0:
 		err = fmt.Errorf("nothing was refused by a full disk, %d messages were taken", acked)
-	case worst > judged(answeredWithin) && e.alone:
-		err = fmt.Errorf("an answer on a full disk took %s, at most %s is allowed", worst, answeredWithin)
+	case worst > failThreshold(rejectLimit) && e.alone:
+		err = fmt.Errorf("an answer on a full disk took %s, at most %s is allowed", worst, rejectLimit)
 	}
 	if freed := d.Free(); freed != nil {
 		return errors.Join(err, freed)
 	}
 	start := time.Now()
 	why := ""
-	wait := until(ctx, 5*time.Second, "acknowledgement after the disk was freed", func() bool {
+	wait := waitFor(ctx, 5*time.Second, "acknowledgement after the disk was freed", func() bool {
 		code, sent := e.Load.sendOnce(ctx, room, time.Second)
 		why = fmt.Sprint(code, sent)
 		return sent == nil && code == ""
 	})
 	took := time.Since(start)
 	e.Note("writable %s after it was freed", took.Round(time.Millisecond))
-	if wait == nil && took > judged(freedWithin) && e.alone {
-		wait = fmt.Errorf("writable %s after the disk was freed, at most %s is allowed", took, freedWithin)
+	if wait == nil && took > failThreshold(diskRecoveryLimit) && e.alone {
+		wait = fmt.Errorf("writable %s after the disk was freed, at most %s is allowed", took, diskRecoveryLimit)
 	}
 	if wait != nil {
 		wait = fmt.Errorf("%w: %s", wait, why)
@@ -101,7 +101,7 @@ func diskFull(ctx context.Context, e *Episode) error {
 // each of the two that the other is dead, and neither sees a new heartbeat from any shard.
 func diskStall(ctx context.Context, e *Episode) error {
 	site := e.Cluster.opts.Site
-	c, _, err := e.betweenTwo()
+	c, _, err := e.cutBetweenTwo()
 	if err != nil {
 		return err
 	}
@@ -112,14 +112,14 @@ func diskStall(ctx context.Context, e *Episode) error {
 		return err
 	}
 	froze := site.Disk.Freeze()
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	thawed := site.Disk.Thaw()
 	// Allow a second in which a shard could wrongly take partitions from live shards.
-	pass(ctx, time.Second)
+	sleep(ctx, time.Second)
 	most := 0
 	for p, n := range e.Cluster.moves() {
 		most = max(most, n-before[p])
 	}
 	e.Note("partitions changed their owner at most %d times", most)
-	return errors.Join(froze, thawed, err, heal(), e.heals(ctx))
+	return errors.Join(froze, thawed, err, heal(), e.awaitOneTable(ctx))
 }

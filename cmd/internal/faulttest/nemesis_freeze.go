@@ -16,20 +16,20 @@ import (
 
 func freezeNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "zombie", Least: time.Second, Most: 3 * time.Second, Limits: silence, Others: others, Run: zombie("")},
-		{Name: "zombie-before", Least: time.Second, Most: 3 * time.Second, Limits: silence, Others: others, Run: zombie("roomlog.append.beforeBegin")},
-		{Name: "zombie-inside", Least: time.Second, Most: 3 * time.Second, Limits: frozen, Others: others, Run: zombie("roomlog.append.inTx")},
-		{Name: "zombie-after", Least: time.Second, Most: 3 * time.Second, Limits: silence, Others: others, Run: zombie("roomlog.append.afterCommit")},
-		{Name: "zombie-quiet", Least: time.Second, Most: 3 * time.Second, Limits: silence, Others: others, Run: zombieQuiet},
-		{Name: "zombie-acquiring", Least: 5 * time.Second, Most: 7 * time.Second, Limits: frozen, Needs: needsThree, Run: zombieAcquiring},
-		{Name: "stops", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: longestStop + others.Max}, Others: others, Still: true, Run: stops},
-		{Name: "slow", Least: 4 * time.Second, Most: 10 * time.Second, Limits: others, Others: others, Still: true, Run: slow},
+		{Name: "zombie", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("")},
+		{Name: "zombie-before", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.beforeBegin")},
+		{Name: "zombie-inside", Least: time.Second, Most: 3 * time.Second, Limits: frozenLimits, Others: bystanderLimits, Run: zombie("roomlog.append.inTx")},
+		{Name: "zombie-after", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.afterCommit")},
+		{Name: "zombie-quiet", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombieQuiet},
+		{Name: "zombie-acquiring", Least: 5 * time.Second, Most: 7 * time.Second, Limits: frozenLimits, Needs: needsThree, Run: zombieAcquiring},
+		{Name: "stops", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: longestStop + bystanderLimits.Max}, Others: bystanderLimits, Still: true, Run: briefFreezes},
+		{Name: "slow", Least: 4 * time.Second, Most: 10 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: burnCPU},
 	}
 }
 
 const (
 	successorAcks = 100         // messages that the successor acknowledges before a zombie resumes
-	wakesWithin   = time.Second // for a resumed zombie to redirect its sessions
+	redirectLimit = time.Second // for a resumed zombie to redirect its sessions
 	longestStop   = time.Second // longest freeze of a shard that must not affect the others
 )
 
@@ -42,7 +42,7 @@ func zombie(place string) func(context.Context, *Episode) error {
 		if err != nil {
 			return err
 		}
-		w, err := attend(ctx, e.Load, hot, "witness-"+e.ID)
+		w, err := openPinned(ctx, e.Load, hot, "witness-"+e.ID)
 		if err != nil {
 			return e.Missed(fmt.Errorf("the witness: %w", err))
 		}
@@ -56,32 +56,32 @@ func zombie(place string) func(context.Context, *Episode) error {
 		p.MayEnd() // its successor kills it if it holds a file lock
 		defer p.MustLive()
 		before := e.Load.Acked(hot)
-		taken := until(ctx, e.takeOver(), "successor that has acknowledged a hundred messages", func() bool {
+		taken := waitFor(ctx, e.takeoverTimeout(), "successor that has acknowledged a hundred messages", func() bool {
 			return e.Load.Owner(hot) != p.Name && e.Load.Acked(hot) >= before+successorAcks
 		})
-		pass(ctx, e.Length)
+		sleep(ctx, e.Length)
 		p.Thaw()
 		if taken != nil {
 			return taken
 		}
-		return e.woken(ctx, p, w, place, refused)
+		return e.checkResumed(ctx, p, w, place, refused)
 	}
 }
 
 // checkResumed checks that a resumed zombie redirects its sessions and stores nothing.
-func (e *Episode) woken(ctx context.Context, p *Process, w *witness, place string, refused int) error {
+func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession, place string, refused int) error {
 	start := time.Now()
-	if !w.sentWithin(wakesWithin+e.slack()) && p.Alive() {
-		return fmt.Errorf("I7 honest owner: %s woke and its session in #%s was not sent elsewhere within %s", p.Name, w.room, wakesWithin)
+	if !w.endedWithin(redirectLimit+e.slack()) && p.Alive() {
+		return fmt.Errorf("I7 honest owner: %s woke and its session in #%s was not sent elsewhere within %s", p.Name, w.room, redirectLimit)
 	}
-	e.Note("%s woke, its session was gone after %s (%v)", p.Name, time.Since(start).Round(time.Millisecond), w.why)
+	e.Note("%s woke, its session was gone after %s (%v)", p.Name, time.Since(start).Round(time.Millisecond), w.err)
 	switch {
 	case !p.Alive():
 		e.Note("%s had been ended by force", p.Name)
 		_, err := e.Cluster.StartShard(p.Name)
 		return err
 	case place == "roomlog.append.beforeBegin":
-		err := until(ctx, 2*wakesWithin, "refused append of "+p.Name+", which stood before it", func() bool {
+		err := waitFor(ctx, 2*redirectLimit, "refused append of "+p.Name+", which stood before it", func() bool {
 			return strings.Count(p.Logged(), "append refused") > refused
 		})
 		if err != nil {
@@ -102,7 +102,7 @@ func (e *Episode) slack() time.Duration {
 
 // takeoverTimeout bounds the wait for a successor. It is longer when episodes overlap, because NATS may have to elect
 // leaders first.
-func (e *Episode) takeOver() time.Duration {
+func (e *Episode) takeoverTimeout() time.Duration {
 	if e.alone {
 		return 12 * time.Second
 	}
@@ -116,19 +116,19 @@ func zombieAcquiring(ctx context.Context, e *Episode) error {
 	if err != nil {
 		return err
 	}
-	place := e.acquiring()
+	place := e.acquireFailpoint()
 	q.MayEnd() // see zombie
 	defer q.MustLive()
 	e.Began(p.Name, q.Name)
 	p.Kill()
 	hit := q.FreezeAt(ctx, place, 4*time.Second)
-	struck := time.Now()
-	free := until(ctx, e.takeOver(), "room that is writable again", func() bool { return len(e.Load.notWritable(struck)) == 0 })
-	e.Note("%s stood at %s; all rooms were writable %s later", q.Name, place, time.Since(struck).Round(time.Millisecond))
-	pass(ctx, e.Length-time.Since(struck))
+	injected := time.Now()
+	free := waitFor(ctx, e.takeoverTimeout(), "room that is writable again", func() bool { return len(e.Load.notWritable(injected)) == 0 })
+	e.Note("%s stood at %s; all rooms were writable %s later", q.Name, place, time.Since(injected).Round(time.Millisecond))
+	sleep(ctx, e.Length-time.Since(injected))
 	q.Thaw()
 	_, again := e.Cluster.StartShard(p.Name)
-	pass(ctx, time.Second)
+	sleep(ctx, time.Second)
 	if !q.Alive() {
 		e.Note("%s had been ended by force", q.Name)
 		_, err = e.Cluster.StartShard(q.Name)
@@ -137,7 +137,7 @@ func zombieAcquiring(ctx context.Context, e *Episode) error {
 }
 
 // briefFreezes freezes a shard several times, so briefly that no partition table may change.
-func stops(ctx context.Context, e *Episode) error {
+func briefFreezes(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
 		return err
@@ -151,16 +151,16 @@ func stops(ctx context.Context, e *Episode) error {
 			p.Thaw()
 			return err
 		}
-		pass(ctx, d)
+		sleep(ctx, d)
 		p.Thaw()
 		e.Note("stopped for %s", time.Since(start).Round(time.Millisecond))
-		pass(ctx, 500*time.Millisecond+time.Duration(e.Rand.Int64N(int64(time.Second))))
+		sleep(ctx, 500*time.Millisecond+time.Duration(e.Rand.Int64N(int64(time.Second))))
 	}
 	return watched()
 }
 
 // burnCPU starts processes that saturate all CPUs.
-func slow(ctx context.Context, e *Episode) error {
+func burnCPU(ctx context.Context, e *Episode) error {
 	watched := e.watchTables(ctx)
 	e.Began("all")
 	var burners []*exec.Cmd
@@ -178,7 +178,7 @@ func slow(ctx context.Context, e *Episode) error {
 		}
 		burners = append(burners, b)
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	return watched()
 }
 
@@ -195,7 +195,7 @@ func (e *Episode) watchTables(ctx context.Context, but ...*Process) func() error
 		}
 		wg.Go(func() {
 			last := ""
-			for ; ctx.Err() == nil; pass(ctx, 50*time.Millisecond) {
+			for ; ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 				now, err := e.Cluster.tableOf(ctx, p.Client)
 				if err != nil {
 					continue // slow, or killed by an overlapping episode

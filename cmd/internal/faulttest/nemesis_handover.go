@@ -19,8 +19,8 @@ import (
 func handOverNemeses() (list []Nemesis) {
 	for _, step := range []string{"acquire.inTx", "acquire.afterCommit", "release.inTx", "release.afterCommit"} {
 		list = append(list,
-			Nemesis{Name: "kill-" + step, Needs: needsStep(step), Least: time.Second, Most: 3 * time.Second, Limits: crash, Others: Limits{Max: crash.Max}, Run: cutHandOver(step, true)},
-			Nemesis{Name: "freeze-" + step, Needs: needsStep(step), Least: time.Second, Most: 3 * time.Second, Limits: frozen, Others: Limits{Max: frozen.Max}, Run: cutHandOver(step, false)},
+			Nemesis{Name: "kill-" + step, Needs: needsStep(step), Least: time.Second, Most: 3 * time.Second, Limits: crashLimits, Others: Limits{Max: crashLimits.Max}, Run: interruptHandOver(step, true)},
+			Nemesis{Name: "freeze-" + step, Needs: needsStep(step), Least: time.Second, Most: 3 * time.Second, Limits: frozenLimits, Others: Limits{Max: frozenLimits.Max}, Run: interruptHandOver(step, false)},
 		)
 	}
 	return list
@@ -44,11 +44,11 @@ type handOver struct {
 
 // interruptHandOver starts a new shard that is assigned the hot room, among others, and freezes or kills whichever of
 // the two shards performs step. The new shard leaves at the end.
-func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
+func interruptHandOver(step string, kill bool) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		h := handOver{Episode: e, admitted: make(chan error, 1)}
 		takes := strings.HasPrefix(step, "acquire")
-		if err := h.begin("roomlog."+step, takes); err != nil {
+		if err := h.start("roomlog."+step, takes); err != nil {
 			return err
 		}
 		victim := h.giver
@@ -56,27 +56,27 @@ func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
 			victim = h.taker
 		}
 		victim.MayEnd() // a successor kills it if it holds a file lock
-		forced := e.Cluster.logged(endedByForce)
-		hit := until(ctx, startWithin, fmt.Sprintf("%s at %s", victim.Name, step), func() bool { return victim.State() == 'T' || !victim.Alive() })
+		forced := e.Cluster.countLogged(killedLockHolder)
+		hit := waitFor(ctx, startTimeout, fmt.Sprintf("%s at %s", victim.Name, step), func() bool { return victim.State() == 'T' || !victim.Alive() })
 		e.Began(victim.Name)
-		struck := time.Now()
+		injected := time.Now()
 		var again error
 		if kill {
-			again = h.killed(victim)
+			again = h.killAndRestart(victim)
 		}
-		free := until(ctx, e.takeOver(), "room that is writable again", func() bool { return len(e.Load.notWritable(struck)) == 0 })
+		free := waitFor(ctx, e.takeoverTimeout(), "room that is writable again", func() bool { return len(e.Load.notWritable(injected)) == 0 })
 		var wrong error
 		if !kill && strings.HasSuffix(step, ".inTx") {
-			if wrong = e.Load.visitAll(ctx, e.takeOver()); wrong == nil { // the locked partition may have no regular traffic
-				wrong = until(ctx, e.takeOver(), "end of "+victim.Name+", which holds a file's lock", func() bool { return !victim.Alive() })
+			if wrong = e.Load.visitAll(ctx, e.takeoverTimeout()); wrong == nil { // the locked partition may have no regular traffic
+				wrong = waitFor(ctx, e.takeoverTimeout(), "end of "+victim.Name+", which holds a file's lock", func() bool { return !victim.Alive() })
 			}
 		}
-		pass(ctx, e.Length)
+		sleep(ctx, e.Length)
 		victim.Thaw()
 		if err := <-h.admitted; err != nil && !takes {
 			again = errors.Join(again, err)
 		}
-		if n := e.Cluster.logged(endedByForce) - forced; kill && n > 0 {
+		if n := e.Cluster.countLogged(killedLockHolder) - forced; kill && n > 0 {
 			wrong = fmt.Errorf("%d processes were ended by force, though the one that held a lock was killed", n)
 		}
 		return errors.Join(e.Missed(hit), free, e.Missed(wrong), again, h.end())
@@ -84,7 +84,7 @@ func cutHandOver(step string, kill bool) func(context.Context, *Episode) error {
 }
 
 // start starts the taker. The shard that performs the step stops at its failpoint.
-func (h *handOver) begin(place string, takes bool) (err error) {
+func (h *handOver) start(place string, takes bool) (err error) {
 	hot := h.Load.Hot()
 	if h.giver, err = h.OwnerOf(hot); err != nil {
 		return err
@@ -95,7 +95,7 @@ func (h *handOver) begin(place string, takes bool) (err error) {
 	} else if err = h.giver.arm(place); err != nil {
 		return err
 	}
-	if h.taker, err = h.Cluster.begin("shard", h.Cluster.nameFor(hot), armed); err != nil {
+	if h.taker, err = h.Cluster.spawn("shard", h.Cluster.nameFor(hot), armed); err != nil {
 		return err
 	}
 	go func(p *Process) { h.admitted <- h.Cluster.admit(p) }(h.taker)
@@ -103,7 +103,7 @@ func (h *handOver) begin(place string, takes bool) (err error) {
 }
 
 // killAndRestart kills the victim and restarts it under the same name before its heartbeat can time out.
-func (h *handOver) killed(victim *Process) error {
+func (h *handOver) killAndRestart(victim *Process) error {
 	victim.Kill()
 	again, err := h.Cluster.StartShard(victim.Name)
 	if victim == h.taker {
@@ -124,7 +124,7 @@ func (h *handOver) end() error {
 	if !h.Claim(h.taker) {
 		return nil // it has exited, or another episode has claimed it
 	}
-	return h.taker.Terminate(drainWithin)
+	return h.taker.Terminate(drainTimeout)
 }
 
 // nameFor returns a name under which a new shard would be assigned room.
@@ -140,14 +140,14 @@ func (c *Cluster) nameFor(room string) string {
 }
 
 // visitAll joins every room, so that every partition is in demand.
-func (l *Load) visitAll(ctx context.Context, within time.Duration) error {
+func (l *Load) visitAll(ctx context.Context, timeout time.Duration) error {
 	s, err := l.connect(ctx, "visitor")
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	drop(s)
-	ctx, cancel := context.WithTimeout(ctx, within)
+	discardEvents(s)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	rooms := l.allRooms()
 	errs := make([]error, len(rooms))
@@ -166,4 +166,4 @@ func (l *Load) visitAll(ctx context.Context, within time.Duration) error {
 }
 
 // killedLockHolder is what a shard logs when it kills a frozen process that holds a file lock.
-const endedByForce = "ending a process"
+const killedLockHolder = "ending a process"

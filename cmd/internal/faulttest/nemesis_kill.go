@@ -7,12 +7,12 @@ import (
 
 func killNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "kill", Least: 2 * time.Second, Most: 6 * time.Second, Limits: crash, Others: others, Run: kill},
-		{Name: "kill-two", Least: 2 * time.Second, Most: 6 * time.Second, Limits: crash, Others: others, Needs: needsThree, Run: killTwo},
+		{Name: "kill", Least: 2 * time.Second, Most: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: kill},
+		{Name: "kill-two", Least: 2 * time.Second, Most: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Needs: needsThree, Run: killTwo},
 		{Name: "kill-again", Least: 2 * time.Second, Most: 6 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAgain},
-		window("kill-before", "roomlog.append.beforeBegin"),
-		window("kill-inside", "roomlog.append.inTx"),
-		window("kill-after", "roomlog.append.afterCommit"),
+		killAt("kill-before", "roomlog.append.beforeBegin"),
+		killAt("kill-inside", "roomlog.append.inTx"),
+		killAt("kill-after", "roomlog.append.afterCommit"),
 		{Name: "kill-acquiring", Least: 2 * time.Second, Most: 4 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAcquiring},
 	}
 }
@@ -32,7 +32,7 @@ func kill(ctx context.Context, e *Episode) error {
 	}
 	e.Began(p.Name)
 	p.Kill()
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	_, err = e.Cluster.StartShard(p.Name)
 	return err
 }
@@ -51,8 +51,8 @@ func killTwo(ctx context.Context, e *Episode) error {
 	go p.Kill()
 	q.Kill()
 	<-p.Ended()
-	pass(ctx, e.Length)
-	return e.startAgain(p, q)
+	sleep(ctx, e.Length)
+	return e.restartShards(p, q)
 }
 
 // killAgain kills the hot room's owner and then, during the failover, another shard, which may be the successor.
@@ -63,15 +63,15 @@ func killAgain(ctx context.Context, e *Episode) error {
 	}
 	e.Began(p.Name, q.Name)
 	p.Kill()
-	pass(ctx, time.Duration(e.Rand.IntN(300))*time.Millisecond)
+	sleep(ctx, time.Duration(e.Rand.IntN(300))*time.Millisecond)
 	q.Kill()
-	pass(ctx, e.Length)
-	return e.startAgain(p, q)
+	sleep(ctx, e.Length)
+	return e.restartShards(p, q)
 }
 
 // killAt returns a nemesis that kills the hot room's owner at an append failpoint.
-func window(name, place string) Nemesis {
-	return Nemesis{Name: name, Least: 2 * time.Second, Most: 4 * time.Second, Limits: crash, Others: others, Run: func(ctx context.Context, e *Episode) error {
+func killAt(name, place string) Nemesis {
+	return Nemesis{Name: name, Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: func(ctx context.Context, e *Episode) error {
 		p, err := e.OwnerOf(e.Load.Hot())
 		if err != nil {
 			return err
@@ -81,7 +81,7 @@ func window(name, place string) Nemesis {
 		}
 		e.Began(p.Name)
 		p.Kill()
-		pass(ctx, e.Length)
+		sleep(ctx, e.Length)
 		_, err = e.Cluster.StartShard(p.Name)
 		return err
 	}}
@@ -96,10 +96,10 @@ func killAcquiring(ctx context.Context, e *Episode) error {
 	}
 	e.Began(p.Name, q.Name)
 	p.Kill()
-	hit := q.FreezeAt(ctx, e.acquiring(), 4*time.Second)
+	hit := q.FreezeAt(ctx, e.acquireFailpoint(), 4*time.Second)
 	q.Kill()
-	pass(ctx, e.Length)
-	if err := e.startAgain(p, q); err != nil {
+	sleep(ctx, e.Length)
+	if err := e.restartShards(p, q); err != nil {
 		return err
 	}
 	return e.Missed(hit)
@@ -115,7 +115,7 @@ func (e *Episode) hotAndAnother() (owner, other *Process, err error) {
 }
 
 // restartShards restarts shards that have exited, under the same names.
-func (e *Episode) startAgain(shards ...*Process) error {
+func (e *Episode) restartShards(shards ...*Process) error {
 	for _, p := range shards {
 		if _, err := e.Cluster.StartShard(p.Name); err != nil {
 			return err
@@ -125,7 +125,7 @@ func (e *Episode) startAgain(shards ...*Process) error {
 }
 
 // acquireFailpoint picks a random failpoint within a takeover.
-func (e *Episode) acquiring() string {
+func (e *Episode) acquireFailpoint() string {
 	if e.Rand.IntN(2) == 0 && e.Cluster.NATS() == nil {
 		return "roomlog.acquire.inTx"
 	}

@@ -14,21 +14,21 @@ import (
 
 // storageCutLimit is how long a shard that is cut off from storage may leave a message unanswered.
 const (
-	refusesWithin = 3 * time.Second
-	cutNoise      = 500 * time.Millisecond // margin for a loaded machine
+	storageCutLimit = 3 * time.Second
+	cutNoise        = 500 * time.Millisecond // margin for a loaded machine
 )
 
 func logNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "log-cut", Needs: logOnNetwork, Least: 6 * time.Second, Most: 10 * time.Second, Limits: Limits{Max: refusesWithin}, Others: others, Run: logCut},
+		{Name: "log-cut", Needs: needsNetworkStorage, Least: 6 * time.Second, Most: 10 * time.Second, Limits: Limits{Max: storageCutLimit}, Others: bystanderLimits, Run: logCut},
 	}
 }
 
-func logOnNetwork(c *Cluster) string {
+func needsNetworkStorage(c *Cluster) string {
 	if len(c.opts.NATS) == 0 {
 		return "its log is no server's"
 	}
-	return onNetwork(c)
+	return needsNetwork(c)
 }
 
 // logCut cuts a shard off from all its storage servers. Gossip and clients still reach it.
@@ -43,7 +43,7 @@ func logCut(ctx context.Context, e *Episode) error {
 	for _, s := range e.Cluster.NATS() {
 		ports = append(ports, s.Config.Port)
 	}
-	asking, cancel := context.WithTimeout(ctx, e.Length+convergeWithin)
+	asking, cancel := context.WithTimeout(ctx, e.Length+convergeLimit)
 	defer cancel()
 	person, err := e.Load.connect(asking, "cut-off")
 	if err != nil {
@@ -59,18 +59,18 @@ func logCut(ctx context.Context, e *Episode) error {
 		return err
 	}
 	cut := time.Now()
-	what, took, err := e.Load.sentOn(asking, person, room, p.Name)
+	what, took, err := e.Load.postAndTime(asking, person, room, p.Name)
 	e.Note("%s %s after the cut", what, took.Round(time.Millisecond))
-	if err == nil && took > judged(refusesWithin)+cutNoise && e.alone {
-		err = fmt.Errorf("%s %s after a shard's log was cut, at most %s is allowed", what, took, refusesWithin)
+	if err == nil && took > failThreshold(storageCutLimit)+cutNoise && e.alone {
+		err = fmt.Errorf("%s %s after a shard's log was cut, at most %s is allowed", what, took, storageCutLimit)
 	}
-	pass(ctx, time.Until(cut.Add(e.Length)))
-	return errors.Join(err, heal(), e.heals(ctx))
+	sleep(ctx, time.Until(cut.Add(e.Length)))
+	return errors.Join(err, heal(), e.awaitOneTable(ctx))
 }
 
 // postAndTime posts a message to a room that shard serves. It returns a description of the first response, which may
 // be a redirect to another shard, and its latency. It blocks until the message is acknowledged or rejected.
-func (l *Load) sentOn(ctx context.Context, s *client.Session, room, shard string) (what string, took time.Duration, err error) {
+func (l *Load) postAndTime(ctx context.Context, s *client.Session, room, shard string) (what string, took time.Duration, err error) {
 	id, content, start := comms.NewIDSource().Next(), "cut off", time.Now()
 	event := func(kind checker.Kind, e checker.Event) {
 		e.Kind, e.Room, e.Who, e.ID = kind, room, s.User(), id

@@ -7,32 +7,32 @@ import (
 )
 
 // maxShards is the maximum number of shards in a run.
-const mostShards = 5
+const maxShards = 5
 
 func moveNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "join", Least: 2 * time.Second, Most: 6 * time.Second, Limits: planned, Run: join},
-		{Name: "drain", Least: 2 * time.Second, Most: 6 * time.Second, Limits: planned, Run: drain},
-		{Name: "drain-command", Least: 2 * time.Second, Most: 6 * time.Second, Limits: planned, Run: drainByCommand},
-		{Name: "rolling", Least: time.Second, Most: 3 * time.Second, Limits: planned, Run: rolling},
+		{Name: "join", Least: 2 * time.Second, Most: 6 * time.Second, Limits: plannedLimits, Run: join},
+		{Name: "drain", Least: 2 * time.Second, Most: 6 * time.Second, Limits: plannedLimits, Run: drain},
+		{Name: "drain-command", Least: 2 * time.Second, Most: 6 * time.Second, Limits: plannedLimits, Run: drainByCommand},
+		{Name: "rolling", Least: time.Second, Most: 3 * time.Second, Limits: plannedLimits, Run: rolling},
 	}
 }
 
 // join adds a shard. If there are maxShards already, the newest leaves first.
 func join(ctx context.Context, e *Episode) error {
-	if live := e.Cluster.Live("shard"); len(live) >= mostShards {
+	if live := e.Cluster.Live("shard"); len(live) >= maxShards {
 		p := live[len(live)-1]
 		if !e.Claim(p) {
 			return errBusy
 		}
-		if err := p.Terminate(drainWithin); err != nil {
+		if err := p.Terminate(drainTimeout); err != nil {
 			return err
 		}
 	}
 	name := e.Cluster.freeName(func(string) bool { return true })
 	e.Began(name)
 	_, err := e.Cluster.StartShard(name)
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	return err
 }
 
@@ -44,11 +44,11 @@ func drain(ctx context.Context, e *Episode) error {
 	}
 	e.Began(p.Name)
 	start := time.Now()
-	if err := p.Terminate(drainWithin); err != nil {
+	if err := p.Terminate(drainTimeout); err != nil {
 		return err
 	}
 	e.Note("%s had left after %s", p.Name, time.Since(start).Round(time.Millisecond))
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	_, err = e.Cluster.StartShard(p.Name)
 	return err
 }
@@ -64,10 +64,10 @@ func drainByCommand(ctx context.Context, e *Episode) error {
 	}
 	e.Began(p.Name)
 	p.MayEnd()
-	if err := e.Cluster.command(ctx, "drain", e.Cluster.operator(), p.Name); err != nil && e.alone { // on a full disk, px drain reports partitions that were not released
+	if err := e.Cluster.command(ctx, "drain", e.Cluster.operatorFlags(), p.Name); err != nil && e.alone { // on a full disk, px drain reports partitions that were not released
 		return err
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	_, err = e.Cluster.StartShard(p.Name)
 	return err
 }
@@ -80,14 +80,14 @@ func rolling(ctx context.Context, e *Episode) error {
 				continue
 			}
 			e.Began("all")
-			if err := p.Terminate(drainWithin); err != nil {
+			if err := p.Terminate(drainTimeout); err != nil {
 				return err
 			}
 			if _, err := e.Cluster.StartShard(p.Name); err != nil {
 				return err
 			}
 			e.unclaim()
-			pass(ctx, e.Length)
+			sleep(ctx, e.Length)
 		}
 	}
 	return nil

@@ -13,11 +13,11 @@ import (
 )
 
 // healLimit is how long a cluster may take to agree on one partition table after a network cut is healed.
-const healWithin = 5 * time.Second
+const healLimit = 5 * time.Second
 
 // unaffected limits the pauses during a cut in which clients still reach every shard and every shard still reaches
 // storage.
-var goesOn = Limits{Max: 500 * time.Millisecond}
+var unaffected = Limits{Max: 500 * time.Millisecond}
 
 // changesOnce limits the pauses while the nodes' tables disagree. A partition may then change its owner once, and its
 // rooms pause as they do for an unresponsive shard.
@@ -25,27 +25,27 @@ var changesOnce = Limits{Max: 5 * time.Second}
 
 func netNemeses() []Nemesis {
 	on := func(n Nemesis) Nemesis {
-		n.Needs, n.Least, n.Most = onNetwork, 4*time.Second, 8*time.Second
-		if n.Limits == silence { // the fault must outlast the allowed pause
+		n.Needs, n.Least, n.Most = needsNetwork, 4*time.Second, 8*time.Second
+		if n.Limits == silenceLimits { // the fault must outlast the allowed pause
 			n.Least, n.Most = 7*time.Second, 10*time.Second
 		}
 		return n
 	}
 	return []Nemesis{
-		on(Nemesis{Name: "loss-5", Limits: goesOn, Others: goesOn, Still: true, Run: loss(5)}),
-		on(Nemesis{Name: "loss-20", Limits: goesOn, Others: goesOn, Still: true, Run: loss(20)}),
-		on(Nemesis{Name: "loss-50", Limits: goesOn, Others: goesOn, Run: loss(50)}),
-		on(Nemesis{Name: "alone", Limits: silence, Others: others, Run: alone}),
-		on(Nemesis{Name: "halves", Limits: goesOn, Others: goesOn, Run: halves}),
-		on(Nemesis{Name: "routers-cut", Limits: goesOn, Others: goesOn, Run: routersFromShards}),
+		on(Nemesis{Name: "loss-5", Limits: unaffected, Others: unaffected, Still: true, Run: loss(5)}),
+		on(Nemesis{Name: "loss-20", Limits: unaffected, Others: unaffected, Still: true, Run: loss(20)}),
+		on(Nemesis{Name: "loss-50", Limits: unaffected, Others: unaffected, Run: loss(50)}),
+		on(Nemesis{Name: "alone", Limits: silenceLimits, Others: bystanderLimits, Run: isolate}),
+		on(Nemesis{Name: "halves", Limits: unaffected, Others: unaffected, Run: halves}),
+		on(Nemesis{Name: "routers-cut", Limits: unaffected, Others: unaffected, Run: routersFromShards}),
 		on(Nemesis{Name: "gossip-cut", Limits: changesOnce, Others: changesOnce, Run: gossipCut}),
-		on(Nemesis{Name: "one-way", Limits: goesOn, Others: goesOn, Run: oneWay}),
-		on(Nemesis{Name: "bridge", Limits: goesOn, Others: goesOn, Run: bridge}),
-		on(Nemesis{Name: "swizzle", Limits: goesOn, Others: goesOn, Run: swizzle}),
+		on(Nemesis{Name: "one-way", Limits: unaffected, Others: unaffected, Run: oneWay}),
+		on(Nemesis{Name: "bridge", Limits: unaffected, Others: unaffected, Run: bridge}),
+		on(Nemesis{Name: "swizzle", Limits: unaffected, Others: unaffected, Run: swizzle}),
 	}
 }
 
-func onNetwork(c *Cluster) string {
+func needsNetwork(c *Cluster) string {
 	switch {
 	case c.opts.Site == nil:
 		return "its processes are on no network of their own"
@@ -68,7 +68,7 @@ func loss(percent int) func(context.Context, *Episode) error {
 			return err
 		}
 		changes := 0
-		for end := time.Now().Add(e.Length); time.Now().Before(end) && ctx.Err() == nil; pass(ctx, 50*time.Millisecond) {
+		for end := time.Now().Add(e.Length); time.Now().Before(end) && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 			if now, err := e.Cluster.OneTable(ctx); err == nil && now != before {
 				changes++
 			}
@@ -78,13 +78,13 @@ func loss(percent int) func(context.Context, *Episode) error {
 		if changes > 0 && percent <= 20 && e.alone {
 			err = errors.Join(err, fmt.Errorf("somebody was taken for dead at a loss of %d %%", percent))
 		}
-		return errors.Join(err, e.heals(ctx))
+		return errors.Join(err, e.awaitOneTable(ctx))
 	}
 }
 
 // isolate disconnects a shard from the network, so that neither nodes nor clients reach it. It can still access
 // SQLite storage.
-func alone(ctx context.Context, e *Episode) error {
+func isolate(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
 		return err
@@ -98,8 +98,8 @@ func alone(ctx context.Context, e *Episode) error {
 	if err := net.Isolate(m); err != nil {
 		return err
 	}
-	pass(ctx, e.Length)
-	return errors.Join(net.Rejoin(m), e.heals(ctx))
+	sleep(ctx, e.Length)
+	return errors.Join(net.Rejoin(m), e.awaitOneTable(ctx))
 }
 
 // halves partitions the shards and routers into two random halves.
@@ -136,7 +136,7 @@ func oneWay(ctx context.Context, e *Episode) error {
 
 // bridge cuts two shards off from each other. All other nodes reach both.
 func bridge(ctx context.Context, e *Episode) error {
-	c, what, err := e.betweenTwo()
+	c, what, err := e.cutBetweenTwo()
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func bridge(ctx context.Context, e *Episode) error {
 }
 
 // cutBetweenTwo returns a cut between two random shards, or errBusy if overlapping episodes have left fewer than two.
-func (e *Episode) betweenTwo() (c netns.Cut, what string, err error) {
+func (e *Episode) cutBetweenTwo() (c netns.Cut, what string, err error) {
 	all := e.Cluster.Live("shard")
 	if len(all) < 2 {
 		return c, "", errBusy
@@ -170,15 +170,15 @@ func swizzle(ctx context.Context, e *Episode) error {
 		if heal != nil {
 			heals[i] = heal
 		}
-		pass(ctx, step)
+		sleep(ctx, step)
 	}
 	for _, i := range e.Rand.Perm(len(all)) {
 		if heals[i] != nil {
 			errs = append(errs, heals[i]())
 		}
-		pass(ctx, step)
+		sleep(ctx, step)
 	}
-	return errors.Join(append(errs, e.heals(ctx))...)
+	return errors.Join(append(errs, e.awaitOneTable(ctx))...)
 }
 
 // cut applies a cut for the episode's length. Partitions may change their owner
@@ -197,7 +197,7 @@ func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.
 	if err != nil {
 		return err
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	moved, most, restless := 0, 0, ""
 	for p, n := range e.Cluster.moves() {
 		if n -= before[p]; n > 0 {
@@ -210,18 +210,18 @@ func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.
 	err = heal()
 	e.Note("%s: %d partitions changed their owner meanwhile, one of them %d times", what, moved, most)
 	if most > 1 && e.alone {
-		err = errors.Join(err, fmt.Errorf("ping-pong: a partition changed its owner %d times while %s were cut:\n%s", most, what, e.Cluster.loggedOf(restless)))
+		err = errors.Join(err, fmt.Errorf("ping-pong: a partition changed its owner %d times while %s were cut:\n%s", most, what, e.Cluster.partitionLog(restless)))
 	}
-	return errors.Join(err, e.heals(ctx))
+	return errors.Join(err, e.awaitOneTable(ctx))
 }
 
 // awaitOneTable waits until all nodes have the same partition table again. Unless episodes overlap, that must happen
 // within healLimit.
-func (e *Episode) heals(ctx context.Context) error {
+func (e *Episode) awaitOneTable(ctx context.Context) error {
 	start := time.Now()
 	var why error
 	var slowest time.Duration // slowest poll of all tables, a measure of machine load
-	err := until(ctx, 2*healWithin, "single table", func() bool {
+	err := waitFor(ctx, 2*healLimit, "single table", func() bool {
 		look := time.Now()
 		_, why = e.Cluster.OneTable(ctx)
 		slowest = max(slowest, time.Since(look))
@@ -234,8 +234,8 @@ func (e *Episode) heals(ctx context.Context) error {
 		return nil
 	case err != nil:
 		return fmt.Errorf("I8 one table: %w: %w", err, why)
-	case took > judged(healWithin)+slowest:
-		return fmt.Errorf("I8 one table: %s after the heal, at most %s is allowed and a look at all of them takes up to %s", took.Round(time.Millisecond), healWithin, slowest.Round(time.Millisecond))
+	case took > failThreshold(healLimit)+slowest:
+		return fmt.Errorf("I8 one table: %s after the heal, at most %s is allowed and a look at all of them takes up to %s", took.Round(time.Millisecond), healLimit, slowest.Round(time.Millisecond))
 	}
 	return nil
 }
@@ -256,7 +256,7 @@ func (c *Cluster) moves() map[string]int {
 }
 
 // partitionLog returns what all processes have logged about a partition.
-func (c *Cluster) loggedOf(partition string) string {
+func (c *Cluster) partitionLog(partition string) string {
 	var lines strings.Builder
 	for _, p := range c.All() {
 		for line := range strings.Lines(p.Logged()) {

@@ -20,7 +20,7 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	if err := e.Load.create(ctx, room); err != nil {
 		return err
 	}
-	w, err := attend(ctx, e.Load, room, "witness-"+e.ID)
+	w, err := openPinned(ctx, e.Load, room, "witness-"+e.ID)
 	if err != nil {
 		return e.Missed(fmt.Errorf("the witness: %w", err))
 	}
@@ -41,7 +41,7 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	e.Began(p.Name)
 	p.MayEnd() // see zombie
 	defer p.MustLive()
-	limited, cancel := context.WithTimeout(ctx, e.takeOver())
+	limited, cancel := context.WithTimeout(ctx, e.takeoverTimeout())
 	defer cancel()
 	writer := e.Load.person("writer-" + e.ID)
 	if err := writer.Enter(limited, room); err != nil {
@@ -51,20 +51,20 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	for i := range successorAcks {
 		writer.Say(room, fmt.Sprint("quiet ", i), 0)
 	}
-	err = until(ctx, e.takeOver(), "answer to all messages through the successor", func() bool { return writer.Unanswered() == 0 })
+	err = waitFor(ctx, e.takeoverTimeout(), "answer to all messages through the successor", func() bool { return writer.Unanswered() == 0 })
 	if err = errors.Join(err, writer.Err()); err != nil {
 		return err
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	p.Thaw()
 	woke := time.Now()
-	if err := e.woken(ctx, p, w, "", 0); err != nil {
+	if err := e.checkResumed(ctx, p, w, "", 0); err != nil {
 		return err
 	}
 	if !e.alone || e.Cluster.Named(p.Name) != p {
 		return nil // it was killed and cannot redirect the reader
 	}
-	err = until(ctx, time.Until(woke.Add(judged(wakesWithin)+e.slack())), "reader without a router who has all messages", func() bool { return reader.last.Load() == successorAcks })
+	err = waitFor(ctx, time.Until(woke.Add(failThreshold(redirectLimit)+e.slack())), "reader without a router who has all messages", func() bool { return reader.last.Load() == successorAcks })
 	e.Note("%s had %d messages %s after that", reader.session.User(), reader.last.Load(), time.Since(woke).Round(time.Millisecond))
 	return errors.Join(err, reader.leave())
 }
@@ -85,7 +85,7 @@ type routerless struct {
 // enterRouterless joins a room and then cuts the reader off from the routers.
 func (l *Load) enterRouterless(ctx context.Context, room, user string) (*routerless, error) {
 	r := &routerless{routers: l.routers, ended: make(chan struct{})}
-	ctx, cancel := context.WithTimeout(ctx, startWithin)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	var err error
 	if r.session, err = client.Connect(ctx, client.Options{Routers: l.routers, User: user, Dial: r.dial}); err != nil {

@@ -10,14 +10,14 @@ import (
 
 func releaseNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "kill-releasing", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crash, Run: killReleasing},
-		{Name: "zombie-releasing", Least: 5 * time.Second, Most: 7 * time.Second, Limits: frozen, Run: zombieReleasing},
+		{Name: "kill-releasing", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Run: killReleasing},
+		{Name: "zombie-releasing", Least: 5 * time.Second, Most: 7 * time.Second, Limits: frozenLimits, Run: zombieReleasing},
 	}
 }
 
 // freezeReleasing sends SIGTERM to the hot room's owner and freezes it while it releases its first partition: just
 // before or after it commits the owner record, and before it notifies any session.
-func releasing(ctx context.Context, e *Episode) (p *Process, hit error, err error) {
+func freezeReleasing(ctx context.Context, e *Episode) (p *Process, hit error, err error) {
 	if p, err = e.OwnerOf(e.Load.Hot()); err != nil {
 		return nil, nil, err
 	}
@@ -35,12 +35,12 @@ func releasing(ctx context.Context, e *Episode) (p *Process, hit error, err erro
 
 // killReleasing kills a shard while it releases a partition.
 func killReleasing(ctx context.Context, e *Episode) error {
-	p, hit, err := releasing(ctx, e)
+	p, hit, err := freezeReleasing(ctx, e)
 	if err != nil {
 		return err
 	}
 	p.Kill()
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	_, err = e.Cluster.StartShard(p.Name)
 	return errors.Join(hit, err)
 }
@@ -48,19 +48,19 @@ func killReleasing(ctx context.Context, e *Episode) error {
 // zombieReleasing freezes a shard while it releases a partition, and resumes it after other shards have taken over
 // its rooms. It must then shut down cleanly.
 func zombieReleasing(ctx context.Context, e *Episode) error {
-	p, hit, err := releasing(ctx, e)
+	p, hit, err := freezeReleasing(ctx, e)
 	if err != nil {
 		return err
 	}
-	struck := time.Now()
-	free := until(ctx, e.takeOver(), "room that is writable again", func() bool { return len(e.Load.notWritable(struck)) == 0 })
-	pass(ctx, e.Length-time.Since(struck))
+	injected := time.Now()
+	free := waitFor(ctx, e.takeoverTimeout(), "room that is writable again", func() bool { return len(e.Load.notWritable(injected)) == 0 })
+	sleep(ctx, e.Length-time.Since(injected))
 	p.Thaw()
 	var left error
 	select {
 	case <-p.Ended(): // shut down cleanly, or killed earlier
-	case <-time.After(drainWithin):
-		left = fmt.Errorf("%s woke while it left and has not left after %s", p.Name, drainWithin)
+	case <-time.After(drainTimeout):
+		left = fmt.Errorf("%s woke while it left and has not left after %s", p.Name, drainTimeout)
 		p.Kill()
 	}
 	_, err = e.Cluster.StartShard(p.Name)

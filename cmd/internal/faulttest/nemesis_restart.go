@@ -10,16 +10,16 @@ import (
 
 func restartNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "restart", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crash, Others: others, Run: restart},
-		{Name: "restart-there", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crash, Others: others, Run: restartThere},
-		{Name: "restart-frozen", Least: time.Second, Most: 3 * time.Second, Limits: silence, Others: others, Run: restartFrozen},
-		{Name: "twin", Least: time.Second, Most: 2 * time.Second, Limits: others, Others: others, Still: true, Run: twin},
+		{Name: "restart", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restart},
+		{Name: "restart-there", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restartSameAddr},
+		{Name: "restart-frozen", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: restartFrozen},
+		{Name: "twin", Least: time.Second, Most: 2 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: duplicateName},
 	}
 }
 
 // maxRestartDelay is the longest time between a shard's exit and its restart. Within that time, only processes that
 // were connected to the shard can notice the exit.
-const startAgain = 300 * time.Millisecond
+const maxRestartDelay = 300 * time.Millisecond
 
 // restart kills a shard and restarts it immediately at a different address.
 func restart(ctx context.Context, e *Episode) error {
@@ -27,7 +27,7 @@ func restart(ctx context.Context, e *Episode) error {
 }
 
 // restartSameAddr kills a shard and restarts it immediately at the same address.
-func restartThere(ctx context.Context, e *Episode) error {
+func restartSameAddr(ctx context.Context, e *Episode) error {
 	return restartAt(ctx, e, func(p *Process) []string { return []string{"--listen", p.Client} })
 }
 
@@ -38,13 +38,13 @@ func restartAt(ctx context.Context, e *Episode, args func(*Process) []string) er
 	}
 	e.Began(p.Name)
 	p.Kill()
-	pass(ctx, time.Duration(e.Rand.Int64N(int64(startAgain))))
+	sleep(ctx, time.Duration(e.Rand.Int64N(int64(maxRestartDelay))))
 	start := time.Now()
 	if _, err := e.Cluster.StartShard(p.Name, args(p)...); err != nil {
 		return err
 	}
 	e.Note("%s was ready again after %s", p.Name, time.Since(start).Round(time.Millisecond))
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	return nil
 }
 
@@ -62,7 +62,7 @@ func restartFrozen(ctx context.Context, e *Episode) error {
 	e.Began(p.Name)
 	p.MayEnd()
 	_, err = e.Cluster.StartShard(p.Name)
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	p.Thaw()
 	select {
 	case <-p.Ended():
@@ -76,7 +76,7 @@ func restartFrozen(ctx context.Context, e *Episode) error {
 
 // duplicateName starts a second shard under the name of a live one. The new shard must fail with an error that
 // includes the name, and no room may be affected.
-func twin(ctx context.Context, e *Episode) error {
+func duplicateName(ctx context.Context, e *Episode) error {
 	p, err := e.Shard()
 	if err != nil {
 		return err
@@ -90,6 +90,6 @@ func twin(ctx context.Context, e *Episode) error {
 	if !strings.Contains(err.Error(), fmt.Sprintf("%q", p.Name)) {
 		return fmt.Errorf("a second %s was refused without its name: %w", p.Name, err)
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	return nil
 }

@@ -12,16 +12,16 @@ import (
 
 func secretNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "secret", Least: 2 * time.Second, Most: 4 * time.Second, Limits: others, Others: others, Still: true, Run: changeSecret},
+		{Name: "secret", Least: 2 * time.Second, Most: 4 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: rotateSecret},
 	}
 }
 
 // rotationStepTimeout is how long one rotation step may take. px refuses to continue while another nemesis keeps a
 // node frozen.
-const secretWithin = time.Minute
+const rotationStepTimeout = time.Minute
 
 // rotateSecret rotates the cluster secret as an operator would. Afterwards every shard must reject the old secret.
-func changeSecret(ctx context.Context, e *Episode) error {
+func rotateSecret(ctx context.Context, e *Episode) error {
 	if len(e.Cluster.Live("router")) == 0 {
 		return errBusy
 	}
@@ -32,8 +32,8 @@ func changeSecret(ctx context.Context, e *Episode) error {
 	for _, step := range []string{"new", "use", "drop"} {
 		e.Began("all")
 		var refused error
-		late := until(ctx, secretWithin, "change of the secret", func() bool {
-			refused = e.Cluster.command(ctx, "secret", e.Cluster.operator(), step)
+		late := waitFor(ctx, rotationStepTimeout, "change of the secret", func() bool {
+			refused = e.Cluster.command(ctx, "secret", e.Cluster.operatorFlags(), step)
 			return refused == nil
 		})
 		if late != nil {
@@ -42,11 +42,11 @@ func changeSecret(ctx context.Context, e *Episode) error {
 		if err := e.Cluster.readSecret(); err != nil {
 			return err
 		}
-		pass(ctx, e.Length/3)
+		sleep(ctx, e.Length/3)
 	}
 	for _, p := range e.Cluster.Live("shard") {
 		// A shard that was frozen meanwhile reloads the file when it resumes.
-		err := until(ctx, convergePatient, "refusal of the former secret by "+p.Name, func() bool {
+		err := waitFor(ctx, convergeTimeout, "refusal of the former secret by "+p.Name, func() bool {
 			asking, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			_, err := app.AskAsOperator(asking, nil, p.Client, former.Present, comms.Status{})

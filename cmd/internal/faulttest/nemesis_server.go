@@ -12,8 +12,8 @@ import (
 
 func serverNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "router", Least: 2 * time.Second, Most: 5 * time.Second, Limits: others, Others: others, Still: true, Run: killRouter},
-		{Name: "routers", Least: 5 * time.Second, Most: 5 * time.Second, Limits: others, Others: others, Still: true, Run: killRouters},
+		{Name: "router", Least: 2 * time.Second, Most: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: killRouter},
+		{Name: "routers", Least: 5 * time.Second, Most: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: killRouters},
 		{Name: "nats", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATS},
 		{Name: "nats-and-shard", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATSAndShard},
 	}
@@ -49,9 +49,9 @@ func (e *Episode) killRouters(ctx context.Context, n int) error {
 	}
 	var entered <-chan error
 	if len(mine) == len(list) && e.alone {
-		entered = e.Load.comeIn(ctx, "late-"+e.ID)
+		entered = e.Load.joinAsync(ctx, "late-"+e.ID)
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	var errs []error
 	if len(entered) > 0 {
 		errs = append(errs, fmt.Errorf("without a router a client's login is over (%v)", <-entered))
@@ -66,18 +66,18 @@ func (e *Episode) killRouters(ctx context.Context, n int) error {
 		errs = append(errs, <-entered)
 		took := time.Since(back)
 		e.Note("a client that came while no router lived was in its room %s after that", took.Round(time.Millisecond))
-		if took > judged(letInWithin)+e.slack() {
-			errs = append(errs, fmt.Errorf("a client that came while no router lived was in its room %s after that, at most %s is allowed", took, letInWithin))
+		if took > failThreshold(loginLimit)+e.slack() {
+			errs = append(errs, fmt.Errorf("a client that came while no router lived was in its room %s after that, at most %s is allowed", took, loginLimit))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // loginLimit bounds the login of a client that started while no router was running, measured from a router's restart.
-const letInWithin = 2 * time.Second
+const loginLimit = 2 * time.Second
 
 // joinAsync logs a user in and joins the hot room in the background. The returned channel receives the result.
-func (l *Load) comeIn(ctx context.Context, user string) <-chan error {
+func (l *Load) joinAsync(ctx context.Context, user string) <-chan error {
 	result := make(chan error, 1)
 	go func() {
 		s, err := l.connect(ctx, user)
@@ -86,8 +86,8 @@ func (l *Load) comeIn(ctx context.Context, user string) <-chan error {
 			return
 		}
 		defer s.Close() //nolint:errcheck // never fails
-		drop(s)
-		ctx, cancel := context.WithTimeout(ctx, startWithin)
+		discardEvents(s)
+		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()
 		result <- s.Join(ctx, l.Hot(), nil)
 	}()
@@ -134,6 +134,6 @@ func (e *Episode) killNATS(ctx context.Context, with *Process) error {
 	if with != nil {
 		with.Kill()
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	return s.Run()
 }

@@ -12,7 +12,7 @@ import (
 const slowLogFile = "slow-log"
 
 // slowLogFailpoints returns the settings of the failpoints that slowLogFile arms.
-func slowLog(folder string) string {
+func slowLogFailpoints(folder string) string {
 	file := filepath.Join(folder, slowLogFile)
 	return "roomlog.append.beforeBegin=delay:50ms-500ms@" + file + ";roomlog.beat.inWrite=delay:50ms-500ms@" + file + ";"
 }
@@ -24,7 +24,7 @@ func slowNemeses() []Nemesis {
 		{Name: "slow-log", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 2 * time.Second}, Others: Limits{Max: 2 * time.Second}, Still: true, Run: delayLog},
 		// The pause over such a link depends on the rooms' traffic; other rooms must
 		// not notice.
-		{Name: "slow-link", Needs: onNetwork, Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, Others: others, Run: slowLink},
+		{Name: "slow-link", Needs: needsNetwork, Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, Others: bystanderLimits, Run: slowLink},
 	}
 }
 
@@ -36,7 +36,7 @@ func delayLog(ctx context.Context, e *Episode) error {
 	for _, p := range shards {
 		errs = append(errs, p.arm(slowLogFile))
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	for _, p := range shards {
 		p.disarm(slowLogFile)
 	}
@@ -50,7 +50,7 @@ func slowLink(ctx context.Context, e *Episode) error {
 	e.Rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	hot := e.Load.Owner(e.Load.Hot())
 	list = slices.DeleteFunc(list, func(p *Process) bool { return p.Name == hot })
-	p, err := e.first(list)
+	p, err := e.claimFirst(list)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func slowLink(ctx context.Context, e *Episode) error {
 	if err := net.Slow(m, 64<<10); err != nil {
 		return err
 	}
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	e.Note("%d rooms moved meanwhile", e.Load.Moves()-before)
-	return errors.Join(net.Slow(m, 0), e.heals(ctx))
+	return errors.Join(net.Slow(m, 0), e.awaitOneTable(ctx))
 }

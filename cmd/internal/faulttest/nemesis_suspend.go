@@ -12,14 +12,14 @@ import (
 func suspendNemeses() []Nemesis {
 	return []Nemesis{
 		{Name: "suspend", Least: 3 * time.Second, Most: 5 * time.Second, Limits: Limits{Max: 6 * time.Second}, Needs: needsUp(false), Still: true, Run: suspend},
-		{Name: "suspend-beside", Least: time.Second, Most: 3 * time.Second, Limits: Limits{Max: noticedWithin}, Needs: needsUp(true), Run: suspendBeside},
+		{Name: "suspend-beside", Least: time.Second, Most: 3 * time.Second, Limits: Limits{Max: suspendTakeoverLimit}, Needs: needsUp(true), Run: suspendBeside},
 		{Name: "suspend-inside", Least: 4 * time.Second, Most: 6 * time.Second, Needs: needsUp(true), Run: suspendInside},
 	}
 }
 
 // suspendTakeoverLimit is how long the separate shard may take to serve all rooms after px up is suspended. Clients
 // must also notice that a router is unresponsive, and gossip slows its failure detection while most nodes are silent.
-const noticedWithin = 14 * time.Second
+const suspendTakeoverLimit = 14 * time.Second
 
 func needsUp(beside bool) func(*Cluster) string {
 	return func(c *Cluster) string {
@@ -39,11 +39,11 @@ func suspend(ctx context.Context, e *Episode) error {
 // happens to be inside a transaction.
 func suspendBeside(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "", func(up *Process) error {
-		struck := time.Now()
-		err := until(ctx, judged(noticedWithin), "room that the shard beside px up serves", func() bool {
-			return len(e.Load.notWritable(struck)) == 0 || e.blockedBy(up)
+		injected := time.Now()
+		err := waitFor(ctx, failThreshold(suspendTakeoverLimit), "room that the shard beside px up serves", func() bool {
+			return len(e.Load.notWritable(injected)) == 0 || e.blockedBy(up)
 		})
-		e.Note("the shard beside px up had all rooms after %s; blocked by px up: %v", time.Since(struck).Round(time.Millisecond), e.blockedBy(up))
+		e.Note("the shard beside px up had all rooms after %s; blocked by px up: %v", time.Since(injected).Round(time.Millisecond), e.blockedBy(up))
 		return err
 	})
 }
@@ -52,10 +52,10 @@ func suspendBeside(ctx context.Context, e *Episode) error {
 // locked partition. It must wait for these, because it may not kill a process that also runs a router.
 func suspendInside(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "roomlog.append.inTx", func(up *Process) error {
-		struck := time.Now()
-		return until(ctx, judged(noticedWithin), "cluster that waits for one partition", func() bool {
+		injected := time.Now()
+		return waitFor(ctx, failThreshold(suspendTakeoverLimit), "cluster that waits for one partition", func() bool {
 			partitions := map[int]bool{}
-			for _, room := range e.Load.notWritable(struck) {
+			for _, room := range e.Load.notWritable(injected) {
 				partitions[membership.Partition(room)] = true
 			}
 			return len(partitions) == 1 || len(partitions) == 0 && e.blockedBy(up) // the locked partition has only an idle room
@@ -65,13 +65,13 @@ func suspendInside(ctx context.Context, e *Episode) error {
 
 // blockedBy reports whether a shard has logged that it is waiting for the suspended px up.
 func (e *Episode) blockedBy(up *Process) bool {
-	return e.Cluster.logged(fmt.Sprint("pid=", up.PID())) > 0
+	return e.Cluster.countLogged(fmt.Sprint("pid=", up.PID())) > 0
 }
 
 // suspend stops px up, either immediately or at a failpoint, calls meanwhile, and resumes px up after the episode's
 // length. It fails if anything else has killed or resumed the process.
 func (e *Episode) suspend(ctx context.Context, place string, meanwhile func(up *Process) error) error {
-	p, err := e.first(e.Cluster.Live("up"))
+	p, err := e.claimFirst(e.Cluster.Live("up"))
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (e *Episode) suspend(ctx context.Context, place string, meanwhile func(up *
 	}
 	e.Began(shards...)
 	err = meanwhile(p)
-	pass(ctx, e.Length)
+	sleep(ctx, e.Length)
 	if state := p.State(); state != 'T' {
 		err = errors.Join(err, fmt.Errorf("px up is in state %c and not suspended any more", state))
 	}

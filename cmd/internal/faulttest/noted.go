@@ -63,7 +63,7 @@ func (l *Load) readersOf(room string) (who []string) {
 			who = append(who, p.Name)
 		}
 	}
-	for _, r := range l.bare {
+	for _, r := range l.rawReaders {
 		if r.room == room {
 			who = append(who, r.user)
 		}

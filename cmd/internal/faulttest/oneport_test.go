@@ -70,7 +70,7 @@ func onePort(t *testing.T, servers int) {
 	})
 	r.during("a drained shard", func() {
 		owner := r.owner()
-		if err := owner.Terminate(drainWithin); err != nil {
+		if err := owner.Terminate(drainTimeout); err != nil {
 			t.Error(err)
 		}
 		r.goesOn(100)
@@ -91,7 +91,7 @@ func onePort(t *testing.T, servers int) {
 		})
 	})
 	r.during("a new secret", func() {
-		if err := errors.Join(cluster.command(t.Context(), "secret", cluster.operator(), "change"), cluster.readSecret()); err != nil {
+		if err := errors.Join(cluster.command(t.Context(), "secret", cluster.operatorFlags(), "change"), cluster.readSecret()); err != nil {
 			t.Error(err)
 		}
 		r.goesOn(100)
@@ -160,7 +160,7 @@ func (r *port) start(p *Process) {
 // owner is the shard that serves the room, the only one that is open.
 func (r *port) owner() (p *Process) {
 	r.t.Helper()
-	err := until(r.t.Context(), convergePatient, "owner of the room", func() bool {
+	err := waitFor(r.t.Context(), convergeTimeout, "owner of the room", func() bool {
 		for _, router := range r.cluster.Live("router") {
 			report, err := router.status(r.t.Context())
 			if err != nil {
@@ -184,8 +184,8 @@ func (r *port) owner() (p *Process) {
 func (r *port) goesOn(messages uint64) {
 	r.t.Helper()
 	first, head := uint64(0), uint64(0)
-	err := until(r.t.Context(), time.Minute, fmt.Sprint(messages, " more messages"), func() bool {
-		ctx, cancel := context.WithTimeout(r.t.Context(), startWithin)
+	err := waitFor(r.t.Context(), time.Minute, fmt.Sprint(messages, " more messages"), func() bool {
+		ctx, cancel := context.WithTimeout(r.t.Context(), startTimeout)
 		defer cancel()
 		page, err := r.session.History(ctx, comms.History{Room: "port", Before: comms.MaxSeq, Limit: 1})
 		if err != nil {
@@ -204,7 +204,7 @@ func (r *port) goesOn(messages uint64) {
 // allSpeak waits until everybody is among the authors of the newest messages.
 func (r *port) allSpeak() {
 	r.t.Helper()
-	err := until(r.t.Context(), time.Minute, "message of everybody", func() bool {
+	err := waitFor(r.t.Context(), time.Minute, "message of everybody", func() bool {
 		page, err := r.session.History(r.t.Context(), comms.History{Room: "port", Before: comms.MaxSeq, Limit: 256})
 		authors := map[string]bool{}
 		for _, record := range page.Records {

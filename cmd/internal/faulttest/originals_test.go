@@ -34,7 +34,7 @@ func startOriginals(t testing.TB, room string, routers []string) *originals {
 		o.wg.Go(func() {
 			for n := i; ctx.Err() == nil; n++ {
 				o.talk(ctx, routers[n%len(routers)])
-				pass(ctx, 100*time.Millisecond)
+				sleep(ctx, 100*time.Millisecond)
 			}
 		})
 	}
@@ -77,7 +77,7 @@ func (o *originals) talk(ctx context.Context, router string) {
 			o.mu.Lock()
 			o.said[m.User] = n
 			o.mu.Unlock()
-			pass(ctx, 50*time.Millisecond)
+			sleep(ctx, 50*time.Millisecond)
 			err = say(n + 1)
 		}
 	}

@@ -26,7 +26,7 @@ func (l *Load) openProbe(ctx context.Context, room string) (*probe, error) {
 	l.probes++
 	p := &probe{load: l, room: room, user: fmt.Sprint("probe-", l.probes), ids: comms.NewIDSource()}
 	l.mu.Unlock()
-	r := &reader{load: l, room: room, user: p.user}
+	r := &rawReader{load: l, room: room, user: p.user}
 	var err error
 	p.conn, _, err = r.enter(ctx)
 	return p, err
@@ -83,8 +83,8 @@ func (p *probe) send(ctx context.Context) (code string, err error) {
 }
 
 // sendOnce opens a probe, sends one message, and closes the probe.
-func (l *Load) sendOnce(ctx context.Context, room string, within time.Duration) (code string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func (l *Load) sendOnce(ctx context.Context, room string, timeout time.Duration) (code string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	p, err := l.openProbe(ctx, room)
 	if refused := (*comms.Error)(nil); errors.As(err, &refused) {

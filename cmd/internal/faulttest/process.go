@@ -14,7 +14,7 @@ import (
 )
 
 // startTimeout is how long a process may take to become ready.
-const startWithin = child.StartWithin
+const startTimeout = child.StartWithin
 
 // Process is one px process that the driver owns.
 type Process struct {
@@ -25,7 +25,7 @@ type Process struct {
 	HTTP   string // routers only: address for health and status
 	Log    string // file that receives its standard error
 
-	points string // directory of the files that arm its failpoints
+	failpointDir string // directory of the files that arm its failpoints
 
 	mu     sync.Mutex
 	mayEnd bool // an exit is expected
@@ -61,9 +61,9 @@ func (p *Process) Kill() {
 }
 
 // Terminate sends SIGTERM and waits. The process must exit with status 0 within the given time.
-func (p *Process) Terminate(within time.Duration) error {
+func (p *Process) Terminate(timeout time.Duration) error {
 	p.MayEnd()
-	return p.Process.Terminate(context.Background(), within)
+	return p.Process.Terminate(context.Background(), timeout)
 }
 
 // Freeze stops the process (SIGSTOP) and returns once it has stopped.
@@ -84,13 +84,13 @@ func (p *Process) State() byte {
 	return state
 }
 
-func (p *Process) awaitState(ctx context.Context, want byte, within time.Duration) error {
-	return until(ctx, within, fmt.Sprintf("%s in state %c", p.Name, want), func() bool { return p.State() == want })
+func (p *Process) awaitState(ctx context.Context, want byte, timeout time.Duration) error {
+	return waitFor(ctx, timeout, fmt.Sprintf("%s in state %c", p.Name, want), func() bool { return p.State() == want })
 }
 
 // FreezeAt freezes the process the next time it reaches the failpoint place, and returns once it has stopped there.
 // Each failpoint fires only once per process. If place is empty, the process is frozen immediately.
-func (p *Process) FreezeAt(ctx context.Context, place string, within time.Duration) error {
+func (p *Process) FreezeAt(ctx context.Context, place string, timeout time.Duration) error {
 	if place == "" {
 		return p.Freeze(ctx)
 	}
@@ -98,34 +98,34 @@ func (p *Process) FreezeAt(ctx context.Context, place string, within time.Durati
 		return err
 	}
 	defer p.disarm(place)
-	return p.awaitState(ctx, 'T', within)
+	return p.awaitState(ctx, 'T', timeout)
 }
 
 // arm enables a failpoint of the process.
 func (p *Process) arm(place string) error {
-	return os.WriteFile(filepath.Join(p.points, place), nil, 0o600)
+	return os.WriteFile(filepath.Join(p.failpointDir, place), nil, 0o600)
 }
 
 // disarm disables a failpoint. One that has stopped the process has already removed its file.
 func (p *Process) disarm(place string) {
-	os.Remove(filepath.Join(p.points, place)) //nolint:errcheck // see above
+	os.Remove(filepath.Join(p.failpointDir, place)) //nolint:errcheck // see above
 }
 
 // waitFor polls done until it returns true, the timeout expires or ctx is done.
-func until(ctx context.Context, within time.Duration, what string, done func() bool) error {
-	for deadline := time.Now().Add(within); !done(); pass(ctx, 2*time.Millisecond) {
+func waitFor(ctx context.Context, timeout time.Duration, what string, done func() bool) error {
+	for deadline := time.Now().Add(timeout); !done(); sleep(ctx, 2*time.Millisecond) {
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
 		case time.Now().After(deadline):
-			return fmt.Errorf("there was no %s within %s", what, within)
+			return fmt.Errorf("there was no %s within %s", what, timeout)
 		}
 	}
 	return nil
 }
 
 // sleep waits for d or until ctx is done.
-func pass(ctx context.Context, d time.Duration) {
+func sleep(ctx context.Context, d time.Duration) {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -9,7 +9,7 @@ import (
 )
 
 // presenceGraceMillis is the minimum time for which a disconnected user is still listed as present.
-const presentFor = 5000
+const presenceGraceMillis = 5000
 
 // listener returns a user who reads a room with the SDK and checks its presence events. A slow listener occasionally
 // stops reading.
@@ -17,25 +17,25 @@ func (l *Load) listener(name, room string, slow bool, rng *rand.Rand) *people.Pe
 	p := l.person(name)
 	p.Reads = true
 	l.listeners = append(l.listeners, p)
-	shown := &shown{load: l, room: room, user: name, slow: slow}
+	shown := &presenceCheck{load: l, room: room, user: name, slow: slow}
 	p.Saw = func(e client.Event) {
-		shown.saw(e)
+		shown.observe(e)
 		if _, ok := e.(client.Message); ok && slow {
-			l.dawdle(rng)
+			l.maybeStall(rng)
 		}
 	}
 	return p
 }
 
 // maybeStall occasionally pauses a slow reader after a message.
-func (l *Load) dawdle(rng *rand.Rand) {
+func (l *Load) maybeStall(rng *rand.Rand) {
 	if rng.IntN(40) == 0 {
-		pass(l.talking, time.Duration(rng.IntN(1500))*time.Millisecond)
+		sleep(l.writeCtx, time.Duration(rng.IntN(1500))*time.Millisecond)
 	}
 }
 
 // presenceCheck verifies one reader's presence events: a user who keeps posting must not be reported as having left.
-type shown struct {
+type presenceCheck struct {
 	load       *Load
 	room, user string
 	slow       bool
@@ -44,24 +44,24 @@ type shown struct {
 	began      map[string]int64 // when users resumed posting after a gap in which they may have been away
 }
 
-func (s *shown) saw(e client.Event) {
+func (s *presenceCheck) observe(e client.Event) {
 	switch e := e.(type) {
 	case client.Joined: // a new session
 		s.left, s.spoke, s.began = map[string]int64{}, map[string]int64{}, map[string]int64{}
 	case client.Message:
-		if e.Time-s.spoke[e.User] > presentFor {
+		if e.Time-s.spoke[e.User] > presenceGraceMillis {
 			s.began[e.User] = e.Time
 		}
 		s.spoke[e.User] = e.Time
 		// A message sent just before a leave may be stored after it, because busy storage takes seconds.
-		if at, gone := s.left[e.User]; gone && e.Time > at && e.Time-s.began[e.User] > presentFor {
+		if at, gone := s.left[e.User]; gone && e.Time > at && e.Time-s.began[e.User] > presenceGraceMillis {
 			s.load.fail("I12 converges: #%s: %s was shown %s as having left, who then speaks at %d", s.room, s.user, e.User, e.Seq)
 		}
 		delete(s.left, e.User)
 	case client.Presence:
 		for _, user := range e.Left {
 			// A writer that restarts may leave before its last message is stored.
-			if s.load.talking.Err() == nil && !s.slow && !s.load.restart[user] {
+			if s.load.writeCtx.Err() == nil && !s.slow && !s.load.restart[user] {
 				s.left[user] = time.Now().UnixMilli()
 			}
 		}

@@ -9,45 +9,45 @@ import (
 
 // errorRecorder is a testing.TB that remembers its errors, so that they can be repeated at the end of a long output.
 // CI often shows only the end.
-type reasons struct {
+type errorRecorder struct {
 	testing.TB
 
 	mu    sync.Mutex
 	texts []string
 }
 
-func (r *reasons) note(text string) {
+func (r *errorRecorder) record(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.texts = append(r.texts, strings.TrimSpace(text))
 }
 
-func (r *reasons) Error(args ...any) {
+func (r *errorRecorder) Error(args ...any) {
 	r.Helper()
-	r.note(fmt.Sprintln(args...))
+	r.record(fmt.Sprintln(args...))
 	r.TB.Error(args...)
 }
 
-func (r *reasons) Errorf(format string, args ...any) {
+func (r *errorRecorder) Errorf(format string, args ...any) {
 	r.Helper()
-	r.note(fmt.Sprintf(format, args...))
+	r.record(fmt.Sprintf(format, args...))
 	r.TB.Errorf(format, args...)
 }
 
-func (r *reasons) Fatal(args ...any) {
+func (r *errorRecorder) Fatal(args ...any) {
 	r.Helper()
-	r.note(fmt.Sprintln(args...))
+	r.record(fmt.Sprintln(args...))
 	r.TB.Fatal(args...)
 }
 
-func (r *reasons) Fatalf(format string, args ...any) {
+func (r *errorRecorder) Fatalf(format string, args ...any) {
 	r.Helper()
-	r.note(fmt.Sprintf(format, args...))
+	r.record(fmt.Sprintf(format, args...))
 	r.TB.Fatalf(format, args...)
 }
 
 // logSummary logs the first errors again.
-func (r *reasons) again() {
+func (r *errorRecorder) logSummary() {
 	r.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()

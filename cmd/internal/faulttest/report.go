@@ -11,7 +11,7 @@ import (
 )
 
 // pauseStats holds the pauses that one nemesis caused.
-type figures struct {
+type pauseStats struct {
 	nemesis      Nemesis
 	hit, others  []time.Duration
 	worst, other checker.Pause
@@ -24,20 +24,20 @@ func (r *run) report(c *checker.Report, usage []string) {
 	fmt.Fprintf(&b, "  sent %d, repeated %d, acknowledged %d, refused for good %d, unknown %d, unsettled %d; delivered %d\n",
 		c.Sent, c.Repeated, c.Acknowledged, c.Refused, c.Unknown, c.Unsettled, c.Delivered)
 	fmt.Fprintf(&b, "  moves %d, redirects %d, disconnects %d; appends of a deposed owner refused %d, processes ended by force %d\n",
-		c.Moves, c.Redirects, c.Disconnects, r.cluster.logged("append refused"), r.cluster.logged(endedByForce))
+		c.Moves, c.Redirects, c.Disconnects, r.cluster.countLogged("append refused"), r.cluster.countLogged(killedLockHolder))
 	fmt.Fprintf(&b, "  converged after %v\n", rounded(r.converged))
 	for _, line := range usage {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	noise := max(c.Noise(), time.Duration(r.late.Load()))
 	for i, took := range r.converged {
-		if took > judged(convergeWithin)+noise && !r.plan.NoFigures {
+		if took > failThreshold(convergeLimit)+noise && !r.plan.NoFigures {
 			r.t.Errorf("I12 converges: phase %d took %s after its last fault, at most %s is allowed and the machine adds up to %s by itself",
-				i+1, took.Round(time.Millisecond), convergeWithin, noise.Round(time.Millisecond))
+				i+1, took.Round(time.Millisecond), convergeLimit, noise.Round(time.Millisecond))
 		}
 	}
 	fmt.Fprintf(&b, "  pauses in ms (what the machine adds by itself: at most %d; limits in brackets):\n", noise.Milliseconds())
-	for _, f := range r.figures(c) {
+	for _, f := range r.pausesByNemesis(c) {
 		if !r.solo(f.nemesis.Name) {
 			fmt.Fprintf(&b, "    %-20s overlapped: rooms hit %4d, max %.1f; others max %.1f\n", f.nemesis.Name, len(f.hit), ms(f.hit, 1), ms(f.others, 1))
 			continue
@@ -50,7 +50,7 @@ func (r *run) report(c *checker.Report, usage []string) {
 			pause checker.Pause
 			most  time.Duration
 		}{{"a room that it hits", f.worst, f.nemesis.Limits.Max}, {"I11 isolation: a room of another shard", f.other, f.nemesis.Others.Max}} {
-			if over.most > 0 && over.pause.Took > judged(over.most)+noise && !r.plan.NoFigures {
+			if over.most > 0 && over.pause.Took > failThreshold(over.most)+noise && !r.plan.NoFigures {
 				r.t.Errorf("%s: %s, #%s, paused for %s at line %d, at most %s is allowed and the machine adds up to %s by itself",
 					f.nemesis.Name, over.what, over.pause.Room, over.pause.Took.Round(time.Millisecond), over.pause.Line, over.most, noise.Round(time.Millisecond))
 			}
@@ -61,16 +61,16 @@ func (r *run) report(c *checker.Report, usage []string) {
 			fmt.Fprintf(&b, "    %s: %s\n", e.ID, note)
 		}
 	}
-	r.longest(&b, c, noise)
+	r.reportSteps(&b, c, noise)
 	r.t.Log(b.String())
-	if err := r.noteFigures(c); err != nil {
+	if err := r.exportPauses(c); err != nil {
 		r.t.Error(err)
 	}
 }
 
 // exportPauses appends a line per pause to the file named by PX_FAULT_FIGURES, from which scripts/faults builds one
 // table for many runs.
-func (r *run) noteFigures(c *checker.Report) error {
+func (r *run) exportPauses(c *checker.Report) error {
 	path := os.Getenv("PX_FAULT_FIGURES")
 	if path == "" {
 		return nil
@@ -84,7 +84,7 @@ func (r *run) noteFigures(c *checker.Report) error {
 	if r.plan.NATS > 0 {
 		log = "nats"
 	}
-	for _, fig := range r.figures(c) {
+	for _, fig := range r.pausesByNemesis(c) {
 		kind := fig.nemesis.Name
 		if !r.solo(kind) {
 			continue
@@ -105,8 +105,8 @@ func (r *run) solo(nemesis string) bool {
 
 // pausesByNemesis groups the pauses by nemesis. A planned operation is charged with the pauses of the room moves
 // during its episodes, and any other nemesis with the pauses at the moment of its fault.
-func (r *run) figures(c *checker.Report) (list []*figures) {
-	of := func(id string) *figures {
+func (r *run) pausesByNemesis(c *checker.Report) (list []*pauseStats) {
+	of := func(id string) *pauseStats {
 		i := slices.IndexFunc(r.episodes, func(e *Episode) bool { return e.ID == id })
 		if i < 0 {
 			return nil
@@ -117,10 +117,10 @@ func (r *run) figures(c *checker.Report) (list []*figures) {
 				return f
 			}
 		}
-		list = append(list, &figures{nemesis: n})
+		list = append(list, &pauseStats{nemesis: n})
 		return list[len(list)-1]
 	}
-	isPlanned := func(id string) bool { f := of(id); return f != nil && f.nemesis.Limits == planned }
+	isPlanned := func(id string) bool { f := of(id); return f != nil && f.nemesis.Limits == plannedLimits }
 	pauses := c.Pauses(func(id string) bool { return !isPlanned(id) })
 	for _, p := range pauses {
 		id := p.Event.Name
@@ -137,7 +137,7 @@ func (r *run) figures(c *checker.Report) (list []*figures) {
 		f := of(id)
 		switch {
 		case f == nil:
-		case p.Event.Name == "" || p.Moved || hit(p.Event.Code, p.Owner):
+		case p.Event.Name == "" || p.Moved || isTarget(p.Event.Code, p.Owner):
 			if f.hit = append(f.hit, p.Took); p.Took > f.worst.Took {
 				f.worst = p
 			}
@@ -171,7 +171,7 @@ func rounded(list []time.Duration) (out []time.Duration) {
 // failThreshold returns the pause at which a run fails. That is three times the limit, because other work on the
 // machine lengthens pauses by more than the driver can measure. With PX_FAULT_STRICT=1, for an idle machine, it is
 // the limit itself. The report always prints both the pause and the limit.
-func judged(limit time.Duration) time.Duration {
+func failThreshold(limit time.Duration) time.Duration {
 	if os.Getenv("PX_FAULT_STRICT") != "" {
 		return limit
 	}

@@ -10,13 +10,13 @@ import (
 
 // startAccountUsers starts the users who need accounts: they edit and delete messages, ban a user, and post in a
 // private room.
-func (l *Load) beginRights(ctx context.Context) error {
-	if err := l.editor.come(ctx); err != nil {
+func (l *Load) startAccountUsers(ctx context.Context) error {
+	if err := l.editor.start(ctx); err != nil {
 		return err
 	}
-	l.doors = newDoors(l)
-	for _, d := range l.doors {
-		if err := d.begin(ctx); err != nil {
+	l.accessTests = newAccessTests(l)
+	for _, d := range l.accessTests {
+		if err := d.start(ctx); err != nil {
 			return fmt.Errorf("#%s: %w", d.room, err)
 		}
 	}
@@ -24,16 +24,16 @@ func (l *Load) beginRights(ctx context.Context) error {
 }
 
 // checkAccountUsers verifies the rooms of those users by reading them through newly started processes.
-func (l *Load) checkRights(ctx context.Context, router string) error {
+func (l *Load) checkAccountUsers(ctx context.Context, router string) error {
 	before := len(l.errs)
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}})
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	drop(s)
-	errs := []error{l.editor.end(ctx, s)}
-	for _, d := range l.doors {
+	discardEvents(s)
+	errs := []error{l.editor.checkFinal(ctx, s)}
+	for _, d := range l.accessTests {
 		errs = append(errs, d.checkAt(ctx, router))
 	}
 	return errors.Join(append(errs, l.errs[before:]...)...)

@@ -61,13 +61,13 @@ func Execute(t testing.TB, plan Plan) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := &reasons{TB: t}
+	told := &errorRecorder{TB: t}
 	t = told
 	r := &run{t: t, plan: plan}
 	defer func() {
 		if t.Failed() {
 			t.Logf("history and logs are kept in %s; to run it again: %s", dir, plan.Replay)
-			told.again()
+			told.logSummary()
 			return
 		}
 		if os.Getenv("PX_FAULT_KEEP") != "" {
@@ -109,9 +109,9 @@ func Execute(t testing.TB, plan Plan) {
 	watching.Go(func() { r.watchMachine(ctx) })
 	defer watching.Wait()
 	defer cancel()
-	began := r.load.begin(ctx)
+	began := r.load.start(ctx)
 	if began == nil {
-		pass(ctx, 2*between) // measure the baseline for pauses
+		sleep(ctx, 2*quietTime) // measure the baseline for pauses
 		for _, phase := range plan.Phases {
 			r.phase(ctx, phase)
 		}
@@ -127,7 +127,7 @@ func Execute(t testing.TB, plan Plan) {
 		if err != nil {
 			t.Error(err)
 		}
-		r.judge(report, usage)
+		r.evaluate(report, usage)
 	}
 }
 
@@ -136,7 +136,7 @@ func (r *run) watchMachine(ctx context.Context) {
 	const wait = 5 * time.Millisecond
 	for ctx.Err() == nil {
 		start := time.Now()
-		pass(ctx, wait)
+		sleep(ctx, wait)
 		r.late.Store(max(r.late.Load(), int64(time.Since(start)-wait)))
 	}
 }
@@ -148,7 +148,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 	before := r.load.Moves()
 	still := true
 	for _, entry := range phase {
-		n, err := named(entry.Nemesis)
+		n, err := nemesisByName(entry.Nemesis)
 		if err != nil {
 			r.t.Error(err)
 			return
@@ -167,7 +167,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 		}
 		r.episodes = append(r.episodes, e)
 		wg.Go(func() {
-			pass(ctx, time.Until(start.Add(entry.At)))
+			sleep(ctx, time.Until(start.Add(entry.At)))
 			err := n.Run(ctx, e)
 			e.end()
 			if errors.Is(err, errBusy) {
@@ -187,11 +187,11 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 		r.t.Errorf("%v: %d rooms moved, none should", phase, r.load.Moves()-before)
 	}
 	if r.plan.Between == 0 {
-		r.plan.Between = between
+		r.plan.Between = quietTime
 	}
 	// Wait for rooms to finish moving back, because the next phase may forbid moves.
-	for moves, calm := r.load.Moves(), time.Now(); time.Since(calm) < r.plan.Between && ctx.Err() == nil; pass(ctx, 20*time.Millisecond) {
-		if now := r.load.Moves(); now != moves && time.Since(start) < convergePatient {
+	for moves, calm := r.load.Moves(), time.Now(); time.Since(calm) < r.plan.Between && ctx.Err() == nil; sleep(ctx, 20*time.Millisecond) {
+		if now := r.load.Moves(); now != moves && time.Since(start) < convergeTimeout {
 			moves, calm = now, time.Now()
 		}
 	}
@@ -202,27 +202,27 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 func (r *run) finish(ctx context.Context, began error) (report *checker.Report, usage []string) {
 	if began != nil {
 		r.t.Errorf("the load did not come in: %v", began)
-		r.load.endTalk()
-		r.load.end()
+		r.load.finishWriting()
+		r.load.stop()
 		return nil, nil
 	}
 	over := time.Now()
-	r.load.endTalk()
-	if err := presence(ctx, r.load, over); err != nil {
+	r.load.finishWriting()
+	if err := awaitPresence(ctx, r.load, over); err != nil {
 		r.t.Error(err)
 	}
-	if err := r.readersEnd(ctx); err != nil {
+	if err := r.awaitReaders(ctx); err != nil {
 		r.t.Error(err)
 	}
-	r.load.end()
+	r.load.stop()
 	for _, err := range append(r.cluster.Surprises(), r.load.errs...) {
 		r.t.Error(err)
 	}
-	usage, errs := bounded(ctx, r.cluster)
+	usage, errs := checkResources(ctx, r.cluster)
 	for _, err := range errs {
 		r.t.Error(err)
 	}
-	if err := r.final(ctx); err != nil {
+	if err := r.readBack(ctx); err != nil {
 		r.t.Error(err)
 	}
 	report, err := r.history.Finish()
@@ -233,7 +233,7 @@ func (r *run) finish(ctx context.Context, began error) (report *checker.Report, 
 }
 
 // evaluate fails the test for each violated invariant and prints the report.
-func (r *run) judge(report *checker.Report, usage []string) {
+func (r *run) evaluate(report *checker.Report, usage []string) {
 	for _, b := range report.Breaches {
 		r.t.Errorf("BREACH %s", b)
 	}
@@ -244,16 +244,16 @@ func (r *run) judge(report *checker.Report, usage []string) {
 }
 
 // awaitReaders waits until every reader has received all records of its room.
-func (r *run) readersEnd(ctx context.Context) error {
+func (r *run) awaitReaders(ctx context.Context) error {
 	s, err := r.load.connect(ctx, "head")
 	if err != nil {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	drop(s)
+	discardEvents(s)
 	var errs []error
 	head := func(room string) (uint64, error) {
-		limited, cancel := context.WithTimeout(ctx, convergePatient)
+		limited, cancel := context.WithTimeout(ctx, convergeTimeout)
 		defer cancel()
 		page, err := s.History(limited, comms.History{Room: room, Before: comms.MaxSeq, Limit: 1})
 		if err != nil {
@@ -261,9 +261,9 @@ func (r *run) readersEnd(ctx context.Context) error {
 		}
 		return page.Head, nil
 	}
-	if len(r.load.doors) > 0 { // the users with accounts, including the editor, were started
-		last, err := head(secondThoughts)
-		errs = append(errs, err, until(ctx, convergePatient, fmt.Sprintf("reader of edits at the head %d", last), func() bool { return r.load.editor.hasTold(last) }))
+	if len(r.load.accessTests) > 0 { // the users with accounts, including the editor, were started
+		last, err := head(editRoom)
+		errs = append(errs, err, waitFor(ctx, convergeTimeout, fmt.Sprintf("reader of edits at the head %d", last), func() bool { return r.load.editor.hasReceived(last) }))
 	}
 	for _, room := range r.load.Rooms() {
 		last, err := head(room)
@@ -271,7 +271,7 @@ func (r *run) readersEnd(ctx context.Context) error {
 			errs = append(errs, err)
 			continue
 		}
-		errs = append(errs, until(ctx, convergePatient, fmt.Sprintf("reader at the head %d of #%s", last, room), func() bool {
+		errs = append(errs, waitFor(ctx, convergeTimeout, fmt.Sprintf("reader at the head %d of #%s", last, room), func() bool {
 			return len(r.load.lagging(room, last)) == 0
 		}))
 		for _, who := range r.load.readersOf(room) {
@@ -282,7 +282,7 @@ func (r *run) readersEnd(ctx context.Context) error {
 }
 
 // discardEvents drains a session's events in the background.
-func drop(s *client.Session) {
+func discardEvents(s *client.Session) {
 	go func() {
 		for range s.Events() { //nolint:revive // not needed
 		}
@@ -290,7 +290,7 @@ func drop(s *client.Session) {
 }
 
 // readBack kills all processes and reads all rooms back through a new shard, router and client.
-func (r *run) final(ctx context.Context) error {
+func (r *run) readBack(ctx context.Context) error {
 	for _, p := range r.cluster.All() {
 		p.Kill()
 	}
@@ -319,9 +319,9 @@ func (r *run) final(ctx context.Context) error {
 				return
 			}
 			defer s.Close() //nolint:errcheck // never fails
-			drop(s)
+			discardEvents(s)
 			for room := range work {
-				limited, cancel := context.WithTimeout(ctx, startWithin)
+				limited, cancel := context.WithTimeout(ctx, startTimeout)
 				_, err := people.ReadBack(limited, s, room, r.history)
 				cancel()
 				errs[i] = errors.Join(errs[i], err)
@@ -329,9 +329,9 @@ func (r *run) final(ctx context.Context) error {
 		})
 	}
 	wg.Wait()
-	errs = append(errs, r.load.checkRights(ctx, router.Client))
+	errs = append(errs, r.load.checkAccountUsers(ctx, router.Client))
 	for _, p := range []*Process{fresh, router} {
-		if err := p.Terminate(drainWithin); err != nil {
+		if err := p.Terminate(drainTimeout); err != nil {
 			errs = append(errs, err)
 		}
 	}
@@ -339,7 +339,7 @@ func (r *run) final(ctx context.Context) error {
 }
 
 // isTarget reports whether an episode's targets include owner, which has the form name@addr.
-func hit(targets, owner string) bool {
+func isTarget(targets, owner string) bool {
 	name, _, _ := strings.Cut(owner, "@")
 	return slices.Contains(strings.Split(targets, ","), name)
 }

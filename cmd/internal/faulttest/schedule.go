@@ -54,7 +54,7 @@ func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase)
 		for _, e := range phase {
 			took = max(took, e.At+e.Length)
 		}
-		total += took + between
+		total += took + quietTime
 		phases = append(phases, phase)
 	}
 	return phases
@@ -64,7 +64,7 @@ func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase)
 func Each(seed uint64, names ...string) (phases []Phase) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for _, name := range names {
-		n, err := named(name)
+		n, err := nemesisByName(name)
 		if err != nil {
 			panic(err) // a test with a misspelled name must not pass
 		}
@@ -73,7 +73,7 @@ func Each(seed uint64, names ...string) (phases []Phase) {
 	return phases
 }
 
-func named(name string) (Nemesis, error) {
+func nemesisByName(name string) (Nemesis, error) {
 	all := Nemeses()
 	if i := slices.IndexFunc(all, func(n Nemesis) bool { return n.Name == name }); i >= 0 {
 		return all[i], nil
@@ -86,4 +86,4 @@ func named(name string) (Nemesis, error) {
 }
 
 // quietTime is the idle time after a phase, which provides the baseline for pauses.
-const between = 3 * time.Second
+const quietTime = 3 * time.Second

@@ -26,7 +26,7 @@ func TestAScheduleHasEveryNemesisAndOverlapsInItsSecondHalf(t *testing.T) {
 	overlaps := 0
 	for i, phase := range phases {
 		for _, e := range phase {
-			n, err := named(e.Nemesis)
+			n, err := nemesisByName(e.Nemesis)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,7 +55,7 @@ func TestNemesesAreWellMade(t *testing.T) {
 		}
 		seen[n.Name] = true
 	}
-	if _, err := named("no such"); err == nil {
+	if _, err := nemesisByName("no such"); err == nil {
 		t.Error("an unknown name is known")
 	}
 }

@@ -24,18 +24,18 @@ func TestNewSecret(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer session.Close() //nolint:errcheck // never fails
-			drop(session)
+			discardEvents(session)
 			if err := createRoom(ctx, session, "port"); err != nil {
 				t.Fatal(err)
 			}
 			people := startPeople(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
 			for _, step := range []string{"new", "use", "drop", "change"} {
 				r.step(ctx, step, func() error {
-					err := r.cluster.command(ctx, "secret", r.cluster.operator(), step)
+					err := r.cluster.command(ctx, "secret", r.cluster.operatorFlags(), step)
 					if err == nil {
 						err = r.cluster.readSecret()
 					}
-					pass(ctx, between) // for what clients do then
+					sleep(ctx, quietTime) // for what clients do then
 					return err
 				})
 			}

@@ -30,7 +30,7 @@ func (r *run) step(ctx context.Context, name string, do func() error) {
 }
 
 // reportSteps prints and checks the highest message latency in each room during each step.
-func (r *run) longest(b *strings.Builder, c *checker.Report, noise time.Duration) {
+func (r *run) reportSteps(b *strings.Builder, c *checker.Report, noise time.Duration) {
 	if r.plan.Course == nil {
 		return
 	}
@@ -46,8 +46,8 @@ func (r *run) longest(b *strings.Builder, c *checker.Report, noise time.Duration
 		for _, room := range r.load.Rooms() {
 			took := c.Longest(room, e)
 			fmt.Fprintf(b, " %7d", took.Milliseconds())
-			if took > judged(planned.Max)+noise {
-				r.t.Errorf("%s: #%s paused for %s, at most %s is allowed and the machine adds up to %s by itself", e.Name, room, took.Round(time.Millisecond), planned.Max, noise.Round(time.Millisecond))
+			if took > failThreshold(plannedLimits.Max)+noise {
+				r.t.Errorf("%s: #%s paused for %s, at most %s is allowed and the machine adds up to %s by itself", e.Name, room, took.Round(time.Millisecond), plannedLimits.Max, noise.Round(time.Millisecond))
 			}
 		}
 	}
@@ -66,12 +66,12 @@ func (c *Cluster) command(ctx context.Context, name string, flags []string, args
 }
 
 // operatorFlags returns the flags for a command that needs the cluster secret.
-func (c *Cluster) operator() []string {
+func (c *Cluster) operatorFlags() []string {
 	return []string{"--router", strings.Join(c.Routers(), ","), "--data", c.data}
 }
 
 // storeFlags returns the flags for a command that opens the storage.
-func (c *Cluster) store() []string {
+func (c *Cluster) storeFlags() []string {
 	if c.NATS() == nil {
 		return []string{"--data", c.data}
 	}

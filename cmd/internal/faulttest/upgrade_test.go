@@ -48,7 +48,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 				t.Fatal(err)
 			}
 			defer session.Close() //nolint:errcheck // never fails
-			drop(session)
+			discardEvents(session)
 			if err := createRoom(ctx, session, "port"); err != nil {
 				t.Fatal(err)
 			}
@@ -61,7 +61,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 			u.restart(ctx, "go back:", old, "shard")
 			u.restart(ctx, "upgrade", today, "shard")
 			early := regexp.MustCompile("px: router r[12] is of an earlier version")
-			if err := u.cluster.command(ctx, "people", u.cluster.store(), "on"); err == nil || !early.MatchString(err.Error()) {
+			if err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on"); err == nil || !early.MatchString(err.Error()) {
 				t.Errorf("names are turned on beside routers of the earlier px: %v", err)
 			}
 			u.restart(ctx, "upgrade", today, "router")
@@ -83,7 +83,7 @@ func (u upgrading) replaceShards(ctx context.Context, px string) {
 		u.step(ctx, name+" for "+before.Name, func() error {
 			_, err := u.cluster.StartShard(name)
 			before.MayEnd()
-			return errors.Join(err, u.cluster.command(ctx, "drain", u.cluster.operator(), before.Name))
+			return errors.Join(err, u.cluster.command(ctx, "drain", u.cluster.operatorFlags(), before.Name))
 		})
 	}
 }
@@ -93,7 +93,7 @@ func (u upgrading) restart(ctx context.Context, what, px, kind string) {
 	u.cluster.opts.Binary = px
 	for _, before := range u.cluster.Live(kind) {
 		u.step(ctx, what+" "+before.Name, func() error {
-			err := before.Terminate(drainWithin)
+			err := before.Terminate(drainTimeout)
 			if err == nil {
 				_, err = u.cluster.launch(kind, before.Name)
 			}
@@ -104,9 +104,9 @@ func (u upgrading) restart(ctx context.Context, what, px, kind string) {
 
 // turnNamesOn turns names on, and uses them. Then nothing of the earlier px can start.
 func (u upgrading) turnNamesOn(ctx context.Context, old string) {
-	u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.store(), "on") })
+	u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
 	u.step(ctx, "names and roles", func() error {
-		px, operator := u.cluster.command, u.cluster.operator()
+		px, operator := u.cluster.command, u.cluster.operatorFlags()
 		talk := []string{"--router", u.cluster.Routers()[0], "--room", "port", "--user", "eve"}
 		err := errors.Join(
 			px(ctx, "people", talk[:2], "claim", "ada"), px(ctx, "room", operator, "port", "owner", "ada"),
@@ -114,7 +114,7 @@ func (u upgrading) turnNamesOn(ctx context.Context, old string) {
 		if refused := px(ctx, "send", talk, "still here"); refused == nil || !strings.Contains(refused.Error(), "banned") {
 			err = errors.Join(err, fmt.Errorf("eve is banned and speaks: %v", refused))
 		}
-		return errors.Join(err, u.load.beginRights(ctx))
+		return errors.Join(err, u.load.startAccountUsers(ctx))
 	})
 	u.step(ctx, "a downgrade", func() error {
 		today := u.cluster.opts.Binary
@@ -126,5 +126,5 @@ func (u upgrading) turnNamesOn(ctx context.Context, old string) {
 		}
 		return nil
 	})
-	u.step(ctx, "talk", func() error { pass(ctx, between); return nil })
+	u.step(ctx, "talk", func() error { sleep(ctx, quietTime); return nil })
 }

@@ -12,28 +12,28 @@ import (
 
 // pinnedSession is a session that stays on one shard until that shard redirects or disconnects it. It uses no router
 // and has no timeout. Its records go into the history.
-type witness struct {
+type pinnedSession struct {
 	load *Load
 	room string
 	user string
 	conn *comms.Conn
-	sent chan struct{} // closed once the shard has redirected or disconnected it
-	why  error         // set before done is closed
+	done chan struct{} // closed once the shard has redirected or disconnected it
+	err  error         // set before done is closed
 }
 
 // openPinned opens a pinnedSession on the shard that serves a room.
-func attend(ctx context.Context, l *Load, room, user string) (*witness, error) {
-	r := &reader{load: l, room: room, user: user}
+func openPinned(ctx context.Context, l *Load, room, user string) (*pinnedSession, error) {
+	r := &rawReader{load: l, room: room, user: user}
 	addr := ""
 	for range 5 {
-		located, ticket, err := r.bareLocate(ctx)
+		located, ticket, err := r.locate(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if addr == "" {
 			addr = located
 		}
-		conn, welcome, err := bareDial(ctx, addr, comms.Hello{Version: comms.Version, User: user, Ticket: ticket})
+		conn, welcome, err := rawDial(ctx, addr, comms.Hello{Version: comms.Version, User: user, Ticket: ticket})
 		if err != nil {
 			return nil, err
 		}
@@ -46,18 +46,18 @@ func attend(ctx context.Context, l *Load, room, user string) (*witness, error) {
 			}
 			switch e := e.(type) {
 			case comms.UserJoinedRoom:
-				r.note(checker.Joined, checker.Event{Seq: e.Head, Epoch: e.Epoch, Owner: welcome.Name + "@" + addr})
-				w := &witness{load: l, room: room, user: user, conn: conn, sent: make(chan struct{})}
+				r.record(checker.Joined, checker.Event{Seq: e.Head, Epoch: e.Epoch, Owner: welcome.Name + "@" + addr})
+				w := &pinnedSession{load: l, room: room, user: user, conn: conn, done: make(chan struct{})}
 				go w.watch()
 				return w, nil
 			case comms.Redirect:
-				addr, err = e.Addr, errMoved{addr: e.Addr}
+				addr, err = e.Addr, movedError{addr: e.Addr}
 			case comms.Error:
 				err = &e
 			}
 		}
 		conn.Close() //nolint:errcheck // not served there
-		var moved errMoved
+		var moved movedError
 		if !errors.As(err, &moved) {
 			return nil, err
 		}
@@ -65,12 +65,12 @@ func attend(ctx context.Context, l *Load, room, user string) (*witness, error) {
 	return nil, fmt.Errorf("#%s is not found", room)
 }
 
-func (w *witness) watch() {
-	defer close(w.sent)
+func (w *pinnedSession) watch() {
+	defer close(w.done)
 	for {
 		e, err := w.conn.ReadEvent()
 		if err != nil {
-			w.why = err
+			w.err = err
 			return
 		}
 		switch e := e.(type) {
@@ -78,7 +78,7 @@ func (w *witness) watch() {
 			w.load.history.Add(checker.Event{Kind: checker.Deliver, Room: w.room, Who: w.user, Seq: e.Seq, Epoch: e.Epoch, Author: e.User, ID: e.ID, Hash: checker.Hash(e.Content)})
 		case comms.RoomMoved:
 			w.load.history.Add(checker.Event{Kind: checker.Redirect, Room: w.room, Who: w.user, Owner: e.Addr})
-			w.why = errMoved{addr: e.Addr}
+			w.err = movedError{addr: e.Addr}
 			return
 		case comms.PingEvent:
 			w.conn.WriteCommand(comms.Pong(e)) //nolint:errcheck // the read above reports it
@@ -87,15 +87,15 @@ func (w *witness) watch() {
 }
 
 // leave closes the session.
-func (w *witness) leave() {
+func (w *pinnedSession) leave() {
 	w.conn.Close() //nolint:errcheck // it is over
-	<-w.sent
+	<-w.done
 }
 
 // endedWithin waits for up to d and reports whether the shard has ended the session.
-func (w *witness) sentWithin(d time.Duration) bool {
+func (w *pinnedSession) endedWithin(d time.Duration) bool {
 	select {
-	case <-w.sent:
+	case <-w.done:
 		return true
 	case <-time.After(d):
 		return false
