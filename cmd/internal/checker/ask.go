@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Standing is what people have seen of a room so far.
+// Standing is the state of a room as clients have observed it so far.
 type Standing struct {
-	Acknowledged int    // messages
-	LastDue      int64  // when the newest of them was due
-	Owner        string // of the newest epoch
+	Acknowledged int    // number of acknowledged messages
+	LastDue      int64  // latest due time of an acknowledged message
+	Owner        string // owner in the newest epoch
 }
 
-// Standing returns what people have seen of a room so far.
+// Standing returns the state of a room as clients have observed it so far.
 func (c *Checker) Standing(name string) Standing {
 	r := c.rooms[name]
 	if r == nil {
@@ -21,7 +21,7 @@ func (c *Checker) Standing(name string) Standing {
 	return Standing{r.acked, r.lastDue, r.owner}
 }
 
-// Has is the number of the last record that somebody was given in a room.
+// Has returns the sequence of the last record that a reader received in a room, or 0.
 func (c *Checker) Has(name, who string) uint64 {
 	if r := c.rooms[name]; r != nil && r.readers[who] != nil {
 		return r.readers[who].Last()
@@ -29,21 +29,21 @@ func (c *Checker) Has(name, who string) uint64 {
 	return 0
 }
 
-// Moves is how often rooms have changed their owner so far.
+// Moves returns how often rooms have changed their owner so far.
 func (c *Checker) Moves() int { return c.report.Moves }
 
-// Tally is what people have said and were given so far.
+// Tally returns the counts of messages sent and received so far.
 func (c *Checker) Tally() Tally { return c.report.Tally }
 
-// Missing is how many acknowledged messages the read-backs so far have lacked.
+// Missing returns how many acknowledged messages were absent from the read-backs so far.
 func (c *Checker) Missing() int64 { return c.report.Missing }
 
-// Breaches lists the first breaches of each invariant and room so far, and counts all.
+// Breaches returns the first violations per invariant and room, and the total number of violations so far.
 func (c *Checker) Breaches() (first []Breach, all int) {
 	return slices.Clone(c.report.Breaches), c.report.Breached
 }
 
-// Longest is Report.Longest for the newest fault, which is over.
+// Longest is like Report.Longest for the most recent fault, which must have been healed.
 func (c *Checker) Longest(name string) time.Duration {
 	for _, o := range slices.Backward(c.report.Events) {
 		if r := c.rooms[name]; r != nil && o.Name != "" {
@@ -53,7 +53,7 @@ func (c *Checker) Longest(name string) time.Duration {
 	return 0
 }
 
-// Unanswered is how many messages have neither an acknowledgement nor a refusal yet.
+// Unanswered returns how many messages are neither acknowledged nor rejected yet.
 func (c *Checker) Unanswered() int64 {
 	return c.report.Sent - c.report.Acknowledged - int64(c.report.Refused)
 }

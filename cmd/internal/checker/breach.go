@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Invariants that a breach may name.
+// The invariants that a Breach can name. The package comment defines them.
 const (
 	I1  = "I1 kept"
 	I2  = "I2 once"
@@ -17,16 +17,16 @@ const (
 	I5  = "I5 real time"
 	I6  = "I6 one writer"
 	I7  = "I7 honest owner"
-	Run = "run" // the run or its history shows nothing
+	Run = "run" // the run or its history proves nothing
 )
 
-// Breach is a promise that was not kept.
+// Breach is a violation of an invariant.
 type Breach struct {
 	Invariant string
 	Room      string
-	Lines     []int // of the history, ascending
+	Lines     []int // line numbers in the history, ascending
 	Text      string
-	Around    []string // lines near the first and last of Lines; Quote fills it
+	Around    []string // history lines around Lines; set by Quote
 }
 
 func (b Breach) String() string {
@@ -45,19 +45,19 @@ func (b Breach) String() string {
 	return s.String()
 }
 
-// maxLine bounds a line of a history.
+// maxLine is the maximum length of a history line in bytes.
 const maxLine = 64 << 10
 
-// quoted is how many lines around a breach are shown at most.
+// maxQuotedLines is the maximum number of lines shown for a breach.
 const quoted = 20
 
-// Quote reads the history once more and sets the Around of each breach: its own
-// lines, and those of its room, or of faults, just before and after.
+// Quote rereads the history and sets Around for each breach: the breach's own lines, and the lines about its room or
+// about faults just before and after them.
 func Quote(history io.Reader, breaches []Breach) error {
 	type wanted struct {
 		b    *Breach
-		last []string // lines of the room before the next one of the breach
-		more int      // lines of the room still wanted after one of the breach
+		last []string // the room's latest lines, kept as leading context
+		more int      // lines of trailing context still wanted
 	}
 	var list []*wanted
 	for i := range breaches {

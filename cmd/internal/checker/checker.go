@@ -8,47 +8,47 @@ import (
 
 // Options configures a Checker.
 type Options struct {
-	// PartitionOf tells which rooms share their epochs. Nil: each room has its own.
+	// PartitionOf maps a room to its partition; rooms of one partition share epochs. If it is nil, each room has its
+	// own epochs.
 	PartitionOf func(room string) int
-	// Foreign tells whose messages are not the driver's, as those of real people in the same rooms. They may be
-	// edited, so only their sequences and epochs are checked. Nil: nobody else speaks.
+	// Foreign reports whether an author is outside the test, such as a real user in the same rooms. Such messages may
+	// be edited, so only their sequences and epochs are checked. Nil means that there are no such authors.
 	Foreign func(author string) bool
-	// FewestSends and FewestMoves are what a run must have seen at least; 0 means
-	// 1, less than 0 none.
+	// FewestSends and FewestMoves are the minimum numbers of messages and room moves for a valid run. Zero means 1,
+	// and a negative value means no minimum.
 	FewestSends, FewestMoves int
 }
 
-// perKind is how many breaches of one invariant in one room are listed; the
-// others are counted.
+// maxListed is how many breaches are listed per invariant and room. The rest are only counted.
 const perKind = 3
 
-// Report is what a history showed.
+// Report is the result of checking a history.
 type Report struct {
-	Breaches []Breach // the first of each invariant and room
-	Breached int      // all of them, also those not listed
+	Breaches []Breach // the first few per invariant and room
+	Breached int      // total number, including unlisted ones
 
 	Tally
-	Missing                               int64 // messages that were acknowledged and are not in the history
+	Missing                               int64 // acknowledged messages absent from the final history
 	Lines, Rooms                          int
 	Repeated, Refused, Unknown, Unsettled int
 	Moves, Redirects, Disconnects         int
-	Events                                []Occurrence  // faults and moves of rooms
-	late                                  time.Duration // by how much a message was sent after it was due, at most
+	Events                                []Occurrence  // faults and room moves
+	late                                  time.Duration // longest delay between a message's due time and its sending
 	samples                               map[string][]sample
 	served                                map[string][]Occurrence // each room's owners, the first included
 }
 
 // Occurrence is a fault, or a room's move to another owner.
 type Occurrence struct {
-	Name string // the fault; "" for a move
-	Room string // that moved
-	Code string // a fault's target, the new owner
+	Name string // name of the fault; "" for a move
+	Room string // the room that moved
+	Code string // a fault's target, or the new owner
 	Line int
 	At   int64
-	Over int64 // when a fault was healed; At if nothing said so
+	Over int64 // when a fault was healed; otherwise equal to At
 }
 
-// Checker takes the events of one run in order.
+// Checker checks the events of one run, which must be added in order. It is not safe for concurrent use; see History.
 type Checker struct {
 	opts   Options
 	report Report
@@ -68,7 +68,7 @@ type owner struct {
 	line int
 }
 
-// New makes a Checker.
+// New returns an empty Checker.
 func New(opts Options) *Checker {
 	return &Checker{opts: opts, rooms: map[string]*room{}, owners: map[ownership]owner{}, count: map[string]int{}}
 }
@@ -96,7 +96,7 @@ func (c *Checker) room(name string) *room {
 	return r
 }
 
-// Add takes the next event.
+// Add checks the next event.
 func (c *Checker) Add(e Event) {
 	c.line++
 	if e.Kind == Fault || e.Kind == Heal {
@@ -124,7 +124,7 @@ func (c *Checker) Add(e Event) {
 		c.report.Disconnects++
 	case Cut:
 		c.breach(I1, r.name, []int{c.line}, "%s was told that the log lost what came after %d", e.Who, e.Seq)
-		if at := r.reader(e.Who); at.Last() > e.Seq { // the sequences are given out again, to other messages
+		if at := r.reader(e.Who); at.Last() > e.Seq { // the lost sequences are reused for other messages
 			at.Stream = From(e.Seq + 1)
 		}
 	case Keeps:
@@ -138,7 +138,7 @@ func (c *Checker) Add(e Event) {
 		if want := r.newest() + 1; e.Seq != want && !(r.keeps > 0 && len(r.final) == 0) {
 			c.breach(I3, r.name, []int{c.line}, "the history has %d where %d must be", e.Seq, want)
 		}
-		// What this line says, whatever others said before.
+		// Keep this line's version of the record, even if earlier lines disagree.
 		r.final = append(r.final, &record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line, finalLine: c.line})
 	case Read:
 		r.read, r.readAt, r.length = c.line, e.Time, e.Seq
@@ -236,7 +236,7 @@ func (c *Checker) deliver(r *room, e Event) {
 	at.line = c.line
 }
 
-// joined notes who serves the room, and where a reader stands.
+// joined records the room's owner and the reader's position.
 func (c *Checker) joined(r *room, e Event) {
 	at := r.reader(e.Who)
 	if !at.Begun() {
@@ -266,7 +266,7 @@ func (c *Checker) joined(r *room, e Event) {
 	}
 }
 
-// ownership names the ownership under which a room is served in an epoch.
+// ownership returns the key that identifies a room's ownership in an epoch.
 func (c *Checker) ownership(r *room, epoch uint64) ownership {
 	if c.opts.PartitionOf != nil {
 		return ownership{c.opts.PartitionOf(r.name), epoch}
@@ -274,8 +274,7 @@ func (c *Checker) ownership(r *room, epoch uint64) ownership {
 	return ownership{r.name, epoch}
 }
 
-// observe compares a record with what was said of its sequence before, or with what was
-// sent.
+// observe compares a record with earlier observations of its sequence or, the first time, with what was sent.
 func (c *Checker) observe(r *room, e Event) *record {
 	rec := r.records[e.Seq]
 	now := record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line}
@@ -293,7 +292,7 @@ func (c *Checker) observe(r *room, e Event) *record {
 	return rec
 }
 
-// place checks a record that is seen for the first time.
+// checkNewRecord checks a record that is seen for the first time.
 func (c *Checker) place(r *room, rec *record) {
 	s := r.sends[rec.message]
 	if s == nil {

@@ -5,10 +5,10 @@ import (
 	"strconv"
 )
 
-// Kind is what an event tells.
+// Kind is the type of an Event.
 type Kind string
 
-// Kinds of events; the package comment says what each means.
+// The kinds of events. The package comment describes them.
 const (
 	Send       Kind = "send"
 	Ack        Kind = "ack"
@@ -30,30 +30,30 @@ const (
 	Heal       Kind = "heal"
 )
 
-// Event is one line of a history. Fields that a kind has no use for are zero.
+// Event is one line of a history. Fields that do not apply to its kind are zero.
 type Event struct {
 	Time   int64 // nanoseconds on the driver's clock
 	Kind   Kind
 	Room   string
-	Who    string // the session's user; a fault's name
+	Who    string // the session's user, or a fault's name
 	ID     string // client message id
 	Seq    uint64
 	Epoch  uint64
-	Author string // of a record
-	Hash   uint64 // of a content
-	Due    int64  // when the message was to be sent; 0: at Time
-	Owner  string // the process that serves
-	Code   string // why: an error's code, a fault's target
+	Author string // the record's author
+	Hash   uint64 // Hash of the content
+	Due    int64  // when the message was scheduled to be sent; 0 means Time
+	Owner  string // the process that serves the room
+	Code   string // an error code, or a fault's target
 }
 
-// Hash is how histories name a content.
+// Hash returns the hash that stands for a message's content in a history.
 func Hash(content string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(content)) //nolint:errcheck // never fails
 	return h.Sum64()
 }
 
-// String is the event's line, without its end.
+// String returns the event's history line, without a newline.
 func (e Event) String() string { return string(e.append(nil)) }
 
 func (e Event) append(b []byte) []byte {

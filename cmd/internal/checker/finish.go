@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Finish checks what only the whole history can show and returns the report.
-// The Checker is of no use afterwards.
+// Finish runs the checks that need the complete history and returns the report. The Checker must not be used
+// afterwards.
 func (c *Checker) Finish() *Report {
 	c.report.Lines, c.report.Rooms = c.line, len(c.rooms)
 	c.report.samples, c.report.served = map[string][]sample{}, map[string][]Occurrence{}
@@ -37,7 +37,7 @@ func (c *Checker) Finish() *Report {
 	return &c.report
 }
 
-// finalOrder walks the history along its sequence.
+// finalOrder checks that epochs never decrease in the final history and that it contains no rejected message.
 func (c *Checker) finalOrder(r *room) {
 	var epoch uint64
 	var at int
@@ -57,7 +57,7 @@ func (c *Checker) finalOrder(r *room) {
 	}
 }
 
-// finalSends looks for what was acknowledged.
+// finalSends checks that every acknowledged message is in the final history.
 func (c *Checker) finalSends(r *room) {
 	keys := slices.SortedFunc(maps.Keys(r.sends), func(a, b message) int { return r.sends[a].line - r.sends[b].line })
 	for _, key := range keys {
@@ -76,7 +76,7 @@ func (c *Checker) finalSends(r *room) {
 	}
 }
 
-// finalRecords looks at what readers were given.
+// finalRecords checks what readers received against the final history.
 func (c *Checker) finalRecords(r *room) {
 	for _, seq := range slices.Sorted(maps.Keys(r.records)) {
 		rec := r.records[seq]

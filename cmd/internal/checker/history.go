@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// History takes what people do and see, in the order in which it happens. It gives each
-// event to a Checker at once, which can be asked at any time. Safe for concurrent use.
+// History puts the events of concurrent users into one order and passes each to a Checker immediately, so that
+// results can be queried at any time. It is safe for concurrent use.
 type History struct {
 	began time.Time
 
@@ -15,18 +15,18 @@ type History struct {
 	checker *Checker
 	lines   io.Writer
 	line    []byte
-	err     error // of lines
+	err     error // first error writing to lines
 }
 
-// NewHistory begins a History. It also writes each event as a line; lines may be io.Discard.
+// NewHistory returns a History that also writes each event to lines, which may be io.Discard.
 func NewHistory(opts Options, lines io.Writer) *History {
 	return &History{began: time.Now(), checker: New(opts), lines: lines}
 }
 
-// At is a time on the history's clock.
+// At converts t to the history's clock: nanoseconds since the history began.
 func (h *History) At(t time.Time) int64 { return int64(t.Sub(h.began)) }
 
-// Add adds an event, whose Time it sets.
+// Add sets the event's Time and adds it.
 func (h *History) Add(e Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -42,9 +42,8 @@ func (h *History) add(e Event) {
 	}
 }
 
-// Send has post queue a message, and adds the event of kind Send with the id that post
-// returns. Nobody's events come between the two: the history must have a message's Send
-// before somebody sees the message.
+// Send calls post to queue a message, and adds a Send event with the ID that post returns. Both happen atomically,
+// because the Send event must precede any event in which the message is received.
 func (h *History) Send(e Event, post func() (id string, err error)) (id string, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -55,15 +54,14 @@ func (h *History) Send(e Event, post func() (id string, err error)) (id string, 
 	return id, err
 }
 
-// Ask calls f with the Checker, which f may not keep. Nobody's events are taken meanwhile, so f waits for
-// nobody.
+// Ask calls f with the Checker, which f must not retain. The history is locked meanwhile, so f must not block.
 func (h *History) Ask(f func(*Checker)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f(h.checker)
 }
 
-// Finish ends the history. The error is the first one of writing it.
+// Finish ends the history and returns the report and the first write error.
 func (h *History) Finish() (*Report, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

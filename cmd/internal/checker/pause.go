@@ -6,35 +6,33 @@ import (
 	"time"
 )
 
-// A pause of a room at an event is the worst of (acknowledgement time - intended
-// send time) over the messages that were due within Window of the event, minus
-// the median of the same figure over windows of that room without an event.
+// Window is the time before and after an event in which messages count towards its pause. A room's pause is the
+// highest latency (acknowledgement time minus due time) of those messages, minus the baseline: the median of the same
+// figure over the room's windows without events.
 const Window = time.Second
 
-// settle is the time after a fault or a move in which no window counts as free of
-// events.
+// settleTime is the time after a fault or move during which no window counts as free of events.
 const settle = 2 * time.Second
 
 type sample struct {
 	due, took int64
-	line      int // of the acknowledgement
+	line      int // history line of the acknowledgement
 }
 
-// Pause is what an event cost a room.
+// Pause is the delay that an event caused in a room.
 type Pause struct {
 	Event Occurrence
 	Room  string
-	Owner string        // that served the room at the event
-	Took  time.Duration // the pause, without the base line; never below 0
+	Owner string        // the room's owner at the time of the event
+	Took  time.Duration // the pause, excluding Base; never negative
 	Base  time.Duration
-	Line  int  // of the acknowledgement that came last
-	Moved bool // the room was served by another owner from then on
+	Line  int  // history line of the slowest acknowledgement
+	Moved bool // the room moved to another owner
 }
 
-// Pauses lists what each fault cost each room with traffic, and each move that
-// no fault of causes explains its own room. causes tells whether the fault of
-// that name may itself be why a room moved; a move within its reach is not
-// listed as one of its own.
+// Pauses returns the pause that each fault caused in each room with traffic, and the pause that each move caused in
+// the room that moved. causes reports whether the named fault can make rooms move; moves around such a fault are not
+// listed separately.
 func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 	var list []Pause
 	for _, room := range slices.Sorted(maps.Keys(r.samples)) {
@@ -63,8 +61,8 @@ func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 	return list
 }
 
-// Longest is the longest time from when a message was due in a room to its acknowledgement, of those
-// that were due while a fault lasted.
+// Longest returns the highest latency, from due time to acknowledgement, of the room's messages that were due during
+// a fault.
 func (r *Report) Longest(room string, fault Occurrence) time.Duration {
 	return longest(r.samples[room], fault)
 }
@@ -78,7 +76,7 @@ func longest(samples []sample, fault Occurrence) (took time.Duration) {
 	return took
 }
 
-// explained tells whether a fault may be why a room moved.
+// explained reports whether a fault may have caused a move.
 func (r *Report) explained(move Occurrence, causes func(string) bool) bool {
 	return slices.ContainsFunc(r.Events, func(f Occurrence) bool {
 		return f.Name != "" && causes(f.Name) && move.At >= f.At-int64(2*Window) && move.At <= f.Over+int64(settle)
@@ -94,9 +92,9 @@ func (r *Report) ownerAt(room string, at int64) (owner string) {
 	return owner
 }
 
-// Noise is the worst that a window without an event saw in any room, less that
-// room's base line: what the machine adds, whatever happens to the cluster. It is at
-// least by how much people were late to send, since a pause counts from when a message was due.
+// Noise estimates the delay that the machine adds regardless of faults: the highest latency in any window without
+// events, minus that room's baseline. It is at least the longest delay in sending a message, because pauses count
+// from due times.
 func (r *Report) Noise() (noise time.Duration) {
 	noise = r.late
 	for room, samples := range r.samples {
@@ -117,8 +115,8 @@ func worst(samples []sample, at int64) (took time.Duration, line int) {
 	return took, line
 }
 
-// baseline is the median of worst over windows without an event; over all of
-// them where no window is free.
+// baseline returns the median of the worst latencies of the windows without events, or of all windows if none is free
+// of events.
 func baseline(samples []sample, events []Occurrence, room string) time.Duration {
 	free, all := windows(samples, events, room)
 	if len(free) == 0 {
@@ -127,7 +125,7 @@ func baseline(samples []sample, events []Occurrence, room string) time.Duration 
 	return Percentile(free, 0.5)
 }
 
-// windows has worst of every window of a room, and of those without an event.
+// windows returns the worst latency of each of a room's windows without events, and of all its windows.
 func windows(samples []sample, events []Occurrence, room string) (free, all []time.Duration) {
 	if len(samples) == 0 {
 		return nil, nil
@@ -148,7 +146,8 @@ func windows(samples []sample, events []Occurrence, room string) (free, all []ti
 	return free, all
 }
 
-// Percentile sorts figures and returns the p-th of them; 0 of none.
+// Percentile sorts figures in place and returns their p-quantile, with p between 0 and 1. It returns 0 for an empty
+// slice.
 func Percentile(figures []time.Duration, p float64) time.Duration {
 	if len(figures) == 0 {
 		return 0

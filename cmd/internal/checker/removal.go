@@ -1,11 +1,12 @@
 package checker
 
-// A room may keep what is said for a time alone. Then its beginning may be missing, but nothing younger.
+// In a room with a retention period, the oldest records may be missing, but none that is younger than the period.
 
-// mayMiss reports whether a message may be removed at a time.
+// mayHaveExpired reports whether retention may have removed a message by the given time.
 func (r *room) mayMiss(s *send, at int64) bool { return r.keeps > 0 && s != nil && at-s.at > r.keeps }
 
-// mayMissAt is mayMiss for what is known at a sequence. What nobody has seen may be missing in such a room.
+// seqMayHaveExpired is like mayHaveExpired for the record at seq. In a room with retention, a record that no client
+// has seen may always be missing.
 func (r *room) mayMissAt(seq uint64, at int64) bool {
 	rec := r.records[seq]
 	return r.keeps > 0 && (rec == nil || r.mayMiss(r.sends[rec.message], at))
@@ -19,7 +20,7 @@ func (r *room) newest() uint64 {
 	return r.final[len(r.final)-1].seq
 }
 
-// removed notes that a reader goes on behind records that it has not seen.
+// removed records that a reader skips expired records, and checks that they were old enough.
 func (c *Checker) removed(r *room, e Event) {
 	at := r.reader(e.Who)
 	for seq := at.Last() + 1; seq <= e.Seq; seq++ {
@@ -31,5 +32,5 @@ func (c *Checker) removed(r *room, e Event) {
 	at.Stream, at.line = From(e.Seq+1), c.line
 }
 
-// Forgets reports whether a room keeps what is said for a time alone.
+// Forgets reports whether a room has a retention period.
 func (c *Checker) Forgets(room string) bool { return c.room(room).keeps > 0 }

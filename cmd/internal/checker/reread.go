@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// A run that has no end reads its rooms back while people talk, again and again, and has the Checker forget what is old.
+// An endless run reads its rooms back repeatedly under load, and makes the Checker forget old records to bound its
+// memory.
 
-// reread begins a read-back of a room, in the place of the one before.
+// reread begins a read-back of a room, which replaces the previous one.
 func (c *Checker) reread(r *room) {
 	for _, rec := range r.final {
 		r.records[rec.seq].finalLine = 0
@@ -15,10 +16,10 @@ func (c *Checker) reread(r *room) {
 	r.final, r.read, r.rereadLine = nil, 0, c.line
 }
 
-// findMissing looks in a read-back that is complete for all that was acknowledged before it began.
+// findMissing checks that a completed read-back contains every message that was acknowledged before it began.
 func (c *Checker) findMissing(r *room) {
 	if r.rereadLine == 0 {
-		return // Finish looks for them
+		return // Finish performs this check
 	}
 	stored := make(map[message]bool, len(r.final))
 	for _, rec := range r.final {
@@ -31,7 +32,7 @@ func (c *Checker) findMissing(r *room) {
 	}
 }
 
-// miss counts an acknowledged message that the history lacks, unless it is counted already.
+// reportMissing reports an acknowledged message that is absent from the history, at most once.
 func (c *Checker) miss(r *room, key message, s *send) {
 	if s.missing {
 		return
@@ -41,7 +42,7 @@ func (c *Checker) miss(r *room, key message, s *send) {
 	c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is not in the history of %d", key.id, key.author, s.ack, len(r.final))
 }
 
-// forget frees what is kept of a room's records up to seq, and all that pauses are computed from.
+// forget frees the state of a room's records up to seq, and the samples from which pauses are computed.
 func (c *Checker) forget(r *room, seq uint64) {
 	r.forgotten = max(r.forgotten, seq)
 	r.final = slices.DeleteFunc(r.final, func(rec *record) bool { return rec.seq <= seq })
@@ -55,9 +56,9 @@ func (c *Checker) forget(r *room, seq uint64) {
 	maps.DeleteFunc(c.owners, func(o ownership, _ owner) bool { return o == c.ownership(r, o.epoch) && o.epoch < r.epoch })
 }
 
-// shortenOrders has each author's Order begin with the first message that is not forgotten.
+// shortenOrders drops the forgotten messages from the start of each author's Order.
 func (r *room) shortenOrders() {
-	gone := map[string]int{} // how many messages of each author are before that one
+	gone := map[string]int{} // number of messages to drop, by author
 	for author, order := range r.orders {
 		gone[author] = len(*order)
 	}

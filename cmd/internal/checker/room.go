@@ -2,55 +2,55 @@ package checker
 
 import "fmt"
 
-// room is what is known of one room.
+// room is the checker's state for one room.
 type room struct {
 	name    string
 	sends   map[message]*send
-	orders  map[string]*Order // of each author's messages
+	orders  map[string]*Order // by author
 	records map[uint64]*record
-	keeps   int64 // ns after which records are removed; 0: none ever is
+	keeps   int64 // retention period in ns; 0 means forever
 	final   []*record
-	read    int    // line that says the final history is complete; 0 if none
-	readAt  int64  // its time
-	length  uint64 // as that line has it
+	read    int    // line that marks the final history as complete; 0 if none
+	readAt  int64  // time of readLine
+	length  uint64 // number of records according to readLine
 	readers map[string]*reader
-	high    uint64 // highest sequence anybody saw
-	highAt  int    // line
-	epoch   uint64 // highest ownership seen
-	owner   string // of that epoch
+	high    uint64 // highest sequence that any client has seen
+	highAt  int    // line on which high was seen
+	epoch   uint64 // highest epoch seen
+	owner   string // owner in that epoch
 	samples []sample
-	acked   int   // messages
-	lastDue int64 // of them
+	acked   int   // number of acknowledged messages
+	lastDue int64 // latest due time of an acknowledged message
 	served  []Occurrence
 
-	rereadLine int    // line at which the last read-back began; 0: there is only the one in the end
+	rereadLine int    // line on which the last reread began; 0 if none
 	forgotten  uint64 // sequence up to which records are forgotten
 }
 
 type message struct{ author, id string }
 
-// foreign stands for all authors that Options.Foreign names. It is no user's name.
+// foreign stands for all authors that Options.Foreign matches. It is not a valid username.
 const foreign = "somebody else"
 
 type send struct {
 	line      int
 	at        int64
-	n         int // among its author's messages in the room, from 1
+	n         int // position among its author's messages in the room, from 1
 	hash      uint64
-	floor     uint64 // sequence somebody had seen when it was first sent
+	floor     uint64 // highest sequence seen when it was first sent
 	floorLine int
 	due       int64
-	again     bool // the driver repeated it before it was acknowledged: its pause is the driver's
+	again     bool // resent by the driver before its acknowledgement, so its latency is ignored
 	ackLine   int
 	ack       uint64
-	failed    int // line
-	unknown   int // line
-	placed    int // line that first named its sequence
+	failed    int // line of the rejection; 0 if none
+	unknown   int // line on which the driver gave up; 0 if none
+	placed    int // line that first reported its sequence
 	final     uint64
-	missing   bool // a read-back lacked it
+	missing   bool // absent from a read-back
 }
 
-// record is what the first line that named a sequence said of it.
+// record is the first observation of a sequence. Later observations must match it.
 type record struct {
 	seq, epoch uint64
 	message
@@ -62,8 +62,8 @@ type record struct {
 
 type reader struct {
 	Stream
-	line int // of the last record
-	end  int // line
+	line int // line of the last record received
+	end  int // line of the End event; 0 if none
 }
 
 func (r *room) reader(who string) *reader {
@@ -73,7 +73,7 @@ func (r *room) reader(who string) *reader {
 	return r.readers[who]
 }
 
-// saw notes that somebody knows of seq: what is sent from now on comes after it.
+// saw records that a client has seen seq. Messages sent from now on must get higher sequences.
 func (r *room) saw(seq uint64, line int) {
 	if seq > r.high {
 		r.high, r.highAt = seq, line

@@ -1,36 +1,36 @@
 package checker
 
-// Tally counts what people said and what they were given.
+// Tally counts messages sent and received.
 type Tally struct {
 	Sent         int64 `json:"sent"`
 	Acknowledged int64 `json:"acknowledged"`
 	Delivered    int64 `json:"delivered"`
-	Lost         int64 `json:"lost"` // they did not come, and later ones did
+	Lost         int64 `json:"lost"` // never arrived, although later ones did
 	Doubled      int64 `json:"doubled"`
 	OutOfOrder   int64 `json:"out_of_order"`
 	Altered      int64 `json:"altered"`
-	Foreign      int64 `json:"foreign"` // messages of others in the same rooms; they are no deliveries
+	Foreign      int64 `json:"foreign"` // messages from users outside the test; not counted in Delivered
 }
 
-// Wrong is how many messages were not as they must be.
+// Wrong returns how many messages were lost, duplicated, reordered or altered.
 func (t *Tally) Wrong() int64 { return t.Lost + t.Doubled + t.OutOfOrder + t.Altered }
 
-// Place tells how a message stands among those that are known.
+// Place classifies a message relative to those already seen.
 type Place int
 
-// Places. Only Next is right.
+// The classifications. All except Next are errors.
 const (
-	Next  Place = iota // it follows the one before
-	Early              // messages before it have not come
-	Late               // later ones came before it
-	Again              // it is there already
+	Next  Place = iota // it follows the previous message
+	Early              // earlier messages are missing
+	Late               // later messages arrived first
+	Again              // it is a duplicate
 )
 
-// Stream holds the messages that a reader is given to their numbers, each of which
-// follows the one before. The zero Stream begins with the first message that comes.
+// Stream checks that a reader receives consecutively numbered messages. The zero Stream starts at the first message
+// that arrives.
 type Stream struct {
-	next      uint64              // number of the next message; 0: any
-	overtaken map[uint64]struct{} // messages that later ones came before
+	next      uint64              // expected number; 0 accepts any
+	overtaken map[uint64]struct{} // skipped numbers that have not arrived yet
 }
 
 // From returns a stream whose first message has the number n.
@@ -39,10 +39,10 @@ func From(n uint64) Stream { return Stream{next: n} }
 // Begun reports whether the next message's number is known.
 func (s *Stream) Begun() bool { return s.next > 0 }
 
-// Last is the highest number that has come.
+// Last returns the highest number received.
 func (s *Stream) Last() uint64 { return max(s.next, 1) - 1 }
 
-// Take takes message n. Messages that do not come in time count as lost until they come.
+// Take records the arrival of message n. Skipped messages count as lost until they arrive.
 func (s *Stream) Take(n uint64, t *Tally) Place {
 	switch {
 	case n == s.next || s.next == 0:
@@ -69,12 +69,12 @@ func (s *Stream) Take(n uint64, t *Tally) Place {
 	return Again
 }
 
-// Order has the numbers in their room of all messages of one speaker: that of message n
-// at n-1, 0 while it is not known.
+// Order holds the room sequences of one sender's messages. The sequence of message n is at index n-1, and is 0 while
+// unknown.
 type Order []uint64
 
-// Put notes that message n has the number seq in its room. These become known in any
-// order: a reader that has joined late may be ahead of the others.
+// Put records that message n has the sequence seq. Calls may come in any order, because a reader that joined late may
+// be ahead of the others.
 func (o *Order) Put(n int, seq uint64, t *Tally) Place {
 	for len(*o) < n {
 		*o = append(*o, 0)
@@ -85,7 +85,7 @@ func (o *Order) Put(n int, seq uint64, t *Tally) Place {
 		return Again
 	}
 	seqs[n-1] = seq
-	before, after := n-2, n // the nearest messages that are known
+	before, after := n-2, n // the nearest messages with known sequences
 	for before >= 0 && seqs[before] == 0 {
 		before--
 	}

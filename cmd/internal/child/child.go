@@ -1,7 +1,7 @@
-// Package child runs px as a process of its own: it starts it, reads its ready line, signals it and
-// waits for its end. Which processes a cluster has is not its job: the fault tests and the demo decide that.
+// Package child runs px as a child process: it starts the process, reads its ready line, signals it and waits for it
+// to exit. It does not assemble clusters; the fault tests and the demo do that.
 //
-// Each Process has one goroutine, which reads its output and ends with it.
+// Each Process has one goroutine, which reads its output and exits with it.
 package child
 
 import (
@@ -15,26 +15,26 @@ import (
 	"time"
 )
 
-// StartWithin is how long a process may take until it is ready.
+// StartWithin is how long a process may take to become ready.
 const StartWithin = 30 * time.Second
 
-// Options configures Start; Name and Log are needed.
+// Options configures Start. Name and Log are required.
 type Options struct {
-	Name  string                // of the process, in errors
-	Log   string                // file that its standard error is added to
-	Ready string                // how its ready line begins; empty: that is its first line
-	Start func(*exec.Cmd) error // starts it, in a network namespace for example; nil: cmd.Start
+	Name  string                // identifies the process in errors
+	Log   string                // file to which standard error is appended
+	Ready string                // prefix of the ready line; empty means the first line
+	Start func(*exec.Cmd) error // starts it, for example in a network namespace; nil means cmd.Start
 }
 
-// Process is a px that this program has started.
+// Process is a child process running px.
 type Process struct {
 	opts  Options
 	cmd   *exec.Cmd
-	ready chan string // gets its ready line
+	ready chan string // receives the ready line
 	ended chan struct{}
 }
 
-// Start starts a command, and does not wait until it is ready.
+// Start starts a command without waiting until it is ready.
 func Start(cmd *exec.Cmd, opts Options) (*Process, error) {
 	log, err := os.OpenFile(opts.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -69,7 +69,7 @@ func Start(cmd *exec.Cmd, opts Options) (*Process, error) {
 	return p, nil
 }
 
-// AwaitReady returns the ready line. After an error the process has ended.
+// AwaitReady waits for the ready line and returns it. After an error the process has exited.
 func (p *Process) AwaitReady(ctx context.Context) (line string, err error) {
 	select {
 	case line := <-p.ready:
@@ -85,7 +85,7 @@ func (p *Process) AwaitReady(ctx context.Context) (line string, err error) {
 	}
 }
 
-// Value returns what follows "key=" in a ready line or a line of a log, up to the next blank; "" if the line has no such key.
+// Value returns the text between "key=" and the next space in a ready line or log line, or "" if the key is absent.
 func Value(line, key string) string {
 	for word := range strings.FieldsSeq(line) {
 		if value, found := strings.CutPrefix(word, key+"="); found {
@@ -95,19 +95,20 @@ func Value(line, key string) string {
 	return ""
 }
 
-// PID is its process id.
+// PID returns the process ID.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Signal sends a signal, unless the process has ended.
+// Signal sends a signal, unless the process has exited.
 func (p *Process) Signal(s syscall.Signal) { p.cmd.Process.Signal(s) } //nolint:errcheck // see above
 
-// Kill ends it without notice, also if it is frozen, and waits.
+// Kill sends SIGKILL, which also works on a stopped process, and waits for the exit.
 func (p *Process) Kill() {
 	p.Signal(syscall.SIGKILL)
 	<-p.ended
 }
 
-// Terminate sends SIGTERM and waits. The process must end with exit code 0 within the given time.
+// Terminate sends SIGTERM and waits. It returns an error unless the process exits with status 0 within the given
+// time.
 func (p *Process) Terminate(ctx context.Context, within time.Duration) error {
 	p.Signal(syscall.SIGTERM)
 	select {
@@ -123,10 +124,10 @@ func (p *Process) Terminate(ctx context.Context, within time.Duration) error {
 	}
 }
 
-// Ended is closed when the process is no more.
+// Ended returns a channel that is closed when the process has exited.
 func (p *Process) Ended() <-chan struct{} { return p.ended }
 
-// Alive reports whether the process has not ended.
+// Alive reports whether the process is still running.
 func (p *Process) Alive() bool {
 	select {
 	case <-p.ended:
@@ -136,7 +137,7 @@ func (p *Process) Alive() bool {
 	}
 }
 
-// Exit tells how a process has ended; nil: it has not.
+// Exit returns the exit state, or nil if the process is still running.
 func (p *Process) Exit() *os.ProcessState {
 	if p.Alive() {
 		return nil
@@ -144,7 +145,7 @@ func (p *Process) Exit() *os.ProcessState {
 	return p.cmd.ProcessState
 }
 
-// Logged reads what it wrote to its standard error.
+// Logged returns what the process has written to standard error.
 func (p *Process) Logged() string {
 	b, err := os.ReadFile(p.opts.Log)
 	if err != nil {
@@ -153,7 +154,7 @@ func (p *Process) Logged() string {
 	return string(b)
 }
 
-// LastLine is the last line that it wrote to its standard error.
+// LastLine returns the last line that the process wrote to standard error.
 func (p *Process) LastLine() string {
 	lines := strings.Split(strings.TrimSpace(p.Logged()), "\n")
 	return lines[len(lines)-1]

@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// EndWithParent has the kernel kill a command once this program has ended, however that came.
+// EndWithParent makes the kernel kill cmd when this process exits for any reason.
 func EndWithParent(cmd *exec.Cmd) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}

@@ -4,5 +4,5 @@ package child
 
 import "os/exec"
 
-// EndWithParent does nothing: this system has no such means.
+// EndWithParent does nothing, because this system has no parent-death signal.
 func EndWithParent(*exec.Cmd) {}

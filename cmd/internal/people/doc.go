@@ -1,15 +1,15 @@
-// Package people has simulated people talk in rooms with px's SDK, while the cluster
-// under them changes. What they do and see goes into a checker.History, which can be
-// asked at any time whether the cluster keeps its promises.
+// Package people simulates users who chat through px's SDK while the cluster changes. What
+// they do and observe goes into a checker.History, which verifies the cluster's guarantees.
+// Read person.go first.
 //
 //	ada := &people.Person{Name: "ada", Connect: connect, History: history, Reads: true}
 //	err := ada.Enter(ctx, "lobby")
-//	ada.Talk(ctx, "lobby", people.Beat{Every: time.Second}, rng) // until ctx ends
+//	ada.Talk(ctx, "lobby", people.Beat{Every: time.Second}, rng) // until ctx is done
 //	ada.Leave()
 //
-// It uses no clock but that of package time, and no randomness but what it is given, so
-// that it also runs on a simulated clock.
+// It uses only the clock of package time and the random sources passed to it, so it also runs
+// on a simulated clock.
 //
-// Package stress is the other generator of load. It measures servers with thousands of
-// sessions, is itself as cheap as possible, and ends when a room moves.
+// It is not meant for benchmarks. Package stress is the load generator for those: it drives
+// thousands of sessions as cheaply as possible, but fails when a room moves.
 package people

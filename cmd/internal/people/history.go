@@ -32,8 +32,8 @@ func readAfter(ctx context.Context, s *client.Session, room string, after uint64
 	return all, nil
 }
 
-// ReadBack reads all records of a room into the history, which compares them with all that was said and
-// seen. It returns the sequence of the newest one.
+// ReadBack reads all records of a room into the history, which compares them with everything sent and received. It
+// returns the newest record's sequence.
 func ReadBack(ctx context.Context, s *client.Session, room string, h *checker.History) (head uint64, err error) {
 	all, err := ReadRoom(ctx, s, room)
 	if err != nil {
@@ -42,7 +42,8 @@ func ReadBack(ctx context.Context, s *client.Session, room string, h *checker.Hi
 	return noteReadBack(all, s.User(), room, h), nil
 }
 
-// Reread is ReadBack while people talk, of the records that follow a sequence: the history has forgotten the others.
+// Reread is like ReadBack, but runs under load and reads only the records after a sequence. The history must have
+// forgotten the earlier ones.
 func Reread(ctx context.Context, s *client.Session, room string, after uint64, h *checker.History) (head uint64, err error) {
 	h.Add(checker.Event{Kind: checker.Reread, Room: room, Who: s.User()})
 	all, err := readAfter(ctx, s, room, after)
@@ -52,7 +53,7 @@ func Reread(ctx context.Context, s *client.Session, room string, after uint64, h
 	return max(after, noteReadBack(all, s.User(), room, h)), nil
 }
 
-// noteReadBack writes the records that somebody has read back into the history, and returns the newest one's sequence.
+// recordReadBack adds records that were read back to the history, and returns the newest one's sequence.
 func noteReadBack(all []comms.Record, who, room string, h *checker.History) (head uint64) {
 	for _, r := range all {
 		h.Add(checker.Event{Kind: checker.Final, Room: room, Who: who, Seq: r.Seq, Epoch: r.Epoch, Author: r.User, ID: r.ID, Hash: checker.Hash(r.Content)})

@@ -9,10 +9,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// mostOld is how many acknowledged messages a person keeps, to repeat one now and then.
+// maxAcked is how many acknowledged messages a Person keeps for occasional resending.
 const mostOld = 50
 
-// note writes an event into the history.
+// record adds a client event to the history.
 func (p *Person) note(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -40,7 +40,7 @@ func (p *Person) note(e client.Event) {
 		}
 	case client.SendFailed:
 		add(checker.Error, e.Room, checker.Event{ID: e.ID, Code: fmt.Sprint(e.Err)})
-		tooOld := false // a repeat of what may be removed by now
+		tooOld := false // a resent message that may have expired
 		if refused := (*client.RefusedError)(nil); errors.As(e.Err, &refused) && refused.Code == comms.CodeBadRange {
 			p.History.Ask(func(c *checker.Checker) { tooOld = c.Forgets(e.Room) })
 		}

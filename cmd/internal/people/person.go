@@ -12,26 +12,26 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Person is somebody with px's SDK.
+// Person is a simulated user of the SDK.
 type Person struct {
 	Name    string
 	Connect func(ctx context.Context, user string) (*client.Session, error)
 	History *checker.History
-	Reads   bool               // reads the rooms from their first record on, and notes all; others note what becomes of their own messages
-	Saw     func(client.Event) // gets each event after it was noted; nil: nobody does
+	Reads   bool               // read rooms from the start and record every delivery, not only own results
+	Saw     func(client.Event) // optional; called for each event after it is recorded
 
 	mu      sync.Mutex
-	session *client.Session // nil: away
+	session *client.Session // nil while disconnected
 	reading sync.WaitGroup  // the goroutine that reads the session's events
-	rooms   []string        // that the session is in
+	rooms   []string        // rooms that the session has joined
 	last    map[string]comms.Position
-	waiting []client.Pending // messages that had no answer when the person left
-	old     []client.Pending // some that were acknowledged
+	waiting []client.Pending // messages that were unacknowledged at the last Leave
+	old     []client.Pending // recently acknowledged messages
 	err     error
 }
 
-// Enter logs the person in and joins rooms. Somebody who was there before also joins
-// the rooms of the messages that have no answer yet, and sends those again.
+// Enter logs the user in and joins rooms. After an earlier Leave, it also joins the rooms of unacknowledged messages
+// and resends them.
 func (p *Person) Enter(ctx context.Context, rooms ...string) error {
 	s, err := p.Connect(ctx, p.Name)
 	if err != nil {
@@ -70,7 +70,7 @@ func (p *Person) Enter(ctx context.Context, rooms ...string) error {
 	return nil
 }
 
-// after is the record after which the person goes on in a room; nil: the newest.
+// after returns the position at which to resume in a room. Nil means the newest record.
 func (p *Person) after(room string) *comms.Position {
 	if !p.Reads {
 		return nil
@@ -81,7 +81,7 @@ func (p *Person) after(room string) *comms.Position {
 	return &last
 }
 
-// Leave ends the session, and returns once all that the person saw is noted.
+// Leave closes the session and returns once all its events are recorded.
 func (p *Person) Leave() {
 	p.mu.Lock()
 	s, rooms := p.session, p.rooms
@@ -100,15 +100,15 @@ func (p *Person) Leave() {
 	}
 }
 
-// In reports whether the person is in a room.
+// In reports whether the user is in a room.
 func (p *Person) In(room string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Contains(p.rooms, room)
 }
 
-// Say sends a message that was due at some time, on the history's clock (0: now), and does not
-// wait for its answer. Who is away says nothing.
+// Say sends a message without waiting for its acknowledgement. due is its scheduled time on the history's clock; 0
+// means now. Say does nothing if the user is not in the room.
 func (p *Person) Say(room, text string, due int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -117,7 +117,7 @@ func (p *Person) Say(room, text string, due int64) {
 	}
 }
 
-// post sends a message, once more if it has an id. The caller holds p.mu.
+// post sends a message, or resends it if it has an ID. The caller holds p.mu.
 func (p *Person) post(m client.Pending, due int64) {
 	event := checker.Event{Room: m.Room, Who: p.Name, Hash: checker.Hash(m.Content), Due: due}
 	if _, err := p.History.Send(event, func() (string, error) { return p.session.PostRecord(m) }); err != nil {
@@ -125,18 +125,17 @@ func (p *Person) post(m client.Pending, due int64) {
 	}
 }
 
-// fail notes the first thing that must not happen to a person. The caller holds p.mu.
+// fail records err unless there is an earlier error. The caller holds p.mu.
 func (p *Person) fail(err error) { p.err = cmp.Or(p.err, fmt.Errorf("%s: %w", p.Name, err)) }
 
-// Err is the first thing that must not happen to a person, such as a message that was
-// refused for good.
+// Err returns the user's first unexpected error, such as a permanently rejected message.
 func (p *Person) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.err
 }
 
-// unanswered lists the messages that have no answer yet.
+// unanswered lists the messages that are neither acknowledged nor rejected yet.
 func (p *Person) unanswered() []client.Pending {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -146,10 +145,10 @@ func (p *Person) unanswered() []client.Pending {
 	return p.waiting
 }
 
-// Unanswered is how many messages have no answer yet.
+// Unanswered returns how many messages are neither acknowledged nor rejected yet.
 func (p *Person) Unanswered() int { return len(p.unanswered()) }
 
-// GiveUp notes that nobody waits any more for the answers that are missing.
+// GiveUp records the outcome of all unanswered messages as unknown.
 func (p *Person) GiveUp() {
 	for _, m := range p.unanswered() {
 		p.History.Add(checker.Event{Kind: checker.Unknown, Room: m.Room, Who: p.Name, ID: m.ID})

@@ -10,12 +10,11 @@ import (
 	"positivity-exchange/client"
 )
 
-// Beat is when somebody speaks: first after Offset, and then every so often.
+// Beat is a send schedule: the first message is due after Offset, and the others at intervals of Every.
 type Beat struct{ Every, Offset time.Duration }
 
-// Talk has the person speak in a room until ctx ends. A message's delay counts from when it was
-// due, also if the person could not send it in time. Now and then an old message comes once more,
-// as from a client that has missed its answer.
+// Talk posts to a room until ctx is done. A message's latency counts from its due time, even if it is sent late.
+// Occasionally an old message is resent, as by a client that missed the acknowledgement.
 func (p *Person) Talk(ctx context.Context, room string, beat Beat, rng *rand.Rand) {
 	for n, due := 1, time.Now().Add(beat.Offset); Pause(ctx, time.Until(due)); n, due = n+1, due.Add(beat.Every) {
 		p.Say(room, fmt.Sprintf("%s %s %d %s", room, p.Name, n, text(rng)), p.History.At(due))
@@ -25,7 +24,7 @@ func (p *Person) Talk(ctx context.Context, room string, beat Beat, rng *rand.Ran
 	}
 }
 
-// repeat sends an acknowledged message of a room once more.
+// resend sends a random acknowledged message again, if it belongs to room.
 func (p *Person) repeat(room string, rng *rand.Rand) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -35,12 +34,12 @@ func (p *Person) repeat(room string, rng *rand.Rand) {
 	m := p.old[rng.IntN(len(p.old))]
 	pending := slices.ContainsFunc(p.session.Unacknowledged(), func(w client.Pending) bool { return w.ID == m.ID })
 	if m.Room == room && !pending {
-		m.Seen -= min(m.Seen, uint64(rng.IntN(100))) // the shard looks for it from there on
+		m.Seen -= min(m.Seen, uint64(rng.IntN(100))) // the shard searches for the duplicate from there
 		p.post(m, 0)
 	}
 }
 
-// text is a random text of 1 to 400 bytes.
+// randomText returns a random text of about 1 to 400 bytes.
 func text(rng *rand.Rand) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789 \t\n\"\\<>&%{}[]:,/'`" + "äßñλжש漢字👍🏽e\u0301\u202e\u200d"
 	letters := []rune(alphabet)
@@ -53,11 +52,12 @@ func text(rng *rand.Rand) string {
 	return string(b)
 }
 
-// Stay is for how long somebody stays, and is away: at least, and by how much more at most.
+// Stay configures ComeAndGo. A user stays connected for between Least and Least+More, and disconnected for up to
+// Away.
 type Stay struct{ Least, More, Away time.Duration }
 
-// ComeAndGo has the person leave and enter again until ctx ends; then the person is there.
-// An error of enter ends it, too.
+// ComeAndGo repeatedly disconnects the user and calls enter, until ctx is done or enter fails. Unless enter fails,
+// the user is connected when it returns.
 func (p *Person) ComeAndGo(ctx context.Context, stay Stay, rng *rand.Rand, enter func() error) error {
 	for Pause(ctx, stay.Least+time.Duration(rng.Int64N(int64(stay.More)))) {
 		p.Leave()
@@ -71,7 +71,7 @@ func (p *Person) ComeAndGo(ctx context.Context, stay Stay, rng *rand.Rand, enter
 	return nil
 }
 
-// Pause waits for d, and reports whether ctx is still on. It is not once ctx has ended.
+// Pause waits for d and returns true, or returns false as soon as ctx is done.
 func Pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

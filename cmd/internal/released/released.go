@@ -1,5 +1,5 @@
-// Package released compiles px as it was at earlier commits, and programs against the released
-// SDK, for tests that they go on working with the px of this tree.
+// Package released supports compatibility tests. It builds px from earlier commits, and programs against the released
+// SDK, so that tests can run them against the current px.
 package released
 
 import (
@@ -10,18 +10,17 @@ import (
 	"testing"
 )
 
-// Commit is the release.
+// Commit is the commit of the released version.
 const Commit = "a5cc94b"
 
-// Px compiles px as it was at a commit, and returns its path. Without that commit's source the
-// test is skipped.
+// Px builds px at a commit and returns the binary's path. It skips the test if the commit is not available.
 func Px(t testing.TB, commit string) string {
 	t.Helper()
 	return compile(t, source(t, commit), "./cmd/px")
 }
 
-// Build compiles a program of one file and returns its path. Without the release's source
-// the test is skipped.
+// Build builds a single-file program against the released SDK and returns the binary's path. It skips the test if the
+// release's source is not available.
 func Build(t testing.TB, program string) string {
 	t.Helper()
 	dir := source(t, Commit, "go.mod", "go.sum", "client", "comms")
@@ -35,7 +34,7 @@ func Build(t testing.TB, program string) string {
 	return compile(t, dir, "./program")
 }
 
-// source extracts a commit's files, or some of them, into a new folder.
+// source extracts the given paths of a commit, or all its files, into a new directory.
 func source(t testing.TB, commit string, paths ...string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -54,8 +53,8 @@ func source(t testing.TB, commit string, paths ...string) (dir string) {
 	return dir
 }
 
-// compile compiles a command of the source in dir. With -trimpath the next test finds the packages
-// in Go's cache, although it has another folder.
+// compile builds a command from the source in dir. With -trimpath, later tests hit Go's build cache although they use
+// other directories.
 func compile(t testing.TB, dir, command string) (path string) {
 	t.Helper()
 	path = filepath.Join(dir, "px-program")

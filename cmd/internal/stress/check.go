@@ -8,47 +8,47 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// room is a room of the run, and the messages that its readers have seen.
+// room is a room of the run, with the messages that its readers have seen.
 type room struct {
 	Room
 	seats        []*seat
-	speakers     []*speaker // that have not left
-	speakerCount int        // speakers that the room ever had
+	speakers     []*speaker // senders that have not left
+	speakerCount int        // number of senders that the room has ever had
 	base         uint64     // newest sequence before the run's first message
 	hasBase      bool       // base is set
-	origins      []origin   // numbered: which message has sequence base+1, base+2 ..., as its first reader had it
+	origins      []origin   // numbered only: the messages at base+1, base+2, ..., as first received
 }
 
-// origin names a message by its speaker and number. The zero value means that no reader
-// has seen the sequence yet.
-type origin struct{ speaker, n uint32 } // speaker is the speaker's id + 1, or foreign
+// origin identifies a message by its sender and number. The zero value means that no reader has seen the sequence
+// yet.
+type origin struct{ speaker, n uint32 } // sender is the sender's id + 1, or foreign
 
-// foreign stands for all speakers that are not of this run.
+// foreign stands for all senders outside this run.
 const foreign = ^uint32(0)
 
-// speaker is a session that sends in one room.
+// sender is the sending state of one session in one room.
 type speaker struct {
 	id    uint32
-	index int // among the room's speakers, from 0
+	index int // position among the room's senders, from 0
 	seat  *seat
 	sent  uint32
 	acked uint32
-	order checker.Order   // numbered: of the speaker's messages in the room
+	order checker.Order   // numbered only: room sequences of the sender's messages
 	times []time.Duration // when message n was due, at n-1
 }
 
-// seat is one session's place in one room.
+// seat is one session's membership of one room.
 type seat struct {
 	room    *room
 	session *session
 	link    *link
-	speaker *speaker // nil: the session only reads here
+	speaker *speaker // nil if the session only reads this room
 	joined  bool     // the server answered the join
 	leaving bool     // the leave was sent
-	tries   int      // to join
+	tries   int      // failed join attempts
 
-	stream checker.Stream   // numbered: the room's messages
-	heard  []checker.Stream // not numbered: the messages of each speaker of the room
+	stream checker.Stream   // numbered only: the room's messages
+	heard  []checker.Stream // unnumbered only: the messages of each sender
 }
 
 // accept checks a received message and counts it. The caller holds the engine's lock.
@@ -99,15 +99,14 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 	}
 }
 
-// altered records a message that no speaker sent.
+// recordAltered records a message that no sender sent.
 func (e *engine) altered(s *seat, f *Frame) {
 	e.tally.Altered++
 	e.recordWrong(fmt.Errorf("#%s: content that nobody sent: number %d, id %q, %q", s.room.Name, f.Seq, f.ID, f.Content))
 }
 
-// acceptNumbered checks a message's sequence: against that which this reader expects,
-// and against the message that other readers had under it. It returns false for a
-// repeat.
+// acceptNumbered checks a message's sequence against the one that this reader expects, and against the message that
+// other readers received under it. It returns false for a duplicate.
 func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
 	if !s.take(e, &s.stream, nil, seq) {
 		return false
@@ -134,7 +133,7 @@ func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
 	return true
 }
 
-// noteSequence notes under which sequence the first reader had a speaker's message.
+// recordSequence records the sequence under which a sender's message was first received.
 func (e *engine) noteSequence(sp *speaker, n uint32, seq uint64) {
 	switch sp.order.Put(int(n), seq, &e.tally) {
 	case checker.Again:
@@ -144,18 +143,18 @@ func (e *engine) noteSequence(sp *speaker, n uint32, seq uint64) {
 	}
 }
 
-// acceptUnnumbered checks a message's number against the last one that this reader had
-// from the same speaker. It returns false for a repeat.
+// acceptUnnumbered checks a message's number against the last one that this reader received from the same sender. It
+// returns false for a duplicate.
 func (s *seat) acceptUnnumbered(e *engine, sp *speaker, n uint32) bool {
 	s.addSpeakers(sp.index+1, s.joined)
 	return s.take(e, &s.heard[sp.index], sp, uint64(n))
 }
 
-// take takes message n of the room, or of one speaker. It returns false for a repeat.
+// advance adds message n to the stream of the room or of one sender. It returns false for a duplicate.
 func (s *seat) take(e *engine, of *checker.Stream, sp *speaker, n uint64) bool {
 	last := of.Last()
 	place := of.Take(n, &e.tally)
-	if place == checker.Next || place == checker.Late { // what came too late was recorded when it was missing
+	if place == checker.Next || place == checker.Late { // a late message was already reported as missing
 		return true
 	}
 	what := fmt.Sprintf("number %d after %d", n, last)
@@ -170,8 +169,8 @@ func (s *seat) take(e *engine, of *checker.Stream, sp *speaker, n uint64) bool {
 	return true
 }
 
-// addSpeakers extends heard to this number of speakers. fromFirst: they are new since the
-// reader joined, and so the reader must get their first messages.
+// addSenders extends bySender to the given length. If fromFirst is set, the senders started after the reader joined,
+// so the reader must receive their first messages.
 func (s *seat) addSpeakers(speakers int, fromFirst bool) {
 	for len(s.heard) < speakers {
 		var stream checker.Stream
@@ -182,7 +181,7 @@ func (s *seat) addSpeakers(speakers int, fromFirst bool) {
 	}
 }
 
-// undelivered counts the acknowledgements and deliveries that are still to come.
+// undelivered counts the outstanding acknowledgements and deliveries.
 func (e *engine) undelivered() (n int64) {
 	for _, r := range e.rooms {
 		top := r.base + uint64(len(r.origins))

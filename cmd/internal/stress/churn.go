@@ -11,10 +11,10 @@ import (
 // errTimeOver ends churn when its duration is over.
 var errTimeOver = errors.New("the time is over")
 
-// churn keeps the profile's number of sessions for the duration. Each logs in, joins
-// its rooms, sends its messages, leaves the rooms and ends; then another begins.
+// churn maintains the profile's number of sessions for its duration. Each session logs in, joins its rooms, sends its
+// messages, leaves the rooms and disconnects, and is then replaced.
 func (r *run) churn(ctx context.Context) error {
-	// Not a deadline, since a dial that it interrupts would return another error.
+	// Use a timer rather than a deadline, because a dial that hits a deadline returns a different error.
 	lives, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	timer := time.AfterFunc(r.profile.Duration, func() { stop(errTimeOver) })
@@ -36,8 +36,8 @@ func (r *run) churn(ctx context.Context) error {
 	return nil
 }
 
-// life runs one session from its login to its end. If ctx ends before, the session
-// stays until the run ends.
+// churnSession runs one session from login to disconnect. If ctx is done first, the session stays connected until the
+// run ends.
 func (r *run) life(ctx context.Context, first int) error {
 	s := r.newSession()
 	if err := r.addSession(ctx, s, first); err != nil {

@@ -4,9 +4,8 @@ import (
 	"bytes"
 )
 
-// A message's content is "SSSSSS.NNNNNNNN" and a filling: the speaker's id, the
-// message's number among that speaker's messages, and letters that follow from this
-// number. So a reader knows what each byte must be.
+// A message's content is "SSSSSS.NNNNNNNN" followed by padding: the sender's id, the message's number among that
+// sender's messages, and letters derived from that number. A reader can therefore verify every byte.
 const (
 	speakerDigits = 6
 	numberDigits  = 8
@@ -18,11 +17,10 @@ const (
 
 const alphabet = "abcdefghijklmnopqrstuvwxyz"
 
-// filling is the alphabet, repeated so often that any message's filling is a part of
-// it.
+// padding is the alphabet, repeated often enough that every message's padding is a slice of it.
 var filling = bytes.Repeat([]byte(alphabet), maxSize/len(alphabet)+2)
 
-// appendContent appends the content of a speaker's n-th message.
+// appendContent appends the content of a sender's n-th message.
 func appendContent(dst []byte, speaker, n uint32, size int) []byte {
 	var head [headSize]byte
 	digits(head[:speakerDigits], speaker)
@@ -33,7 +31,7 @@ func appendContent(dst []byte, speaker, n uint32, size int) []byte {
 	return append(dst, filling[from:from+size-headSize]...)
 }
 
-// digits writes n in decimal, with leading zeros.
+// putDigits writes n in decimal, with leading zeros.
 func digits(b []byte, n uint32) {
 	for i := len(b) - 1; i >= 0; i-- {
 		b[i] = byte('0' + n%10)
@@ -41,8 +39,8 @@ func digits(b []byte, n uint32) {
 	}
 }
 
-// parseContent reads the speaker and the number of a message. ok is false unless
-// appendContent could have written all of it.
+// parseContent returns the sender and number of a message. ok is false unless appendContent could have produced all
+// of it.
 func parseContent(b []byte, size int) (speaker, n uint32, ok bool) {
 	if len(b) != size {
 		return 0, 0, false
@@ -56,7 +54,7 @@ func parseContent(b []byte, size int) (speaker, n uint32, ok bool) {
 	return speaker, n, bytes.Equal(b[headSize:], filling[from:from+size-headSize])
 }
 
-// number reads a decimal number.
+// parseDigits parses a decimal number.
 func number(b []byte) (n uint32, ok bool) {
 	for _, c := range b {
 		if c < '0' || c > '9' {

@@ -6,55 +6,54 @@ import (
 	"time"
 )
 
-// Dialect speaks the protocol of one kind of server. Prepare, Login and Connect wait
-// for answers, and may be called from several goroutines. Next and the Append methods
-// only read and write bytes, and are called under one lock.
+// Dialect implements the protocol of one kind of server. Prepare, Login and Connect block on the network and may be
+// called concurrently. Next and the Append methods only decode and encode bytes, and are called under one lock.
 type Dialect interface {
 	// Prepare creates the rooms that do not exist and finds where each is served.
 	Prepare(ctx context.Context, rooms []string) error
-	// Place is the address at which a room is to be joined.
+	// Place returns the address at which to join a room.
 	Place(room string) string
-	// Login logs a user in. Connect gets the ticket, once for each address.
+	// Login logs a user in. The ticket is passed to Connect, once for each address.
 	Login(ctx context.Context, user string) (ticket string, err error)
-	// Connect opens a connection on which rooms can be joined. It reads all that the
-	// server sends before the first join.
+	// Connect opens a connection on which rooms can be joined. It consumes everything that the server sends before
+	// the first join.
 	Connect(ctx context.Context, addr, user, ticket string) (net.Conn, error)
-	// AppendJoin appends the command to join a room, after which its messages come.
+	// AppendJoin appends the command that joins a room and subscribes to its messages.
 	AppendJoin(dst []byte, r *Room) []byte
 	// AppendLeave appends the command to leave a room.
 	AppendLeave(dst []byte, r *Room) []byte
-	// AppendSend appends a message. A protocol without message ids leaves id out:
-	// content names the message, too.
+	// AppendSend appends a message. A protocol without message IDs omits id, because content also identifies the
+	// message.
 	AppendSend(dst []byte, r *Room, id, content []byte) []byte
 	// AppendPong appends the answer to a ping.
 	AppendPong(dst []byte, f *Frame) []byte
-	// Next reads the first frame of b into f, which may still hold the frame before,
-	// and returns its length. 0 means that the frame is not complete yet.
+	// Next decodes the first frame of b into f, which may still hold the previous frame, and returns its length. It
+	// returns 0 if the frame is incomplete.
 	Next(b []byte, f *Frame) (n int, err error)
-	// Numbered tells whether messages have a sequence number that is the same for all
-	// readers. If not, the server only promises to keep each sender's order.
+	// Numbered reports whether messages have a sequence number that is the same for all readers. If not, the server
+	// only guarantees each sender's order.
 	Numbered() bool
 }
 
-// Room is a room of the run, as a dialect needs it.
+// Room identifies a room of the run to a Dialect.
 type Room struct {
 	Name  string
 	Index int // from 0
 }
 
-// Kind says what a frame is.
+// Kind is the type of a Frame.
 type Kind uint8
 
-// Kinds of a frame.
+// The kinds of frames, with the Frame fields that each one sets.
 const (
 	Other      Kind = iota // ignored
-	Message                // Room, Content, ID and, numbered, Seq
-	Joined                 // Room (nil: the first join without an answer), Seq of the newest message
-	Left                   // Room (nil: the first leave without an answer)
+	Message                // Room, Content, ID and, if numbered, Seq
+	Joined                 // Room (nil: the oldest pending join), Seq of the newest message
+	Left                   // Room (nil: the oldest pending leave)
 	Ping                   // N
 	Record                 // Room, Seq: a record other than a message
 	Redirected             // Room, Addr at which to join it (empty: try again after Retry)
-	Refused                // Room, Text, Retry (0: never)
+	Refused                // Room, Text, Retry (0: do not retry)
 	Moved                  // Text: the server moves rooms away
 	Ended                  // Text: the server closes the connection
 )

@@ -1,27 +1,22 @@
-// Package stress puts load on a server, checks everything that the server sends, and
-// measures what that cost the server. px stress and cmd/yardstick use it. It is not a
-// client: it keeps no history and reconnects nothing, and a run ends when a room moves
-// to another shard.
+// Package stress generates load on a server, verifies everything that the server sends, and measures the server's
+// resource usage. px stress and cmd/yardstick use it. It is not a client: it keeps no history and never reconnects,
+// and a run fails if a room moves to another shard. Read run.go first.
 //
-// A run walked through: Run creates the rooms. It logs all sessions in and joins their
-// rooms (join.go). Senders then send for a while before anything is measured. Run notes
-// what the server's processes have used so far (usage.go), lets the load go on for the
-// profile's duration, and notes it again. Then the senders stop, and Run waits until
-// all readers have all messages (run.go).
+// Run creates the rooms, logs all sessions in and joins their rooms (join.go). After a warm-up, it samples the
+// resource usage of the server's processes (usage.go), keeps up the load for the profile's duration, and samples
+// again. Then the senders stop, and Run waits until all readers have received all messages.
 //
-// Every received byte is checked. A message's content follows from its speaker and
-// number (content.go). No reader may miss a message or get it twice, all readers must
-// have the same message under a sequence number, and a speaker's messages must keep
-// their order (check.go). Latency counts from the time at which a message was due, not
-// from the time at which it was sent. Otherwise a server that stalls would delay the
-// senders too, and hide the stall.
+// Every received byte is checked. A message's content is derived from its sender and number (content.go). No reader
+// may miss a message or receive it twice, all readers must receive the same message under a sequence number, and a
+// sender's messages must keep their order (check.go). Latency counts from the time at which a message was due, not
+// from when it was sent. Otherwise a stalled server would also delay the senders, which would hide the stall
+// (coordinated omission).
 //
-// The generator runs on the same machine as the server, so it must be cheap. On Linux
-// one thread reads all connections without TLS through epoll, into one buffer, and
-// checks messages without allocating. TLS connections, and other systems, need a
-// goroutine for each connection. One lock guards all state, since several readers at a
-// time would only take processors from the server.
+// The generator runs on the same machine as the server, so it must be cheap. On Linux, one thread reads all non-TLS
+// connections through epoll into one buffer, and checks messages without allocating. TLS connections and other
+// systems need a goroutine per connection. One lock guards all state, because parallel readers would only take CPUs
+// from the server.
 //
-// A Dialect speaks the protocol of one kind of server: Px speaks px's, Original that of
-// the original's clients, and cmd/yardstick has one for NATS.
+// A Dialect implements the protocol of one kind of server: Px for px, Original for legacy clients, and one in
+// cmd/yardstick for NATS.
 package stress

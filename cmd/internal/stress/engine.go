@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// maxFaults is how many wrong answers are kept as text.
+// maxFaults is how many verification failures are kept as text.
 const maxFaults = 10
 
 // engine is the state of a run. One lock guards all of it.
@@ -21,40 +21,40 @@ type engine struct {
 	dialect  Dialect
 	profile  Profile
 	numbered bool   // Dialect.Numbered
-	nonce    string // begins the ids of this run's messages
+	nonce    string // prefix of this run's message IDs
 	start    time.Time
 	ctx      context.Context         // ends with the run
-	fail     context.CancelCauseFunc // ends the run, since the server refused a command or a connection broke
+	fail     context.CancelCauseFunc // aborts the run after a rejected command or a broken connection
 	wg       sync.WaitGroup          // all goroutines of the run
 
 	mu           sync.Mutex
 	poller       *poller
 	rooms        []*room
 	sessions     []*session
-	users        int           // user names given out
+	users        int           // number of usernames issued
 	speakers     []*speaker    // by id
-	schedule     []*session    // in open loop: those that send, in turn
+	schedule     []*session    // open loop: the sending sessions, in round-robin order
 	turn         int           // index in schedule of the session that sends next
-	period       time.Duration // in open loop: the time between two messages of a session
+	period       time.Duration // open loop: interval between a session's messages
 	pendingJoins int           // joins without an answer yet
-	sending      bool          // senders go on
+	sending      bool          // senders are active
 	frame        Frame         // reused by feed
 	scratch      []byte        // reused by sendNext
 
 	tally       checker.Tally           // since the start of the run
-	faults      []string                // the first wrong answers
-	recording   bool                    // latencies and ownTimes are recorded
-	latencies   *hdrhistogram.Histogram // of deliveries
-	ownTimes    *hdrhistogram.Histogram // until a message is back at its sender
+	faults      []string                // the first verification failures
+	recording   bool                    // whether latencies and ownTimes are being recorded
+	latencies   *hdrhistogram.Histogram // from due time to each delivery
+	ownTimes    *hdrhistogram.Histogram // from due time to the acknowledgement
 	joinTimes   *hdrhistogram.Histogram // from a session's login to its last join
-	guestTimes  *hdrhistogram.Histogram // until a guest's first message is back
-	statusTimes *hdrhistogram.Histogram // of guests' questions for the status
+	guestTimes  *hdrhistogram.Histogram // from a probe's connect to its acknowledgement
+	statusTimes *hdrhistogram.Histogram // latency of the probes' status requests
 
 	waits   []*wait
-	recheck bool // a condition of waits may have come true while sending
+	recheck bool // a condition in waits may have become true while sending
 }
 
-// wait is a call of await.
+// wait is a pending call of await.
 type wait struct {
 	condition func() bool
 	done      chan struct{} // closed once condition was true
@@ -77,7 +77,7 @@ func newEngine(ctx context.Context, d Dialect, p Profile, nonce string) *engine 
 	return e
 }
 
-// histogram makes a histogram of times in microseconds.
+// histogram returns a new histogram of durations in microseconds.
 func histogram() *hdrhistogram.Histogram {
 	return hdrhistogram.New(1, int64(10*time.Minute/time.Microsecond), 3)
 }
@@ -87,7 +87,7 @@ func record(h *hdrhistogram.Histogram, d time.Duration) {
 	h.RecordValue(int64(d / time.Microsecond)) //nolint:errcheck // it fails above ten minutes, and then the value is not counted
 }
 
-// forgetTimes empties the histograms, but not that of the joins.
+// resetTimes resets all histograms except joinTimes.
 func (e *engine) forgetTimes() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -96,8 +96,8 @@ func (e *engine) forgetTimes() {
 	}
 }
 
-// recordWaiting records the messages that are not back yet, with the time that they have
-// taken so far: otherwise a server that answers nobody would have no bad times.
+// recordUnacked records the current age of every unacknowledged message. Otherwise a server that never responds would
+// show no high latencies.
 func (e *engine) recordWaiting() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -112,8 +112,8 @@ func (e *engine) recordWaiting() {
 // now is the time since the run began.
 func (e *engine) now() time.Duration { return time.Since(e.start) }
 
-// recordWrong records a wrong answer. The run goes on, so that all wrong answers are
-// counted. The caller holds e.mu.
+// recordWrong records a verification failure. The run continues, so that all failures are counted. The caller holds
+// e.mu.
 func (e *engine) recordWrong(err error) {
 	if len(e.faults) < maxFaults {
 		e.faults = append(e.faults, err.Error())
@@ -153,8 +153,7 @@ func (e *engine) await(ctx context.Context, condition func() bool) error {
 	return context.Cause(ctx)
 }
 
-// sendNext sends a speaker's next message. Its latency counts from the time at which it
-// was due. The caller holds e.mu and flushes the link.
+// sendNext sends a sender's next message. Its latency counts from due. The caller holds e.mu and flushes the link.
 func (e *engine) sendNext(sp *speaker, due time.Duration) {
 	if e.profile.Messages > 0 && e.tally.Sent >= int64(e.profile.Messages) || sp.sent == maxNumber {
 		e.sending = false
@@ -170,8 +169,7 @@ func (e *engine) sendNext(sp *speaker, due time.Duration) {
 	l.out = e.dialect.AppendSend(l.out, &sp.seat.room.Room, e.scratch[:from+headSize], e.scratch[from:])
 }
 
-// startSending starts the senders of all sessions. In open loop they send evenly spread
-// over the period.
+// startSending starts the senders of all sessions. In open loop they are spread evenly over the period.
 func (e *engine) startSending() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -212,8 +210,8 @@ func (e *engine) startSession(s *session, after time.Duration) {
 	}
 }
 
-// checkEvery is how often the schedule is read at least: a new session may be due
-// before the time that sendDue returned.
+// schedulePollInterval is the longest time between checks of the schedule. A new session may become due before the
+// time that sendDue would otherwise return.
 const checkEvery = 50 * time.Millisecond
 
 // sendDue sends the messages that are due in open loop, and returns when to call it
@@ -242,7 +240,7 @@ func (e *engine) stopSending() {
 	e.mu.Unlock()
 }
 
-// ours tells whether a message id is of this run.
+// isOurs reports whether a message ID belongs to this run.
 func (e *engine) ours(id []byte) bool {
 	return len(id) == len(e.nonce)+1+headSize && strings.HasPrefix(string(id), e.nonce) && id[len(e.nonce)] == '.'
 }

@@ -16,29 +16,29 @@ import (
 )
 
 const (
-	floodSilent = 10                 // connections that say nothing, for each session of the load
-	floodAgain  = 10 * time.Second   // after which one is opened again that the server has ended
-	floodNames  = time.Minute / 1000 // between two new names
+	floodSilent = 10                 // silent connections per session of the regular load
+	floodAgain  = 10 * time.Second   // before reopening a silent connection that the server closed
+	floodNames  = time.Minute / 1000 // between two account registrations
 )
 
-// Flood counts what those do who misbehave beside the load: one person speaks as fast as the
-// server reads, connections are opened that say nothing, and new names come.
+// Flood counts the abusive traffic that runs alongside the regular load: one user who sends as fast as the server
+// reads, connections that never send anything, and mass account registration.
 type Flood struct {
-	Said      int64 `json:"said"`      // messages that the person has written
+	Said      int64 `json:"said"`      // messages that the flooding user wrote
 	Connected int64 `json:"connected"` // silent connections that were opened
-	Open      int64 `json:"open"`      // those that were open at the end
-	Names     int64 `json:"names"`     // people with new names who have come
-	Claimed   int64 `json:"claimed"`   // those to whom the name belongs since
+	Open      int64 `json:"open"`      // silent connections still open at the end
+	Names     int64 `json:"names"`     // logins with new usernames
+	Claimed   int64 `json:"claimed"`   // logins that registered an account
 }
 
-// Quiet is what was measured before the flood.
+// Quiet holds the measurements taken before the flood.
 type Quiet struct {
 	Latency  Latency `json:"latency_us"`
-	Memory   int64   `json:"memory"`    // bytes resident in the server at the end
-	CPUCores float64 `json:"cpu_cores"` // of the server
+	Memory   int64   `json:"memory"`    // the server's resident bytes at the end
+	CPUCores float64 `json:"cpu_cores"` // cores used by the server
 }
 
-// flooding is a flood that is under way.
+// flooder generates a flood.
 type flooding struct {
 	px    *Px
 	rooms []string
@@ -66,8 +66,7 @@ func (r *run) measureQuiet(ctx context.Context) error {
 	return err
 }
 
-// startFlood starts a flood, which goes on until the run ends. It returns once the person who
-// speaks has joined a room.
+// startFlood starts a flood that lasts until the run ends. It returns once the flooding user has sent its join.
 func (r *run) startFlood(ctx context.Context) error {
 	f := &flooding{px: r.opts.Flood}
 	for _, room := range r.rooms {
@@ -88,7 +87,7 @@ func (r *run) startFlood(ctx context.Context) error {
 	return nil
 }
 
-// join connects the person who speaks, and joins the first room.
+// join connects the flooding user and joins the first room.
 func (f *flooding) join(ctx context.Context) (net.Conn, error) {
 	const user = "flood"
 	ticket, err := f.px.Login(ctx, user)
@@ -103,7 +102,7 @@ func (f *flooding) join(ctx context.Context) (net.Conn, error) {
 	return nc, err
 }
 
-// speak says as much as the server takes, until the connection ends.
+// sendLoop sends as fast as the server reads, until the connection closes.
 func (f *flooding) speak(nc net.Conn) {
 	begin := rand.Uint64()
 	for {
@@ -120,8 +119,8 @@ func (f *flooding) speak(nc net.Conn) {
 	}
 }
 
-// beSilent keeps one silent connection open, to one server after another. The generator opens a
-// thousand a second: at once, they would delay what it measures.
+// holdSilentConn keeps one silent connection open, moving to the next server each time it is closed. Start times are
+// staggered to 1,000 per second, because opening all at once would distort the measurement.
 func (f *flooding) beSilent(ctx context.Context, i int) {
 	pause(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop looks at ctx
 	servers := append(f.px.Addrs(), f.px.routers...)
@@ -140,11 +139,11 @@ func (f *flooding) beSilent(ctx context.Context, i int) {
 	}
 }
 
-// bringNames lets people come who claim a new name, join a room and leave again.
+// registerLoop keeps starting users who register a new account, join a room and disconnect.
 func (f *flooding) bringNames(ctx context.Context) {
 	tick := time.NewTicker(floodNames)
 	defer tick.Stop()
-	free := make(chan struct{}, 50) // people at the same time
+	free := make(chan struct{}, 50) // limits concurrent registrations
 	var people sync.WaitGroup
 	defer people.Wait()
 	for {

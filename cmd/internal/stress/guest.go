@@ -12,23 +12,23 @@ import (
 	"positivity-exchange/membership"
 )
 
-// A guest is somebody with px's own client who does not belong to the load. One comes
-// each second, and should be answered as if nobody else were there.
+// A probe is an SDK client outside the generated load, which results call a guest. One runs each second, and should
+// see the same latency as on an idle server.
 const (
 	guestRoom   = "stress-guest"
 	guestEvery  = time.Second
 	guestWithin = 30 * time.Second
 )
 
-// Guests is how long guests waited.
+// Guests holds the latencies of the probe clients.
 type Guests struct {
-	Said   Latency `json:"said"`   // to connect, join a room, and have a message back there
-	Status Latency `json:"status"` // for all that px status shows
+	Said   Latency `json:"said"`   // to connect, join a room and have a message acknowledged
+	Status Latency `json:"status"` // to fetch everything that px status prints
 }
 
 func (r *run) guests() Guests { return Guests{quantiles(r.guestTimes), quantiles(r.statusTimes)} }
 
-// receiveAlone receives some guests before anybody else comes.
+// probeIdle runs several probes before any load is applied.
 func (r *run) receiveAlone() {
 	for range 10 {
 		r.receiveGuest()
@@ -37,7 +37,7 @@ func (r *run) receiveAlone() {
 	r.forgetTimes()
 }
 
-// receiveGuests receives guests, one after another, until the run ends.
+// probeLoop runs one probe after another until the run ends.
 func (r *run) receiveGuests() {
 	for pause(r.ctx, guestEvery) == nil {
 		r.receiveGuest()
@@ -58,9 +58,8 @@ func (r *run) receiveGuest() {
 	}
 }
 
-// visit connects, joins a room and says a word there, as px client does. Then it asks for
-// the status, as px status does, until no shard is left out. It returns how long the two
-// took.
+// probe connects, joins a room and sends a message, as px client does. It then requests the status, as px status
+// does, until every shard is included. It returns the durations of both steps.
 func (p *Px) visit(ctx context.Context) (said, status time.Duration, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, guestWithin, errors.New("no answer within "+guestWithin.String()))
 	defer cancel()

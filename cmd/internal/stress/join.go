@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	maxLogins = 16 // sessions that log in at the same time
-	maxTries  = 40 // of one join, while servers answer that it is to be tried elsewhere or later
+	maxLogins = 16 // concurrent logins
+	maxTries  = 40 // attempts per join while servers redirect it or ask for a retry
 )
 
-// addSession logs a session in, connects it to the servers of its rooms and sends the
-// joins. Its rooms are those from the index first on. feed gets the answers.
+// addSession logs a session in, connects it to the servers of its rooms and sends the joins. Its rooms start at index
+// first. link.feed handles the responses.
 func (e *engine) addSession(ctx context.Context, s *session, first int) error {
 	var err error
 	if s.ticket, err = e.dialect.Login(ctx, s.user); err != nil {
@@ -88,8 +88,7 @@ func (e *engine) join(ctx context.Context, s *session, st *seat, addr string) er
 	return nil
 }
 
-// joinAgain tries a join again after a while, at addr if that is set. The caller holds
-// e.mu.
+// retryJoin retries a join after a delay, at addr if that is set. The caller holds e.mu.
 func (e *engine) joinAgain(st *seat, addr string, retry time.Duration, text string) {
 	st.tries++
 	if st.tries > maxTries || addr == "" && retry == 0 {
@@ -122,13 +121,14 @@ func (e *engine) joined(s *seat, head uint64) {
 	s.joined, s.stream, e.recheck = true, checker.From(head+1), true
 	e.pendingJoins--
 	if r := s.room; !r.hasBase || head < r.base {
-		if r.hasBase { // joins overlap: this one was carried out before another, and is answered after it
+		if r.hasBase { // this join was executed before another one, but answered after it
 			r.origins = slices.Insert(r.origins, 0, make([]origin, r.base-head)...)
 		}
 		r.hasBase, r.base = true, head
 	}
 	if !e.numbered {
-		// The reader gets no messages from before its join, and all messages of speakers that are still silent.
+		// The reader receives no messages from before its join, but must receive all messages of senders that have
+		// not started yet.
 		s.addSpeakers(s.room.speakerCount, false)
 		for _, sp := range s.room.speakers {
 			if sp.sent == 0 {
@@ -156,13 +156,13 @@ func (e *engine) left(s *seat) {
 	e.recheck = true
 }
 
-// addSessions adds count sessions, evenly spread over a time, and returns once they
-// have joined all their rooms.
+// addSessions adds count sessions, spread evenly over the given duration, and returns once they have joined all their
+// rooms.
 func (e *engine) addSessions(ctx context.Context, count int, over time.Duration) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var wg sync.WaitGroup
-	logins := make(chan struct{}, maxLogins) // has an entry for each that is under way
+	logins := make(chan struct{}, maxLogins) // semaphore for logins in progress
 	start := time.Now()
 	for i := range count {
 		logins <- struct{}{}
@@ -185,7 +185,7 @@ func (e *engine) addSessions(ctx context.Context, count int, over time.Duration)
 	return e.await(limited, func() bool { return e.pendingJoins == 0 })
 }
 
-// newSession makes a session with a user name of its own.
+// newSession returns a session with a unique username.
 func (e *engine) newSession() *session {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -13,10 +13,10 @@ type session struct {
 	began        time.Duration // when it began to log in
 	links        []*link
 	seats        []*seat
-	speakers     []*speaker    // those of its seats
-	due          time.Duration // in open loop: when it sends next
-	sent         int           // in open loop: messages so far
-	gone         bool          // it ended as planned: broken connections are no fault
+	speakers     []*speaker    // the senders of its seats
+	due          time.Duration // open loop: when its next message is due
+	sent         int           // open loop: messages sent so far
+	gone         bool          // it ended as planned, so closed connections are not errors
 }
 
 // link is one connection of a session.
@@ -25,10 +25,10 @@ type link struct {
 	pipe   pipe
 	addr   string
 	owner  *session
-	seats  []*seat // of the rooms joined on this connection
-	rest   []byte  // received: the beginning of a frame
+	seats  []*seat // the rooms joined on this connection
+	rest   []byte  // an incomplete received frame
 	out    []byte  // to be written
-	stuck  bool    // the pipe is full; its owner calls flush when there is room again
+	stuck  bool    // the pipe is full; the poller calls flush when it is writable
 	closed bool
 }
 
@@ -38,7 +38,7 @@ type pipe interface {
 	io.WriteCloser
 }
 
-// flush writes out, as far as the pipe takes it. The caller holds the engine's lock.
+// flush writes as much of l.out as the pipe accepts. The caller holds the engine's lock.
 func (l *link) flush() {
 	if l.stuck || l.closed || len(l.out) == 0 {
 		return
@@ -52,8 +52,7 @@ func (l *link) flush() {
 	l.out = append(l.out[:0], l.out[n:]...)
 }
 
-// end closes the connection. Unless the session or the run is over, that ends the run
-// with err.
+// close closes the connection. Unless the session or the run is over, it also fails the run with err.
 func (l *link) end(err error) {
 	if l.closed {
 		return
@@ -69,8 +68,7 @@ func (l *link) end(err error) {
 	l.engine.fail(err)
 }
 
-// feed handles received data, which begins with rest if there is one. The caller holds
-// the engine's lock.
+// feed handles received data, to which the caller has prepended l.rest. The caller holds the engine's lock.
 func (l *link) feed(data []byte, now time.Duration) {
 	e := l.engine
 	for len(data) > 0 && !l.closed {
@@ -93,7 +91,7 @@ func (l *link) feed(data []byte, now time.Duration) {
 	e.recheck = false
 }
 
-// handle handles one frame.
+// handle dispatches one frame by its kind.
 func (l *link) handle(f *Frame, now time.Duration) {
 	e := l.engine
 	switch f.Kind {
@@ -143,8 +141,8 @@ func (l *link) seat(name []byte) *seat {
 	return nil
 }
 
-// answer returns the seat that an answer is for. If the answer names no room, that is
-// the first one that waits.
+// seatForReply returns the seat that a response is for. If the response names no room, that is the first seat for
+// which waits returns true.
 func (l *link) answer(name []byte, waits func(*seat) bool) *seat {
 	if name != nil {
 		return l.seat(name)

@@ -9,22 +9,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Original is the Dialect of the original's clients, which px's routers serve. Each
-// session has one connection, to a router, for all its rooms.
+// Original is the Dialect of legacy clients, which px's routers serve. Each session has one connection, to a router,
+// for all its rooms.
 type Original struct{ *Px }
 
 // Numbered implements Dialect.
 func (Original) Numbered() bool { return false }
 
-// Place implements Dialect. It is the same for all rooms, and Connect takes the routers
-// in turn.
+// Place implements Dialect. The result is the same for all rooms; Connect picks routers round-robin.
 func (o Original) Place(string) string { return strings.Join(o.routers, ",") }
 
 // Addrs lists the shards that serve the rooms of Prepare, and the routers.
 func (o Original) Addrs() []string { return append(o.Px.Addrs(), o.routers...) }
 
-// Login implements Dialect. The original's clients have no tickets, and their names come
-// with the greeting.
+// Login implements Dialect. Legacy clients have no tickets, and the server assigns their names in the greeting.
 func (Original) Login(context.Context, string) (string, error) { return "", nil }
 
 // Connect implements Dialect. It reads the greeting.

@@ -17,20 +17,19 @@ import (
 )
 
 const (
-	headroom   = 64 << 10  // of the buffer, before the data that is read: for the beginning of a frame
-	readBuffer = 256 << 10 // of the buffer: bytes read at once
-	batch      = 256       // connections handled with the lock held
+	headroom   = 64 << 10  // space before the read area, for an incomplete frame
+	readBuffer = 256 << 10 // bytes read at once
+	batch      = 256       // connections handled per lock acquisition
 )
 
-// poller is one thread that reads all connections without TLS, and sends the messages
-// that are due in open loop. A goroutine for each connection would take processor time
-// from the server that is measured. For the same reason it waits in the runtime's
-// poller, and makes no system call that the scheduler knows of: otherwise the runtime's
-// monitor thread would stay awake.
+// poller reads all non-TLS connections on one thread, and sends the messages that are due in open loop. A goroutine
+// per connection would take CPU time from the server under test. For the same reason it waits in the runtime's
+// network poller and makes only raw system calls, which the scheduler does not see; otherwise the runtime's monitor
+// thread would stay awake.
 type poller struct {
 	engine *engine
 	file   *os.File
-	epoll  syscall.RawConn // of file
+	epoll  syscall.RawConn // raw access to file
 	timer  int             // a timerfd that fires when a message is due
 	links  []*link         // by file descriptor
 	buf    []byte
@@ -39,7 +38,7 @@ type poller struct {
 func newPoller(e *engine) (*poller, error) {
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err == nil {
-		err = unix.SetNonblock(epoll, true) // so that the runtime's poller takes it
+		err = unix.SetNonblock(epoll, true) // so that the runtime's poller accepts it
 	}
 	if err != nil {
 		return nil, fmt.Errorf("epoll: %w", err)
@@ -70,7 +69,7 @@ func (p *poller) control(op, fd int, events uint32) error {
 	return nil
 }
 
-// open has the poller read nc for l. The caller holds the engine's lock.
+// open registers nc with the poller as l's connection. The caller holds the engine's lock.
 func (e *engine) open(l *link, nc net.Conn) error {
 	tcp, plain := nc.(*net.TCPConn)
 	if !plain {
@@ -82,7 +81,7 @@ func (e *engine) open(l *link, nc net.Conn) error {
 	}
 	fd := -1
 	var dupErr error
-	// A copy of the descriptor: Go's own poller would wake for the original, too.
+	// Duplicate the descriptor and close the original, for which Go's own poller would also wake up.
 	err = raw.Control(func(s uintptr) { fd, dupErr = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) })
 	nc.Close() //nolint:errcheck // the connection lives on in fd
 	if err != nil || dupErr != nil {
@@ -107,8 +106,8 @@ func (p *poller) run() {
 	}
 }
 
-// turns handles all descriptors that are ready. It returns false to be called again when
-// more are ready, and true after an error.
+// poll handles all ready descriptors. It returns false to be called again when more are ready, and true after an
+// error.
 func (p *poller) turns(epoll uintptr, events []unix.EpollEvent) (over bool) {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)), 0, 0, 0)
@@ -135,13 +134,13 @@ func (p *poller) turns(epoll uintptr, events []unix.EpollEvent) (over bool) {
 	}
 }
 
-// alarm sets the timer to fire after d. Go's own timers can be late in an idle process,
-// and that would count as the server's latency.
+// setTimer sets the timerfd to fire after d. Go's own timers can be late in an idle process, which would count as
+// server latency.
 func (p *poller) alarm(d time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, int64(d)))}
-	// Setting the timer also clears that it fired, so it need not be read.
+	// Setting the timer also clears its expiration, so it need not be read.
 	if _, _, errno := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(p.timer), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0); errno != 0 {
-		panic("timerfd: " + errno.Error()) // a descriptor of ours, a time above 0
+		panic("timerfd: " + errno.Error()) // impossible with our own descriptor and a positive time
 	}
 }
 
@@ -194,11 +193,9 @@ func (p *poller) close() {
 	unix.Close(p.timer) //nolint:errcheck // likewise
 }
 
-// delayAcks makes the open connections delay their TCP acknowledgements. Linux does so
-// by itself once a connection has answered something amid other traffic. NATS soon
-// pings its clients, and px only after a silence. So in a short run the readers of px
-// would send more acknowledgements than those of NATS. The caller holds the engine's
-// lock.
+// delayAcks enables delayed TCP acknowledgements on the open connections. Linux enables them by itself once a
+// connection has replied amid other traffic. NATS pings its clients early, but px only after a silence, so in a short
+// run px's readers would otherwise send more acknowledgements than those of NATS. The caller holds the engine's lock.
 func (p *poller) delayAcks() error {
 	for fd, l := range p.links {
 		if l == nil {

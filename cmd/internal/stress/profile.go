@@ -7,33 +7,32 @@ import (
 	"time"
 )
 
-// All as Profile.Senders means that every session speaks.
+// All, as the value of Profile.Senders, means that every session sends.
 const All = -1
 
-// Profile is a workload. If Window is set, senders work in closed loop: they wait for
-// acknowledgements. If Rate or Every is set, they work in open loop: they send by the
-// clock. If none is set, all sessions only read.
+// Profile is a workload. If Window is set, senders work in closed loop: they wait for acknowledgements. If Rate or
+// Every is set, they work in open loop: they send on a fixed schedule. If none is set, all sessions only read.
 type Profile struct {
 	Name     string        `json:"name"`
-	Prefix   string        `json:"prefix"` // of the rooms' names; empty: "stress"
+	Prefix   string        `json:"prefix"` // prefix of room names; empty means "stress"
 	Rooms    int           `json:"rooms"`
-	Sessions int           `json:"sessions"` // in all; session i joins Joins rooms from room i on
-	Joins    int           `json:"joins"`    // rooms a session is in
-	Senders  int           `json:"senders"`  // in each room; All: every session
-	Window   int           `json:"window"`   // closed loop: messages that a sender may have unacknowledged in a room
-	Rate     float64       `json:"rate"`     // open loop: messages a second in all, evenly
-	Every    time.Duration `json:"every"`    // open loop: each session sends one message in this time, to its rooms in turn
+	Sessions int           `json:"sessions"` // total; session i joins Joins rooms starting at room i
+	Joins    int           `json:"joins"`    // rooms per session
+	Senders  int           `json:"senders"`  // per room, or All
+	Window   int           `json:"window"`   // closed loop: unacknowledged messages per sender and room
+	Rate     float64       `json:"rate"`     // open loop: total messages per second, evenly spaced
+	Every    time.Duration `json:"every"`    // open loop: interval between a session's messages, which rotate over its rooms
 	Size     int           `json:"size"`     // bytes of content
-	Messages int           `json:"messages"` // in all, then senders stop; 0: no limit
+	Messages int           `json:"messages"` // total after which senders stop; 0 means no limit
 	Warmup   time.Duration `json:"warmup"`   // traffic before measuring begins
-	Duration time.Duration `json:"duration"` // measured
-	Ramp     time.Duration `json:"ramp"`     // the sessions join evenly over this time, and send at once; 0: all join before the first message. If Duration is longer, latencies count from the last join on
-	Original bool          `json:"original"` // the sessions speak as the original's clients do (see Original)
-	Flood    bool          `json:"flood"`    // after the measured time a second one follows, in which others flood the server (see Flood)
-	Talk     int           `json:"talk"`     // churn: messages that a session sends in each room before it ends and another begins; 0: sessions stay
+	Duration time.Duration `json:"duration"` // length of the measurement
+	Ramp     time.Duration `json:"ramp"`     // sessions join evenly over this time and send immediately; 0: all join first. If Duration is longer, latencies count from the last join
+	Original bool          `json:"original"` // sessions use the legacy protocol (see Original)
+	Flood    bool          `json:"flood"`    // measure twice, the second time during a flood (see Flood)
+	Talk     int           `json:"talk"`     // churn: messages per room before a session is replaced; 0: no churn
 }
 
-// Profiles lists the workloads that have a name, in the order of the documentation.
+// Profiles returns the named workloads, in the order of the documentation.
 func Profiles() []Profile {
 	closed := Profile{Joins: 1, Size: 21, Warmup: time.Second, Duration: 10 * time.Second}
 	fanout, rooms, small := closed, closed, closed
@@ -72,7 +71,7 @@ func Named(name string) (Profile, error) {
 	return list[i], nil
 }
 
-// Words describes the profile in a line.
+// Words returns a one-line description of the profile.
 func (p Profile) Words() string {
 	who := fmt.Sprintf("%d of each speak", p.Senders)
 	if p.Senders == All {
@@ -105,15 +104,15 @@ func (p Profile) Words() string {
 	return fmt.Sprintf("%d %s in %d of %d rooms each; %s%s", p.Sessions, sessions, p.Joins, p.Rooms, who, how)
 }
 
-// paced tells whether senders work in open loop.
+// openLoop reports whether senders work in open loop.
 func (p Profile) paced() bool { return p.Rate > 0 || p.Every > 0 }
 
-// silent tells whether no session sends.
+// silent reports whether no session sends.
 func (p Profile) silent() bool {
 	return p.Senders == 0 || p.Window == 0 && !p.paced()
 }
 
-// Check returns an error if the profile's values do not fit together.
+// Check returns an error if the profile is invalid or inconsistent.
 func (p Profile) Check() error {
 	switch {
 	case p.Rooms < 1 || p.Sessions < 1:

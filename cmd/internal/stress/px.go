@@ -14,24 +14,23 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// Timeouts for one join that is tried again, and for all joins together.
+// Timeouts for one retried join, and for all joins together.
 const (
 	connectTimeout = 20 * time.Second
 	joinTimeout    = 2 * time.Minute
 )
 
-// Px is the Dialect of px: a router names each room's shard, and sessions connect to
-// the shards.
+// Px is the Dialect of px: a router locates each room's shard, and sessions connect to the shards.
 type Px struct {
 	routers []string
 	tls     *tls.Config // nil: without TLS
 
 	mu    sync.Mutex
 	next  int               // index of the router to ask next
-	place map[string]string // the shard's address of each room
+	place map[string]string // shard address by room
 }
 
-// NewPx makes a dialect for the cluster of these routers. A nil config means no TLS.
+// NewPx returns a dialect for the cluster behind routers. A nil config means no TLS.
 func NewPx(routers []string, config *tls.Config) *Px {
 	return &Px{routers: routers, tls: config, place: map[string]string{}}
 }
@@ -46,7 +45,7 @@ func (p *Px) Place(room string) string {
 	return p.place[room]
 }
 
-// Addrs lists the shards that serve the rooms of Prepare, some perhaps repeatedly.
+// Addrs lists the shards that serve the rooms passed to Prepare. It may contain duplicates.
 func (p *Px) Addrs() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -57,7 +56,7 @@ func (p *Px) Addrs() []string {
 	return addrs
 }
 
-// nextRouter names the routers in turn.
+// nextRouter returns the routers round-robin.
 func (p *Px) nextRouter() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,7 +86,7 @@ func (p *Px) open(ctx context.Context, addr string, greet func(*comms.Conn) erro
 	return nc, conn, nil
 }
 
-// hello connects to a router or shard and says hello.
+// hello connects to a router or shard and performs the handshake.
 func (p *Px) hello(ctx context.Context, addr, user, ticket string) (nc net.Conn, conn *comms.Conn, w comms.Welcome, err error) {
 	nc, conn, err = p.open(ctx, addr, func(conn *comms.Conn) error {
 		err := conn.WriteCommand(comms.Hello{Version: comms.Version, User: user, Ticket: ticket})
@@ -137,7 +136,7 @@ func (p *Px) Connect(ctx context.Context, addr, user, ticket string) (net.Conn, 
 func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	// A router that does not answer is an error at once. The client would try it again.
+	// Fail immediately if the router is unreachable. The SDK would keep retrying.
 	if _, err := p.Login(ctx, ""); err != nil {
 		return err
 	}
@@ -163,7 +162,7 @@ func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 	return nil
 }
 
-// pause sleeps for d, or until ctx ends.
+// sleep waits for d, or returns the cause if ctx is done first.
 func pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

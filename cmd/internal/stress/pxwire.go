@@ -39,7 +39,7 @@ func (p *Px) AppendSend(dst []byte, r *Room, id, content []byte) []byte {
 var (
 	messageStart       = []byte(`{"_et":"user_message","r":"`)
 	presenceStart      = []byte(`{"_et":"presence`)
-	participationStart = []byte(`{"_et":"room_participation`) // to the original's clients
+	participationStart = []byte(`{"_et":"room_participation`) // sent to legacy clients
 	joinedStart        = []byte(`{"_et":"user_joined_room","r":"`)
 	headKey            = []byte(`,"head":`)
 )
@@ -121,7 +121,7 @@ func fastJoined(b []byte, f *Frame) bool {
 	return ok
 }
 
-// slowEvent reads any event.
+// slowEvent decodes any event with the general decoder.
 func slowEvent(line []byte, f *Frame) error {
 	event, err := comms.DecodeEvent(line)
 	if err != nil {
@@ -143,7 +143,7 @@ func slowEvent(line []byte, f *Frame) error {
 		f.Kind, f.Room, f.Addr, f.Retry = Redirected, []byte(e.Room), e.Addr, time.Duration(e.Retry)*time.Millisecond
 	case comms.Error:
 		f.Kind, f.Room, f.Text, f.Retry = Refused, []byte(e.Room), e.Code+" ("+e.Message+")", time.Duration(e.Retry)*time.Millisecond
-		if e.Code == comms.CodeNotReady { // the room is on its way from one shard to another
+		if e.Code == comms.CodeNotReady { // the room is moving between shards
 			f.Kind = Redirected
 		}
 	case comms.HistoryCut:

@@ -9,8 +9,7 @@ import (
 // writeTimeout is how long a write may take when the server does not read.
 const writeTimeout = 10 * time.Second
 
-// openReader reads nc for l in a goroutine. It serves connections with TLS, and systems
-// without a poller.
+// openReader starts a goroutine that reads nc for l. It is used for TLS connections and on systems without epoll.
 func (e *engine) openReader(l *link, nc net.Conn) error {
 	l.pipe = blocking{nc}
 	e.wg.Go(func() {
@@ -38,7 +37,7 @@ func (e *engine) openReader(l *link, nc net.Conn) error {
 	return nil
 }
 
-// blocking is a pipe that writes everything or fails.
+// blockingPipe is a pipe that writes everything or fails.
 type blocking struct{ net.Conn }
 
 func (b blocking) Write(p []byte) (int, error) {

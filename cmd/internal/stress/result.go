@@ -11,8 +11,7 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// Latency holds quantiles of a time in microseconds. A message's time is counted for
-// each delivery, from when the message was due.
+// Latency holds latency quantiles in microseconds. A message is counted once per delivery, from its due time.
 type Latency struct {
 	P50  int64 `json:"p50"`
 	P99  int64 `json:"p99"`
@@ -20,45 +19,44 @@ type Latency struct {
 	Max  int64 `json:"max"`
 }
 
-// Result is what a run found. Costs of the server are zero if none of its processes was
-// named.
+// Result is the outcome of a run. The server's resource figures are zero if none of its processes is known.
 type Result struct {
 	Profile Profile `json:"profile"`
 	Pids    []int   `json:"pids,omitempty"`
 	checker.Tally
-	Faults  []string `json:"faults,omitempty"` // the first wrong answers, in words
+	Faults  []string `json:"faults,omitempty"` // the first verification failures
 	Latency Latency  `json:"latency_us"`
-	Own     Latency  `json:"own_us"` // of messages until they are back at their senders; those that are not back count, too
+	Own     Latency  `json:"own_us"` // until senders receive their own messages, including those still outstanding
 
-	Alone  Guests `json:"alone_us"`  // before the first session
-	Guests Guests `json:"guests_us"` // beside the load
+	Alone  Guests `json:"alone_us"`  // probe latency without load
+	Guests Guests `json:"guests_us"` // probe latency under load
 
 	Quiet Quiet `json:"quiet"`
 	Flood Flood `json:"flood"`
 
 	Arrivals int64   `json:"arrivals"`   // sessions that logged in and joined all their rooms
-	Arrival  Latency `json:"arrival_us"` // how long that took each
+	Arrival  Latency `json:"arrival_us"` // time from login to the last join
 
-	Seconds   float64 `json:"seconds"`               // measured
-	Measured  int64   `json:"measured"`              // deliveries in that time
-	PerSecond float64 `json:"deliveries_a_second"`   // in that time
-	CPU       float64 `json:"cpu_us_a_delivery"`     // of the server
-	OtherCPU  float64 `json:"other_us_a_delivery"`   // of Options.Others
-	CPUCores  float64 `json:"cpu_cores"`             // of the server: seconds a second
-	Writes    float64 `json:"writes_a_delivery"`     // of the server to sockets, counted by the segments that arrived; 0: not known
-	OwnCPU    float64 `json:"own_cpu_us_a_delivery"` // of the generator
-	Strangers float64 `json:"strangers_cores"`       // used meanwhile by other programs on the machine; if that is much, the figures are noise
-	Memory    int64   `json:"memory"`                // bytes resident in the server at the end
-	PerHead   float64 `json:"memory_a_session"`      // of that, what was added since before the first join
+	Seconds   float64 `json:"seconds"`               // length of the measurement
+	Measured  int64   `json:"measured"`              // deliveries during the measurement
+	PerSecond float64 `json:"deliveries_a_second"`   // delivery rate during the measurement
+	CPU       float64 `json:"cpu_us_a_delivery"`     // server CPU time in µs per delivery
+	OtherCPU  float64 `json:"other_us_a_delivery"`   // the same for Options.Others
+	CPUCores  float64 `json:"cpu_cores"`             // average cores used by the server
+	Writes    float64 `json:"writes_a_delivery"`     // server socket writes per delivery, counted as TCP segments; 0 if unknown
+	OwnCPU    float64 `json:"own_cpu_us_a_delivery"` // generator CPU time in µs per delivery
+	Strangers float64 `json:"strangers_cores"`       // cores used by unrelated programs; if high, the results are unreliable
+	Memory    int64   `json:"memory"`                // the server's resident bytes at the end
+	PerHead   float64 `json:"memory_a_session"`      // growth of Memory since before the first join, per session
 
 	JoinSeconds    float64 `json:"join_seconds"`     // from the first connection to the last answer
-	JoinCPUSeconds float64 `json:"join_cpu_seconds"` // of the server, for all of them
-	// JoinOtherCPUSeconds is that of Options.Others.
+	JoinCPUSeconds float64 `json:"join_cpu_seconds"` // server CPU time for all joins
+	// JoinOtherCPUSeconds is like JoinCPUSeconds for Options.Others.
 	JoinOtherCPUSeconds float64 `json:"join_other_cpu_seconds"`
 }
 
-// window sets the figures of the measured time, which is between two marks. empty is
-// the mark before the first join.
+// setMeasured computes the results for the interval between two snapshots. empty is the snapshot from before the
+// first join.
 func (r *Result) window(from, to, empty mark, sessions int) {
 	used := to.usage.minus(from.usage)
 	r.Seconds = (to.at - from.at).Seconds()

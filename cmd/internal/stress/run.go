@@ -14,33 +14,33 @@ import (
 
 // Options configures a run. All fields may be zero.
 type Options struct {
-	Pids     []int          // processes of the server, whose cost is measured
-	Others   []int          // further processes of it; only their CPU time for the joins is measured
-	Find     func() []int   // if Pids is nil: finds them after the rooms were created
-	Patience time.Duration  // how long to wait for outstanding messages after the last was sent; 0: 15 s
+	Pids     []int          // server processes whose resource usage is measured
+	Others   []int          // auxiliary server processes; only their CPU time is measured
+	Find     func() []int   // if Pids is nil, finds them after the rooms are created
+	Patience time.Duration  // timeout for outstanding messages after the last send; 0 means 15 s
 	Progress func(Progress) // called once a second
-	Flood    *Px            // for a profile with Flood: the cluster that is flooded
-	Guests   *Px            // people who come and go beside the load, with px's client; nil: nobody
+	Flood    *Px            // the cluster to flood if Profile.Flood is set
+	Guests   *Px            // the cluster to probe with SDK clients during the run; nil disables probes
 }
 
-// Progress tells how far a run is.
+// Progress describes the current state of a run.
 type Progress struct {
 	Phase    string
-	Elapsed  time.Duration // of the phase
+	Elapsed  time.Duration // time spent in the phase
 	Tally    checker.Tally
 	Sessions int
-	Rate     float64 // deliveries a second, since the last Progress
+	Rate     float64 // deliveries per second since the previous Progress
 }
 
 // ErrMoved ends a run during which a room has moved to another shard.
 var ErrMoved = errors.New("a cluster that changes cannot be measured: keep the members as they are while px stress runs")
 
-// ErrWrong is the error of a run in which answers were wrong. The result says which.
+// ErrWrong is returned by a run in which verification failed. Result.Faults has the details.
 var ErrWrong = errors.New("wrong answers")
 
 const (
 	defaultPatience = 15 * time.Second
-	settle          = 500 * time.Millisecond // after the last join, until the server has finished its work for it
+	settle          = 500 * time.Millisecond // wait after the last join, for the server to finish related work
 )
 
 // run is one call of Run.
@@ -48,13 +48,13 @@ type run struct {
 	*engine
 	opts   Options
 	result Result
-	flood  *flooding // nil: none has begun
+	flood  *flooding // nil until a flood starts
 	phase  string
-	began  time.Duration // of the phase
+	began  time.Duration // start of the phase
 }
 
-// Run puts a profile's load on a server and checks everything that comes back.
-// With an error it returns the result so far.
+// Run applies a profile's load to a server and verifies everything that it receives. On error it also returns the
+// result so far.
 func Run(ctx context.Context, d Dialect, p Profile, opts Options) (Result, error) {
 	if err := p.Check(); err != nil {
 		return Result{}, err
@@ -104,14 +104,14 @@ func (r *run) close() {
 	r.poller.close()
 }
 
-// enter begins a phase, which Progress names.
+// setPhase begins a phase, which Progress reports.
 func (r *run) enter(phase string) {
 	r.mu.Lock()
 	r.phase, r.began = phase, r.now()
 	r.mu.Unlock()
 }
 
-// watch reports progress once a second until the run ends.
+// reportProgress reports progress once a second until the run ends.
 func (r *run) watch() {
 	var before int64
 	last := r.now()
@@ -126,18 +126,18 @@ func (r *run) watch() {
 	}
 }
 
-// mark is what was used and counted up to a moment of the run.
+// snapshot holds the counters and resource usage at one moment of the run.
 type mark struct {
 	at        time.Duration
 	tally     checker.Tally
 	usage     Usage         // of Options.Pids
 	others    Usage         // of Options.Others
 	generator time.Duration // CPU time of this process
-	machine   time.Duration // CPU time of all processes; 0: not known
+	machine   time.Duration // CPU time of all processes; 0 if unknown
 	segments  int64         // TCP segments with data that have arrived
 }
 
-// mark returns a mark of now. From now on latencies are recorded, or not.
+// snapshot takes a snapshot and turns the recording of latencies on or off.
 func (r *run) mark(recording bool) (m mark, err error) {
 	if m.usage, err = UsageOf(r.opts.Pids); err != nil {
 		return m, err
@@ -158,8 +158,7 @@ func (r *run) mark(recording bool) (m mark, err error) {
 	return m, nil
 }
 
-// pass waits for d, or until the run fails or the profile's number of messages is
-// acknowledged.
+// runFor waits for d, or until the run fails or the profile's number of messages is acknowledged.
 func (r *run) pass(ctx context.Context, d time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
@@ -247,7 +246,7 @@ func (r *run) phases(ctx context.Context) error {
 	return r.drain(ctx)
 }
 
-// gather adds the sessions that join before the first message.
+// addInitialSessions adds the sessions that join before the first message.
 func (r *run) gather(ctx context.Context) error {
 	if r.profile.Ramp > 0 || r.profile.Talk > 0 {
 		return nil
@@ -255,7 +254,7 @@ func (r *run) gather(ctx context.Context) error {
 	return r.addSessions(ctx, r.profile.Sessions, 0)
 }
 
-// measure lets the load go on for the profile's duration.
+// measure keeps up the load for the profile's duration.
 func (r *run) measure(ctx context.Context) error {
 	switch p := r.profile; {
 	case p.Talk > 0:
@@ -265,14 +264,14 @@ func (r *run) measure(ctx context.Context) error {
 			return err
 		}
 		if p.Duration > p.Ramp {
-			r.forgetTimes() // those of a smaller number of sessions
+			r.forgetTimes() // they were measured with fewer sessions
 		}
 		return r.pass(ctx, p.Duration-p.Ramp)
 	}
 	return r.pass(ctx, r.profile.Duration)
 }
 
-// drain waits until all readers have all messages. What does not come in time is lost.
+// drain waits until all readers have received all messages. Messages that miss the timeout count as lost.
 func (r *run) drain(ctx context.Context) error {
 	patience := r.opts.Patience
 	if patience == 0 {
@@ -292,8 +291,7 @@ func (r *run) drain(ctx context.Context) error {
 	return err
 }
 
-// finish completes the result, and returns an error if the run failed or found wrong
-// answers.
+// finish completes the result, and returns an error if the run or its verification failed.
 func (r *run) finish(err error) (Result, error) {
 	r.result.Tally, r.result.Faults = r.tally, r.faults
 	r.result.Latency, r.result.Own = quantiles(r.latencies), quantiles(r.ownTimes)

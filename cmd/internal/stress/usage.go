@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Usage is what processes have used since their start.
+// Usage is the cumulative CPU time and the current memory of processes.
 type Usage struct {
 	CPU    time.Duration `json:"cpu"`
 	Memory int64         `json:"memory"` // bytes resident
@@ -15,7 +15,7 @@ func (u Usage) minus(before Usage) Usage {
 	return Usage{u.CPU - before.CPU, u.Memory - before.Memory}
 }
 
-// UsageOf adds up what the processes have used. It fails on systems that do not tell.
+// UsageOf returns the total usage of the processes. It is supported only on Linux.
 func UsageOf(pids []int) (sum Usage, err error) {
 	for _, pid := range pids {
 		u, err := usageOf(pid)
@@ -28,8 +28,8 @@ func UsageOf(pids []int) (sum Usage, err error) {
 	return sum, nil
 }
 
-// Listeners returns the processes of this machine that listen at addrs. If one of them
-// is not found it returns none, since the cost of some shards alone would mislead.
+// Listeners returns the local processes that listen on addrs. If any is not found it returns nil, because the usage
+// of only some shards would mislead.
 func Listeners(addrs []string) []int {
 	var pids []int
 	for _, addr := range addrs {

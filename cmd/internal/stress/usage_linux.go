@@ -49,8 +49,7 @@ func procField(pid int, file, key string) (int64, error) {
 	return 0, fmt.Errorf("%s has no %s", path, key)
 }
 
-// busy is the CPU time that all processes of the machine have used, and that its host
-// took from it.
+// machineCPUTime returns the CPU time used by all processes on the machine, including steal time.
 func busy() (time.Duration, error) {
 	b, err := os.ReadFile("/proc/stat")
 	if err != nil {
@@ -73,7 +72,7 @@ func busy() (time.Duration, error) {
 	return time.Duration(ticks) * 10 * time.Millisecond, nil
 }
 
-// Listener finds the process of this machine that listens at addr.
+// Listener returns the local process that listens on addr.
 func Listener(addr string) (pid int, err error) {
 	at, err := netip.ParseAddrPort(addr)
 	if err != nil {

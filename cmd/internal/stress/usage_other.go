@@ -13,7 +13,7 @@ func usageOf(int) (Usage, error) { return Usage{}, errNotHere }
 
 func busy() (time.Duration, error) { return 0, errNotHere }
 
-// Listener finds the process of this machine that listens at addr.
+// Listener returns the local process that listens on addr. It is supported only on Linux.
 func Listener(string) (int, error) { return 0, errNotHere }
 
 // raiseDescriptors does nothing: Go's runtime has raised the limit as far as it can.
