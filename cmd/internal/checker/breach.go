@@ -49,7 +49,7 @@ func (b Breach) String() string {
 const maxLine = 64 << 10
 
 // maxQuotedLines is the maximum number of lines shown for a breach.
-const quoted = 20
+const maxQuotedLines = 20
 
 // Quote rereads the history and sets Around for each breach: the breach's own lines, and the lines about its room or
 // about faults just before and after them.
@@ -75,7 +75,7 @@ func Quote(history io.Reader, breaches []Breach) error {
 		room, _, _ := strings.Cut(rest, " ")
 		for _, w := range list {
 			own := slices.Contains(w.b.Lines, n)
-			if !own && room != w.b.Room && kind != string(Fault) && kind != string(Heal) || len(w.b.Around) >= quoted {
+			if !own && room != w.b.Room && kind != string(Fault) && kind != string(Heal) || len(w.b.Around) >= maxQuotedLines {
 				continue
 			}
 			numbered := fmt.Sprintf("%d: %s", n, text)

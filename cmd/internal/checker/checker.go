@@ -20,7 +20,7 @@ type Options struct {
 }
 
 // maxListed is how many breaches are listed per invariant and room. The rest are only counted.
-const perKind = 3
+const maxListed = 3
 
 // Report is the result of checking a history.
 type Report struct {
@@ -33,9 +33,9 @@ type Report struct {
 	Repeated, Refused, Unknown, Unsettled int
 	Moves, Redirects, Disconnects         int
 	Events                                []Occurrence  // faults and room moves
-	late                                  time.Duration // longest delay between a message's due time and its sending
+	maxSendDelay                          time.Duration // longest delay between a message's due time and its sending
 	samples                               map[string][]sample
-	served                                map[string][]Occurrence // each room's owners, the first included
+	owners                                map[string][]Occurrence // each room's owners, the first included
 }
 
 // Occurrence is a fault, or a room's move to another owner.
@@ -76,7 +76,7 @@ func New(opts Options) *Checker {
 func (c *Checker) breach(invariant, room string, lines []int, format string, args ...any) {
 	c.report.Breached++
 	key := invariant + " " + room
-	if c.count[key]++; c.count[key] > perKind {
+	if c.count[key]++; c.count[key] > maxListed {
 		return
 	}
 	slices.Sort(lines)
@@ -128,20 +128,20 @@ func (c *Checker) Add(e Event) {
 			at.Stream = From(e.Seq + 1)
 		}
 	case Keeps:
-		r.keeps = int64(e.Seq) * int64(time.Millisecond) //nolint:gosec // a time
+		r.retention = int64(e.Seq) * int64(time.Millisecond) //nolint:gosec // a time
 	case Removed:
 		c.removed(r, e)
 	case End:
-		r.reader(e.Who).end = c.line
+		r.reader(e.Who).endLine = c.line
 	case Final:
 		c.observe(r, e).finalLine = c.line
-		if want := r.newest() + 1; e.Seq != want && !(r.keeps > 0 && len(r.final) == 0) {
+		if want := r.newest() + 1; e.Seq != want && !(r.retention > 0 && len(r.final) == 0) {
 			c.breach(I3, r.name, []int{c.line}, "the history has %d where %d must be", e.Seq, want)
 		}
 		// Keep this line's version of the record, even if earlier lines disagree.
 		r.final = append(r.final, &record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line, finalLine: c.line})
 	case Read:
-		r.read, r.readAt, r.length = c.line, e.Time, e.Seq
+		r.readLine, r.readAt, r.length = c.line, e.Time, e.Seq
 		c.findMissing(r)
 	case Reread:
 		c.reread(r)
@@ -154,7 +154,7 @@ func (c *Checker) send(r *room, e Event) {
 	key := message{e.Who, e.ID}
 	if s := r.sends[key]; s != nil {
 		c.report.Repeated++
-		s.again = s.again || s.ackLine == 0
+		s.resent = s.resent || s.ackLine == 0
 		return
 	}
 	c.report.Sent++
@@ -162,14 +162,14 @@ func (c *Checker) send(r *room, e Event) {
 	if due == 0 {
 		due = e.Time
 	}
-	c.report.late = max(c.report.late, time.Duration(e.Time-due))
+	c.report.maxSendDelay = max(c.report.maxSendDelay, time.Duration(e.Time-due))
 	order := r.orders[e.Who]
 	if order == nil {
 		order = &Order{}
 		r.orders[e.Who] = order
 	}
 	*order = append(*order, 0)
-	r.sends[key] = &send{line: c.line, at: e.Time, n: len(*order), hash: e.Hash, floor: r.high, floorLine: r.highAt, due: due}
+	r.sends[key] = &send{line: c.line, at: e.Time, n: len(*order), hash: e.Hash, floor: r.high, floorLine: r.highLine, due: due}
 }
 
 func (c *Checker) ack(r *room, e Event) {
@@ -179,8 +179,8 @@ func (c *Checker) ack(r *room, e Event) {
 	case s == nil:
 		c.breach(I2, r.name, []int{c.line}, "%s got an acknowledgement of %s, which it never sent", e.Who, e.ID)
 		return
-	case s.failed != 0:
-		c.breach(I2, r.name, []int{s.line, s.failed, c.line}, "%s of %s was refused for good and then acknowledged", e.ID, e.Who)
+	case s.failLine != 0:
+		c.breach(I2, r.name, []int{s.line, s.failLine, c.line}, "%s of %s was refused for good and then acknowledged", e.ID, e.Who)
 	case s.ackLine != 0 && s.ack != e.Seq:
 		c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged as %d and, repeated, as %d", e.ID, e.Who, s.ack, e.Seq)
 	case e.Hash != 0 && e.Hash != s.hash:
@@ -191,7 +191,7 @@ func (c *Checker) ack(r *room, e Event) {
 		s.ackLine, s.ack = c.line, e.Seq
 		r.acked++
 		r.lastDue = max(r.lastDue, s.due)
-		if !s.again {
+		if !s.resent {
 			r.samples = append(r.samples, sample{due: s.due, took: e.Time - s.due, line: c.line})
 		}
 	}
@@ -207,11 +207,11 @@ func (c *Checker) unacked(r *room, e Event) {
 		c.breach(Run, r.name, []int{c.line}, "%s of %s was never sent", e.ID, e.Who)
 	case e.Kind == Unknown:
 		c.report.Unknown++
-		s.unknown = c.line
+		s.unknownLine = c.line
 	default:
 		c.report.Refused++
-		s.failed = c.line
-		if s.ackLine != 0 && !r.mayMiss(s, e.Time) { // a repeat of what is removed is refused
+		s.failLine = c.line
+		if s.ackLine != 0 && !r.mayHaveExpired(s, e.Time) { // a repeat of what is removed is refused
 			c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged and then refused for good", e.ID, e.Who)
 		}
 	}
@@ -282,7 +282,7 @@ func (c *Checker) observe(r *room, e Event) *record {
 		rec = &now
 		r.records[e.Seq] = rec
 		if rec.author != foreign {
-			c.place(r, rec)
+			c.checkNewRecord(r, rec)
 		}
 		return rec
 	}
@@ -293,7 +293,7 @@ func (c *Checker) observe(r *room, e Event) *record {
 }
 
 // checkNewRecord checks a record that is seen for the first time.
-func (c *Checker) place(r *room, rec *record) {
+func (c *Checker) checkNewRecord(r *room, rec *record) {
 	s := r.sends[rec.message]
 	if s == nil {
 		c.breach(I2, r.name, []int{rec.line}, "%d is %s, which nobody sent here", rec.seq, rec)
@@ -308,11 +308,11 @@ func (c *Checker) place(r *room, rec *record) {
 	}
 	switch r.orders[rec.author].Put(s.n, rec.seq, &c.report.Tally) {
 	case Again:
-		c.breach(I2, r.name, []int{s.line, s.placed, rec.line}, "%s of %s is there twice, the second time as %d", rec.id, rec.author, rec.seq)
+		c.breach(I2, r.name, []int{s.line, s.placedLine, rec.line}, "%s of %s is there twice, the second time as %d", rec.id, rec.author, rec.seq)
 	case Late:
 		c.breach(I4, r.name, []int{s.line, rec.line}, "%s of %s is %d, in another order than it was sent", rec.id, rec.author, rec.seq)
 	}
-	s.placed = rec.line
+	s.placedLine = rec.line
 }
 
 func (c *Checker) occurrence(e Event) {

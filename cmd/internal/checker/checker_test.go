@@ -186,8 +186,8 @@ func TestBreachesAreCountedAndTheFirstListed(t *testing.T) {
 		lines = slices.Insert(lines, 16, "cut go eve seq=2")
 	}
 	report := check(t, lines)
-	if report.Breached != 10 || len(report.Breaches) != perKind {
-		t.Errorf("%d breaches, %d listed; want 10 and %d", report.Breached, len(report.Breaches), perKind)
+	if report.Breached != 10 || len(report.Breaches) != maxListed {
+		t.Errorf("%d breaches, %d listed; want 10 and %d", report.Breached, len(report.Breaches), maxListed)
 	}
 }
 
@@ -200,7 +200,7 @@ func TestABreachQuotesItsLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := report.Breaches[0].String()
-	if !regexp.MustCompile(`\n    > 13: \d+ joined go eve seq=2`).MatchString(got) || !strings.Contains(got, "\n      14: ") || strings.Count(got, "\n") > quoted {
+	if !regexp.MustCompile(`\n    > 13: \d+ joined go eve seq=2`).MatchString(got) || !strings.Contains(got, "\n      14: ") || strings.Count(got, "\n") > maxQuotedLines {
 		t.Errorf("quoted: %s", got)
 	}
 }

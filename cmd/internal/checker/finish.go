@@ -9,16 +9,16 @@ import (
 // afterwards.
 func (c *Checker) Finish() *Report {
 	c.report.Lines, c.report.Rooms = c.line, len(c.rooms)
-	c.report.samples, c.report.served = map[string][]sample{}, map[string][]Occurrence{}
+	c.report.samples, c.report.owners = map[string][]sample{}, map[string][]Occurrence{}
 	for _, name := range slices.Sorted(maps.Keys(c.rooms)) {
 		r := c.rooms[name]
-		c.report.samples[name], c.report.served[name] = r.samples, r.served
-		if r.read == 0 {
+		c.report.samples[name], c.report.owners[name] = r.samples, r.served
+		if r.readLine == 0 {
 			c.breach(Run, name, nil, "nobody read its history in the end")
 			continue
 		}
 		if r.length != uint64(len(r.final)) {
-			c.breach(Run, name, []int{r.read}, "its history is said to have %d records, %d were read", r.length, len(r.final))
+			c.breach(Run, name, []int{r.readLine}, "its history is said to have %d records, %d were read", r.length, len(r.final))
 		}
 		c.finalOrder(r)
 		c.finalSends(r)
@@ -51,8 +51,8 @@ func (c *Checker) finalOrder(r *room) {
 			continue
 		}
 		s.final = rec.seq
-		if s.failed != 0 {
-			c.breach(I2, r.name, []int{s.line, s.failed, rec.finalLine}, "%s of %s was refused for good and is there as %d", rec.id, rec.author, rec.seq)
+		if s.failLine != 0 {
+			c.breach(I2, r.name, []int{s.line, s.failLine, rec.finalLine}, "%s of %s was refused for good and is there as %d", rec.id, rec.author, rec.seq)
 		}
 	}
 }
@@ -62,14 +62,14 @@ func (c *Checker) finalSends(r *room) {
 	keys := slices.SortedFunc(maps.Keys(r.sends), func(a, b message) int { return r.sends[a].line - r.sends[b].line })
 	for _, key := range keys {
 		s := r.sends[key]
-		if s.ackLine == 0 && s.failed == 0 && s.unknown == 0 {
+		if s.ackLine == 0 && s.failLine == 0 && s.unknownLine == 0 {
 			c.report.Unsettled++
 		}
 		switch {
 		case s.ackLine == 0 || s.ack == s.final:
-		case s.final == 0 && r.mayMiss(s, r.readAt) && (len(r.final) == 0 || s.ack < r.final[0].seq):
+		case s.final == 0 && r.mayHaveExpired(s, r.readAt) && (len(r.final) == 0 || s.ack < r.final[0].seq):
 		case s.final == 0:
-			c.miss(r, key, s)
+			c.reportMissing(r, key, s)
 		default:
 			c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is %d", key.id, key.author, s.ack, s.final)
 		}
@@ -80,14 +80,14 @@ func (c *Checker) finalSends(r *room) {
 func (c *Checker) finalRecords(r *room) {
 	for _, seq := range slices.Sorted(maps.Keys(r.records)) {
 		rec := r.records[seq]
-		if rec.finalLine == 0 && rec.delivered != 0 && !r.mayMissAt(seq, r.readAt) {
+		if rec.finalLine == 0 && rec.delivered != 0 && !r.seqMayHaveExpired(seq, r.readAt) {
 			c.breach(I7, r.name, []int{rec.delivered}, "%d (%s) was delivered and is not in the history of %d", seq, rec, len(r.final))
 		}
 	}
 	for _, who := range slices.Sorted(maps.Keys(r.readers)) {
 		at := r.readers[who]
-		if at.end != 0 && at.Last() != r.newest() {
-			c.breach(I3, r.name, []int{at.line, at.end}, "%s has %d records in the end, the history has %d", who, at.Last(), r.newest())
+		if at.endLine != 0 && at.Last() != r.newest() {
+			c.breach(I3, r.name, []int{at.line, at.endLine}, "%s has %d records in the end, the history has %d", who, at.Last(), r.newest())
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 const Window = time.Second
 
 // settleTime is the time after a fault or move during which no window counts as free of events.
-const settle = 2 * time.Second
+const settleTime = 2 * time.Second
 
 type sample struct {
 	due, took int64
@@ -48,7 +48,7 @@ func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 			}
 			p := Pause{Event: e, Room: room, Owner: r.ownerAt(room, e.At), Took: max(0, took-base), Base: base, Line: line, Moved: e.Name == ""}
 			for _, m := range r.Events {
-				p.Moved = p.Moved || m.Name == "" && m.Room == room && m.At >= e.At && m.At <= e.Over+int64(settle)
+				p.Moved = p.Moved || m.Name == "" && m.Room == room && m.At >= e.At && m.At <= e.Over+int64(settleTime)
 			}
 			list = append(list, p)
 		}
@@ -79,12 +79,12 @@ func longest(samples []sample, fault Occurrence) (took time.Duration) {
 // explained reports whether a fault may have caused a move.
 func (r *Report) explained(move Occurrence, causes func(string) bool) bool {
 	return slices.ContainsFunc(r.Events, func(f Occurrence) bool {
-		return f.Name != "" && causes(f.Name) && move.At >= f.At-int64(2*Window) && move.At <= f.Over+int64(settle)
+		return f.Name != "" && causes(f.Name) && move.At >= f.At-int64(2*Window) && move.At <= f.Over+int64(settleTime)
 	})
 }
 
 func (r *Report) ownerAt(room string, at int64) (owner string) {
-	for _, o := range r.served[room] {
+	for _, o := range r.owners[room] {
 		if o.At < at {
 			owner = o.Code
 		}
@@ -96,7 +96,7 @@ func (r *Report) ownerAt(room string, at int64) (owner string) {
 // events, minus that room's baseline. It is at least the longest delay in sending a message, because pauses count
 // from due times.
 func (r *Report) Noise() (noise time.Duration) {
-	noise = r.late
+	noise = r.maxSendDelay
 	for room, samples := range r.samples {
 		free, _ := windows(samples, r.Events, room)
 		if len(free) > 0 {
@@ -138,7 +138,7 @@ func windows(samples []sample, events []Occurrence, room string) (free, all []ti
 		}
 		all = append(all, took)
 		if !slices.ContainsFunc(events, func(e Occurrence) bool {
-			return (e.Name != "" || e.Room == room) && at+int64(Window) > e.At-int64(Window) && at-int64(Window) < e.Over+int64(settle)
+			return (e.Name != "" || e.Room == room) && at+int64(Window) > e.At-int64(Window) && at-int64(Window) < e.Over+int64(settleTime)
 		}) {
 			free = append(free, took)
 		}

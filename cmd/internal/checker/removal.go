@@ -3,13 +3,15 @@ package checker
 // In a room with a retention period, the oldest records may be missing, but none that is younger than the period.
 
 // mayHaveExpired reports whether retention may have removed a message by the given time.
-func (r *room) mayMiss(s *send, at int64) bool { return r.keeps > 0 && s != nil && at-s.at > r.keeps }
+func (r *room) mayHaveExpired(s *send, at int64) bool {
+	return r.retention > 0 && s != nil && at-s.at > r.retention
+}
 
 // seqMayHaveExpired is like mayHaveExpired for the record at seq. In a room with retention, a record that no client
 // has seen may always be missing.
-func (r *room) mayMissAt(seq uint64, at int64) bool {
+func (r *room) seqMayHaveExpired(seq uint64, at int64) bool {
 	rec := r.records[seq]
-	return r.keeps > 0 && (rec == nil || r.mayMiss(r.sends[rec.message], at))
+	return r.retention > 0 && (rec == nil || r.mayHaveExpired(r.sends[rec.message], at))
 }
 
 // newest is the sequence of the last record of the final history.
@@ -24,7 +26,7 @@ func (r *room) newest() uint64 {
 func (c *Checker) removed(r *room, e Event) {
 	at := r.reader(e.Who)
 	for seq := at.Last() + 1; seq <= e.Seq; seq++ {
-		if !r.mayMissAt(seq, e.Time) {
+		if !r.seqMayHaveExpired(seq, e.Time) {
 			c.breach(I1, r.name, []int{at.line, c.line}, "%s was told that %d is removed, which is younger than the room keeps messages", e.Who, seq)
 			break
 		}
@@ -33,4 +35,4 @@ func (c *Checker) removed(r *room, e Event) {
 }
 
 // Forgets reports whether a room has a retention period.
-func (c *Checker) Forgets(room string) bool { return c.room(room).keeps > 0 }
+func (c *Checker) Forgets(room string) bool { return c.room(room).retention > 0 }

@@ -13,7 +13,7 @@ func (c *Checker) reread(r *room) {
 	for _, rec := range r.final {
 		r.records[rec.seq].finalLine = 0
 	}
-	r.final, r.read, r.rereadLine = nil, 0, c.line
+	r.final, r.readLine, r.rereadLine = nil, 0, c.line
 }
 
 // findMissing checks that a completed read-back contains every message that was acknowledged before it began.
@@ -26,14 +26,14 @@ func (c *Checker) findMissing(r *room) {
 		stored[rec.message] = true
 	}
 	for key, s := range r.sends {
-		if s.ackLine != 0 && s.ackLine < r.rereadLine && !stored[key] && !r.mayMiss(s, r.readAt) {
-			c.miss(r, key, s)
+		if s.ackLine != 0 && s.ackLine < r.rereadLine && !stored[key] && !r.mayHaveExpired(s, r.readAt) {
+			c.reportMissing(r, key, s)
 		}
 	}
 }
 
 // reportMissing reports an acknowledged message that is absent from the history, at most once.
-func (c *Checker) miss(r *room, key message, s *send) {
+func (c *Checker) reportMissing(r *room, key message, s *send) {
 	if s.missing {
 		return
 	}

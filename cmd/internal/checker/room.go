@@ -4,24 +4,24 @@ import "fmt"
 
 // room is the checker's state for one room.
 type room struct {
-	name    string
-	sends   map[message]*send
-	orders  map[string]*Order // by author
-	records map[uint64]*record
-	keeps   int64 // retention period in ns; 0 means forever
-	final   []*record
-	read    int    // line that marks the final history as complete; 0 if none
-	readAt  int64  // time of readLine
-	length  uint64 // number of records according to readLine
-	readers map[string]*reader
-	high    uint64 // highest sequence that any client has seen
-	highAt  int    // line on which high was seen
-	epoch   uint64 // highest epoch seen
-	owner   string // owner in that epoch
-	samples []sample
-	acked   int   // number of acknowledged messages
-	lastDue int64 // latest due time of an acknowledged message
-	served  []Occurrence
+	name      string
+	sends     map[message]*send
+	orders    map[string]*Order // by author
+	records   map[uint64]*record
+	retention int64 // retention period in ns; 0 means forever
+	final     []*record
+	readLine  int    // line that marks the final history as complete; 0 if none
+	readAt    int64  // time of readLine
+	length    uint64 // number of records according to readLine
+	readers   map[string]*reader
+	high      uint64 // highest sequence that any client has seen
+	highLine  int    // line on which high was seen
+	epoch     uint64 // highest epoch seen
+	owner     string // owner in that epoch
+	samples   []sample
+	acked     int   // number of acknowledged messages
+	lastDue   int64 // latest due time of an acknowledged message
+	served    []Occurrence
 
 	rereadLine int    // line on which the last reread began; 0 if none
 	forgotten  uint64 // sequence up to which records are forgotten
@@ -33,21 +33,21 @@ type message struct{ author, id string }
 const foreign = "somebody else"
 
 type send struct {
-	line      int
-	at        int64
-	n         int // position among its author's messages in the room, from 1
-	hash      uint64
-	floor     uint64 // highest sequence seen when it was first sent
-	floorLine int
-	due       int64
-	again     bool // resent by the driver before its acknowledgement, so its latency is ignored
-	ackLine   int
-	ack       uint64
-	failed    int // line of the rejection; 0 if none
-	unknown   int // line on which the driver gave up; 0 if none
-	placed    int // line that first reported its sequence
-	final     uint64
-	missing   bool // absent from a read-back
+	line        int
+	at          int64
+	n           int // position among its author's messages in the room, from 1
+	hash        uint64
+	floor       uint64 // highest sequence seen when it was first sent
+	floorLine   int
+	due         int64
+	resent      bool // resent by the driver before its acknowledgement, so its latency is ignored
+	ackLine     int
+	ack         uint64
+	failLine    int // line of the rejection; 0 if none
+	unknownLine int // line on which the driver gave up; 0 if none
+	placedLine  int // line that first reported its sequence
+	final       uint64
+	missing     bool // absent from a read-back
 }
 
 // record is the first observation of a sequence. Later observations must match it.
@@ -62,8 +62,8 @@ type record struct {
 
 type reader struct {
 	Stream
-	line int // line of the last record received
-	end  int // line of the End event; 0 if none
+	line    int // line of the last record received
+	endLine int // line of the End event; 0 if none
 }
 
 func (r *room) reader(who string) *reader {
@@ -76,7 +76,7 @@ func (r *room) reader(who string) *reader {
 // saw records that a client has seen seq. Messages sent from now on must get higher sequences.
 func (r *room) saw(seq uint64, line int) {
 	if seq > r.high {
-		r.high, r.highAt = seq, line
+		r.high, r.highLine = seq, line
 	}
 }
 

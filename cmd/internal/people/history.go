@@ -39,7 +39,7 @@ func ReadBack(ctx context.Context, s *client.Session, room string, h *checker.Hi
 	if err != nil {
 		return 0, err
 	}
-	return noteReadBack(all, s.User(), room, h), nil
+	return recordReadBack(all, s.User(), room, h), nil
 }
 
 // Reread is like ReadBack, but runs under load and reads only the records after a sequence. The history must have
@@ -50,11 +50,11 @@ func Reread(ctx context.Context, s *client.Session, room string, after uint64, h
 	if err != nil {
 		return 0, err
 	}
-	return max(after, noteReadBack(all, s.User(), room, h)), nil
+	return max(after, recordReadBack(all, s.User(), room, h)), nil
 }
 
 // recordReadBack adds records that were read back to the history, and returns the newest one's sequence.
-func noteReadBack(all []comms.Record, who, room string, h *checker.History) (head uint64) {
+func recordReadBack(all []comms.Record, who, room string, h *checker.History) (head uint64) {
 	for _, r := range all {
 		h.Add(checker.Event{Kind: checker.Final, Room: room, Who: who, Seq: r.Seq, Epoch: r.Epoch, Author: r.User, ID: r.ID, Hash: checker.Hash(r.Content)})
 		head = r.Seq

@@ -10,10 +10,10 @@ import (
 )
 
 // maxAcked is how many acknowledged messages a Person keeps for occasional resending.
-const mostOld = 50
+const maxAcked = 50
 
 // record adds a client event to the history.
-func (p *Person) note(e client.Event) {
+func (p *Person) record(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	add := func(kind checker.Kind, room string, e checker.Event) {
@@ -29,9 +29,9 @@ func (p *Person) note(e client.Event) {
 		record := checker.Event{ID: e.ID, Seq: e.Seq, Epoch: e.Epoch, Hash: checker.Hash(e.Content)}
 		if e.Mine {
 			add(checker.Ack, e.Room, record)
-			p.old = append(p.old, client.Pending{Room: e.Room, ID: e.ID, Content: e.Content, Seen: e.Seq - 1})
-			if len(p.old) > mostOld {
-				p.old = p.old[1:]
+			p.acked = append(p.acked, client.Pending{Room: e.Room, ID: e.ID, Content: e.Content, Seen: e.Seq - 1})
+			if len(p.acked) > maxAcked {
+				p.acked = p.acked[1:]
 			}
 		}
 		if p.Reads {

@@ -25,8 +25,8 @@ type Person struct {
 	reading sync.WaitGroup  // the goroutine that reads the session's events
 	rooms   []string        // rooms that the session has joined
 	last    map[string]comms.Position
-	waiting []client.Pending // messages that were unacknowledged at the last Leave
-	old     []client.Pending // recently acknowledged messages
+	unacked []client.Pending // messages that were unacknowledged at the last Leave
+	acked   []client.Pending // recently acknowledged messages
 	err     error
 }
 
@@ -39,14 +39,14 @@ func (p *Person) Enter(ctx context.Context, rooms ...string) error {
 	}
 	p.reading.Go(func() {
 		for e := range s.Events() {
-			p.note(e)
+			p.record(e)
 			if p.Saw != nil {
 				p.Saw(e)
 			}
 		}
 	})
 	p.mu.Lock()
-	again := p.waiting
+	again := p.unacked
 	p.mu.Unlock()
 	rooms = slices.Clone(rooms)
 	for _, m := range again {
@@ -63,7 +63,7 @@ func (p *Person) Enter(ctx context.Context, rooms ...string) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.session, p.rooms, p.waiting = s, rooms, nil
+	p.session, p.rooms, p.unacked = s, rooms, nil
 	for _, m := range again {
 		p.post(m, 0)
 	}
@@ -94,7 +94,7 @@ func (p *Person) Leave() {
 	p.reading.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.waiting = s.Unacknowledged()
+	p.unacked = s.Unacknowledged()
 	for _, room := range rooms {
 		p.History.Add(checker.Event{Kind: checker.Disconnect, Room: room, Who: p.Name, Code: "left"})
 	}
@@ -142,7 +142,7 @@ func (p *Person) unanswered() []client.Pending {
 	if p.session != nil {
 		return p.session.Unacknowledged()
 	}
-	return p.waiting
+	return p.unacked
 }
 
 // Unanswered returns how many messages are neither acknowledged nor rejected yet.

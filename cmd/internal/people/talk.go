@@ -17,21 +17,21 @@ type Beat struct{ Every, Offset time.Duration }
 // Occasionally an old message is resent, as by a client that missed the acknowledgement.
 func (p *Person) Talk(ctx context.Context, room string, beat Beat, rng *rand.Rand) {
 	for n, due := 1, time.Now().Add(beat.Offset); Pause(ctx, time.Until(due)); n, due = n+1, due.Add(beat.Every) {
-		p.Say(room, fmt.Sprintf("%s %s %d %s", room, p.Name, n, text(rng)), p.History.At(due))
+		p.Say(room, fmt.Sprintf("%s %s %d %s", room, p.Name, n, randomText(rng)), p.History.At(due))
 		if rng.IntN(20) == 0 {
-			p.repeat(room, rng)
+			p.resend(room, rng)
 		}
 	}
 }
 
 // resend sends a random acknowledged message again, if it belongs to room.
-func (p *Person) repeat(room string, rng *rand.Rand) {
+func (p *Person) resend(room string, rng *rand.Rand) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.old) == 0 || !slices.Contains(p.rooms, room) {
+	if len(p.acked) == 0 || !slices.Contains(p.rooms, room) {
 		return
 	}
-	m := p.old[rng.IntN(len(p.old))]
+	m := p.acked[rng.IntN(len(p.acked))]
 	pending := slices.ContainsFunc(p.session.Unacknowledged(), func(w client.Pending) bool { return w.ID == m.ID })
 	if m.Room == room && !pending {
 		m.Seen -= min(m.Seen, uint64(rng.IntN(100))) // the shard searches for the duplicate from there
@@ -40,7 +40,7 @@ func (p *Person) repeat(room string, rng *rand.Rand) {
 }
 
 // randomText returns a random text of about 1 to 400 bytes.
-func text(rng *rand.Rand) string {
+func randomText(rng *rand.Rand) string {
 	const alphabet = "abcdefghijklmnopqrstuvwxyz0123456789 \t\n\"\\<>&%{}[]:,/'`" + "äßñλжש漢字👍🏽e\u0301\u202e\u200d"
 	letters := []rune(alphabet)
 	var b []rune

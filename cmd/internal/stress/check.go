@@ -11,23 +11,23 @@ import (
 // room is a room of the run, with the messages that its readers have seen.
 type room struct {
 	Room
-	seats        []*seat
-	speakers     []*speaker // senders that have not left
-	speakerCount int        // number of senders that the room has ever had
-	base         uint64     // newest sequence before the run's first message
-	hasBase      bool       // base is set
-	origins      []origin   // numbered only: the messages at base+1, base+2, ..., as first received
+	seats       []*seat
+	senders     []*sender // senders that have not left
+	senderCount int       // number of senders that the room has ever had
+	base        uint64    // newest sequence before the run's first message
+	hasBase     bool      // base is set
+	origins     []origin  // numbered only: the messages at base+1, base+2, ..., as first received
 }
 
 // origin identifies a message by its sender and number. The zero value means that no reader has seen the sequence
 // yet.
-type origin struct{ speaker, n uint32 } // sender is the sender's id + 1, or foreign
+type origin struct{ sender, n uint32 } // sender is the sender's id + 1, or foreign
 
 // foreign stands for all senders outside this run.
 const foreign = ^uint32(0)
 
 // sender is the sending state of one session in one room.
-type speaker struct {
+type sender struct {
 	id    uint32
 	index int // position among the room's senders, from 0
 	seat  *seat
@@ -42,13 +42,13 @@ type seat struct {
 	room    *room
 	session *session
 	link    *link
-	speaker *speaker // nil if the session only reads this room
-	joined  bool     // the server answered the join
-	leaving bool     // the leave was sent
-	tries   int      // failed join attempts
+	sender  *sender // nil if the session only reads this room
+	joined  bool    // the server answered the join
+	leaving bool    // the leave was sent
+	tries   int     // failed join attempts
 
-	stream checker.Stream   // numbered only: the room's messages
-	heard  []checker.Stream // unnumbered only: the messages of each sender
+	stream   checker.Stream   // numbered only: the room's messages
+	bySender []checker.Stream // unnumbered only: the messages of each sender
 }
 
 // accept checks a received message and counts it. The caller holds the engine's lock.
@@ -57,19 +57,19 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 		e.recordWrong(fmt.Errorf("#%s: a message before the answer to the join", s.room.Name))
 		return
 	}
-	if e.numbered && !e.ours(f.ID) {
+	if e.numbered && !e.isOurs(f.ID) {
 		e.tally.Foreign++
 		s.acceptNumbered(e, f.Seq, origin{foreign, uint32(f.Seq)})
 		return
 	}
 	id, n, ok := parseContent(f.Content, e.profile.Size)
-	if !ok || int(id) >= len(e.speakers) || e.numbered && !bytes.Equal(f.ID[len(e.nonce)+1:], f.Content[:headSize]) {
-		e.altered(s, f)
+	if !ok || int(id) >= len(e.senders) || e.numbered && !bytes.Equal(f.ID[len(e.nonce)+1:], f.Content[:headSize]) {
+		e.recordAltered(s, f)
 		return
 	}
-	sp := e.speakers[id]
+	sp := e.senders[id]
 	if sp.seat.room != s.room || n == 0 || n > sp.sent {
-		e.altered(s, f)
+		e.recordAltered(s, f)
 		return
 	}
 	if e.numbered {
@@ -85,7 +85,7 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 	if e.recording {
 		record(e.latencies, took)
 	}
-	if s.speaker == sp && n > sp.acked {
+	if s.sender == sp && n > sp.acked {
 		if e.recording {
 			record(e.ownTimes, took)
 		}
@@ -100,7 +100,7 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 }
 
 // recordAltered records a message that no sender sent.
-func (e *engine) altered(s *seat, f *Frame) {
+func (e *engine) recordAltered(s *seat, f *Frame) {
 	e.tally.Altered++
 	e.recordWrong(fmt.Errorf("#%s: content that nobody sent: number %d, id %q, %q", s.room.Name, f.Seq, f.ID, f.Content))
 }
@@ -108,7 +108,7 @@ func (e *engine) altered(s *seat, f *Frame) {
 // acceptNumbered checks a message's sequence against the one that this reader expects, and against the message that
 // other readers received under it. It returns false for a duplicate.
 func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
-	if !s.take(e, &s.stream, nil, seq) {
+	if !s.advance(e, &s.stream, nil, seq) {
 		return false
 	}
 	r := s.room
@@ -126,15 +126,15 @@ func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
 		e.recordWrong(fmt.Errorf("#%s: number %d is not the same message for all readers", r.Name, seq))
 	default:
 		r.origins[at] = from
-		if from.speaker != foreign {
-			e.noteSequence(e.speakers[from.speaker-1], from.n, seq)
+		if from.sender != foreign {
+			e.recordSequence(e.senders[from.sender-1], from.n, seq)
 		}
 	}
 	return true
 }
 
 // recordSequence records the sequence under which a sender's message was first received.
-func (e *engine) noteSequence(sp *speaker, n uint32, seq uint64) {
+func (e *engine) recordSequence(sp *sender, n uint32, seq uint64) {
 	switch sp.order.Put(int(n), seq, &e.tally) {
 	case checker.Again:
 		e.recordWrong(fmt.Errorf("#%s: message %d of speaker %d stands under two numbers, %d and %d", sp.seat.room.Name, n, sp.id, sp.order[n-1], seq))
@@ -145,13 +145,13 @@ func (e *engine) noteSequence(sp *speaker, n uint32, seq uint64) {
 
 // acceptUnnumbered checks a message's number against the last one that this reader received from the same sender. It
 // returns false for a duplicate.
-func (s *seat) acceptUnnumbered(e *engine, sp *speaker, n uint32) bool {
-	s.addSpeakers(sp.index+1, s.joined)
-	return s.take(e, &s.heard[sp.index], sp, uint64(n))
+func (s *seat) acceptUnnumbered(e *engine, sp *sender, n uint32) bool {
+	s.addSenders(sp.index+1, s.joined)
+	return s.advance(e, &s.bySender[sp.index], sp, uint64(n))
 }
 
 // advance adds message n to the stream of the room or of one sender. It returns false for a duplicate.
-func (s *seat) take(e *engine, of *checker.Stream, sp *speaker, n uint64) bool {
+func (s *seat) advance(e *engine, of *checker.Stream, sp *sender, n uint64) bool {
 	last := of.Last()
 	place := of.Take(n, &e.tally)
 	if place == checker.Next || place == checker.Late { // a late message was already reported as missing
@@ -171,13 +171,13 @@ func (s *seat) take(e *engine, of *checker.Stream, sp *speaker, n uint64) bool {
 
 // addSenders extends bySender to the given length. If fromFirst is set, the senders started after the reader joined,
 // so the reader must receive their first messages.
-func (s *seat) addSpeakers(speakers int, fromFirst bool) {
-	for len(s.heard) < speakers {
+func (s *seat) addSenders(count int, fromFirst bool) {
+	for len(s.bySender) < count {
 		var stream checker.Stream
 		if fromFirst {
 			stream = checker.From(1)
 		}
-		s.heard = append(s.heard, stream)
+		s.bySender = append(s.bySender, stream)
 	}
 }
 
@@ -185,7 +185,7 @@ func (s *seat) addSpeakers(speakers int, fromFirst bool) {
 func (e *engine) undelivered() (n int64) {
 	for _, r := range e.rooms {
 		top := r.base + uint64(len(r.origins))
-		for _, sp := range r.speakers {
+		for _, sp := range r.senders {
 			n += int64(sp.sent - sp.acked)
 		}
 		for _, s := range r.seats {
@@ -194,12 +194,12 @@ func (e *engine) undelivered() (n int64) {
 			case e.numbered:
 				n += int64(top - s.stream.Last())
 			default:
-				for _, sp := range r.speakers {
+				for _, sp := range r.senders {
 					switch {
-					case sp.index >= len(s.heard):
+					case sp.index >= len(s.bySender):
 						n += int64(sp.sent)
-					case s.heard[sp.index].Begun():
-						n += int64(sp.sent) - int64(s.heard[sp.index].Last())
+					case s.bySender[sp.index].Begun():
+						n += int64(sp.sent) - int64(s.bySender[sp.index].Last())
 					}
 				}
 			}

@@ -23,7 +23,7 @@ func (r *run) churn(ctx context.Context) error {
 	for i := range r.profile.Sessions {
 		wg.Go(func() {
 			for n := i; lives.Err() == nil; n++ {
-				if err := r.life(lives, n); err != nil && lives.Err() == nil {
+				if err := r.churnSession(lives, n); err != nil && lives.Err() == nil {
 					stop(err)
 				}
 			}
@@ -38,14 +38,14 @@ func (r *run) churn(ctx context.Context) error {
 
 // churnSession runs one session from login to disconnect. If ctx is done first, the session stays connected until the
 // run ends.
-func (r *run) life(ctx context.Context, first int) error {
+func (r *run) churnSession(ctx context.Context, first int) error {
 	s := r.newSession()
 	if err := r.addSession(ctx, s, first); err != nil {
 		return err
 	}
 	err := r.await(ctx, func() bool {
 		return len(s.seats) == r.profile.Joins && !slices.ContainsFunc(s.seats, func(st *seat) bool {
-			return st.speaker == nil || int(st.speaker.acked) < r.profile.Talk
+			return st.sender == nil || int(st.sender.acked) < r.profile.Talk
 		})
 	})
 	if err != nil {
@@ -65,7 +65,7 @@ func (r *run) life(ctx context.Context, first int) error {
 	defer r.mu.Unlock()
 	s.gone = true
 	for _, l := range s.links {
-		l.end(nil)
+		l.close(nil)
 	}
 	r.sessions = slices.DeleteFunc(r.sessions, func(other *session) bool { return other == s })
 	return nil

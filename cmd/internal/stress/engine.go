@@ -32,7 +32,7 @@ type engine struct {
 	rooms        []*room
 	sessions     []*session
 	users        int           // number of usernames issued
-	speakers     []*speaker    // by id
+	senders      []*sender     // by id
 	schedule     []*session    // open loop: the sending sessions, in round-robin order
 	turn         int           // index in schedule of the session that sends next
 	period       time.Duration // open loop: interval between a session's messages
@@ -47,7 +47,7 @@ type engine struct {
 	latencies   *hdrhistogram.Histogram // from due time to each delivery
 	ownTimes    *hdrhistogram.Histogram // from due time to the acknowledgement
 	joinTimes   *hdrhistogram.Histogram // from a session's login to its last join
-	guestTimes  *hdrhistogram.Histogram // from a probe's connect to its acknowledgement
+	probeTimes  *hdrhistogram.Histogram // from a probe's connect to its acknowledgement
 	statusTimes *hdrhistogram.Histogram // latency of the probes' status requests
 
 	waits   []*wait
@@ -63,7 +63,7 @@ type wait struct {
 func newEngine(ctx context.Context, d Dialect, p Profile, nonce string) *engine {
 	e := &engine{
 		dialect: d, profile: p, numbered: d.Numbered(), nonce: nonce, start: time.Now(),
-		latencies: histogram(), ownTimes: histogram(), joinTimes: histogram(), guestTimes: histogram(), statusTimes: histogram(),
+		latencies: histogram(), ownTimes: histogram(), joinTimes: histogram(), probeTimes: histogram(), statusTimes: histogram(),
 	}
 	e.ctx, e.fail = context.WithCancelCause(ctx)
 	prefix := p.Prefix
@@ -88,21 +88,21 @@ func record(h *hdrhistogram.Histogram, d time.Duration) {
 }
 
 // resetTimes resets all histograms except joinTimes.
-func (e *engine) forgetTimes() {
+func (e *engine) resetTimes() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, h := range []*hdrhistogram.Histogram{e.latencies, e.ownTimes, e.guestTimes, e.statusTimes} {
+	for _, h := range []*hdrhistogram.Histogram{e.latencies, e.ownTimes, e.probeTimes, e.statusTimes} {
 		h.Reset()
 	}
 }
 
 // recordUnacked records the current age of every unacknowledged message. Otherwise a server that never responds would
 // show no high latencies.
-func (e *engine) recordWaiting() {
+func (e *engine) recordUnacked() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.now()
-	for _, sp := range e.speakers {
+	for _, sp := range e.senders {
 		for _, due := range sp.times[sp.acked:] {
 			record(e.ownTimes, now-due)
 		}
@@ -154,7 +154,7 @@ func (e *engine) await(ctx context.Context, condition func() bool) error {
 }
 
 // sendNext sends a sender's next message. Its latency counts from due. The caller holds e.mu and flushes the link.
-func (e *engine) sendNext(sp *speaker, due time.Duration) {
+func (e *engine) sendNext(sp *sender, due time.Duration) {
 	if e.profile.Messages > 0 && e.tally.Sent >= int64(e.profile.Messages) || sp.sent == maxNumber {
 		e.sending = false
 		return
@@ -179,7 +179,7 @@ func (e *engine) startSending() {
 	}
 	var senders []*session
 	for _, s := range e.sessions {
-		if len(s.speakers) > 0 {
+		if len(s.senders) > 0 {
 			senders = append(senders, s)
 		}
 	}
@@ -196,13 +196,13 @@ func (e *engine) startSending() {
 // after the given time, and not before any that is scheduled already.
 func (e *engine) startSession(s *session, after time.Duration) {
 	now := e.now()
-	if e.profile.paced() {
+	if e.profile.openLoop() {
 		s.due = now + after
 		e.schedule = slices.Insert(e.schedule, e.turn, s)
 		e.turn++
 		return
 	}
-	for _, sp := range s.speakers {
+	for _, sp := range s.senders {
 		for range e.profile.Window {
 			e.sendNext(sp, now)
 		}
@@ -212,7 +212,7 @@ func (e *engine) startSession(s *session, after time.Duration) {
 
 // schedulePollInterval is the longest time between checks of the schedule. A new session may become due before the
 // time that sendDue would otherwise return.
-const checkEvery = 50 * time.Millisecond
+const schedulePollInterval = 50 * time.Millisecond
 
 // sendDue sends the messages that are due in open loop, and returns when to call it
 // again. The caller holds e.mu. A session sends to its rooms in turn.
@@ -221,16 +221,16 @@ func (e *engine) sendDue() (again time.Duration) {
 		e.turn %= len(e.schedule)
 		s := e.schedule[e.turn]
 		if now := e.now(); s.due > now {
-			return min(now+checkEvery, s.due)
+			return min(now+schedulePollInterval, s.due)
 		}
-		sp := s.speakers[s.sent%len(s.speakers)]
+		sp := s.senders[s.sent%len(s.senders)]
 		e.sendNext(sp, s.due)
 		sp.seat.link.flush()
 		s.due += e.period
 		s.sent++
 		e.turn++
 	}
-	return e.now() + checkEvery
+	return e.now() + schedulePollInterval
 }
 
 // stopSending stops all senders.
@@ -241,6 +241,6 @@ func (e *engine) stopSending() {
 }
 
 // isOurs reports whether a message ID belongs to this run.
-func (e *engine) ours(id []byte) bool {
+func (e *engine) isOurs(id []byte) bool {
 	return len(id) == len(e.nonce)+1+headSize && strings.HasPrefix(string(id), e.nonce) && id[len(e.nonce)] == '.'
 }

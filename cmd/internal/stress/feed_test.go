@@ -22,9 +22,9 @@ func sitting(d Dialect) (*engine, *link) {
 	e := newEngine(context.Background(), d, Profile{Rooms: 1, Sessions: 2, Joins: 1, Senders: 1, Window: 1, Size: 21}, "abcdef01")
 	r := e.rooms[0]
 	speaking := &seat{room: r, link: &link{engine: e, pipe: &silentPipe{}}}
-	sp := &speaker{seat: speaking}
-	speaking.speaker = sp
-	e.speakers, r.speakers, r.speakerCount = []*speaker{sp}, []*speaker{sp}, 1
+	sp := &sender{seat: speaking}
+	speaking.sender = sp
+	e.senders, r.senders, r.senderCount = []*sender{sp}, []*sender{sp}, 1
 	l := &link{engine: e, pipe: &silentPipe{}, owner: &session{user: "u"}}
 	reading := &seat{room: r, link: l, session: l.owner, joined: true, stream: checker.From(1)}
 	l.seats, r.seats, r.hasBase = []*seat{reading}, []*seat{reading}, true
@@ -33,7 +33,7 @@ func sitting(d Dialect) (*engine, *link) {
 
 // stream returns n messages as a shard sends them.
 func stream(e *engine, n int) []byte {
-	sp := e.speakers[0]
+	sp := e.senders[0]
 	var b []byte
 	for i := 1; i <= n; i++ {
 		sp.sent++

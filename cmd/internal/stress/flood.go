@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	floodSilent = 10                 // silent connections per session of the regular load
-	floodAgain  = 10 * time.Second   // before reopening a silent connection that the server closed
-	floodNames  = time.Minute / 1000 // between two account registrations
+	silentConnsPerSession = 10                 // silent connections per session of the regular load
+	silentRedialDelay     = 10 * time.Second   // before reopening a silent connection that the server closed
+	registerInterval      = time.Minute / 1000 // between two account registrations
 )
 
 // Flood counts the abusive traffic that runs alongside the regular load: one user who sends as fast as the server
@@ -39,36 +39,36 @@ type Quiet struct {
 }
 
 // flooder generates a flood.
-type flooding struct {
+type flooder struct {
 	px    *Px
 	rooms []string
 
-	said, connected, open, names, claimed atomic.Int64
+	sent, connected, open, names, claimed atomic.Int64
 }
 
-func (f *flooding) counts() Flood {
-	return Flood{f.said.Load(), f.connected.Load(), f.open.Load(), f.names.Load(), f.claimed.Load()}
+func (f *flooder) counts() Flood {
+	return Flood{f.sent.Load(), f.connected.Load(), f.open.Load(), f.names.Load(), f.claimed.Load()}
 }
 
 // measureQuiet measures the load for the profile's duration, before the flood begins.
 func (r *run) measureQuiet(ctx context.Context) error {
-	r.enter("quiet")
-	from, err := r.mark(true)
+	r.setPhase("quiet")
+	from, err := r.snapshot(true)
 	if err != nil {
 		return err
 	}
-	if err := r.pass(ctx, r.profile.Duration); err != nil {
+	if err := r.runFor(ctx, r.profile.Duration); err != nil {
 		return err
 	}
-	to, err := r.mark(false)
+	to, err := r.snapshot(false)
 	r.result.Quiet = Quiet{quantiles(r.latencies), to.usage.Memory, to.usage.minus(from.usage).CPU.Seconds() / (to.at - from.at).Seconds()}
-	r.forgetTimes()
+	r.resetTimes()
 	return err
 }
 
 // startFlood starts a flood that lasts until the run ends. It returns once the flooding user has sent its join.
 func (r *run) startFlood(ctx context.Context) error {
-	f := &flooding{px: r.opts.Flood}
+	f := &flooder{px: r.opts.Flood}
 	for _, room := range r.rooms {
 		f.rooms = append(f.rooms, room.Name)
 	}
@@ -79,16 +79,16 @@ func (r *run) startFlood(ctx context.Context) error {
 	}
 	context.AfterFunc(r.ctx, func() { nc.Close() })
 	r.wg.Go(func() { io.Copy(io.Discard, nc) }) //nolint:errcheck // it ends with the connection
-	r.wg.Go(func() { f.speak(nc) })
-	for i := range floodSilent * r.profile.Sessions {
-		r.wg.Go(func() { f.beSilent(r.ctx, i) })
+	r.wg.Go(func() { f.sendLoop(nc) })
+	for i := range silentConnsPerSession * r.profile.Sessions {
+		r.wg.Go(func() { f.holdSilentConn(r.ctx, i) })
 	}
-	r.wg.Go(func() { f.bringNames(r.ctx) })
+	r.wg.Go(func() { f.registerLoop(r.ctx) })
 	return nil
 }
 
 // join connects the flooding user and joins the first room.
-func (f *flooding) join(ctx context.Context) (net.Conn, error) {
+func (f *flooder) join(ctx context.Context) (net.Conn, error) {
 	const user = "flood"
 	ticket, err := f.px.Login(ctx, user)
 	if err != nil {
@@ -103,26 +103,26 @@ func (f *flooding) join(ctx context.Context) (net.Conn, error) {
 }
 
 // sendLoop sends as fast as the server reads, until the connection closes.
-func (f *flooding) speak(nc net.Conn) {
+func (f *flooder) sendLoop(nc net.Conn) {
 	begin := rand.Uint64()
 	for {
 		var lines []byte
 		const atOnce = 100
 		for i := range atOnce {
-			id := fmt.Sprintf("%x.%d", begin, f.said.Load()+int64(i))
+			id := fmt.Sprintf("%x.%d", begin, f.sent.Load()+int64(i))
 			lines = comms.AppendCommand(lines, comms.SendMessage{Room: f.rooms[0], ID: id, Content: "faster and faster"})
 		}
 		if _, err := nc.Write(lines); err != nil {
 			return
 		}
-		f.said.Add(atOnce)
+		f.sent.Add(atOnce)
 	}
 }
 
 // holdSilentConn keeps one silent connection open, moving to the next server each time it is closed. Start times are
 // staggered to 1,000 per second, because opening all at once would distort the measurement.
-func (f *flooding) beSilent(ctx context.Context, i int) {
-	pause(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop looks at ctx
+func (f *flooder) holdSilentConn(ctx context.Context, i int) {
+	sleep(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop looks at ctx
 	servers := append(f.px.Addrs(), f.px.routers...)
 	for ; ctx.Err() == nil; i++ {
 		if nc, err := (&net.Dialer{Timeout: comms.DialTimeout}).DialContext(ctx, "tcp", servers[i%len(servers)]); err == nil {
@@ -135,13 +135,13 @@ func (f *flooding) beSilent(ctx context.Context, i int) {
 			}
 			nc.Close() //nolint:errcheck // it is over
 		}
-		pause(ctx, floodAgain) //nolint:errcheck // the loop looks at ctx
+		sleep(ctx, silentRedialDelay) //nolint:errcheck // the loop looks at ctx
 	}
 }
 
 // registerLoop keeps starting users who register a new account, join a room and disconnect.
-func (f *flooding) bringNames(ctx context.Context) {
-	tick := time.NewTicker(floodNames)
+func (f *flooder) registerLoop(ctx context.Context) {
+	tick := time.NewTicker(registerInterval)
 	defer tick.Stop()
 	free := make(chan struct{}, 50) // limits concurrent registrations
 	var people sync.WaitGroup
@@ -155,7 +155,7 @@ func (f *flooding) bringNames(ctx context.Context) {
 		select {
 		case free <- struct{}{}:
 			people.Go(func() {
-				f.bringName(ctx)
+				f.registerOne(ctx)
 				<-free
 			})
 		default:
@@ -163,8 +163,8 @@ func (f *flooding) bringNames(ctx context.Context) {
 	}
 }
 
-func (f *flooding) bringName(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, guestWithin)
+func (f *flooder) registerOne(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 // A probe is an SDK client outside the generated load, which results call a guest. One runs each second, and should
 // see the same latency as on an idle server.
 const (
-	guestRoom   = "stress-guest"
-	guestEvery  = time.Second
-	guestWithin = 30 * time.Second
+	probeRoom     = "stress-guest"
+	probeInterval = time.Second
+	probeTimeout  = 30 * time.Second
 )
 
 // Guests holds the latencies of the probe clients.
@@ -26,26 +26,28 @@ type Guests struct {
 	Status Latency `json:"status"` // to fetch everything that px status prints
 }
 
-func (r *run) guests() Guests { return Guests{quantiles(r.guestTimes), quantiles(r.statusTimes)} }
+func (r *run) probeLatencies() Guests {
+	return Guests{quantiles(r.probeTimes), quantiles(r.statusTimes)}
+}
 
 // probeIdle runs several probes before any load is applied.
-func (r *run) receiveAlone() {
+func (r *run) probeIdle() {
 	for range 10 {
-		r.receiveGuest()
+		r.probeOnce()
 	}
-	r.result.Alone = r.guests()
-	r.forgetTimes()
+	r.result.Alone = r.probeLatencies()
+	r.resetTimes()
 }
 
 // probeLoop runs one probe after another until the run ends.
-func (r *run) receiveGuests() {
-	for pause(r.ctx, guestEvery) == nil {
-		r.receiveGuest()
+func (r *run) probeLoop() {
+	for sleep(r.ctx, probeInterval) == nil {
+		r.probeOnce()
 	}
 }
 
-func (r *run) receiveGuest() {
-	said, status, err := r.opts.Guests.visit(r.ctx)
+func (r *run) probeOnce() {
+	said, status, err := r.opts.Guests.probe(r.ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
@@ -53,15 +55,15 @@ func (r *run) receiveGuest() {
 	case err != nil:
 		r.recordWrong(fmt.Errorf("px's client beside the load: %w", err))
 	default:
-		record(r.guestTimes, said)
+		record(r.probeTimes, said)
 		record(r.statusTimes, status)
 	}
 }
 
 // probe connects, joins a room and sends a message, as px client does. It then requests the status, as px status
 // does, until every shard is included. It returns the durations of both steps.
-func (p *Px) visit(ctx context.Context) (said, status time.Duration, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, guestWithin, errors.New("no answer within "+guestWithin.String()))
+func (p *Px) probe(ctx context.Context) (said, status time.Duration, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, errors.New("no answer within "+probeTimeout.String()))
 	defer cancel()
 	began := time.Now()
 	session, err := client.Connect(ctx, client.Options{Routers: p.routers, TLS: p.tls, EventBuffer: -1})
@@ -69,10 +71,10 @@ func (p *Px) visit(ctx context.Context) (said, status time.Duration, err error) 
 		return 0, 0, err
 	}
 	defer session.Close() //nolint:errcheck // never fails
-	if err := session.Join(ctx, guestRoom, nil); err != nil {
+	if err := session.Join(ctx, probeRoom, nil); err != nil {
 		return 0, 0, fmt.Errorf("join: %w", err)
 	}
-	if _, err := session.Send(ctx, guestRoom, "hello"); err != nil {
+	if _, err := session.Send(ctx, probeRoom, "hello"); err != nil {
 		return 0, 0, fmt.Errorf("say a word: %w", err)
 	}
 	said = time.Since(began)

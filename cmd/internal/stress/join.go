@@ -68,15 +68,15 @@ func (e *engine) join(ctx context.Context, s *session, st *seat, addr string) er
 		st.room.seats = append(st.room.seats, st)
 		s.seats = append(s.seats, st)
 		p := e.profile
-		if !p.silent() && (p.Senders == All || len(st.room.speakers) < p.Senders) {
-			if len(e.speakers) > maxSpeakers {
+		if !p.silent() && (p.Senders == All || len(st.room.senders) < p.Senders) {
+			if len(e.senders) > maxSenders {
 				return errors.New("too many speakers for one run")
 			}
-			st.speaker = &speaker{id: uint32(len(e.speakers)), index: st.room.speakerCount, seat: st}
-			st.room.speakerCount++
-			e.speakers = append(e.speakers, st.speaker)
-			st.room.speakers = append(st.room.speakers, st.speaker)
-			s.speakers = append(s.speakers, st.speaker)
+			st.sender = &sender{id: uint32(len(e.senders)), index: st.room.senderCount, seat: st}
+			st.room.senderCount++
+			e.senders = append(e.senders, st.sender)
+			st.room.senders = append(st.room.senders, st.sender)
+			s.senders = append(s.senders, st.sender)
 		}
 	} else {
 		st.link.seats = slices.DeleteFunc(st.link.seats, func(other *seat) bool { return other == st })
@@ -89,7 +89,7 @@ func (e *engine) join(ctx context.Context, s *session, st *seat, addr string) er
 }
 
 // retryJoin retries a join after a delay, at addr if that is set. The caller holds e.mu.
-func (e *engine) joinAgain(st *seat, addr string, retry time.Duration, text string) {
+func (e *engine) retryJoin(st *seat, addr string, retry time.Duration, text string) {
 	st.tries++
 	if st.tries > maxTries || addr == "" && retry == 0 {
 		e.fail(fmt.Errorf("#%s cannot be joined at %s after %d tries: %s", st.room.Name, st.link.addr, st.tries, text))
@@ -100,7 +100,7 @@ func (e *engine) joinAgain(st *seat, addr string, retry time.Duration, text stri
 		at = addr
 	}
 	e.wg.Go(func() {
-		if pause(e.ctx, retry) != nil {
+		if sleep(e.ctx, retry) != nil {
 			return
 		}
 		ctx, cancel := context.WithTimeout(e.ctx, connectTimeout)
@@ -129,16 +129,16 @@ func (e *engine) joined(s *seat, head uint64) {
 	if !e.numbered {
 		// The reader receives no messages from before its join, but must receive all messages of senders that have
 		// not started yet.
-		s.addSpeakers(s.room.speakerCount, false)
-		for _, sp := range s.room.speakers {
+		s.addSenders(s.room.senderCount, false)
+		for _, sp := range s.room.senders {
 			if sp.sent == 0 {
-				s.heard[sp.index] = checker.From(1)
+				s.bySender[sp.index] = checker.From(1)
 			}
 		}
 	}
 	if len(s.session.seats) == e.profile.Joins && !slices.ContainsFunc(s.session.seats, func(other *seat) bool { return !other.joined }) {
 		record(e.joinTimes, e.now()-s.session.began)
-		if e.sending && len(s.session.speakers) > 0 {
+		if e.sending && len(s.session.senders) > 0 {
 			e.startSession(s.session, e.period)
 		}
 	}
@@ -150,8 +150,8 @@ func (e *engine) left(s *seat) {
 		return slices.DeleteFunc(list, func(other *seat) bool { return other == s })
 	}
 	s.link.seats, s.room.seats, s.session.seats = remove(s.link.seats), remove(s.room.seats), remove(s.session.seats)
-	if s.speaker != nil {
-		s.room.speakers = slices.DeleteFunc(s.room.speakers, func(other *speaker) bool { return other == s.speaker })
+	if s.sender != nil {
+		s.room.senders = slices.DeleteFunc(s.room.senders, func(other *sender) bool { return other == s.sender })
 	}
 	e.recheck = true
 }
@@ -166,7 +166,7 @@ func (e *engine) addSessions(ctx context.Context, count int, over time.Duration)
 	start := time.Now()
 	for i := range count {
 		logins <- struct{}{}
-		if pause(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(count)))) != nil {
+		if sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(count)))) != nil {
 			break
 		}
 		wg.Go(func() {

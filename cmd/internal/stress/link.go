@@ -13,7 +13,7 @@ type session struct {
 	began        time.Duration // when it began to log in
 	links        []*link
 	seats        []*seat
-	speakers     []*speaker    // the senders of its seats
+	senders      []*sender     // the senders of its seats
 	due          time.Duration // open loop: when its next message is due
 	sent         int           // open loop: messages sent so far
 	gone         bool          // it ended as planned, so closed connections are not errors
@@ -21,15 +21,15 @@ type session struct {
 
 // link is one connection of a session.
 type link struct {
-	engine *engine
-	pipe   pipe
-	addr   string
-	owner  *session
-	seats  []*seat // the rooms joined on this connection
-	rest   []byte  // an incomplete received frame
-	out    []byte  // to be written
-	stuck  bool    // the pipe is full; the poller calls flush when it is writable
-	closed bool
+	engine  *engine
+	pipe    pipe
+	addr    string
+	owner   *session
+	seats   []*seat // the rooms joined on this connection
+	rest    []byte  // an incomplete received frame
+	out     []byte  // to be written
+	blocked bool    // the pipe is full; the poller calls flush when it is writable
+	closed  bool
 }
 
 // pipe is what a link writes to. If Write writes less than all and returns no error, the
@@ -40,20 +40,20 @@ type pipe interface {
 
 // flush writes as much of l.out as the pipe accepts. The caller holds the engine's lock.
 func (l *link) flush() {
-	if l.stuck || l.closed || len(l.out) == 0 {
+	if l.blocked || l.closed || len(l.out) == 0 {
 		return
 	}
 	n, err := l.pipe.Write(l.out)
 	if err != nil {
-		l.end(fmt.Errorf("write to %s: %w", l.addr, err))
+		l.close(fmt.Errorf("write to %s: %w", l.addr, err))
 		return
 	}
-	l.stuck = n < len(l.out)
+	l.blocked = n < len(l.out)
 	l.out = append(l.out[:0], l.out[n:]...)
 }
 
 // close closes the connection. Unless the session or the run is over, it also fails the run with err.
-func (l *link) end(err error) {
+func (l *link) close(err error) {
 	if l.closed {
 		return
 	}
@@ -74,7 +74,7 @@ func (l *link) feed(data []byte, now time.Duration) {
 	for len(data) > 0 && !l.closed {
 		n, err := e.dialect.Next(data, &e.frame)
 		if err != nil {
-			l.end(fmt.Errorf("%s: %w", l.addr, err))
+			l.close(fmt.Errorf("%s: %w", l.addr, err))
 			return
 		}
 		if n == 0 {
@@ -105,11 +105,11 @@ func (l *link) handle(f *Frame, now time.Duration) {
 			s.acceptNumbered(e, f.Seq, origin{foreign, uint32(f.Seq)})
 		}
 	case Joined:
-		if s := l.answer(f.Room, func(s *seat) bool { return !s.joined }); s != nil {
+		if s := l.seatForReply(f.Room, func(s *seat) bool { return !s.joined }); s != nil {
 			e.joined(s, f.Seq)
 		}
 	case Left:
-		if s := l.answer(f.Room, func(s *seat) bool { return s.leaving }); s != nil {
+		if s := l.seatForReply(f.Room, func(s *seat) bool { return s.leaving }); s != nil {
 			e.left(s)
 		}
 	case Ping:
@@ -117,16 +117,16 @@ func (l *link) handle(f *Frame, now time.Duration) {
 	case Redirected, Refused:
 		switch s := l.seat(f.Room); {
 		case s != nil && !s.joined:
-			e.joinAgain(s, f.Addr, f.Retry, f.Text)
+			e.retryJoin(s, f.Addr, f.Retry, f.Text)
 		case f.Kind == Redirected:
 			e.fail(fmt.Errorf("#%s has moved away from %s: %w", f.Room, l.addr, ErrMoved))
 		default:
 			e.fail(fmt.Errorf("%s refused a command in #%s: %s", l.addr, f.Room, f.Text))
 		}
 	case Moved:
-		l.end(fmt.Errorf("%s: %s: %w", l.addr, f.Text, ErrMoved))
+		l.close(fmt.Errorf("%s: %s: %w", l.addr, f.Text, ErrMoved))
 	case Ended:
-		l.end(fmt.Errorf("%s: %s", l.addr, f.Text))
+		l.close(fmt.Errorf("%s: %s", l.addr, f.Text))
 	}
 }
 
@@ -143,7 +143,7 @@ func (l *link) seat(name []byte) *seat {
 
 // seatForReply returns the seat that a response is for. If the response names no room, that is the first seat for
 // which waits returns true.
-func (l *link) answer(name []byte, waits func(*seat) bool) *seat {
+func (l *link) seatForReply(name []byte, waits func(*seat) bool) *seat {
 	if name != nil {
 		return l.seat(name)
 	}

@@ -97,18 +97,18 @@ func (e *engine) open(l *link, nc net.Conn) error {
 
 // run reads and sends until stop is called.
 func (p *poller) run() {
-	if p.engine.profile.paced() {
-		p.alarm(0)
+	if p.engine.profile.openLoop() {
+		p.setTimer(0)
 	}
 	events := make([]unix.EpollEvent, batch)
-	if err := p.epoll.Read(func(epoll uintptr) bool { return p.turns(epoll, events) }); err != nil {
+	if err := p.epoll.Read(func(epoll uintptr) bool { return p.poll(epoll, events) }); err != nil {
 		p.engine.fail(fmt.Errorf("epoll: %w", err)) // does nothing after stop, since the run is over
 	}
 }
 
 // poll handles all ready descriptors. It returns false to be called again when more are ready, and true after an
 // error.
-func (p *poller) turns(epoll uintptr, events []unix.EpollEvent) (over bool) {
+func (p *poller) poll(epoll uintptr, events []unix.EpollEvent) (over bool) {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)), 0, 0, 0)
 		switch {
@@ -125,7 +125,7 @@ func (p *poller) turns(epoll uintptr, events []unix.EpollEvent) (over bool) {
 		}
 		for _, ev := range events[:n] {
 			if fd := int(ev.Fd); fd == p.timer {
-				p.alarm(p.engine.sendDue() - p.engine.now())
+				p.setTimer(p.engine.sendDue() - p.engine.now())
 			} else if l := p.links[fd]; l != nil {
 				p.serve(l, ev)
 			}
@@ -136,7 +136,7 @@ func (p *poller) turns(epoll uintptr, events []unix.EpollEvent) (over bool) {
 
 // setTimer sets the timerfd to fire after d. Go's own timers can be late in an idle process, which would count as
 // server latency.
-func (p *poller) alarm(d time.Duration) {
+func (p *poller) setTimer(d time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, int64(d)))}
 	// Setting the timer also clears its expiration, so it need not be read.
 	if _, _, errno := unix.RawSyscall6(unix.SYS_TIMERFD_SETTIME, uintptr(p.timer), 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0); errno != 0 {
@@ -146,8 +146,8 @@ func (p *poller) alarm(d time.Duration) {
 
 // serve reads and writes one connection that is ready.
 func (p *poller) serve(l *link, ev unix.EpollEvent) {
-	if ev.Events&unix.EPOLLOUT != 0 && l.stuck {
-		l.stuck = false
+	if ev.Events&unix.EPOLLOUT != 0 && l.blocked {
+		l.blocked = false
 		p.watch(int(ev.Fd), unix.EPOLLIN)
 		l.flush()
 	}
@@ -159,10 +159,10 @@ func (p *poller) serve(l *link, ev unix.EpollEvent) {
 	case err == rawconn.ErrWouldBlock:
 		return
 	case err == io.EOF:
-		l.end(io.EOF)
+		l.close(io.EOF)
 		return
 	case err != nil:
-		l.end(fmt.Errorf("read from %s: %w", l.addr, err))
+		l.close(fmt.Errorf("read from %s: %w", l.addr, err))
 		return
 	}
 	now := p.engine.now()

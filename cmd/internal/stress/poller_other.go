@@ -11,11 +11,11 @@ type poller struct{ engine *engine }
 func newPoller(e *engine) (*poller, error) { return &poller{e}, nil }
 
 func (p *poller) run() {
-	for p.engine.profile.paced() {
+	for p.engine.profile.openLoop() {
 		p.engine.mu.Lock()
 		wait := p.engine.sendDue() - p.engine.now()
 		p.engine.mu.Unlock()
-		if pause(p.engine.ctx, wait) != nil {
+		if sleep(p.engine.ctx, wait) != nil {
 			return
 		}
 	}

@@ -105,11 +105,11 @@ func (p Profile) Words() string {
 }
 
 // openLoop reports whether senders work in open loop.
-func (p Profile) paced() bool { return p.Rate > 0 || p.Every > 0 }
+func (p Profile) openLoop() bool { return p.Rate > 0 || p.Every > 0 }
 
 // silent reports whether no session sends.
 func (p Profile) silent() bool {
-	return p.Senders == 0 || p.Window == 0 && !p.paced()
+	return p.Senders == 0 || p.Window == 0 && !p.openLoop()
 }
 
 // Check returns an error if the profile is invalid or inconsistent.

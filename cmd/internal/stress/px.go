@@ -25,14 +25,14 @@ type Px struct {
 	routers []string
 	tls     *tls.Config // nil: without TLS
 
-	mu    sync.Mutex
-	next  int               // index of the router to ask next
-	place map[string]string // shard address by room
+	mu        sync.Mutex
+	next      int               // index of the router to ask next
+	shardAddr map[string]string // shard address by room
 }
 
 // NewPx returns a dialect for the cluster behind routers. A nil config means no TLS.
 func NewPx(routers []string, config *tls.Config) *Px {
-	return &Px{routers: routers, tls: config, place: map[string]string{}}
+	return &Px{routers: routers, tls: config, shardAddr: map[string]string{}}
 }
 
 // Numbered implements Dialect.
@@ -42,7 +42,7 @@ func (p *Px) Numbered() bool { return true }
 func (p *Px) Place(room string) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.place[room]
+	return p.shardAddr[room]
 }
 
 // Addrs lists the shards that serve the rooms passed to Prepare. It may contain duplicates.
@@ -50,7 +50,7 @@ func (p *Px) Addrs() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var addrs []string
-	for _, addr := range p.place {
+	for _, addr := range p.shardAddr {
 		addrs = append(addrs, addr)
 	}
 	return addrs
@@ -156,14 +156,14 @@ func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 			return fmt.Errorf("locate #%s: %w", room, err)
 		}
 		p.mu.Lock()
-		p.place[room] = at.Addr
+		p.shardAddr[room] = at.Addr
 		p.mu.Unlock()
 	}
 	return nil
 }
 
 // sleep waits for d, or returns the cause if ctx is done first.
-func pause(ctx context.Context, d time.Duration) error {
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil

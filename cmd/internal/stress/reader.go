@@ -11,7 +11,7 @@ const writeTimeout = 10 * time.Second
 
 // openReader starts a goroutine that reads nc for l. It is used for TLS connections and on systems without epoll.
 func (e *engine) openReader(l *link, nc net.Conn) error {
-	l.pipe = blocking{nc}
+	l.pipe = blockingPipe{nc}
 	e.wg.Go(func() {
 		buf := make([]byte, 16<<10)
 		for {
@@ -25,7 +25,7 @@ func (e *engine) openReader(l *link, nc net.Conn) error {
 				l.feed(data, e.now())
 			}
 			if err != nil {
-				l.end(fmt.Errorf("read from %s: %w", l.addr, err))
+				l.close(fmt.Errorf("read from %s: %w", l.addr, err))
 			}
 			closed := l.closed
 			e.mu.Unlock()
@@ -38,9 +38,9 @@ func (e *engine) openReader(l *link, nc net.Conn) error {
 }
 
 // blockingPipe is a pipe that writes everything or fails.
-type blocking struct{ net.Conn }
+type blockingPipe struct{ net.Conn }
 
-func (b blocking) Write(p []byte) (int, error) {
+func (b blockingPipe) Write(p []byte) (int, error) {
 	if err := b.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return 0, err
 	}

@@ -57,7 +57,7 @@ type Result struct {
 
 // setMeasured computes the results for the interval between two snapshots. empty is the snapshot from before the
 // first join.
-func (r *Result) window(from, to, empty mark, sessions int) {
+func (r *Result) setMeasured(from, to, empty snapshot, sessions int) {
 	used := to.usage.minus(from.usage)
 	r.Seconds = (to.at - from.at).Seconds()
 	r.Measured = to.tally.Delivered - from.tally.Delivered

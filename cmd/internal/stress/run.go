@@ -39,8 +39,8 @@ var ErrMoved = errors.New("a cluster that changes cannot be measured: keep the m
 var ErrWrong = errors.New("wrong answers")
 
 const (
-	defaultPatience = 15 * time.Second
-	settle          = 500 * time.Millisecond // wait after the last join, for the server to finish related work
+	defaultDrainTimeout = 15 * time.Second
+	joinSettleTime      = 500 * time.Millisecond // wait after the last join, for the server to finish related work
 )
 
 // run is one call of Run.
@@ -48,7 +48,7 @@ type run struct {
 	*engine
 	opts   Options
 	result Result
-	flood  *flooding // nil until a flood starts
+	flood  *flooder // nil until a flood starts
 	phase  string
 	began  time.Duration // start of the phase
 }
@@ -66,7 +66,7 @@ func Run(ctx context.Context, d Dialect, p Profile, opts Options) (Result, error
 	r := &run{engine: e, opts: opts, result: Result{Profile: p, Pids: opts.Pids}}
 	descriptors := p.Sessions*max(1, min(p.Joins, 4)) + 256
 	if p.Flood {
-		descriptors += floodSilent * p.Sessions
+		descriptors += silentConnsPerSession * p.Sessions
 	}
 	if err := raiseDescriptors(uint64(descriptors)); err != nil {
 		return r.result, err
@@ -78,7 +78,7 @@ func Run(ctx context.Context, d Dialect, p Profile, opts Options) (Result, error
 	e.poller = poller
 	e.wg.Go(poller.run)
 	if opts.Progress != nil {
-		e.wg.Go(r.watch)
+		e.wg.Go(r.reportProgress)
 	}
 	err = r.phases(e.ctx)
 	if err == nil {
@@ -95,7 +95,7 @@ func (r *run) close() {
 	r.sending = false
 	for _, s := range r.sessions {
 		for _, l := range s.links {
-			l.end(nil)
+			l.close(nil)
 		}
 	}
 	r.mu.Unlock()
@@ -105,17 +105,17 @@ func (r *run) close() {
 }
 
 // setPhase begins a phase, which Progress reports.
-func (r *run) enter(phase string) {
+func (r *run) setPhase(phase string) {
 	r.mu.Lock()
 	r.phase, r.began = phase, r.now()
 	r.mu.Unlock()
 }
 
 // reportProgress reports progress once a second until the run ends.
-func (r *run) watch() {
+func (r *run) reportProgress() {
 	var before int64
 	last := r.now()
-	for pause(r.ctx, time.Second) == nil {
+	for sleep(r.ctx, time.Second) == nil {
 		r.mu.Lock()
 		now := r.now()
 		p := Progress{Phase: r.phase, Elapsed: now - r.began, Tally: r.tally, Sessions: len(r.sessions)}
@@ -127,7 +127,7 @@ func (r *run) watch() {
 }
 
 // snapshot holds the counters and resource usage at one moment of the run.
-type mark struct {
+type snapshot struct {
 	at        time.Duration
 	tally     checker.Tally
 	usage     Usage         // of Options.Pids
@@ -138,7 +138,7 @@ type mark struct {
 }
 
 // snapshot takes a snapshot and turns the recording of latencies on or off.
-func (r *run) mark(recording bool) (m mark, err error) {
+func (r *run) snapshot(recording bool) (m snapshot, err error) {
 	if m.usage, err = UsageOf(r.opts.Pids); err != nil {
 		return m, err
 	}
@@ -148,7 +148,7 @@ func (r *run) mark(recording bool) (m mark, err error) {
 	if own, err := UsageOf([]int{os.Getpid()}); err == nil {
 		m.generator = own.CPU
 	}
-	if all, err := busy(); err == nil {
+	if all, err := machineCPUTime(); err == nil {
 		m.machine = all
 	}
 	r.mu.Lock()
@@ -159,7 +159,7 @@ func (r *run) mark(recording bool) (m mark, err error) {
 }
 
 // runFor waits for d, or until the run fails or the profile's number of messages is acknowledged.
-func (r *run) pass(ctx context.Context, d time.Duration) error {
+func (r *run) runFor(ctx context.Context, d time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	r.await(limited, func() bool { //nolint:errcheck // only the end of ctx matters
@@ -175,9 +175,9 @@ func (r *run) phases(ctx context.Context) error {
 		names[i] = room.Name
 	}
 	if r.opts.Guests != nil {
-		names = append(names, guestRoom)
+		names = append(names, probeRoom)
 	}
-	r.enter("rooms")
+	r.setPhase("rooms")
 	if err := r.dialect.Prepare(ctx, names); err != nil {
 		return err
 	}
@@ -186,36 +186,36 @@ func (r *run) phases(ctx context.Context) error {
 		r.result.Pids = r.opts.Pids
 	}
 	if r.opts.Guests != nil {
-		r.receiveAlone()
-		r.wg.Go(r.receiveGuests)
+		r.probeIdle()
+		r.wg.Go(r.probeLoop)
 	}
-	empty, err := r.mark(false)
+	empty, err := r.snapshot(false)
 	if err != nil {
 		return err
 	}
-	r.enter("join")
-	if err := r.gather(ctx); err != nil {
+	r.setPhase("join")
+	if err := r.addInitialSessions(ctx); err != nil {
 		return err
 	}
 	r.result.JoinSeconds = (r.now() - empty.at).Seconds()
 	if len(r.opts.Pids) > 0 {
-		if err := r.pass(ctx, settle); err != nil {
+		if err := r.runFor(ctx, joinSettleTime); err != nil {
 			return err
 		}
 	}
-	joined, err := r.mark(false)
+	joined, err := r.snapshot(false)
 	if err != nil {
 		return err
 	}
 	r.result.JoinCPUSeconds = joined.usage.minus(empty.usage).CPU.Seconds()
 	r.result.JoinOtherCPUSeconds = joined.others.minus(empty.others).CPU.Seconds()
-	r.enter("warm up")
+	r.setPhase("warm up")
 	r.startSending()
 	warmup := r.profile.Warmup
 	if r.profile.Messages > 0 {
 		warmup = 0 // it could use up all messages
 	}
-	if err := r.pass(ctx, warmup); err != nil {
+	if err := r.runFor(ctx, warmup); err != nil {
 		return err
 	}
 	if r.profile.Flood {
@@ -223,31 +223,31 @@ func (r *run) phases(ctx context.Context) error {
 			return err
 		}
 	}
-	from, err := r.mark(true)
+	from, err := r.snapshot(true)
 	if err != nil {
 		return err
 	}
-	r.enter("measure")
+	r.setPhase("measure")
 	err = r.measure(ctx)
-	r.recordWaiting()
-	to, markErr := r.mark(false)
+	r.recordUnacked()
+	to, markErr := r.snapshot(false)
 	if markErr != nil {
 		return errors.Join(err, markErr)
 	}
-	r.result.window(from, to, empty, r.profile.Sessions)
+	r.result.setMeasured(from, to, empty, r.profile.Sessions)
 	if r.flood != nil {
 		r.result.Flood = r.flood.counts()
 	}
 	if err != nil {
 		return err
 	}
-	r.enter("drain")
+	r.setPhase("drain")
 	r.stopSending()
 	return r.drain(ctx)
 }
 
 // addInitialSessions adds the sessions that join before the first message.
-func (r *run) gather(ctx context.Context) error {
+func (r *run) addInitialSessions(ctx context.Context) error {
 	if r.profile.Ramp > 0 || r.profile.Talk > 0 {
 		return nil
 	}
@@ -264,20 +264,20 @@ func (r *run) measure(ctx context.Context) error {
 			return err
 		}
 		if p.Duration > p.Ramp {
-			r.forgetTimes() // they were measured with fewer sessions
+			r.resetTimes() // they were measured with fewer sessions
 		}
-		return r.pass(ctx, p.Duration-p.Ramp)
+		return r.runFor(ctx, p.Duration-p.Ramp)
 	}
-	return r.pass(ctx, r.profile.Duration)
+	return r.runFor(ctx, r.profile.Duration)
 }
 
 // drain waits until all readers have received all messages. Messages that miss the timeout count as lost.
 func (r *run) drain(ctx context.Context) error {
-	patience := r.opts.Patience
-	if patience == 0 {
-		patience = defaultPatience
+	timeout := r.opts.Patience
+	if timeout == 0 {
+		timeout = defaultDrainTimeout
 	}
-	limited, cancel := context.WithTimeout(ctx, patience)
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := r.await(limited, func() bool { return r.tally.Acknowledged >= r.tally.Sent && r.undelivered() == 0 })
 	if err != nil && ctx.Err() == nil {
@@ -285,7 +285,7 @@ func (r *run) drain(ctx context.Context) error {
 		defer r.mu.Unlock()
 		n := r.undelivered()
 		r.tally.Lost += n
-		r.recordWrong(fmt.Errorf("%d deliveries and acknowledgements did not come within %s", n, patience))
+		r.recordWrong(fmt.Errorf("%d deliveries and acknowledgements did not come within %s", n, timeout))
 		return nil
 	}
 	return err
@@ -296,7 +296,7 @@ func (r *run) finish(err error) (Result, error) {
 	r.result.Tally, r.result.Faults = r.tally, r.faults
 	r.result.Latency, r.result.Own = quantiles(r.latencies), quantiles(r.ownTimes)
 	r.result.Arrival, r.result.Arrivals = quantiles(r.joinTimes), r.joinTimes.TotalCount()
-	r.result.Guests = r.guests()
+	r.result.Guests = r.probeLatencies()
 	if err != nil {
 		r.result.Faults = append(r.result.Faults, err.Error())
 		return r.result, err

@@ -50,7 +50,7 @@ func procField(pid int, file, key string) (int64, error) {
 }
 
 // machineCPUTime returns the CPU time used by all processes on the machine, including steal time.
-func busy() (time.Duration, error) {
+func machineCPUTime() (time.Duration, error) {
 	b, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, err

@@ -27,7 +27,7 @@ func TestUsageIsWhatProcTells(t *testing.T) {
 	if used.CPU < 50*time.Millisecond || used.CPU > 5*time.Second || after.Memory < 1<<20 {
 		t.Errorf("got %+v for a tenth of a second of work", used)
 	}
-	if all, err := busy(); err != nil || all < after.CPU {
+	if all, err := machineCPUTime(); err != nil || all < after.CPU {
 		t.Errorf("the machine was busy for %s, less than this process: %v", all, err)
 	}
 	if _, err := UsageOf([]int{1 << 30}); err == nil {

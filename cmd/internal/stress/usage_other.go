@@ -11,7 +11,7 @@ var errNotHere = errors.New("what another process uses is told on Linux only")
 
 func usageOf(int) (Usage, error) { return Usage{}, errNotHere }
 
-func busy() (time.Duration, error) { return 0, errNotHere }
+func machineCPUTime() (time.Duration, error) { return 0, errNotHere }
 
 // Listener returns the local process that listens on addr. It is supported only on Linux.
 func Listener(string) (int, error) { return 0, errNotHere }
