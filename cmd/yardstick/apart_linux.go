@@ -11,13 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// servers are the processors that servers are started on; empty: all.
+// serverCPUs is the set of CPUs on which servers are started. Empty means all.
 var servers unix.CPUSet
 
-// keepApart reserves half of the processors for servers. This program, and
-// whatever else it starts, uses the other half. Otherwise the kernel places servers
-// and readers anew in each run, and latency changes with that: a server on the
-// readers' processor writes to all of them before the first one can read.
+// splitCPUs reserves half of the CPUs for servers. This program and everything else that it starts use the other
+// half. Otherwise the kernel places servers and readers differently in each run, which changes latency: a server on
+// the readers' CPU writes to all of them before the first one can read.
 func keepApart() error {
 	var all unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil {
@@ -45,9 +44,8 @@ func keepApart() error {
 	return nil
 }
 
-// bind restricts all threads of this program to some processors. A thread that
-// starts meanwhile inherits its parent's processors, so bind repeats until it finds
-// no new thread.
+// bind restricts all threads of this program to a set of CPUs. A thread that starts meanwhile inherits its parent's
+// affinity, so bind repeats until it finds no new thread.
 func bind(to *unix.CPUSet) error {
 	var bound []string
 	for {
@@ -75,7 +73,7 @@ func bind(to *unix.CPUSet) error {
 	}
 }
 
-// onServers calls start on the servers' processors, which the new process inherits.
+// onServerCPUs calls start with the servers' CPU affinity, which the new process inherits.
 func onServers(start func()) error {
 	if servers.Count() == 0 {
 		start()

@@ -12,18 +12,18 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// bench is what a comparison works with.
+// bench is the environment shared by the measurements of one command.
 type bench struct {
 	*cli.Context        // flags
-	dir          string // temporary
-	px           string // file of the build that is measured
-	self         string // file of this program
+	dir          string // temporary directory
+	px           string // path of the px binary under test
+	self         string // path of this program
 	logTo        *os.File
-	turn         int // counts from 0
+	turn         int // current repetition, from 0
 }
 
-// newBench opens the log, builds px unless there is --px and, with --apart, leaves
-// half of the processors to the servers. Call done after everything has ended.
+// newBench opens the log file, builds px unless --px is set and, with --apart, reserves half of the CPUs for servers.
+// Call done after everything has stopped.
 func newBench(c *cli.Context) (b *bench, done func(), err error) {
 	logTo, err := os.OpenFile(c.String("log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -53,7 +53,7 @@ func newBench(c *cli.Context) (b *bench, done func(), err error) {
 	return b, done, nil
 }
 
-// pxFile is --px, or px built from this module.
+// pxFile returns the value of --px, or else builds px from this module.
 func pxFile(c *cli.Context, dir string) (string, error) {
 	if px := c.String("px"); px != "" {
 		return px, nil
@@ -65,13 +65,13 @@ func pxFile(c *cli.Context, dir string) (string, error) {
 	return px, nil
 }
 
-// cluster is px with this many shards, which start on a copy of the store; "" is
-// an empty one.
+// cluster returns a px target with the given number of shards, which start on a copy of store. An empty store means
+// no initial data.
 func (b *bench) cluster(shards int, store string) pxTarget {
 	return pxTarget{label: "px", path: b.px, shards: shards, logTo: b.logTo, store: store}
 }
 
-// run starts a target, puts a profile's load on it, and ends it.
+// run starts a target, applies a profile's load to it, and stops it.
 func (b *bench) run(t target, p stress.Profile) (stress.Result, error) {
 	r, err := t.start(b.Context.Context)
 	if err != nil {
@@ -81,12 +81,12 @@ func (b *bench) run(t target, p stress.Profile) (stress.Result, error) {
 	return b.load(r, p)
 }
 
-// load puts a profile's load on a target that was started.
+// load applies a profile's load to a running target.
 func (b *bench) load(r running, p stress.Profile) (stress.Result, error) {
 	return stress.Run(b.Context.Context, r.dialect, p, stress.Options{Pids: r.pids, Others: r.others})
 }
 
-// named is a profile by its name. A wrong name is a mistake in this program.
+// mustProfile returns the named profile with the given duration. It panics on an unknown name.
 func named(name string, duration time.Duration) stress.Profile {
 	p, err := stress.Named(name)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// compare measures the profiles on px, NATS and the other build of px, in turns.
+// compare measures the profiles on px, NATS and the --against build of px, alternating between them.
 func compare(c *cli.Context) error {
 	if c.Int("runs") < 1 {
 		return errors.New("nothing to measure")
@@ -37,8 +37,8 @@ func compare(c *cli.Context) error {
 		var ratios findings
 		for turn := range c.Int("runs") {
 			results := map[string]*stress.Result{} // of this turn, by target
-			// Each turn begins with another target: the one before may leave the
-			// machine busy for a moment.
+			// Each turn begins with a different target, because the previous one may leave the machine busy for a
+			// moment.
 			for i := range targets {
 				t := targets[(turn+i)%len(targets)]
 				result, err := b.run(t, p)

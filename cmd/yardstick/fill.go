@@ -14,11 +14,11 @@ import (
 // fillBatch is how many records fill writes in one transaction.
 const fillBatch = 1000
 
-// numbered is the text of a stored message where it does not matter what it says.
+// numberedText returns the text of a stored message whose content does not matter.
 func numbered(seq int) string { return fmt.Sprintf("message number %-9d", seq) }
 
-// fill writes count messages into each of the rooms, with the texts that say returns
-// for their sequences, and releases the rooms' partitions. No shard may have the store open.
+// fill writes count messages to each room, with the text that say returns for each sequence, and releases the rooms'
+// partitions. No shard may have the store open.
 func fill(ctx context.Context, dir string, rooms []string, count int, say func(seq int) string) (err error) {
 	log, err := app.OpenLog(app.Config{Data: dir})
 	if err != nil {
@@ -60,7 +60,7 @@ func fill(ctx context.Context, dir string, rooms []string, count int, say func(s
 	return nil
 }
 
-// roomsOfAll names one room in each partition.
+// roomPerPartition returns one room name for each partition.
 func roomsOfAll() []string {
 	rooms := make([]string, membership.Partitions)
 	for i, left := 0, len(rooms); left > 0; i++ {

@@ -38,13 +38,13 @@ func newApp() *cli.App {
 			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "traffic before"},
 		),
 		HideVersion:    true,
-		ExitErrHandler: func(*cli.Context, error) {}, // main decides
+		ExitErrHandler: func(*cli.Context, error) {}, // main handles errors
 		Action:         compare,
 		Commands:       commands,
 	}
 }
 
-// commonFlags are the flags of all comparisons.
+// commonFlags returns the flags that all measurements share.
 func commonFlags(runs int) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "px", Usage: "`FILE` of px (default: built from this module)"},

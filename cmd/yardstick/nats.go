@@ -33,8 +33,8 @@ func serveNATS(ctx context.Context) error {
 	return nil
 }
 
-// nats is the Dialect of NATS core. A room is a subject. Senders subscribe to it, too:
-// a sender's own message, when it comes back, is its acknowledgement.
+// nats is the stress.Dialect of NATS core. A room is a subject. Senders also subscribe to it, and their own message
+// serves as the acknowledgement.
 type nats struct{ addr string }
 
 func (n nats) Numbered() bool                                { return false }

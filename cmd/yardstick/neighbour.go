@@ -12,9 +12,8 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// neighbour measures the p99 of a quiet room while a large room is busy: on the
-// same server, and on another server of this machine. The second figure shows what
-// the busy room costs by using the same processors.
+// neighbour measures the p99 latency of a quiet room while a large room is busy, first on the same server and then on
+// another server on this machine. The second figure shows the cost of merely sharing CPUs.
 func neighbour(b *bench, f *findings) error {
 	for _, t := range inTurns[target](b, b.cluster(1, ""), natsTarget{b.self}) {
 		if err := b.neighbour(t, f); err != nil {
@@ -48,9 +47,8 @@ func (b *bench) neighbour(t target, f *findings) error {
 	return nil
 }
 
-// p99Beside measures the profile latency on one server while another process keeps
-// a large room busy. In this process, reading for that room would delay the
-// readers that are measured.
+// p99Beside runs the latency profile on one server while another process keeps a large room busy. Reading that room
+// in this process would delay the measured readers.
 func (b *bench) p99Beside(quiet, busy running) (float64, error) {
 	talk, err := start(b.Context.Context, os.Stderr, b.self, "talk", busy.kind, busy.addr)
 	if err != nil {
@@ -64,8 +62,8 @@ func (b *bench) p99Beside(quiet, busy running) (float64, error) {
 	return float64(result.Latency.P99), err
 }
 
-// talkCommand keeps a room busy until the process is told to end. It prints a line
-// once all sessions are in the room.
+// talkCommand returns the command that keeps a room busy until the process is terminated. It prints a line once all
+// sessions have joined.
 func talkCommand() *cli.Command {
 	return &cli.Command{
 		Name: "talk", Hidden: true, HideHelpCommand: true, Usage: "keep one room busy on px, through the router at ADDR, or on nats", ArgsUsage: "px|nats ADDR",

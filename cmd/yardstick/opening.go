@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// opening starts a shard on a full store, and reads the newest page of 40 rooms
-// that are not open, each in a partition of its own.
+// opening starts a shard on a full store, and reads the newest page of 40 rooms that are not loaded, each in a
+// different partition.
 func opening(b *bench, f *findings) error {
 	rooms := roomsOfAll()
 	store := filepath.Join(b.dir, "full")
@@ -57,7 +57,7 @@ func opening(b *bench, f *findings) error {
 
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
-// ask sends a command and waits for its answer, an event of type E.
+// request sends a command and waits for its response, an event of type E.
 func ask[E comms.Event](conn *comms.Conn, c comms.Command) (answer E, err error) {
 	if err := conn.WriteCommand(c); err != nil {
 		return answer, err

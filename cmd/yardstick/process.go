@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// process is a server that the yardstick started.
+// process is a child process of yardstick.
 type process struct {
 	cmd   *exec.Cmd
 	ready string        // its first line of output
 	done  chan struct{} // closed when it has ended
 }
 
-// startServer is start on the processors that --apart leaves to servers.
+// startServer is like start, but uses the CPUs that --apart reserves for servers.
 func startServer(ctx context.Context, logTo *os.File, path string, args ...string) (p *process, err error) {
 	placed := onServers(func() { p, err = start(ctx, logTo, path, args...) })
 	if p != nil && placed != nil {
@@ -28,14 +28,14 @@ func startServer(ctx context.Context, logTo *os.File, path string, args ...strin
 	return p, errors.Join(placed, err)
 }
 
-// readyWithin is long, since thousands of people may have to come first.
+// readyTimeout is long because thousands of users may have to connect first.
 const readyWithin = 5 * time.Minute
 
 // start runs a program and waits for its first line of output, which it prints
 // once it is ready.
 func start(ctx context.Context, logTo *os.File, path string, args ...string) (*process, error) {
 	cmd := exec.Command(path, args...)
-	cmd.Env = append(os.Environ(), "PX_TALK_RATE=1000000") // px looks who speaks too fast, and nobody does
+	cmd.Env = append(os.Environ(), "PX_TALK_RATE=1000000") // the rate limiter runs but never throttles
 	cmd.Stderr = logTo
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -71,7 +71,7 @@ func start(ctx context.Context, logTo *os.File, path string, args ...string) (*p
 	return nil, fmt.Errorf("%s %v: %w", path, args, err)
 }
 
-// addr is the address that follows "key=" in the line ready.
+// addr returns the address that follows "key=" in the ready line.
 func (p *process) addr(key string) string {
 	m := regexp.MustCompile(key + `=(\S+)`).FindStringSubmatch(p.ready)
 	if m == nil {
@@ -82,7 +82,7 @@ func (p *process) addr(key string) string {
 
 func (p *process) pid() int { return p.cmd.Process.Pid }
 
-// stop ends the process: by SIGTERM or, 5 s later, by SIGKILL.
+// stop sends SIGTERM and, if the process is still running after 5 s, SIGKILL.
 func (p *process) stop() {
 	p.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
 	select {

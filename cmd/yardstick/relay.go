@@ -6,11 +6,11 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// crowdSize is how many people a room of the scenario relay has.
+// relayRoomSize is the number of users in the room of the relay scenario.
 const crowdSize = 3000
 
-// relay measures a large room whose people are at a router, beside one whose people are at its
-// owner: what a message costs, and what somebody needs who is silent.
+// relay compares a large room of relayed clients with one whose clients connect to its shard, by CPU time per message
+// and memory per idle user.
 func relay(b *bench, f *findings) error {
 	atOwner, atRouter := b.cluster(1, ""), b.cluster(1, "")
 	atRouter.public = true
@@ -18,7 +18,7 @@ func relay(b *bench, f *findings) error {
 	talk.Sessions, talk.Window, talk.Rate = crowdSize, 0, 20
 	silent := named("idle", b.Duration("duration"))
 	silent.Sessions, silent.Rooms, silent.Joins = crowdSize, 1, 1
-	owner, all, memory := map[bool]float64{}, map[bool]float64{}, map[bool]float64{} // true: at the router
+	owner, all, memory := map[bool]float64{}, map[bool]float64{}, map[bool]float64{} // keyed by whether clients are relayed
 	for _, t := range inTurns(b, atOwner, atRouter) {
 		r, err := b.run(t, talk)
 		if err != nil {
@@ -35,7 +35,7 @@ func relay(b *bench, f *findings) error {
 	return nil
 }
 
-// memoryOfOne returns how much memory all processes of a cluster use for one session.
+// memoryPerSession returns the memory that all processes of a cluster use per session.
 func (b *bench) memoryOfOne(t pxTarget, p stress.Profile) (bytes float64, err error) {
 	started, err := t.start(b.Context.Context)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// figure is a column of the report.
+// column is a column of the report.
 type figure struct {
 	name string
 	of   func(*stress.Result) float64
@@ -28,7 +28,7 @@ func figures() []figure {
 	}
 }
 
-// addRatios adds px's figures divided by the other targets' of the same turn.
+// addRatios adds px's results divided by those of each other target in the same turn.
 func (f *findings) addRatios(results map[string]*stress.Result) {
 	for _, other := range slices.Sorted(maps.Keys(results)) {
 		for _, figure := range figures() {

@@ -12,8 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// scenario is a command that measures more than one profile on one server. run
-// measures one turn.
+// scenario is a subcommand that measures more than one profile on one server. run performs one turn.
 type scenario struct {
 	name, usage string
 	flags       []cli.Flag
@@ -39,7 +38,7 @@ func scenarios() []scenario {
 	}
 }
 
-// storedMessages is how many messages the stores of history, opening and search have.
+// storedMessages is the number of messages in the stores of the history, opening and search scenarios.
 const storedMessages = 1_000_000
 
 func (s scenario) command() *cli.Command {
@@ -60,10 +59,10 @@ func (s scenario) command() *cli.Command {
 	}}
 }
 
-// findings are a scenario's figures, in the order in which they were first added.
+// findings holds a scenario's metrics in the order in which they were first added.
 type findings []finding
 
-// finding is one figure, with a value of each turn.
+// finding is one metric, with a value for each turn.
 type finding struct {
 	name   string
 	values []float64
@@ -89,8 +88,7 @@ func (f *findings) print() {
 	}
 }
 
-// inTurns reverses two things in every other turn, so that neither is always
-// measured first.
+// alternate returns its arguments, swapped in every other turn, so that neither is always measured first.
 func inTurns[T any](b *bench, first, second T) []T {
 	if b.turn%2 == 1 {
 		return []T{second, first}
@@ -98,8 +96,8 @@ func inTurns[T any](b *bench, first, second T) []T {
 	return []T{first, second}
 }
 
-// spreadLoad measures the same load on one shard and on 4, both at the same time:
-// other programs' use of the machine changes within a minute, and so meets both.
+// spreadLoad measures the same load on one shard and on four. Both run simultaneously, so that the machine's other
+// load, which changes within a minute, affects both equally.
 func spreadLoad(b *bench, f *findings) error {
 	const many, runs = 4, 3
 	p := named("rooms", b.Duration("duration"))
@@ -114,7 +112,7 @@ func spreadLoad(b *bench, f *findings) error {
 		defer r.stop()
 		clusters[i] = r
 	}
-	cpu := map[int]float64{} // of a delivery, summed over the runs; by number of shards
+	cpu := map[int]float64{} // CPU per delivery, summed over the runs, by shard count
 	for range runs {
 		results, errs := make([]stress.Result, len(counts)), make([]error, len(counts))
 		var wg sync.WaitGroup
@@ -133,7 +131,7 @@ func spreadLoad(b *bench, f *findings) error {
 	return nil
 }
 
-// history measures messages in a new room and in one with a long history.
+// history compares the cost of messages in a new room and in one with a long history.
 func history(b *bench, f *findings) error {
 	store := filepath.Join(b.dir, "long")
 	if b.turn == 0 {
@@ -143,7 +141,7 @@ func history(b *bench, f *findings) error {
 	}
 	p := named("small", b.Duration("duration"))
 	p.Rooms, p.Sessions = 1, 5
-	cpu := map[string]float64{} // of a delivery, by store
+	cpu := map[string]float64{} // CPU per delivery, by store
 	for _, s := range inTurns(b, "", store) {
 		r, err := b.run(b.cluster(1, s), p)
 		if err != nil {

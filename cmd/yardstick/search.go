@@ -12,10 +12,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// saidOnce is in the oldest message of each room that is searched.
+// rareWord occurs only in the oldest message of each searched room.
 const saidOnce = "yardstick"
 
-// smallRooms are as many messages as one large room, in 50 rooms.
+// smallRooms returns the names of 50 rooms that together hold as many messages as the large room.
 func smallRooms() (names []string) {
 	for i := range 50 {
 		names = append(names, fmt.Sprintf("small-%d", i))
@@ -23,7 +23,7 @@ func smallRooms() (names []string) {
 	return names
 }
 
-// chatter is the text of a stored message, of the length that people write.
+// realisticText returns the text of a stored message, with a typical length for chat.
 func chatter(seq int) string {
 	if seq == 1 {
 		return "has anyone seen my " + saidOnce + "?"
@@ -36,8 +36,8 @@ func chatter(seq int) string {
 	}[seq*7%10]
 }
 
-// searchRooms searches a room of 1,000,000 messages, and 50 rooms that have as many together: first alone, then
-// without a pause while people talk in the large one.
+// searchRooms searches one room of 1,000,000 messages, and 50 rooms that hold as many together: first on an idle
+// server, then continuously while users post in the large room.
 func searchRooms(b *bench, f *findings) error {
 	store := filepath.Join(b.dir, "searched")
 	if b.turn == 0 {
@@ -66,12 +66,12 @@ func searchRooms(b *bench, f *findings) error {
 	}
 	conn := comms.NewClientConn(nc)
 	defer conn.Close()                  //nolint:errcheck // it was only read
-	for _, room := range smallRooms() { // people search the rooms that they are in
+	for _, room := range smallRooms() { // users search the rooms that they have joined
 		if _, err := ask[comms.UserJoinedRoom](conn, comms.JoinRoom{Room: room}); err != nil {
 			return err
 		}
 	}
-	if _, err := searchFor(conn, "lunch"); err != nil { // by then the shard has taken the large room, too
+	if _, err := searchFor(conn, "lunch"); err != nil { // warm up: makes the shard acquire the large room, too
 		return err
 	}
 	for _, text := range []string{"lunch", saidOnce} {
@@ -81,7 +81,7 @@ func searchRooms(b *bench, f *findings) error {
 		}
 		f.add(fmt.Sprintf("ms until %q is found, alone", text), ms(took))
 	}
-	took := map[bool]time.Duration{} // by whether all rooms are searched, or the large one
+	took := map[bool]time.Duration{} // true: all small rooms; false: the large room
 	for _, all := range inTurns(b, false, true) {
 		var first time.Duration
 		if all {
@@ -101,11 +101,11 @@ func searchRooms(b *bench, f *findings) error {
 	return searchBesideTalk(b, r, conn, f)
 }
 
-// searchBesideTalk measures how long talk takes without a search, and while somebody searches without a pause.
+// searchUnderLoad measures message latency without searches, and while one user searches continuously.
 func searchBesideTalk(b *bench, r running, conn *comms.Conn, f *findings) error {
 	searches := []struct {
 		name   string
-		search func() error // nil: nobody searches
+		search func() error // nil for no search
 	}{
 		{"p99 us of talk", nil},
 		{"p99 us of talk while somebody searches", func() error { _, err := searchFor(conn, saidOnce); return err }},
@@ -113,7 +113,7 @@ func searchBesideTalk(b *bench, r running, conn *comms.Conn, f *findings) error 
 	}
 	p99 := make([]float64, len(searches))
 	for i := range searches {
-		i = (i + b.turn) % len(searches) // none is always measured first
+		i = (i + b.turn) % len(searches) // rotate which case is measured first
 		var searching sync.WaitGroup
 		var failed error
 		talking, talked := context.WithCancel(b.Context.Context)
@@ -140,7 +140,7 @@ func searchBesideTalk(b *bench, r running, conn *comms.Conn, f *findings) error 
 	return nil
 }
 
-// searchFor returns how long it takes until the newest message with a text is found in the large room.
+// searchFor returns how long it takes to find the newest message containing text in the large room.
 func searchFor(conn *comms.Conn, text string) (time.Duration, error) {
 	began := time.Now()
 	for q := (comms.SearchRoom{Room: "stress-0", Text: text, Limit: 50}); q.Before != 1; {
@@ -156,8 +156,8 @@ func searchFor(conn *comms.Conn, text string) (time.Duration, error) {
 	return 0, fmt.Errorf("%q was not found", text)
 }
 
-// searchAll searches the small rooms as px client does. It returns how long it takes until the first match is there, and
-// until it is known that there are no others, or enough for a screen.
+// searchAll searches the small rooms as px client does. It returns the time until the first match, and the time until
+// the search is complete or has filled a screen.
 func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err error) {
 	const screen = 100 // matches
 	began, search := time.Now(), state.State{}.Find(state.Query{Text: text}, smallRooms())
@@ -178,7 +178,7 @@ func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err err
 	return first, time.Since(began), nil
 }
 
-// askForMatches asks a shard for a page of matches, until it has time.
+// searchPage requests a page of matches, and retries while the shard is busy.
 func askForMatches(conn *comms.Conn, q comms.SearchRoom) (comms.SearchPage, error) {
 	for {
 		page, err := ask[comms.SearchPage](conn, q)

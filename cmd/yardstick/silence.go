@@ -17,12 +17,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// tellEvery is how often somebody tells at most how far a room was read.
+// readMarkInterval is the minimum time between a user's read marks.
 const tellEvery = 500 * time.Millisecond
 
-// silence measures what a message costs while many people are at the same router and say nothing: each
-// in a room of their own, or all in the room of the message, where they tell their other clients what they
-// have read.
+// silence measures the cost of a message while many idle users are connected to the same router: either each in a
+// separate room, or all in the message's room, where they send read marks to their other clients.
 func silence(b *bench, f *findings) error {
 	talk := named("latency", b.Duration("duration"))
 	err := b.addCPU(f, "beside silent people in other rooms / alone, CPU of a delivery", talk,
@@ -35,9 +34,9 @@ func silence(b *bench, f *findings) error {
 	return b.addCPU(f, "where everybody tells what was read / nobody, CPU of a delivery", talk, append(read, "--tell"), read)
 }
 
-// addCPU adds what a delivery costs in a cluster with the people that a command of this program brings,
-// beside one with others or, without a command, nobody. Both run all the time and are measured in turns: other
-// programs' use of the machine changes within a minute.
+// addCPURatio adds the ratio of CPU time per delivery between two clusters. people and others are the yardstick
+// subcommands that add background users to each; nil adds none. Both clusters run throughout and are measured
+// alternately, because the machine's other load changes within a minute.
 func (b *bench) addCPU(f *findings, name string, talk stress.Profile, people, others []string) error {
 	const turns = 3
 	t := b.cluster(1, "")
@@ -73,8 +72,8 @@ func (b *bench) addCPU(f *findings, name string, talk stress.Profile, people, ot
 	return nil
 }
 
-// readCommand has people with names of their own in the room in which stress speaks, until the process is told to
-// end. It prints a line once all are there.
+// readCommand returns the command that keeps registered users in readRoom until the process is terminated. It prints
+// a line once all have joined.
 func readCommand() *cli.Command {
 	return &cli.Command{
 		Name: "read", Hidden: true, HideHelpCommand: true, Usage: "be in a room, through the router at ADDR", ArgsUsage: "ADDR",
@@ -104,10 +103,10 @@ func readCommand() *cli.Command {
 	}
 }
 
-// readRoom is the first room of stress.
+// readRoom is the first room that package stress uses.
 const readRoom = "stress-0"
 
-// enterAsReader logs in under a name, which becomes the reader's own.
+// enterAsReader registers an account and joins its personal room and readRoom.
 func enterAsReader(ctx context.Context, router, name string) (*client.Session, error) {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -124,7 +123,7 @@ func enterAsReader(ctx context.Context, router, name string) (*client.Session, e
 	return s, err
 }
 
-// readAlong reads what is said until ctx ends, and tells the user's other clients how far, as px client does.
+// readAlong reads messages until ctx is done. If tells is set, it sends read marks, as px client does.
 func readAlong(ctx context.Context, s *client.Session, tells bool) {
 	defer context.AfterFunc(ctx, func() { s.Close() })() //nolint:errcheck // never fails
 	var toldAt time.Time

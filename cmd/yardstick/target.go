@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// target is a server that can be measured. Each run starts it anew.
+// target is a server that can be measured. Each run starts a fresh instance.
 type target interface {
 	name() string
 	start(ctx context.Context) (running, error)
@@ -25,16 +25,16 @@ type target interface {
 type running struct {
 	dialect stress.Dialect
 	kind    string // px or nats
-	addr    string // host:port for clients: of px, the router's
+	addr    string // host:port for clients; for px, the router's
 	pids    []int  // processes that are measured
-	others  []int  // processes that are measured apart: routers
+	others  []int  // processes that are measured separately: routers
 	stop    func()
 
-	shardAddr  string        // of the first shard
-	shardReady time.Duration // from its start until it served
+	shardAddr  string        // address of the first shard
+	shardReady time.Duration // how long the first shard took to become ready
 }
 
-// natsTarget is a NATS core server in a process of its own: this program's.
+// natsTarget is a NATS core server, run as a second process of this program.
 type natsTarget struct{ self string }
 
 func (natsTarget) name() string { return "nats" }
@@ -47,15 +47,14 @@ func (t natsTarget) start(ctx context.Context) (running, error) {
 	return running{dialect: nats{p.addr("client")}, kind: t.name(), addr: p.addr("client"), pids: []int{p.pid()}, stop: p.stop}, nil
 }
 
-// pxTarget is a cluster of one build of px: shards and a router, with the
-// embedded room log in a temporary directory.
+// pxTarget is a cluster of one build of px: shards and a router, with SQLite storage in a temporary directory.
 type pxTarget struct {
 	label  string
 	path   string
 	shards int
-	store  string         // directory to start on a copy of; "": start on an empty store
-	files  testcert.Files // for TLS; zero: without TLS
-	public bool           // people reach the router alone
+	store  string         // directory to copy as the initial data; "" for none
+	files  testcert.Files // TLS certificates; zero disables TLS
+	public bool           // the router relays all client traffic
 	logTo  *os.File
 }
 
@@ -122,7 +121,7 @@ func (t pxTarget) start(ctx context.Context) (r running, err error) {
 	return r, agree(ctx, r.dialect, append(addrs, r.addr), t.shards)
 }
 
-// freeAddr returns an address on which nobody listens.
+// freeAddr returns a loopback address with an unused port.
 func freeAddr() (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -131,8 +130,8 @@ func freeAddr() (string, error) {
 	return l.Addr().String(), l.Close()
 }
 
-// agree waits until all members have the same table with all shards in it. Rooms
-// that were opened before would move during the measurement.
+// awaitOneTable waits until all nodes have the same partition table, with all shards in it. Rooms loaded earlier
+// would move during the measurement.
 func agree(ctx context.Context, d stress.Dialect, addrs []string, shards int) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// secure measures the profiles on px under TLS and without.
+// compareTLS measures the profiles on px with and without TLS.
 func secure(b *bench, f *findings) error {
 	plain, underTLS := b.cluster(1, ""), b.cluster(1, "")
 	authority, err := testcert.NewAuthority(b.dir)
@@ -23,7 +23,7 @@ func secure(b *bench, f *findings) error {
 			return err
 		}
 		p.Duration = b.Duration("duration")
-		cpu := map[bool]float64{} // of a delivery; true: under TLS
+		cpu := map[bool]float64{} // CPU per delivery, by whether TLS is on
 		for _, t := range inTurns(b, plain, underTLS) {
 			r, err := b.run(t, p)
 			if err != nil {

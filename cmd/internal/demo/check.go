@@ -12,10 +12,10 @@ import (
 	"positivity-exchange/cmd/internal/people"
 )
 
-// lookEvery is the time between two looks at a condition.
+// pollInterval is the time between two checks of a condition.
 const lookEvery = 20 * time.Millisecond
 
-// await waits for a condition until ctx ends. Its error then begins with the words unmet.
+// await polls a condition until it holds or ctx is done. In the latter case the error begins with unmet.
 func await(ctx context.Context, unmet string, done func() bool) error {
 	for !done() {
 		if !people.Pause(ctx, lookEvery) {
@@ -25,13 +25,13 @@ func await(ctx context.Context, unmet string, done func() bool) error {
 	return nil
 }
 
-// began notes that a fault begins.
+// recordFault records the start of a fault in the history.
 func (c *crowd) began(cmd command) {
 	c.history.Add(checker.Event{Kind: checker.Fault, Who: string(cmd.Verb), Code: cmd.Shard})
 }
 
-// healed holds the talk until all that was said is acknowledged, and notes that the fault is over. It returns how many messages
-// there are by then, and the longest wait of the pulse.
+// recordHeal pauses the simulated traffic until all messages are acknowledged, and records the end of the fault. It
+// returns the number of acknowledged messages and the highest latency of the pulse.
 func (c *crowd) healed(ctx context.Context, cmd command) (messages int64, pause time.Duration, err error) {
 	c.talking.Lock()
 	defer c.talking.Unlock()
@@ -44,7 +44,7 @@ func (c *crowd) healed(ctx context.Context, cmd command) (messages int64, pause 
 	return messages, pause, err
 }
 
-// reread has a new session read all rooms back, and waits until the reader has got as far in each.
+// reread reads all rooms back with a new session, and waits until the reader has caught up in each.
 func (c *crowd) reread(ctx context.Context) error {
 	s, err := client.Connect(ctx, client.Options{Routers: []string{c.router}, EventBuffer: -1})
 	if err != nil {
@@ -69,8 +69,8 @@ func (c *crowd) reread(ctx context.Context) error {
 	return err
 }
 
-// forgetOld has the history forget what was read back at the last call. So its memory is bounded, and a read-back
-// after a fault still reaches some minutes back.
+// forgetOld makes the history forget what had been read back at the previous call. This bounds its memory, while a
+// read-back after a fault still covers several minutes.
 func (c *crowd) forgetOld() {
 	for _, room := range c.rooms {
 		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.old[room]})
@@ -78,7 +78,7 @@ func (c *crowd) forgetOld() {
 	c.forgotten, c.old = c.old, c.readBack
 }
 
-// figures returns what the checker has found among so many messages.
+// checkResult returns the checker's findings, with messages as the total.
 func (c *crowd) figures(messages int64) (f figures) {
 	c.history.Ask(func(ch *checker.Checker) {
 		tally := ch.Tally()

@@ -17,22 +17,22 @@ import (
 	"positivity-exchange/resources"
 )
 
-// anyPort is a free port that only this machine reaches.
+// anyPort selects a free port on the loopback interface.
 const anyPort = "127.0.0.1:0"
 
-// cluster is the processes of a demo.
+// cluster is the set of processes of a demo.
 type cluster struct {
 	program string
 	place   *place
-	shards  map[string]*shard // by name; those that have ended stay until the host has noticed
-	others  []*child.Process  // routers and the gateway for ssh
+	shards  map[string]*shard // by name; an exited shard stays until the host notices
+	others  []*child.Process  // routers and the SSH gateway
 }
 
 // shard is the process of a shard.
 type shard struct {
 	*child.Process
-	owner   string    // as a placement names it
-	thawsAt time.Time // zero: it is not frozen
+	owner   string    // name@addr, as in a placement
+	thawsAt time.Time // zero if it is not frozen
 }
 
 func (s *shard) isFrozen() bool { return !s.thawsAt.IsZero() }
@@ -57,14 +57,14 @@ func (c *cluster) writeRooms(rooms []resources.Room) error {
 	return errors.Join(err, os.WriteFile(c.roomsFile(), text, 0o600))
 }
 
-// environment returns the variables without those that could lead px to another cluster, or to a supervisor.
+// environment returns the variables, except those that could point px to another cluster or to a service manager.
 func environment(all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(v string) bool {
 		return slices.ContainsFunc([]string{"PX_", "NATS_", "NOTIFY_SOCKET=", "LISTEN_"}, func(prefix string) bool { return strings.HasPrefix(v, prefix) })
 	})
 }
 
-// start runs a command of px on the demo's data, and returns its ready line.
+// start runs a px command on the demo's data and returns its ready line.
 func (c *cluster) start(ctx context.Context, name string, args ...string) (*child.Process, string, error) {
 	cmd := exec.Command(c.program, append(args, "--data", c.data(), "--log-level", "warn")...)
 	cmd.Env = environment(os.Environ())
@@ -79,7 +79,7 @@ func (c *cluster) start(ctx context.Context, name string, args ...string) (*chil
 	return p, ready, err
 }
 
-// memberArgs are the arguments of a shard or a router.
+// nodeArgs returns the arguments for a shard or router.
 func (c *cluster) memberArgs(role, name, listen string) []string {
 	return []string{role, "--name", name, "--listen", listen, "--gossip", anyPort, "--rooms", c.roomsFile(), "--history", fmt.Sprint(keeps.Hours(), "h")}
 }
@@ -92,7 +92,7 @@ func (c *cluster) startShard(ctx context.Context, name string) error {
 	return err
 }
 
-// startOther starts a process that runs until the demo ends, and returns the address that its ready line has under a key.
+// startOther starts a process that runs until the demo ends, and returns the address under key in its ready line.
 func (c *cluster) startOther(ctx context.Context, name, key string, args ...string) (addr string, err error) {
 	p, ready, err := c.start(ctx, name, args...)
 	if err == nil {
@@ -101,12 +101,12 @@ func (c *cluster) startOther(ctx context.Context, name, key string, args ...stri
 	return child.Value(ready, key), err
 }
 
-// startRouter returns the address of a new router.
+// startRouter starts a router and returns its address.
 func (c *cluster) startRouter(ctx context.Context, name, listen string, more ...string) (addr string, err error) {
 	return c.startOther(ctx, name, "client", slices.Concat(c.memberArgs("router", name, listen), []string{"--http", ""}, more)...)
 }
 
-// names lists the shards of which something is true.
+// names returns the sorted names of the shards that match a predicate.
 func (c *cluster) names(is func(*shard) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.shards)), func(name string) bool { return !is(c.shards[name]) })
 }

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// verb is what is to be done.
+// verb is the action of a command.
 type verb string
 
-// Verbs. People cannot say the last two.
+// The verbs. The last two are internal and cannot be typed by users.
 const (
 	kill   verb = "kill"
 	freeze verb = "freeze"
@@ -18,21 +18,21 @@ const (
 	add    verb = "add"
 	status verb = "status"
 	help   verb = "help"
-	ended  verb = "ended" // a shard has ended without a command
+	ended  verb = "ended" // a shard has exited without a command
 	check  verb = "check" // it is time to read all rooms back
 )
 
-// command is what somebody wants done.
+// command is an action requested by a user or by the host itself.
 type command struct {
-	Who   string `json:"who,omitempty"` // empty: the host itself
+	Who   string `json:"who,omitempty"` // empty for the host itself
 	Verb  verb   `json:"verb"`
-	Shard string `json:"shard,omitempty"` // empty: none was named
+	Shard string `json:"shard,omitempty"` // empty if none was named
 }
 
-// longestCommand is how many bytes a message may have that is a command.
+// maxCommandLen is the maximum length in bytes of a message that is parsed as a command.
 const longestCommand = 60
 
-// parse returns the command that a message is. A message with other words, such as "kill me now", is none.
+// parse parses a message as a command. A message with other words, such as "kill me now", is not a command.
 func parse(who, text string) (c command, ok bool) {
 	if len(text) > longestCommand {
 		return command{}, false
@@ -60,7 +60,8 @@ func parse(who, text string) (c command, ok bool) {
 	return c, ok
 }
 
-// shardNamed returns the name that a word such as "s2" or "2" stands for. What people try besides gets an answer, too.
+// shardNamed returns the shard name for a word such as "s2" or "2". It also accepts "all" and "router", so that users
+// who try them get a reply.
 func shardNamed(word string) (name string, ok bool) {
 	if word == "all" || word == "router" {
 		return word, true

@@ -17,27 +17,27 @@ import (
 )
 
 const (
-	talkEvery  = 20 * time.Millisecond // between two messages in all other rooms together
+	talkEvery  = 20 * time.Millisecond // between two messages across all background rooms
 	chatEvery  = 5 * time.Second       // between two messages in the demo's room
 	pulseEvery = 5 * time.Millisecond
 )
 
-// crowd is the simulated people. All that they do and see goes into a history.
+// simUsers is the group of simulated users. Everything that they do and observe goes into a history.
 type crowd struct {
 	router   string
-	rooms    []string // the first two are the demo's room and that of the pulse
+	rooms    []string // the first two are Room and the pulse room
 	history  *checker.History
 	speakers []*people.Person
 	reader   *people.Person
 
-	talking sync.Mutex // is held while the talk stands still
+	talking sync.Mutex // held to pause the traffic
 
-	readBack  map[string]uint64 // sequence of each room up to which the last read-back went
-	old       map[string]uint64 // what readBack was at the last call of forgetOld
-	forgotten map[string]uint64 // sequence of each room up to which the history has forgotten it
+	readBack  map[string]uint64 // by room, the sequence that the last read-back reached
+	old       map[string]uint64 // readBack as of the last call of forgetOld
+	forgotten map[string]uint64 // by room, the sequence up to which the history has forgotten
 }
 
-// newCrowd makes the people. Their history is also written to lines.
+// newSimUsers creates the simulated users. Their history is also written to lines.
 func newCrowd(router string, rooms []string, lines io.Writer) *crowd {
 	c := &crowd{router: router, rooms: rooms, history: checker.NewHistory(checkerOptions(), lines)}
 	connect := func(ctx context.Context, user string) (*client.Session, error) { return claim(ctx, router, user) }
@@ -53,7 +53,7 @@ func checkerOptions() checker.Options {
 	return checker.Options{PartitionOf: membership.Partition, Foreign: func(author string) bool { return !slices.Contains(names, author) }}
 }
 
-// claim logs in under a name, and makes it one that nobody else can use.
+// register logs in and registers an account, so that no other user can take the name.
 func claim(ctx context.Context, router, user string) (*client.Session, error) {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -66,7 +66,8 @@ func claim(ctx context.Context, router, user string) (*client.Session, error) {
 	return s, err
 }
 
-// speakerOf is who says a room's n-th message. Two people take turns in each room, and all in the first two.
+// senderOf returns the sender of a room's n-th message. All senders take turns in the first two rooms, and two in
+// each other room.
 func (c *crowd) speakerOf(room, n int) *people.Person {
 	if room >= 2 {
 		n = room + n%2
@@ -76,7 +77,7 @@ func (c *crowd) speakerOf(room, n int) *people.Person {
 
 func (c *crowd) everybody() []*people.Person { return append(slices.Clone(c.speakers), c.reader) }
 
-// enter has everybody join their rooms.
+// enter joins all users to their rooms.
 func (c *crowd) enter(ctx context.Context) error {
 	var wg sync.WaitGroup
 	errs := make([]error, len(c.everybody()))
@@ -99,7 +100,7 @@ func (c *crowd) leave() {
 	}
 }
 
-// talk has people speak in one room after the other, and now and then in the demo's, until ctx ends.
+// postLoop posts to the background rooms in turn, and occasionally to Room, until ctx is done.
 func (c *crowd) talk(ctx context.Context) {
 	const chatAfter = int(chatEvery / talkEvery)
 	texts, others := phrases(), len(c.rooms)-2
@@ -114,8 +115,8 @@ func (c *crowd) talk(ctx context.Context) {
 	})
 }
 
-// pulse has people send in quick succession beside the demo's room, until the returned function is called. They take turns,
-// since a room slows down one person who says that much.
+// pulse posts in quick succession to the pulse room until the returned function is called. The senders take turns,
+// because a single user would hit the rate limit.
 func (c *crowd) pulse(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -128,7 +129,8 @@ func (c *crowd) pulse(ctx context.Context) (stop func()) {
 	}
 }
 
-// repeat calls f with 0 at once, and then with 1, 2 ... every so often, until ctx ends. It does not catch up after a delay.
+// repeat calls f(0) immediately and then f(1), f(2), ... at the given interval, until ctx is done. It does not catch
+// up after a delay.
 func repeat(ctx context.Context, every time.Duration, f func(n int)) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
@@ -142,7 +144,7 @@ func repeat(ctx context.Context, every time.Duration, f func(n int)) {
 	}
 }
 
-// placement returns where people have found the rooms.
+// placement returns the rooms' owners as the users have observed them.
 func (c *crowd) placement() placement {
 	p := placement{}
 	c.history.Ask(func(ch *checker.Checker) {

@@ -13,32 +13,32 @@ import (
 	"positivity-exchange/membership"
 )
 
-// Options configures a Demo. Without them it listens on this machine alone.
+// Options configures a Demo. With the zero value, it listens only on localhost.
 type Options struct {
-	Listen string            // host:port of one more router, through which people are in all rooms; empty: there is none
-	Public string            // host:port at which they reach that router; empty: Listen
-	SSH    string            // host:port at which people come in over ssh; empty: nowhere
-	Said   func(text string) // gets what the host says about the cluster; nil: nobody does
+	Listen string            // host:port of an extra router that relays all traffic; empty for none
+	Public string            // public host:port of that router; empty means Listen
+	SSH    string            // host:port of the SSH gateway; empty for none
+	Said   func(text string) // optional; receives the host's reports about the cluster
 
 	// For tests.
-	history    io.Writer     // gets the lines of the simulated people's history
-	told       func(outcome) // gets what the host is about to say
-	checkEvery time.Duration // 0: checkEvery
+	history    io.Writer     // receives the lines of the simulated users' history
+	told       func(outcome) // receives each outcome before the host posts it
+	checkEvery time.Duration // 0 means defaultCheckInterval
 }
 
-// Demo is a cluster with simulated people and a host.
+// Demo is a cluster with simulated users and a host bot.
 type Demo struct {
 	Dir    string // temporary directory, in which the caller may keep files, too
-	Data   string // data directory of the cluster, with its secret
-	Router string // address of the router for this machine
-	Public string // address for people on other machines; empty: there is none
-	SSH    string // address for ssh; empty: there is none
+	Data   string // the cluster's data directory, which holds its secret
+	Router string // address of the router for local clients
+	Public string // address for remote clients; empty if there is none
+	SSH    string // address of the SSH gateway; empty if there is none
 
 	host host
 }
 
-// Start starts a cluster of px's program, and returns once the people are in their rooms and the host has greeted.
-// The caller closes the Demo.
+// Start starts a cluster from the px binary at program. It returns once the simulated users have joined their rooms
+// and the host has posted its greeting. The caller must close the Demo.
 func Start(ctx context.Context, program string, opts Options) (*Demo, error) {
 	if opts.Said == nil {
 		opts.Said = func(string) {}
@@ -88,10 +88,10 @@ func (d *Demo) start(ctx context.Context) error {
 	if err := h.greet(ctx); err != nil {
 		return err
 	}
-	return d.open(ctx) // only now, when the names of the host and the simulated people are taken
+	return d.open(ctx) // only now that the host's and the simulated users' names are registered
 }
 
-// greet waits until all shards have their rooms, and says the help.
+// greet waits until all shards own their rooms, and posts the help text.
 func (h *host) greet(ctx context.Context) error {
 	err := await(ctx, "the shards have not shared out the rooms", func() bool {
 		h.placed = h.crowd.placement()
@@ -107,8 +107,8 @@ func (h *host) greet(ctx context.Context) error {
 	return err
 }
 
-// open lets people in from other machines, as the options say. The shards stay on this one: a router of its own passes
-// the rooms on, so that the simulated people still see which shard serves them.
+// openPublic starts the listeners for remote users that the options request. The shards stay on localhost. A separate
+// router relays remote traffic, so that the simulated users still see which shard serves them.
 func (d *Demo) open(ctx context.Context) (err error) {
 	c, opts := d.host.cluster, d.host.opts
 	if opts.Listen != "" {
@@ -127,7 +127,7 @@ func (d *Demo) open(ctx context.Context) (err error) {
 	return err
 }
 
-// withPort returns an address with a free port in the place of port 0: a router must know its public address before it listens.
+// withPort replaces port 0 in addr with a free port, because a router must know its public address before it listens.
 func withPort(addr string) (string, error) {
 	ln, err := membership.Listen(addr)
 	if err != nil {
@@ -138,7 +138,7 @@ func withPort(addr string) (string, error) {
 	return net.JoinHostPort(host, port), ln.Close()
 }
 
-// Run has the people talk and the host answer, until ctx ends. It can be called once.
+// Run generates the simulated traffic and executes commands until ctx is done. It may be called only once.
 func (d *Demo) Run(ctx context.Context) error {
 	h := &d.host
 	ctx, cancel := context.WithCancel(ctx)
@@ -152,7 +152,7 @@ func (d *Demo) Run(ctx context.Context) error {
 	return h.serve(ctx)
 }
 
-// Close ends all processes and removes Dir. Run must have returned.
+// Close kills all processes and removes Dir. Run must have returned.
 func (d *Demo) Close() error {
 	if d.host.session != nil {
 		d.host.session.Close() //nolint:errcheck // never fails

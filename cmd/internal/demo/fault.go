@@ -5,7 +5,7 @@ import (
 	"context"
 )
 
-// carryOut does what a command says, and measures what that has done to the rooms.
+// execute executes a command and measures its effect on the rooms.
 func (h *host) carryOut(ctx context.Context, c command) outcome {
 	o := outcome{command: c}
 	if s := h.cluster.shards[c.Shard]; s != nil {
@@ -16,7 +16,7 @@ func (h *host) carryOut(ctx context.Context, c command) outcome {
 		defer cancel()
 		return part(ctx)
 	}
-	if c.Shard != "" && c.Verb != ended { // rooms of a shard that has ended may have moved already
+	if c.Shard != "" && c.Verb != ended { // the rooms of an exited shard may have moved already
 		h.placed = h.crowd.placement()
 	}
 	h.crowd.began(c)
@@ -34,7 +34,7 @@ func (h *host) carryOut(ctx context.Context, c command) outcome {
 		o.Moved, o.HereMoved, h.placed = now.movedSince(h.placed), now[Room] != h.placed[Room], now
 	}
 	if c.Verb == ended {
-		o.Pause = 0 // it began before the pulse
+		o.Pause = 0 // the pause began before the pulse did
 	}
 	if err := cmp.Or(moveErr, ackErr, within(h.crowd.reread)); err != nil {
 		o.Trouble = err.Error()
@@ -43,7 +43,7 @@ func (h *host) carryOut(ctx context.Context, c command) outcome {
 	return o
 }
 
-// move does to a shard what a command says, and waits until the rooms have moved.
+// move applies a command to its shard and waits until the rooms have moved.
 func (h *host) move(ctx context.Context, c command) error {
 	defer h.crowd.pulse(ctx)()
 	s := h.cluster.shards[c.Shard]
@@ -54,7 +54,7 @@ func (h *host) move(ctx context.Context, c command) error {
 		delete(h.cluster.shards, c.Shard)
 	case drain:
 		err = s.Terminate(ctx, restWithin)
-		s.Kill() // if it has not ended
+		s.Kill() // in case it has not exited
 		delete(h.cluster.shards, c.Shard)
 	case freeze:
 		s.freeze()
@@ -64,7 +64,7 @@ func (h *host) move(ctx context.Context, c command) error {
 		err = h.cluster.startShard(ctx, c.Shard)
 		s = h.cluster.shards[c.Shard]
 	}
-	if err == nil && len(h.cluster.names((*shard).Alive)) == 0 { // the last one was ended from outside
+	if err == nil && len(h.cluster.names((*shard).Alive)) == 0 { // the last shard was killed from outside
 		err = h.cluster.startShard(ctx, c.Shard)
 		s = h.cluster.shards[c.Shard]
 	}
@@ -78,8 +78,9 @@ func (h *host) move(ctx context.Context, c command) error {
 	})
 }
 
-// thawNeeded thaws the shards whose time is over, if rooms wait for them: no other shard runs, or they froze in the middle
-// of a write on a system where others cannot kill them. All others thaw between two commands, so that each has its own figures.
+// thawNeeded thaws the shards whose freeze has expired if rooms are waiting for them: either no other shard is
+// running, or they froze during a write on a system where other shards cannot kill them. All other shards thaw
+// between commands, so that each event is measured separately.
 func (h *host) thawNeeded(now placement) {
 	noneRuns := len(h.cluster.names((*shard).runs)) == 0
 	for _, s := range h.cluster.shards {

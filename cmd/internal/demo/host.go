@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	mostWaiting = 3                      // commands, besides the one that is carried out
-	dueEvery    = 200 * time.Millisecond // between two looks at what is due without a command
+	mostWaiting = 3                      // commands queued in addition to the running one
+	dueEvery    = 200 * time.Millisecond // between checks for work that is due without a command
 	checkEvery  = 2 * time.Minute
-	restWithin  = time.Minute // for each of a command's three parts: the moves, the acknowledgements, the read-back
+	restWithin  = time.Minute // for each of a command's three steps: moves, acknowledgements, read-back
 )
 
-// host carries out the commands that people say in the demo's room, and answers there.
+// host is the bot that executes the commands that users post in Room, and replies there.
 type host struct {
 	cluster *cluster
 	crowd   *crowd
@@ -24,13 +24,13 @@ type host struct {
 	opts    Options
 	waiting chan command
 
-	// Only the goroutine of serve uses these.
-	placed   placement // after the last command
-	breaches int       // that the room was told of
+	// Only the goroutine of serve uses these fields.
+	placed   placement // as of the last command
+	breaches int       // number of violations already reported to the room
 	checkAt  time.Time
 }
 
-// listen queues the commands that people say, until the session is closed.
+// listen queues the users' commands until the session is closed.
 func (h *host) listen() {
 	var l listener
 	saidBusy := false
@@ -43,7 +43,7 @@ func (h *host) listen() {
 		case h.waiting <- c:
 			saidBusy = false
 		default:
-			if !saidBusy { // once, or a flood would be answered with one
+			if !saidBusy { // reply only once, or a flood would cause a flood of replies
 				h.post(busyWords)
 			}
 			saidBusy = true
@@ -55,7 +55,7 @@ func (h *host) post(text string) {
 	h.session.Post(Room, text) //nolint:errcheck // it fails once the demo ends, or an operator has put the host out
 }
 
-// serve carries out one command after the other until ctx ends, or a process without which the demo is of no use.
+// serve executes commands one at a time until ctx is done or a router or the gateway exits.
 func (h *host) serve(ctx context.Context) error {
 	tick := time.NewTicker(dueEvery)
 	defer tick.Stop()
@@ -79,7 +79,7 @@ func (h *host) serve(ctx context.Context) error {
 	return nil
 }
 
-// due returns what the host has to do without a command.
+// due returns the next command that the host must issue itself, if any.
 func (h *host) due() (c command, isDue bool) {
 	if names := h.cluster.names(func(s *shard) bool { return !s.Alive() }); len(names) > 0 {
 		return command{Verb: ended, Shard: names[0]}, true
@@ -90,7 +90,7 @@ func (h *host) due() (c command, isDue bool) {
 	return command{Verb: check}, time.Now().After(h.checkAt)
 }
 
-// shards returns how the cluster stands.
+// clusterState returns the current state of the shards.
 func (h *host) shards() shards {
 	return shards{
 		Running: h.cluster.names((*shard).runs),
@@ -99,7 +99,8 @@ func (h *host) shards() shards {
 	}
 }
 
-// answer carries out a command, unless the rules refuse it, and says what came of it. Of a check it says only bad news.
+// handle executes a command, unless the rules reject it, and posts the outcome. A periodic check is reported only if
+// it finds a problem.
 func (h *host) answer(ctx context.Context, c command) {
 	now := h.shards()
 	c, refusal := decide(now, c)

@@ -8,17 +8,18 @@ import (
 )
 
 const (
-	helpLasts = 12    // messages, after which a newcomer's screen may not have the help any more
-	mostKnown = 10000 // names of people who were there
+	helpLasts = 12    // messages after which the help may have scrolled off a new user's screen
+	mostKnown = 10000 // maximum number of remembered usernames
 )
 
-// listener finds commands in the events of the demo's room. Its zero value is ready.
+// listener extracts commands from the events of Room. Its zero value is ready to use.
 type listener struct {
-	sinceHelp int             // messages
-	known     map[string]bool // people who were there: after a kill all of them join again
+	sinceHelp int             // messages since the help was last posted
+	known     map[string]bool // users seen before; all of them rejoin after a kill
 }
 
-// hear returns the command that an event is. A newcomer's arrival asks for the help, unless that was said lately.
+// commandFor returns the command that an event implies. A new user's join requests the help, unless it was posted
+// recently.
 func (l *listener) hear(e client.Event) (c command, ok bool) {
 	switch e := e.(type) {
 	case client.Message:
@@ -36,7 +37,7 @@ func (l *listener) hear(e client.Event) (c command, ok bool) {
 	return c, ok
 }
 
-// meet notes people, and reports whether a real one among them is new.
+// recordUsers remembers users and reports whether a real user among them is new.
 func (l *listener) meet(users []string) (isNew bool) {
 	if l.known == nil || len(l.known) > mostKnown {
 		l.known = map[string]bool{HostName: true}

@@ -10,7 +10,7 @@ import (
 
 const freezeSignal, thawSignal = syscall.Signal(0), syscall.Signal(0)
 
-// place cannot be made on this system.
+// workDir is not supported on this system.
 type place struct{ dir string }
 
 func newPlace() (*place, error) {

@@ -18,23 +18,24 @@ const freezeSignal, thawSignal = syscall.SIGSTOP, syscall.SIGCONT
 
 const (
 	dirPattern = "px-demo-*"
-	markFile   = "made-by-px-demo" // in a directory whose demo has locked it
+	markFile   = "made-by-px-demo" // created once the demo has locked its directory
 )
 
-// guardScript waits until its input ends, as it does with the demo, however that ends. It then removes the directory and
-// kills its process group. Unlike a signal at the parent's death, that works on all systems.
+// guardScript waits for its input to close, which happens however the demo exits. It then removes the directory and
+// kills its process group. Unlike a parent-death signal, this works on all Unix systems.
 const guardScript = `read line; rm -rf -- "$0"; kill -s KILL 0`
 
-// place is a temporary directory and a process group, of which nothing is left after the demo. Keys such as Ctrl-C
-// do not reach the group.
+// workDir is a temporary directory and a process group, both of which are removed when the demo exits. Terminal
+// signals such as Ctrl-C do not reach the group.
 type place struct {
 	dir   string
-	lock  *os.File // of dir, held as long as the demo runs
+	lock  *os.File // lock on dir, held while the demo runs
 	guard *exec.Cmd
-	alive io.Closer // the guard's input
+	alive io.Closer // the guard's standard input
 }
 
-// newPlace also removes what is left of demos that ended together with their guards, as in a power cut.
+// newWorkDir creates a workDir. It also removes the leftovers of demos that died together with their guards, as in a
+// power failure.
 func newPlace() (p *place, err error) {
 	clearAway(os.TempDir())
 	p = &place{}
@@ -69,12 +70,12 @@ func (p *place) open() (err error) {
 	return nil
 }
 
-// include has a command run in the process group.
+// include makes a command run in the process group.
 func (p *place) include(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: p.guard.Process.Pid}
 }
 
-// close ends the processes of the group, and removes the directory.
+// close kills the processes of the group and removes the directory.
 func (p *place) close() error {
 	if p.guard != nil {
 		p.alive.Close() //nolint:errcheck // nothing was written
@@ -84,7 +85,7 @@ func (p *place) close() error {
 	return os.RemoveAll(p.dir)
 }
 
-// lock locks a directory until the file is closed, or the process ends. It does not wait.
+// lock locks a directory until the file is closed or the process exits. It does not block.
 func lock(dir string) (*os.File, error) {
 	f, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err != nil {
@@ -96,7 +97,7 @@ func lock(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// clearAway removes the directories of this user's demos that run no more.
+// removeStale removes the directories of this user's demos that are no longer running.
 func clearAway(tmp string) {
 	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) //nolint:errcheck // then there are none
 	for _, mark := range marks {

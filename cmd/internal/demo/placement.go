@@ -8,10 +8,10 @@ import (
 	"positivity-exchange/membership"
 )
 
-// placement has the owner of each room, as the people in it were told: a shard's name, "@" and its address.
+// placement maps each room to its owner as its clients observed it, in the form name@addr.
 type placement map[string]string
 
-// shardOf is the name of the shard that serves a room.
+// shardOf returns the name of the shard that serves a room.
 func (p placement) shardOf(room string) string {
 	name, _, _ := strings.Cut(p[room], "@")
 	return name
@@ -22,7 +22,8 @@ func (p placement) has(owner string) bool {
 	return slices.Contains(slices.Collect(maps.Values(p)), owner)
 }
 
-// isAtRest reports whether each room is where the table of their owners has it. Else some are still to move.
+// isSettled reports whether each room is where a partition table of the current owners puts it. Otherwise some rooms
+// have yet to move.
 func (p placement) isAtRest() bool {
 	var owners []membership.Member
 	for room := range p {

@@ -10,24 +10,25 @@ import (
 )
 
 const (
-	// Room is where people give commands.
+	// Room is the room in which users post commands.
 	Room = "demo"
-	// HostName is the name under which the demo answers. It has claimed the name with a key that is in its memory alone.
+	// HostName is the username of the host bot. The account's key exists only in the demo's memory.
 	HostName = "host"
 
 	topic           = "say kill, freeze, drain, add or help"
-	keeps           = time.Hour // what is said
+	keeps           = time.Hour
 	roomCount       = 120
 	simulatedPrefix = "sim-"
-	readerName      = simulatedPrefix + "reader" // reads all rooms, and says nothing
+	readerName      = simulatedPrefix + "reader" // reads all rooms and never posts
 )
 
-// speakerNames are those of the simulated people who talk.
+// senderNames returns the names of the simulated users who post.
 func speakerNames() []string {
 	return strings.Fields("sim-bob sim-eve sim-ivo sim-mia sim-raj sim-zoe")
 }
 
-// phrases are what they say. None tells how the cluster is doing: they would not know.
+// phrases returns the simulated messages. None comments on the cluster's state, which the simulated users cannot
+// know.
 func phrases() []string {
 	return []string{
 		"good morning, all", "coffee is ready", "lunch at twelve?", "count me in", "main is green again",
@@ -37,7 +38,7 @@ func phrases() []string {
 	}
 }
 
-// pulseRoom is a room of the same partition as Room.
+// pulseRoom returns the name of a room in the same partition as Room.
 func pulseRoom() string {
 	for n := 1; ; n++ {
 		if name := fmt.Sprint("pulse-", n); membership.Partition(name) == membership.Partition(Room) {
@@ -46,7 +47,7 @@ func pulseRoom() string {
 	}
 }
 
-// allRooms lists the rooms of the cluster: first Room and pulseRoom, then those that come with px, and more up to roomCount.
+// allRooms lists the cluster's rooms: Room and pulseRoom first, then px's default rooms, then more up to roomCount.
 func allRooms() ([]resources.Room, error) {
 	usual, err := resources.Rooms()
 	rooms := []resources.Room{{Name: Room, Description: topic}, {Name: pulseRoom(), Description: "Moves with #demo, whose pauses are measured here"}}

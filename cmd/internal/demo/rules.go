@@ -14,16 +14,16 @@ const (
 	frozenFor   = 10 * time.Second // until a shard thaws by itself
 )
 
-// shards is how the cluster stands. The lists are sorted.
+// clusterState is the state of the demo's shards. The lists are sorted.
 type shards struct {
 	Running []string `json:"running"`
 	Frozen  []string `json:"frozen,omitempty"`
-	Here    string   `json:"here"` // serves the demo's room
+	Here    string   `json:"here"` // the shard that serves Room
 }
 
 func shardName(n int) string { return fmt.Sprint("s", n) }
 
-// free lists the names that a new shard can have.
+// free lists the names available for a new shard.
 func (s shards) free() (names []string) {
 	for n := 1; n <= mostShards; n++ {
 		if name := shardName(n); !slices.Contains(s.Running, name) && !slices.Contains(s.Frozen, name) {
@@ -33,7 +33,8 @@ func (s shards) free() (names []string) {
 	return names
 }
 
-// decide returns a command with the shard that it is about, or the words that refuse it.
+// decide fills in the command's default shard and validates it. A non-empty refusal is the reply that rejects the
+// command.
 func decide(s shards, c command) (_ command, refusal string) {
 	switch c.Verb {
 	case kill, freeze, drain:
@@ -58,7 +59,7 @@ func decide(s shards, c command) (_ command, refusal string) {
 	return c, ""
 }
 
-// refuseToStop returns the words that refuse to kill, freeze or drain a shard; "" if that may be done.
+// refuseToStop returns the reply that rejects a kill, freeze or drain, or "" if the command is allowed.
 func (s shards) refuseToStop(c command) string {
 	isFrozen := slices.Contains(s.Frozen, c.Shard)
 	switch {
@@ -74,7 +75,7 @@ func (s shards) refuseToStop(c command) string {
 	return ""
 }
 
-// list writes names as a sentence has them: "s1, s2 and s3".
+// joinNames formats names as in "s1, s2 and s3".
 func list(names []string, last string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")

@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// redMark begins a message about a breach. px's client shows such a message in red.
+// redMark begins a message about a violated guarantee. px's client shows such a message in red.
 const redMark = "🔴 "
 
-// busyWords answer a command while too many wait.
+// busyText is the reply to a command while the queue is full.
 const busyWords = "One at a time: enough commands are waiting."
 
-// helpWords tell what people can say. here serves the demo's room.
+// helpText lists the commands. here is the shard that serves Room.
 func helpWords(here string) string {
 	return fmt.Sprintf("This room is on the shard %s, a real process. Say\n`kill %[1]s`, `freeze %[1]s`, `drain %[1]s`, `add` or `status`.\n"+
 		"Simulated people (%s…) talk in %d rooms, and each of their messages is checked.", here, simulatedPrefix, roomCount)
 }
 
-// figures are what the checker has found since the demo began.
+// checkResult is what the checker has found since the demo began.
 type figures struct {
-	Messages   int64  `json:"messages"`       // of simulated people, acknowledged
-	Lost       int64  `json:"lost,omitempty"` // they are not in the room log, or a reader did not get them
+	Messages   int64  `json:"messages"`       // acknowledged messages of simulated users
+	Lost       int64  `json:"lost,omitempty"` // not stored, or not received by the reader
 	Doubled    int64  `json:"doubled,omitempty"`
 	OutOfOrder int64  `json:"out_of_order,omitempty"`
-	Breaches   int    `json:"breaches,omitempty"` // of all kinds
-	First      string `json:"first,omitempty"`    // tells the first of them
+	Breaches   int    `json:"breaches,omitempty"` // violations of all kinds
+	First      string `json:"first,omitempty"`    // description of the first violation
 }
 
 func (f figures) words() string {
@@ -42,19 +42,19 @@ func (f figures) words() string {
 	return text + "."
 }
 
-// outcome is what came of a command.
+// outcome is the result of a command.
 type outcome struct {
 	command
-	Shards    shards        `json:"shards"`               // afterwards
-	WasFrozen bool          `json:"was_frozen,omitempty"` // the shard, before
-	Moved     int           `json:"moved,omitempty"`      // rooms
-	HereMoved bool          `json:"here_moved,omitempty"` // the demo's room is one of them
-	Pause     time.Duration `json:"pause,omitempty"`      // of the demo's room; 0: it was not measured
+	Shards    shards        `json:"shards"`               // state after the command
+	WasFrozen bool          `json:"was_frozen,omitempty"` // the shard was frozen before the command
+	Moved     int           `json:"moved,omitempty"`      // number of rooms that moved
+	HereMoved bool          `json:"here_moved,omitempty"` // Room is among them
+	Pause     time.Duration `json:"pause,omitempty"`      // pause of Room; 0 if it was not measured
 	Figures   figures       `json:"figures"`
-	Trouble   string        `json:"trouble,omitempty"` // why the command or the check did not come to its end
+	Trouble   string        `json:"trouble,omitempty"` // why the command or the check did not complete
 }
 
-// words are the host's answer.
+// text returns the host's reply.
 func (o outcome) words() string {
 	if o.Trouble != "" {
 		return o.failure()
@@ -66,7 +66,8 @@ func (o outcome) words() string {
 	return text
 }
 
-// failure tells no figures unless they are bad: without a read-back, "0 lost" would be a guess.
+// failure describes an incomplete command. It includes the counts only if they show a violation: without a read-back,
+// "0 lost" would be a guess.
 func (o outcome) failure() string {
 	what := string(o.Verb)
 	if o.Shard != "" {
@@ -79,7 +80,7 @@ func (o outcome) failure() string {
 	return text
 }
 
-// deed is the sentence about what was done, with a blank after it.
+// actionText returns the sentence about the action, with a trailing space.
 func (o outcome) deed() string {
 	switch o.Verb {
 	case kill:
@@ -110,7 +111,7 @@ func (o outcome) deed() string {
 	return ""
 }
 
-// moves is the sentence about the rooms, with a blank after it.
+// movesText returns the sentence about the moved rooms, with a trailing space.
 func (o outcome) moves() string {
 	moved := fmt.Sprint(o.Moved, " rooms moved")
 	if o.Moved == 1 {
@@ -131,7 +132,7 @@ func (o outcome) moves() string {
 	return fmt.Sprintf("%s; this one paused for %s and is on %s now. ", moved, inWords(o.Pause), o.Shards.Here)
 }
 
-// inWords writes a pause as "41 ms" or "1.4 s". It rounds up.
+// formatPause formats a pause as "41 ms" or "1.4 s", rounding up.
 func inWords(d time.Duration) string {
 	if ms := (d + time.Millisecond - 1).Milliseconds(); ms < 1000 {
 		return fmt.Sprint(ms, " ms")
@@ -140,7 +141,7 @@ func inWords(d time.Duration) string {
 	return fmt.Sprintf("%d.%d s", tenths/10, tenths%10)
 }
 
-// thousands writes a count as "12,408".
+// thousands formats a count as "12,408".
 func thousands(n int64) string {
 	text := strconv.FormatInt(n, 10)
 	for at := len(text) - 3; at > 0; at -= 3 {

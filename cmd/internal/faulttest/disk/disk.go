@@ -12,11 +12,10 @@ import (
 	"syscall"
 )
 
-// ErrUnavailable says that this machine or this user cannot have such a disk;
-// the error around it says why.
+// ErrUnavailable means that this host or user cannot create such a disk. The wrapping error gives the reason.
 var ErrUnavailable = errors.New("no disk of one's own here")
 
-// Kind is what a disk can do.
+// Kind selects the faults that a disk supports.
 type Kind int
 
 // Kinds of disks.
@@ -25,17 +24,17 @@ const (
 	Freezable             // can be filled and frozen
 )
 
-// Disk is a file system mounted on a folder.
+// Disk is a file system mounted on a directory.
 type Disk struct {
 	dir    string
-	image  string // file that a freezable one is in
+	image  string // backing file of a freezable disk
 	frozen bool
 	guard  *exec.Cmd
-	leash  io.Closer // the guard acts when it is closed
+	leash  io.Closer // closing it makes the guard clean up
 }
 
-// New mounts a disk of about size bytes (32 MiB at least for a freezable one)
-// on dir, which is made if needed.
+// New mounts a disk of about size bytes on dir, which it creates if necessary. A freezable disk needs at least 32
+// MiB.
 func New(dir string, size int64, kind Kind) (*Disk, error) {
 	if os.Getuid() != 0 {
 		return nil, fmt.Errorf("%w: it needs root", ErrUnavailable)
@@ -72,8 +71,8 @@ func (d *Disk) format(size int64) error {
 	return run("mkfs.ext4", "-q", "-F", "-m", "0", d.image)
 }
 
-// watch starts the guard. It has its own session, so that whatever ends the
-// test's process group spares it.
+// startGuard starts the shell that unmounts the disk when its input closes. It runs in its own session, so that it
+// survives signals to the test's process group.
 func (d *Disk) watch() error {
 	d.guard = exec.Command("sh", "-c", `read -r line; mountpoint -q "$1" || exit 0; fsfreeze -u "$1" 2>/dev/null; umount -l "$1"; rm -f "$2"`, "sh", d.dir, d.image)
 	d.guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -85,7 +84,7 @@ func (d *Disk) watch() error {
 	return d.guard.Start()
 }
 
-// end lets the guard tidy up and waits for it.
+// cleanUp makes the guard unmount the disk and waits for it.
 func (d *Disk) end() error {
 	err := errors.Join(d.leash.Close(), d.guard.Wait())
 	if d.image != "" {
@@ -96,14 +95,13 @@ func (d *Disk) end() error {
 	return err
 }
 
-// Close unmounts the disk, thawed if need be. Processes that still use it keep
-// what they have open; nobody finds it any more.
+// Close thaws the disk if necessary and unmounts it lazily: processes that still use it keep their open files.
 func (d *Disk) Close() error { return d.end() }
 
-// filler is the file that takes what is free.
+// filler returns the path of the file that occupies the free space.
 func (d *Disk) filler() string { return filepath.Join(d.dir, ".filler") }
 
-// Fill takes all that is free, to the last byte.
+// Fill uses up all free space, to the last byte.
 func (d *Disk) Fill() error {
 	f, err := os.OpenFile(d.filler(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -125,23 +123,23 @@ func (d *Disk) Fill() error {
 		}
 	}
 	err = f.Close()
-	if errors.Is(err, syscall.ENOSPC) { // what was written late did not fit
+	if errors.Is(err, syscall.ENOSPC) { // delayed writes did not fit
 		err = nil
 	}
 	return err
 }
 
-// Free gives back what Fill took.
+// Free releases the space that Fill used.
 func (d *Disk) Free() error { return os.Remove(d.filler()) }
 
-// Freeze stops a freezable disk once all that was written is on it.
+// Freeze flushes a freezable disk and then blocks all writes to it.
 func (d *Disk) Freeze() error {
 	err := run("fsfreeze", "-f", d.dir)
 	d.frozen = err == nil
 	return err
 }
 
-// Thaw lets it go on; one that does not stand still stays as it is.
+// Thaw resumes a frozen disk. It does nothing if the disk is not frozen.
 func (d *Disk) Thaw() error {
 	if !d.frozen {
 		return nil

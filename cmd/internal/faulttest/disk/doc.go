@@ -1,17 +1,14 @@
-// Package disk gives a fault test a small file system of its own, which can be
-// full or stand still.
+// Package disk gives a fault test a small file system that can be filled or frozen.
 //
 //	d, err := disk.New(dir, 16<<20, disk.Memory) // errors.Is(err, disk.ErrUnavailable): skip
 //	defer d.Close()
-//	err = d.Fill()   // no byte is left
+//	err = d.Fill() // no byte is left
 //	err = d.Free()
 //
-// One of kind Memory is a tmpfs. One of kind Freezable is ext4 in a file: Freeze
-// stops it as a disk that does not answer would. Writers wait in the kernel
-// where no signal reaches them, those of mapped files too; readers read on. Thaw
-// lets them go on as if nothing had happened.
+// A Memory disk is a tmpfs. A Freezable disk is ext4 on a loop device, and Freeze makes it
+// behave like an unresponsive disk: writers, including those of mapped files, block
+// uninterruptibly in the kernel, while reads continue. Thaw resumes the writers.
 //
-// Mounting is for root. A shell waits beside the test and tidies up when the
-// test ends without Close: processes stuck on a frozen disk could not even be
-// killed.
+// Mounting requires root. A guard shell cleans up if the test exits without calling Close,
+// because processes that are blocked on a frozen disk cannot even be killed.
 package disk

@@ -7,8 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reserve takes most of what is free without writing it, which would take long
-// on a large disk, and leaves f's end behind that.
+// reserve extends f over most of the free space without writing to it, which would be slow on a large disk.
 func reserve(f *os.File) error {
 	var end int64
 	for size := int64(1 << 40); size >= 1<<20; {

@@ -1,20 +1,18 @@
-// Command mutations shows that the fault test can fail: it puts one defect at a
-// time into a copy of the source, runs the fault test, and tells which
-// invariant caught it after how many seconds. A defect that nothing catches is
-// a defect of the test, and the command's failure. The in-process twin runs
-// beside it as a second witness.
+// Command mutations verifies that the fault test can fail. It injects one bug at a time into a
+// copy of the source, runs the fault test, and prints which invariant caught the bug and after
+// how many seconds. An uncaught bug is a gap in the test and makes the command fail. The
+// simulation in package twin runs as a second detector.
 //
-//	scripts/mutations                  # all
-//	scripts/mutations -only dedup      # those whose name has this in it
+//	scripts/mutations               # all
+//	scripts/mutations -only dedup   # those whose name contains "dedup"
 //
-// The tree itself is never changed: a mutation is a list of exact replacements
-// (list.go), and the changed files reach the go command as an overlay. A
-// replacement whose text is not there exactly once is an error, and the
-// package's own test, which runs with all others, applies and compiles every
-// one: the list cannot rot.
+// The source tree is never modified. A mutation is a list of exact replacements (list.go), and
+// the modified files are passed to the go command as an overlay. A replacement whose text does
+// not occur exactly once is an error. This package's tests apply every mutation and, with
+// PX_LONG=1, compile it, which keeps the list up to date.
 //
-// Before all of them the source runs as it is: what fails then shows nothing.
+// The unmodified source runs first as a control, because a test that fails there proves nothing.
 //
-// To add one, name the defect, the replacement, and the nemeses under which it
-// shows; whoever cannot name a nemesis has found one that is missing.
+// To add a mutation, name the bug, the replacement and the nemeses that expose it. If no nemesis
+// does, a nemesis is missing.
 package main

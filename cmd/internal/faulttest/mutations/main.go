@@ -31,13 +31,14 @@ func main() {
 	}
 }
 
-// moduleRoot is the folder with go.mod.
+// moduleRoot returns the directory that contains go.mod.
 func moduleRoot() (string, error) {
 	out, err := exec.Command("go", "env", "GOMOD").Output()
 	return filepath.Dir(strings.TrimSpace(string(out))), err
 }
 
-// unmutated is the control: under all the nemeses to come nothing may be caught.
+// unmutated returns the control: the unchanged source with the nemeses of all selected mutations, under which no test
+// may fail.
 func unmutated(only string) mutation {
 	var nemeses []string
 	for _, m := range mutations {
@@ -50,8 +51,8 @@ func unmutated(only string) mutation {
 	return mutation{name: "none", nemeses: strings.Join(nemeses, ",")}
 }
 
-// run puts every mutation before every witness and prints the table as it
-// grows. The first witness must catch them all.
+// run runs every detector on every mutation and prints the table row by row. The first detector must catch all
+// mutations.
 func run(ctx context.Context, only, which, keep string) (uncaught int, err error) {
 	root, err := moduleRoot()
 	if err != nil {

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// copies are changed copies of source files, by their path in the module.
+// copies holds modified source files, by their path in the module.
 type copies struct {
 	root string
 	text map[string]string
 }
 
-// apply puts a mutation into the copies, all of it or nothing.
+// apply applies a mutation to the copies, either completely or not at all.
 func (c *copies) apply(m mutation) error {
 	changed := map[string]string{}
 	for _, e := range m.edits {
@@ -41,8 +41,7 @@ func (c *copies) apply(m mutation) error {
 	return nil
 }
 
-// write puts the copies into dir and returns the file that tells the go command
-// to take them for what they are copies of.
+// write writes the copies to dir and returns the path of a file for the go command's -overlay flag.
 func (c *copies) write(dir string) (overlay string, err error) {
 	replace := map[string]string{}
 	for file, text := range c.text {

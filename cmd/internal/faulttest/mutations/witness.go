@@ -14,11 +14,11 @@ import (
 	"time"
 )
 
-// witness is a test that mutations are put before.
+// detector is a test that should detect mutations.
 type witness struct {
 	name     string
-	folder   string // of the test's package, in the module
-	test     string // a pattern of its name
+	folder   string // the test's package directory, relative to the module
+	test     string // pattern for -test.run
 	settings func(mutation) []string
 	limit    time.Duration
 }
@@ -34,11 +34,11 @@ var witnesses = []witness{
 	},
 }
 
-// verdict is what a witness said of a mutation.
+// verdict is a detector's result for one mutation.
 type verdict struct {
 	caught bool
-	failed bool   // maybe of something else
-	by     string // the invariants that were named, or what the program died of
+	failed bool   // the test failed, possibly for an unrelated reason
+	by     string // the violated invariants, or the crash message
 	took   time.Duration
 }
 
@@ -52,8 +52,8 @@ func (v verdict) String() string {
 	return fmt.Sprintf("%s, %.0f s", v.by, v.took.Seconds())
 }
 
-// ask runs a witness on the source with an overlay. Its output goes to a file
-// in dir. An error means that it could not be asked.
+// run runs the detector on the source with an overlay, and saves its output in dir. An error means that the test
+// could not be run.
 func (w witness) ask(ctx context.Context, root, dir, overlay string, m mutation) (verdict, error) {
 	binary := filepath.Join(dir, "witness.test")
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-overlay", overlay, "-o", binary, "./"+w.folder)
@@ -66,11 +66,11 @@ func (w witness) ask(ctx context.Context, root, dir, overlay string, m mutation)
 	defer cancel()
 	run := exec.CommandContext(limited, binary, "-test.run", w.test, "-test.v", "-test.timeout", w.limit.String())
 	run.Dir = filepath.Join(root, w.folder)
-	// What the test builds by itself (px) is built from the mutated source, too.
+	// The test builds px itself, which must also use the mutated source.
 	run.Env = append(os.Environ(), append(w.settings(m), "GOFLAGS='-overlay="+overlay+"'")...)
 	var out bytes.Buffer
 	run.Stdout, run.Stderr = &out, &out
-	// It may have started processes that hold its output open.
+	// The test may have started processes that keep its output open.
 	run.WaitDelay = 10 * time.Second
 	start := time.Now()
 	err := run.Run()
@@ -100,9 +100,8 @@ var (
 	crashed = regexp.MustCompile(`(?m)^(?:panic|fatal error): .*$`)
 )
 
-// finding is what a failed test's output says was broken: the invariants in the
-// order in which they are named, else what the program died of. A pause beyond
-// its limit names none: a loaded machine makes them, too.
+// failureCause extracts the violated invariants from a failed test's output, in order of appearance, or else the
+// crash message. A pause over its limit does not count, because a loaded machine also causes those.
 func finding(out string) string {
 	var names []string
 	for _, m := range breach.FindAllStringSubmatch(out, -1) {

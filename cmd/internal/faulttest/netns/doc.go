@@ -1,20 +1,20 @@
-// Package netns puts processes of a fault test on a network of their own that
-// can be cut, thinned and slowed: one network namespace per machine, each with
-// a cable (a veth pair) to one bridge. The test's own process has a cable too,
-// so it reaches every machine by its address and needs no namespace itself.
+// Package netns runs the processes of a fault test on a virtual network that can be
+// partitioned, made lossy and throttled. Each machine is a network namespace with a veth link
+// to one bridge. The test process has a link, too, so it reaches every machine by address
+// without entering a namespace. The package does not depend on what runs on the machines.
+// Read network.go first.
 //
-//	n, err := netns.New()          // errors.Is(err, netns.ErrUnavailable): skip
+//	n, err := netns.New() // errors.Is(err, netns.ErrUnavailable): skip
 //	defer n.Close()
 //	m, err := n.Machine("s1")
 //	err = m.Start(exec.Command("px", "shard", "--listen", m.Addr()+":7000", ...))
 //	heal, err := n.Cut(netns.Cut{From: ..., To: ..., Both: true, Ports: []int{7946}})
 //
-// Namespaces have no names: they live as long as a descriptor of the test's
-// process or a process inside them does. With the bridge's namespace go all
-// cables, the host's end included. So nothing stays behind when a test is
-// killed, and two tests on one machine cannot meet; the subnet is claimed
-// through an abstract socket, which ends with its process likewise.
+// The namespaces are anonymous: each exists only while the test process holds its descriptor or
+// a process runs in it. Removing the bridge's namespace removes all links, including the test
+// process's. A killed test therefore leaves nothing behind. Concurrent tests cannot collide,
+// because each reserves its subnet through an abstract socket, which also disappears with its
+// process.
 //
-// Packets are judged where they cross the bridge, by nft; all packets between
-// two machines cross it. It knows nothing of what runs on the machines.
+// All packets between machines cross the bridge, where nft filters them.
 package netns

@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// Cut is packets that do not arrive: those from an address in From to one in
-// To. Nobody is told; connections hang.
+// Cut describes packets to drop: those from an address in From to one in To. They are dropped silently, so
+// connections hang.
 type Cut struct {
 	From, To []string // addresses of machines, or Host
-	Both     bool     // those from To to From neither
-	Ports    []int    // only TCP and UDP of which one end has one of these ports; empty: everything
+	Both     bool     // also drop packets from To to From
+	Ports    []int    // only TCP and UDP with one of these ports at either end; empty means all
 }
 
-// Isolate takes the machine's cable off the bridge: a black hole in both
-// directions, for the test's own process too.
+// Isolate detaches the machine from the bridge. All its packets are lost in both directions, including those of the
+// test process.
 func (n *Network) Isolate(m *Machine) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -24,7 +24,7 @@ func (n *Network) Isolate(m *Machine) error {
 	return n.inHub("ip", "", "link", "set", m.port, "nomaster")
 }
 
-// Rejoin puts it back.
+// Rejoin reattaches an isolated machine to the bridge.
 func (n *Network) Rejoin(m *Machine) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -36,7 +36,7 @@ func (n *Network) rejoin(m *Machine) error {
 	return n.inHub("ip", "", "link", "set", m.port, "master", "hub")
 }
 
-// Cut drops packets until the function that it answers is called.
+// Cut drops packets until the returned function is called.
 func (n *Network) Cut(c Cut) (heal func() error, err error) {
 	if len(c.From) == 0 || len(c.To) == 0 {
 		return nil, errors.New("a cut has two sides")
@@ -54,9 +54,8 @@ func (n *Network) Cut(c Cut) (heal func() error, err error) {
 	return heal, n.apply()
 }
 
-// LoseUDP drops that many of 100 UDP packets at random, everywhere, until the
-// function that it answers is called; TCP is untouched. Of several such faults
-// the greatest counts.
+// LoseUDP drops the given percentage of all UDP packets at random until the returned function is called. TCP is not
+// affected. If several losses are active, the highest applies.
 func (n *Network) LoseUDP(percent int) (heal func() error, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -71,8 +70,8 @@ func (n *Network) LoseUDP(percent int) (heal func() error, err error) {
 	return heal, n.apply()
 }
 
-// Slow lets the machine's cable carry that many bytes a second in each
-// direction, and queue 400 ms of them; 0 ends it.
+// Slow limits the machine's link to rate bytes per second in each direction, with a 400 ms queue. A rate of 0 removes
+// the limit.
 func (n *Network) Slow(m *Machine, rate int) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -108,7 +107,7 @@ func (n *Network) Heal() error {
 	return errors.Join(errs...)
 }
 
-// apply gives the bridge its rules afresh, in one step. n.mu is held, or n is new.
+// apply atomically replaces the bridge's rules. The caller holds n.mu, unless n is new.
 func (n *Network) apply() error { return n.inHub("nft", n.rules(), "-f", "-") }
 
 func (n *Network) rules() string {

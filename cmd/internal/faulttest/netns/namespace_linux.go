@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// namespace is a network namespace without a name, held by a descriptor.
+// namespace is an anonymous network namespace, kept alive by a descriptor.
 type namespace struct{ f *os.File }
 
-// newNamespace makes an empty one.
+// newNamespace creates an empty network namespace.
 func newNamespace() (namespace, error) {
 	var made namespace
 	err := onThread(func() error {
@@ -26,8 +26,7 @@ func newNamespace() (namespace, error) {
 	return made, err
 }
 
-// do runs f on a thread that is in the namespace: sockets that f opens and
-// processes that it starts are there.
+// do runs f on a thread in the namespace. Sockets that f opens and processes that it starts belong to the namespace.
 func (n namespace) do(f func() error) error {
 	return onThread(func() error {
 		if err := unix.Setns(int(n.f.Fd()), unix.CLONE_NEWNET); err != nil {
@@ -37,8 +36,8 @@ func (n namespace) do(f func() error) error {
 	})
 }
 
-// onThread runs f, which may change its thread's namespace, and changes it
-// back. A thread that cannot go back stays locked and so ends with its goroutine.
+// onThread runs f, which may change its thread's namespace, and restores the namespace. If that fails, the thread
+// stays locked and therefore exits with its goroutine.
 func onThread(f func() error) error {
 	done := make(chan error)
 	go func() {
@@ -59,7 +58,7 @@ func onThread(f func() error) error {
 	return <-done
 }
 
-// path names the namespace to another process of this user.
+// path returns a path by which other processes of this user can refer to the namespace.
 func (n namespace) path() string { return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), n.f.Fd()) }
 
 func (n namespace) close() error {

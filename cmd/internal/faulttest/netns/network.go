@@ -12,36 +12,34 @@ import (
 	"sync"
 )
 
-// ErrUnavailable says that this machine or this user cannot have such a
-// network; the error around it says why.
+// ErrUnavailable means that this host or user cannot create such a network. The wrapping error gives the reason.
 var ErrUnavailable = errors.New("no network of namespaces here")
 
-// Network is a bridge with a cable to each of its machines and one to the
-// test's own process. Its methods may be called from several goroutines.
+// Network is a bridge with a veth link to each machine and one to the test process. It is safe for concurrent use.
 type Network struct {
 	hub    namespace
 	subnet netip.Prefix
-	claim  net.Listener // the subnet is ours while it stands
-	wired  bool         // the host's cable is there
+	claim  net.Listener // reserves the subnet while it is open
+	wired  bool         // the test process's link exists
 
 	mu       sync.Mutex
 	machines []*Machine
 	cuts     []*Cut
-	losses   []*int // of 100 UDP packets
+	losses   []*int // active UDP loss rates, in percent
 }
 
-// Machine is a namespace with one cable to the bridge.
+// Machine is a network namespace with one link to the bridge.
 type Machine struct {
 	Name string
 
 	space namespace
 	addr  netip.Addr
-	port  string // the cable's end at the bridge
-	off   bool   // that end is off the bridge
+	port  string // the link's interface at the bridge
+	off   bool   // port is detached from the bridge
 	slow  bool
 }
 
-// New makes a network without machines.
+// New creates a network without machines.
 func New() (*Network, error) {
 	if os.Getuid() != 0 {
 		return nil, fmt.Errorf("%w: it needs root", ErrUnavailable)
@@ -62,7 +60,7 @@ func New() (*Network, error) {
 	return n, nil
 }
 
-// build makes the bridge and the cable of the test's own process.
+// build creates the bridge and the test process's link.
 func (n *Network) build() error {
 	var err error
 	if n.subnet, n.claim, err = claimSubnet(); err != nil {
@@ -82,10 +80,10 @@ func (n *Network) build() error {
 	if err := n.inHub("ip", "link set host master hub up\n", "-batch", "-"); err != nil {
 		return err
 	}
-	return n.apply() // a kernel that cannot filter says so now
+	return n.apply() // fail early if the kernel cannot filter
 }
 
-// claimSubnet takes 256 addresses that no interface here and no other test has.
+// claimSubnet reserves a /24 subnet that no local interface and no other test uses.
 func claimSubnet() (netip.Prefix, net.Listener, error) {
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
@@ -102,7 +100,7 @@ func claimSubnet() (netip.Prefix, net.Listener, error) {
 		if used {
 			continue
 		}
-		// An abstract socket: one process has it, and it ends with that process.
+		// An abstract socket serves as a lock that is released when its process exits.
 		if claim, err := net.Listen("unix", "@px-netns-"+subnet.String()); err == nil {
 			return subnet, claim, nil
 		}
@@ -110,7 +108,7 @@ func claimSubnet() (netip.Prefix, net.Listener, error) {
 	return netip.Prefix{}, nil, errors.New("all subnets are taken")
 }
 
-// Host is the address of the test's own process, as machines see it.
+// Host returns the address at which machines reach the test process.
 func (n *Network) Host() string {
 	a := n.subnet.Addr().As4()
 	a[3] = 254
@@ -140,15 +138,15 @@ func (n *Network) Machine(name string) (*Machine, error) {
 	return m, n.inHub("ip", fmt.Sprintf("link set %s master hub up\n", m.port), "-batch", "-")
 }
 
-// Close removes all of it; a second one does nothing. Processes on the machines should have ended: those
-// that have not keep their namespace, without a cable.
+// Close removes the network. Further calls do nothing. Processes on the machines should have exited; any that remain
+// keep their namespace, without a link.
 func (n *Network) Close() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var errs []error
 	if n.claim != nil {
-		// The kernel takes a namespace down some time after its last descriptor
-		// was closed; the host's cable should be gone when Close returns.
+		// The kernel removes a namespace some time after its last descriptor is closed, but the test process's link
+		// should be gone when Close returns.
 		if n.wired {
 			errs = append(errs, n.inHub("ip", "", "link", "del", "host"))
 		}
@@ -162,14 +160,14 @@ func (n *Network) Close() error {
 	return errors.Join(errs...)
 }
 
-// Addr is the machine's address.
+// Addr returns the machine's IP address.
 func (m *Machine) Addr() string { return m.addr.String() }
 
 // Start starts a process on the machine.
 func (m *Machine) Start(cmd *exec.Cmd) error { return m.space.do(cmd.Start) }
 
-// Do runs f on a thread that is on the machine: sockets that f itself opens
-// are there. Goroutines that f starts are not.
+// Do runs f on a thread in the machine's namespace. Sockets that f opens belong to the machine, but goroutines that f
+// starts run outside it.
 func (m *Machine) Do(f func() error) error { return m.space.do(f) }
 
 func (m *Machine) run(tool, input string, args ...string) error {
@@ -180,7 +178,7 @@ func (n *Network) inHub(tool, input string, args ...string) error {
 	return n.hub.do(func() error { return run(tool, input, args...) })
 }
 
-// run runs a tool to its end and quotes what it said if it failed.
+// run runs a tool and includes its output in the error if it fails.
 func run(tool, input string, args ...string) error {
 	cmd := exec.Command(tool, args...)
 	cmd.Stdin = strings.NewReader(input)

@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// cluster is all processes of one run, and what connects them.
+// cluster holds the processes of one run, and the simulated network, gossip and storage that connect them.
 type cluster struct {
 	seed    uint64
 	logger  *slog.Logger
@@ -24,21 +24,21 @@ type cluster struct {
 	store   *memlog.Store
 	defect  Defect
 	keys    comms.Keys
-	rooms   []comms.Room // of the rooms file
+	rooms   []comms.Room // as configured in a rooms file
 
-	running sync.WaitGroup // processes
-	late    sync.WaitGroup // writes that take effect after their caller got an answer
+	running sync.WaitGroup // the processes' goroutines
+	late    sync.WaitGroup // writes that take effect after their call has returned
 
-	// Only the run's goroutine uses these.
+	// Only the run's goroutine uses these fields.
 	processes []*process          // all that were ever started
-	current   map[string]*process // the newest with each name
+	current   map[string]*process // the newest process with each name
 	users     []*user
-	quiet     []*user // of users: the writer of each quiet room
-	guest     error   // why the one who comes and goes could not come again
+	quiet     []*user // the writer of each quiet room; a subset of users
+	guest     error   // why the reconnecting reader failed to rejoin
 
-	keeps   time.Duration // for how long the rooms keep what is said; 0: for ever
+	keeps   time.Duration // the rooms' retention period; 0 means forever
 	history *checker.History
-	lines   bytes.Buffer // that it writes
+	lines   bytes.Buffer // the history as text
 }
 
 const (
@@ -74,7 +74,7 @@ func newCluster(seed uint64, opts Options) *cluster {
 	return c
 }
 
-// boot starts the first processes and waits until they are active.
+// boot starts the initial processes and waits until they are active.
 func (c *cluster) boot() error {
 	for i := range firstShards {
 		c.start(fmt.Sprint("s", i+1), membership.RoleShard, "")
@@ -85,8 +85,8 @@ func (c *cluster) boot() error {
 	return c.until("the first start", 10*time.Second, c.agree)
 }
 
-// agree tells whether all running members are active and have the same table, with all
-// running shards in it.
+// tablesAgree reports whether all running nodes are active and have the same partition table, which includes all
+// running shards.
 func (c *cluster) agree() bool {
 	shards := 0
 	var first *membership.Table
@@ -105,8 +105,7 @@ func (c *cluster) agree() bool {
 	return first != nil && len(first.Shards()) == shards
 }
 
-// living lists the running processes with this role, or all if role is empty, in the
-// order in which they started.
+// living lists the running processes with the given role, or all if role is empty, in start order.
 func (c *cluster) living(role membership.Role) []*process {
 	var list []*process
 	for _, p := range c.processes {
@@ -117,7 +116,7 @@ func (c *cluster) living(role membership.Role) []*process {
 	return list
 }
 
-// until waits for done on the simulated clock.
+// waitFor polls done on the simulated clock.
 func (c *cluster) until(what string, limit time.Duration, done func() bool) error {
 	for start := time.Now(); !done(); time.Sleep(10 * time.Millisecond) {
 		if time.Since(start) > limit {
@@ -138,7 +137,7 @@ func (c *cluster) heal() {
 	}
 }
 
-// allEnded tells whether all processes have ended that were told to.
+// shutdownsComplete reports whether all processes that were asked to shut down have exited.
 func (c *cluster) allEnded() bool {
 	for _, p := range c.processes {
 		if p.ending.Err() != nil && p.alive() {
@@ -148,7 +147,7 @@ func (c *cluster) allEnded() bool {
 	return true
 }
 
-// complete starts those of the first processes again that do not run.
+// restartMissing restarts the initial processes that are not running.
 func (c *cluster) complete() {
 	for _, first := range c.processes[:firstShards+routers] {
 		p := c.current[first.name]
@@ -157,7 +156,7 @@ func (c *cluster) complete() {
 		}
 		at := ""
 		if p.role == membership.RoleRouter {
-			at = p.addr // clients know routers by their first address
+			at = p.addr // clients are configured with the routers' initial addresses
 		}
 		c.start(p.name, p.role, at)
 	}
@@ -172,8 +171,7 @@ func (c *cluster) stop() {
 	c.late.Wait()
 }
 
-// ownerOf returns the running shard that the log names as the room's owner, nil if
-// there is none.
+// ownerOf returns the running shard that storage names as the room's owner, or nil.
 func (c *cluster) ownerOf(room string) *process {
 	record, err := c.store.Open().Owner(context.Background(), membership.Partition(room))
 	if err != nil {

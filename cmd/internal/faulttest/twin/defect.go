@@ -10,26 +10,25 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// Defect names a defect that is planted in the log, to test that a run finds it.
+// Defect names a bug that is injected into storage to test that a run detects it.
 type Defect string
 
-// Defects. Each is found by a run with the right faults.
+// The defects. A run with suitable faults detects each of them.
 const (
-	AckBeforeAppend Defect = "ack-before-append"  // appends are answered before they are stored
-	NoFence         Defect = "no-fence"           // appends of former owners are stored, at the end of the room
+	AckBeforeAppend Defect = "ack-before-append"  // appends are acknowledged before they are stored
+	NoFence         Defect = "no-fence"           // appends by former owners are stored at the end of the room
 	SameEpoch       Defect = "same-epoch"         // an acquisition issues no new epoch
 	OffByOne        Defect = "read-off-by-one"    // reads begin one record too late
-	NoMemory        Defect = "no-memory"          // a new owner does not find messages that were sent before
+	NoMemory        Defect = "no-memory"          // a new owner does not recognize duplicates of earlier messages
 	SwappedRooms    Defect = "swapped-rooms"      // reads return another room's contents
-	Twice           Defect = "stored-twice"       // now and then an append is stored twice
-	FalseRefusal    Defect = "refused-but-stored" // now and then an append is refused and yet stored
-	LostAppend      Defect = "lost-append"        // now and then an append is acknowledged and not stored
+	Twice           Defect = "stored-twice"       // some appends are stored twice
+	FalseRefusal    Defect = "refused-but-stored" // some appends are rejected but stored
+	LostAppend      Defect = "lost-append"        // some appends are acknowledged but not stored
 )
 
-// allDefects lists them.
 var allDefects = []Defect{AckBeforeAppend, NoFence, SameEpoch, OffByOne, NoMemory, SwappedRooms, Twice, FalseRefusal, LostAppend}
 
-// plant opens the store for a process, with the defect.
+// open opens the store for a process, with the defect injected.
 func (d Defect) plant(c *cluster) roomlog.Log {
 	l := c.store.Open()
 	if d == "" {
@@ -38,7 +37,7 @@ func (d Defect) plant(c *cluster) roomlog.Log {
 	return &defective{Log: l, cluster: c, defect: d}
 }
 
-// defective is a log with a defect.
+// defectiveLog is a room log with a Defect.
 type defective struct {
 	*memlog.Log
 	cluster *cluster
@@ -54,7 +53,7 @@ func (l *defective) Owner(ctx context.Context, partition int) (roomlog.Owner, er
 	return o, err
 }
 
-// real is the true owner record; Owner may return a wrong one.
+// trueOwner returns the stored owner record, which Owner may falsify.
 func (l *defective) real(partition int) roomlog.Owner {
 	o, _ := l.Log.Owner(context.Background(), partition) //nolint:errcheck // the zero record will do
 	return o
@@ -138,7 +137,7 @@ func (l *defective) renumber(partition int, records []roomlog.Record) []roomlog.
 }
 
 func (l *defective) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	if l.defect == NoMemory && limit == 1000 { // this is how a shard looks for repeated messages
+	if l.defect == NoMemory && limit == 1000 { // the limit with which a shard searches for duplicates
 		return nil, nil
 	}
 	records, err := l.Log.Read(ctx, partition, room, from, limit, maxBytes)
@@ -146,7 +145,7 @@ func (l *defective) Read(ctx context.Context, partition int, room string, from u
 		records = records[1:]
 	}
 	if l.defect == SwappedRooms {
-		for i := range records { // made up, since the partition may have no other room
+		for i := range records { // fabricated, because the partition may have no other room
 			records[i].Content = "from another room"
 		}
 	}

@@ -10,13 +10,13 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// user is somebody on a host of their own.
+// user is a simulated user on a host of its own.
 type user struct {
 	*people.Person
 	host *membershiptest.Host
 }
 
-// user adds a user, who has not connected yet.
+// addUser adds a user who is not connected yet.
 func (c *cluster) user(name string, reads bool) *user {
 	u := &user{host: c.network.Host()}
 	u.Person = &people.Person{Name: name, History: c.history, Reads: reads, Connect: func(ctx context.Context, name string) (*client.Session, error) {
@@ -30,5 +30,5 @@ func (c *cluster) user(name string, reads bool) *user {
 	return u
 }
 
-// rng returns random numbers of its own for what n names.
+// rng returns an independent random source for stream n of the seed.
 func (c *cluster) rng(n uint64) *rand.Rand { return rand.New(rand.NewPCG(c.seed, 1000+n)) }

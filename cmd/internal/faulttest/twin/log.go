@@ -12,32 +12,31 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// trouble is what goes wrong between a process and the room log.
+// logFaults describes the current faults between a process and storage.
 type trouble struct {
-	cut     bool          // no connection: reads fail, writes fail or have no known outcome
+	cut     bool          // no connection: reads fail, and writes fail or have an unknown outcome
 	slow    time.Duration // delays each call by about this time
-	refused float64       // share of writes that fail and are not stored
-	unknown float64       // share of writes without a known outcome: stored, stored later, or not stored
+	refused float64       // fraction of writes that fail and are not stored
+	unknown float64       // fraction of writes with an unknown outcome: stored, stored late or lost
 }
 
-// faultyLog is one process's access to the shared log. It adds delays and faults that
-// are drawn from the seed. The calls of a frozen process wait, before or after they
-// take effect.
+// faultyLog is one process's access to the shared storage. It adds delays and faults derived from the seed. The calls
+// of a frozen process block, before or after they take effect.
 type faultyLog struct {
 	roomlog.Log // the log without faults
 	host        *membershiptest.Host
-	late        *sync.WaitGroup // writes that take effect after their caller got an answer
+	late        *sync.WaitGroup // writes that take effect after their call has returned
 
 	mu      sync.Mutex
 	rng     *rand.Rand
 	trouble trouble
-	armed   *trap // nil: none
+	armed   *trap // nil if no trap is set
 }
 
 // trap calls do once, inside the next call of one kind.
 type trap struct {
 	op    string
-	after bool // after the call's effect and before its answer; else before the effect
+	after bool // fire after the call's effect instead of before it
 	do    func()
 }
 
@@ -48,7 +47,7 @@ func (l *faultyLog) arm(t *trap) {
 	l.armed = t
 }
 
-// spring springs the trap if it is for this place.
+// fireTrap fires the trap if it matches this point of the call.
 func (l *faultyLog) spring(op string, after bool) {
 	l.mu.Lock()
 	t := l.armed
@@ -61,7 +60,7 @@ func (l *faultyLog) spring(op string, after bool) {
 	t.do()
 }
 
-// set sets what goes wrong from now on; the zero value means nothing.
+// set replaces the current faults. The zero value heals them.
 func (l *faultyLog) set(t trouble) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -78,7 +77,7 @@ const (
 	opOther   = "other"
 )
 
-// fate is what becomes of one write.
+// writeOutcome is the fate of one write.
 type fate int
 
 const (
@@ -89,8 +88,8 @@ const (
 	storedLater       // stored after the caller was told that the outcome is unknown
 )
 
-// draw decides about one call: the delays before and after its effect, its fate if it
-// is a write, and whether it was sent before the process froze or died.
+// planCall randomly decides the course of one call: the delays before and after its effect, its outcome if it is a
+// write, and whether it was sent before the process froze or died.
 func (l *faultyLog) draw(write bool) (before, after time.Duration, f fate, sent bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -121,7 +120,7 @@ func (l *faultyLog) isCut() bool {
 	return l.trouble.cut
 }
 
-// call does one call of the log, with delays and faults. effect is the call itself.
+// call performs one storage call with delays and faults. effect is the real call.
 func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Context) error) error {
 	write := op == opAppend || op == opAcquire || op == opRelease || op == opCut
 	refusal := func(reason string) error { return fmt.Errorf("%w: %s", roomlog.ErrRefused, reason) }
@@ -179,9 +178,9 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 	return err
 }
 
-// ask is call for an effect with a result.
+// callValue is like faultyLog.call for an effect that returns a result.
 func ask[T any](ctx context.Context, l *faultyLog, op string, effect func(context.Context) (T, error)) (result T, err error) {
-	results := make(chan T, 1) // not a variable: an effect may come after ask has returned
+	results := make(chan T, 1) // a channel, because the effect may run after callValue has returned
 	err = l.call(ctx, op, func(ctx context.Context) error {
 		r, err := effect(ctx)
 		results <- r
@@ -222,7 +221,7 @@ func (l *faultyLog) Release(ctx context.Context, partition int, epoch uint64, r 
 }
 
 func (l *faultyLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
-	own := slices.Clone(records) // a late write uses it after the caller went on
+	own := slices.Clone(records) // a late write uses it after this call has returned
 	return l.call(ctx, opAppend, func(ctx context.Context) error { return l.Log.Append(ctx, partition, epoch, own) })
 }
 

@@ -20,25 +20,24 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// process is one shard or router. All of its code is real but for the clock, the
-// network, the gossip and the log.
+// process is one shard or router. It runs the real code, except for the clock, network, gossip and storage.
 type process struct {
 	name    string
 	role    membership.Role
 	cluster *cluster
 	host    *membershiptest.Host
-	view    *membershiptest.View // its membership
+	view    *membershiptest.View // its view of the membership
 	addr    string               // host:port for clients
 	log     *faultyLog
 	census  *ownership.Census
-	cancel  context.CancelFunc // ends it as SIGTERM does
-	ending  context.Context    // done once cancel was called
-	end     context.CancelFunc // ends it at once
+	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
+	ending  context.Context    // done once cancel has been called
+	end     context.CancelFunc // stops it immediately
 	ended   chan struct{}      // closed when all its goroutines have ended
-	err     error              // why it ended by itself; read it after ended is closed
+	err     error              // why it exited; valid once ended is closed
 }
 
-// alive tells whether the process still runs.
+// alive reports whether the process is still running.
 func (p *process) alive() bool {
 	select {
 	case <-p.ended:
@@ -48,8 +47,8 @@ func (p *process) alive() bool {
 	}
 }
 
-// start runs a process, which becomes the current one with its name. at is the host:port that it takes over from a dead process;
-// empty: a new one.
+// start starts a process, which becomes the current one with its name. at is the host:port that it takes over from a
+// dead process, or empty for a new address.
 func (c *cluster) start(name string, role membership.Role, at string) *process {
 	var h *membershiptest.Host
 	if ip, _, err := net.SplitHostPort(at); err == nil {
@@ -83,7 +82,7 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 		defer close(p.ended)
 		defer peers.Close() //nolint:errcheck // never fails
 		p.err = p.run(ctx, killed, serve, drain)
-		p.host.Kill() // a process that ends closes its connections
+		p.host.Kill() // an exiting process closes its connections
 		p.view.Leave()
 		if p.err != nil {
 			logger.Info("ended", "err", p.err)
@@ -92,8 +91,8 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	return p
 }
 
-// run does what cmd/internal/app does in a real process: it enrolls, serves until ctx
-// ends, and then gives its partitions up. When killed ends, it stops at once.
+// run mirrors cmd/internal/app: it registers in the heartbeat registry, serves until ctx is done, and then releases
+// its partitions. When killed is done, it stops immediately.
 func (p *process) run(ctx, killed context.Context, serve, drain func(context.Context) error) error {
 	all, stop := context.WithCancelCause(killed)
 	var tasks sync.WaitGroup
@@ -135,7 +134,7 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 	return err
 }
 
-// shard makes the process's shard server.
+// newShard returns the process's shard server.
 func (p *process) shard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *shard.Server {
 	self := p.view.Self()
 	return shard.New(shard.Options{
@@ -145,7 +144,7 @@ func (p *process) shard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) 
 	})
 }
 
-// router makes the process's router.
+// newRouter returns the process's router.
 func (p *process) router(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *router.Router {
 	return router.New(router.Options{
 		Name: p.name, Boot: p.view.Self().Boot, Cluster: "twin", Listener: ln, HTTP: listen(p.host, ":0"), Gossip: p.view,
@@ -153,7 +152,7 @@ func (p *process) router(ln net.Listener, peers *peer.Pool, logger *slog.Logger)
 	})
 }
 
-// listen opens a port that is free.
+// listen listens on addr and panics on failure.
 func listen(h *membershiptest.Host, addr string) net.Listener {
 	ln, err := h.Listen(addr)
 	if err != nil {
@@ -168,7 +167,7 @@ func (p *process) kill() {
 	p.end()
 }
 
-// powerOff ends the process together with its machine.
+// powerOff stops the process together with its machine.
 func (p *process) powerOff() {
 	p.host.PowerOff()
 	p.end()

@@ -17,15 +17,15 @@ import (
 
 // Options configures a run.
 type Options struct {
-	Defect Defect       // planted in the log; empty: none
-	Logger *slog.Logger // of all processes and clients
+	Defect Defect       // injected into storage; empty for none
+	Logger *slog.Logger // shared by all processes and clients
 }
 
-// Result is what a run showed.
+// Result is the outcome of a run.
 type Result struct {
 	Seed     uint64
-	Digest   uint64 // of the history: equal for equal runs
-	Start    uint64 // identifies how the process started, see whereItStarts; the child sets it
+	Digest   uint64 // hash of the history; equal for identical runs
+	Start    uint64 // identifies how the process started (see whereItStarts); set by the child
 	Breaches []string
 	Schedule []string `json:",omitempty"`
 	Lines    []string `json:",omitempty"`
@@ -35,16 +35,16 @@ type Result struct {
 	Simulated        time.Duration
 
 	// The parent process sets these.
-	Seeded    bool          `json:"-"` // the runtime's randomness came from the seed, so the run can be repeated
-	Took, CPU time.Duration `json:"-"` // of the process
+	Seeded    bool          `json:"-"` // the runtime's randomness came from the seed, so the run can be replayed
+	Took, CPU time.Duration `json:"-"` // wall and CPU time of the child process
 }
 
 const (
-	settleFor   = 20 * time.Second       // until the cluster must have recovered from the last fault (I12)
-	afterFaults = 500 * time.Millisecond // of further traffic
+	settleFor   = 20 * time.Second       // for the cluster to recover from the last fault (I12)
+	afterFaults = 500 * time.Millisecond // how long traffic continues after the faults
 )
 
-// Run does one run. Call it in a testing/synctest bubble.
+// Run performs one run. It must be called in a testing/synctest bubble.
 func Run(seed uint64, opts Options) *Result {
 	start := time.Now()
 	c := newCluster(seed, opts)
@@ -118,7 +118,7 @@ func (c *cluster) play(schedule []fault) error {
 	return c.readAll(ctx)
 }
 
-// people starts the users: those that write until writing ends, and the readers.
+// startUsers starts the readers, and the writers, which send until writing is done.
 func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error {
 	rng := rand.New(rand.NewPCG(c.seed, 4))
 	entering, cancel := context.WithTimeout(ctx, 20*time.Second)
@@ -171,7 +171,7 @@ func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error
 	return nil
 }
 
-// faults begins each fault of the schedule at its time, and ends it after its length.
+// runFaults injects each fault of the schedule at its time, and heals it after its length.
 func (c *cluster) faults(schedule []fault) {
 	type step struct {
 		at time.Duration
@@ -195,7 +195,7 @@ func (c *cluster) faults(schedule []fault) {
 	}
 }
 
-// unanswered counts the messages without an answer.
+// unanswered counts the messages that are neither acknowledged nor rejected.
 func (c *cluster) unanswered() int {
 	n := 0
 	for _, u := range c.users {
@@ -204,7 +204,7 @@ func (c *cluster) unanswered() int {
 	return n
 }
 
-// firstFailure is the first thing that must not happen to a user, nil if there is none.
+// firstFailure returns the first unexpected error of any user, or nil.
 func (c *cluster) firstFailure() error {
 	for _, u := range c.users {
 		if err := u.Err(); err != nil {
@@ -214,8 +214,7 @@ func (c *cluster) firstFailure() error {
 	return c.guest
 }
 
-// readAll has a new client read all histories, and waits until the readers have all
-// messages of them.
+// readAll reads all rooms back with a new client, and waits until the readers have received all their messages.
 func (c *cluster) readAll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, settleFor)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// faultsFor is the time after the start within which faults begin.
+// faultWindow is the time after the start within which faults begin.
 const faultsFor = 10 * time.Second
 
 // fault is one entry of a schedule.
@@ -19,10 +19,10 @@ type fault struct {
 	at     time.Duration
 	length time.Duration
 	kind   string
-	draw   uint64 // seed of the rest: which process, and how exactly
+	draw   uint64 // seeds the choice of the target and of other details
 }
 
-// kinds lists the kinds of faults. Those that stand here twice come twice as often.
+// faultKinds lists the kinds of faults. A kind that is listed twice occurs twice as often.
 var kinds = []string{
 	"kill", "kill", "kill dark", "kill two", "freeze", "freeze", "freeze in append", "freeze in append", "freeze in acquire", "freeze in beat",
 	"short freeze", "freeze and kill", "kill in append", "kill in acquire", "drain", "drain", "join", "double", "restart at once",
@@ -30,7 +30,7 @@ var kinds = []string{
 	"log cut", "log cut for all", "log slow", "log slow for all", "log refuses", "log loses answers", "log loses all answers", "slow link", "router", "all routers",
 }
 
-// plan draws a schedule of faults.
+// newSchedule generates a random schedule of faults.
 func plan(rng *rand.Rand) []fault {
 	n := 3 + rng.IntN(7)
 	list := make([]fault, n)
@@ -50,8 +50,7 @@ func (f fault) String() string {
 	return fmt.Sprintf("%7.3fs %6.3fs %s", f.at.Seconds(), f.length.Seconds(), f.kind)
 }
 
-// target draws the shard that a fault hits. Half of the time that is the owner of the
-// first busy room.
+// target picks the shard that a fault hits. Half of the time it is the owner of the first busy room.
 func (c *cluster) target(rng *rand.Rand) *process {
 	list := c.living(membership.RoleShard)
 	if len(list) == 0 {
@@ -66,7 +65,7 @@ func (c *cluster) target(rng *rand.Rand) *process {
 	return p
 }
 
-// do begins a fault and returns a function that ends it, nil if it ends by itself.
+// inject begins a fault and returns a function that heals it, or nil if it ends by itself.
 func (c *cluster) do(f fault) (end func()) {
 	rng := rand.New(rand.NewPCG(f.draw, 0))
 	p := c.target(rng)
@@ -136,7 +135,7 @@ func (c *cluster) do(f fault) (end func()) {
 	case "drain":
 		p.cancel()
 		return func() {
-			if !p.alive() { // else complete starts it again after all faults
+			if !p.alive() { // otherwise restartMissing restarts it after all faults
 				again(p.name, at)()
 			}
 		}
@@ -155,7 +154,7 @@ func (c *cluster) do(f fault) (end func()) {
 	return nil
 }
 
-// disturb begins a fault of the network or the log that hits p.
+// injectIOFault begins a network or storage fault that hits p.
 func (c *cluster) disturb(kind string, p *process, rng *rand.Rand) (end func()) {
 	part := func(a, b []*membershiptest.Host) func() {
 		set := func(cut bool) {
@@ -242,8 +241,7 @@ func (c *cluster) disturb(kind string, p *process, rng *rand.Rand) (end func()) 
 	return nil
 }
 
-// hosts lists the hosts of running routers, of running shards, and of users, as far as
-// each is wanted.
+// hosts lists the hosts of the selected groups: running routers, running shards and users.
 func (c *cluster) hosts(routers, shards, people bool) []*membershiptest.Host {
 	var list []*membershiptest.Host
 	for _, p := range c.living("") {
