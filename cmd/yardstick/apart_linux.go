@@ -12,12 +12,12 @@ import (
 )
 
 // serverCPUs is the set of CPUs on which servers are started. Empty means all.
-var servers unix.CPUSet
+var serverCPUs unix.CPUSet
 
 // splitCPUs reserves half of the CPUs for servers. This program and everything else that it starts use the other
 // half. Otherwise the kernel places servers and readers differently in each run, which changes latency: a server on
 // the readers' CPU writes to all of them before the first one can read.
-func keepApart() error {
+func splitCPUs() error {
 	var all unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil {
 		return fmt.Errorf("which processors there are: %w", err)
@@ -40,7 +40,7 @@ func keepApart() error {
 	if err := bind(&own); err != nil {
 		return fmt.Errorf("keep to half of the processors: %w", err)
 	}
-	servers = rest
+	serverCPUs = rest
 	return nil
 }
 
@@ -74,8 +74,8 @@ func bind(to *unix.CPUSet) error {
 }
 
 // onServerCPUs calls start with the servers' CPU affinity, which the new process inherits.
-func onServers(start func()) error {
-	if servers.Count() == 0 {
+func onServerCPUs(start func()) error {
+	if serverCPUs.Count() == 0 {
 		start()
 		return nil
 	}
@@ -85,7 +85,7 @@ func onServers(start func()) error {
 	if err := unix.SchedGetaffinity(0, &own); err != nil {
 		return err
 	}
-	if err := unix.SchedSetaffinity(0, &servers); err != nil {
+	if err := unix.SchedSetaffinity(0, &serverCPUs); err != nil {
 		return fmt.Errorf("start on the servers' processors: %w", err)
 	}
 	start()

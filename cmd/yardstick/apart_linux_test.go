@@ -16,11 +16,11 @@ func TestServersAreKeptApart(t *testing.T) {
 	if err := unix.SchedGetaffinity(0, &all); err != nil || all.Count() < 2 {
 		t.Skipf("%d processors, %v", all.Count(), err)
 	}
-	if err := keepApart(); err != nil {
+	if err := splitCPUs(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		servers = unix.CPUSet{}
+		serverCPUs = unix.CPUSet{}
 		if err := bind(&all); err != nil {
 			t.Error(err)
 		}

@@ -4,9 +4,9 @@ package main
 
 import "errors"
 
-func keepApart() error { return errors.New("--apart is for Linux") }
+func splitCPUs() error { return errors.New("--apart is for Linux") }
 
-func onServers(start func()) error {
+func onServerCPUs(start func()) error {
 	start()
 	return nil
 }

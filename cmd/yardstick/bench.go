@@ -44,7 +44,7 @@ func newBench(c *cli.Context) (b *bench, done func(), err error) {
 		b.px, err = pxFile(c, dir)
 	}
 	if err == nil && c.Bool("apart") { // after the build, which uses all processors
-		err = keepApart()
+		err = splitCPUs()
 	}
 	if err != nil {
 		done()
@@ -87,7 +87,7 @@ func (b *bench) load(r running, p stress.Profile) (stress.Result, error) {
 }
 
 // mustProfile returns the named profile with the given duration. It panics on an unknown name.
-func named(name string, duration time.Duration) stress.Profile {
+func mustProfile(name string, duration time.Duration) stress.Profile {
 	p, err := stress.Named(name)
 	if err != nil {
 		panic(err)

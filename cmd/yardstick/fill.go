@@ -15,7 +15,7 @@ import (
 const fillBatch = 1000
 
 // numberedText returns the text of a stored message whose content does not matter.
-func numbered(seq int) string { return fmt.Sprintf("message number %-9d", seq) }
+func numberedText(seq int) string { return fmt.Sprintf("message number %-9d", seq) }
 
 // fill writes count messages to each room, with the text that say returns for each sequence, and releases the rooms'
 // partitions. No shard may have the store open.
@@ -61,7 +61,7 @@ func fill(ctx context.Context, dir string, rooms []string, count int, say func(s
 }
 
 // roomPerPartition returns one room name for each partition.
-func roomsOfAll() []string {
+func roomPerPartition() []string {
 	rooms := make([]string, membership.Partitions)
 	for i, left := 0, len(rooms); left > 0; i++ {
 		name := fmt.Sprintf("filled-%d", i)

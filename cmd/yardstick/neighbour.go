@@ -15,7 +15,7 @@ import (
 // neighbour measures the p99 latency of a quiet room while a large room is busy, first on the same server and then on
 // another server on this machine. The second figure shows the cost of merely sharing CPUs.
 func neighbour(b *bench, f *findings) error {
-	for _, t := range inTurns[target](b, b.cluster(1, ""), natsTarget{b.self}) {
+	for _, t := range alternate[target](b, b.cluster(1, ""), natsTarget{b.self}) {
 		if err := b.neighbour(t, f); err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func (b *bench) p99Beside(quiet, busy running) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	result, err := b.load(quiet, named("latency", b.Duration("duration")))
+	result, err := b.load(quiet, mustProfile("latency", b.Duration("duration")))
 	talk.stop()
 	if err == nil && !talk.cmd.ProcessState.Success() {
 		err = fmt.Errorf("the busy room: %s", talk.cmd.ProcessState)
@@ -76,7 +76,7 @@ func talkCommand() *cli.Command {
 			if c.Args().First() == "px" {
 				d = stress.NewPx([]string{c.Args().Get(1)}, nil)
 			}
-			p := named("fanout", time.Hour)
+			p := mustProfile("fanout", time.Hour)
 			p.Prefix, p.Sessions, p.Window, p.Rate = "busy", c.Int("sessions"), 0, 50
 			if c.Bool("silent") {
 				p.Prefix, p.Rooms, p.Rate = "silent", p.Sessions, 0

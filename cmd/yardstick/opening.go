@@ -14,10 +14,10 @@ import (
 // opening starts a shard on a full store, and reads the newest page of 40 rooms that are not loaded, each in a
 // different partition.
 func opening(b *bench, f *findings) error {
-	rooms := roomsOfAll()
+	rooms := roomPerPartition()
 	store := filepath.Join(b.dir, "full")
 	if b.turn == 0 {
-		if err := fill(b.Context.Context, store, rooms, storedMessages/membership.Partitions, numbered); err != nil {
+		if err := fill(b.Context.Context, store, rooms, storedMessages/membership.Partitions, numberedText); err != nil {
 			return err
 		}
 	}
@@ -41,7 +41,7 @@ func opening(b *bench, f *findings) error {
 	var slowest time.Duration
 	for _, room := range rooms[:40] {
 		asked := time.Now()
-		page, err := ask[comms.HistoryPage](conn, comms.History{Room: room, Before: comms.MaxSeq, Limit: 50})
+		page, err := request[comms.HistoryPage](conn, comms.History{Room: room, Before: comms.MaxSeq, Limit: 50})
 		if err != nil {
 			return fmt.Errorf("history of #%s: %w", room, err)
 		}
@@ -58,7 +58,7 @@ func opening(b *bench, f *findings) error {
 func ms(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // request sends a command and waits for its response, an event of type E.
-func ask[E comms.Event](conn *comms.Conn, c comms.Command) (answer E, err error) {
+func request[E comms.Event](conn *comms.Conn, c comms.Command) (answer E, err error) {
 	if err := conn.WriteCommand(c); err != nil {
 		return answer, err
 	}

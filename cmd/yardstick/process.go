@@ -21,7 +21,7 @@ type process struct {
 
 // startServer is like start, but uses the CPUs that --apart reserves for servers.
 func startServer(ctx context.Context, logTo *os.File, path string, args ...string) (p *process, err error) {
-	placed := onServers(func() { p, err = start(ctx, logTo, path, args...) })
+	placed := onServerCPUs(func() { p, err = start(ctx, logTo, path, args...) })
 	if p != nil && placed != nil {
 		p.stop()
 	}
@@ -29,7 +29,7 @@ func startServer(ctx context.Context, logTo *os.File, path string, args ...strin
 }
 
 // readyTimeout is long because thousands of users may have to connect first.
-const readyWithin = 5 * time.Minute
+const readyTimeout = 5 * time.Minute
 
 // start runs a program and waits for its first line of output, which it prints
 // once it is ready.
@@ -64,8 +64,8 @@ func start(ctx context.Context, logTo *os.File, path string, args ...string) (*p
 		return nil, fmt.Errorf("%s %v ended before it was ready: %s", path, args, cmd.ProcessState)
 	case <-ctx.Done():
 		err = context.Cause(ctx)
-	case <-time.After(readyWithin):
-		err = fmt.Errorf("not ready within %s", readyWithin)
+	case <-time.After(readyTimeout):
+		err = fmt.Errorf("not ready within %s", readyTimeout)
 	}
 	p.stop()
 	return nil, fmt.Errorf("%s %v: %w", path, args, err)

@@ -7,25 +7,25 @@ import (
 )
 
 // relayRoomSize is the number of users in the room of the relay scenario.
-const crowdSize = 3000
+const relayRoomSize = 3000
 
 // relay compares a large room of relayed clients with one whose clients connect to its shard, by CPU time per message
 // and memory per idle user.
 func relay(b *bench, f *findings) error {
 	atOwner, atRouter := b.cluster(1, ""), b.cluster(1, "")
 	atRouter.public = true
-	talk := named("fanout", b.Duration("duration"))
-	talk.Sessions, talk.Window, talk.Rate = crowdSize, 0, 20
-	silent := named("idle", b.Duration("duration"))
-	silent.Sessions, silent.Rooms, silent.Joins = crowdSize, 1, 1
+	talk := mustProfile("fanout", b.Duration("duration"))
+	talk.Sessions, talk.Window, talk.Rate = relayRoomSize, 0, 20
+	silent := mustProfile("idle", b.Duration("duration"))
+	silent.Sessions, silent.Rooms, silent.Joins = relayRoomSize, 1, 1
 	owner, all, memory := map[bool]float64{}, map[bool]float64{}, map[bool]float64{} // keyed by whether clients are relayed
-	for _, t := range inTurns(b, atOwner, atRouter) {
+	for _, t := range alternate(b, atOwner, atRouter) {
 		r, err := b.run(t, talk)
 		if err != nil {
 			return err
 		}
 		owner[t.public], all[t.public] = r.CPU, r.CPU+r.OtherCPU
-		if memory[t.public], err = b.memoryOfOne(t, silent); err != nil {
+		if memory[t.public], err = b.memoryPerSession(t, silent); err != nil {
 			return err
 		}
 	}
@@ -36,7 +36,7 @@ func relay(b *bench, f *findings) error {
 }
 
 // memoryPerSession returns the memory that all processes of a cluster use per session.
-func (b *bench) memoryOfOne(t pxTarget, p stress.Profile) (bytes float64, err error) {
+func (b *bench) memoryPerSession(t pxTarget, p stress.Profile) (bytes float64, err error) {
 	started, err := t.start(b.Context.Context)
 	if err != nil {
 		return 0, err

@@ -10,13 +10,13 @@ import (
 )
 
 // column is a column of the report.
-type figure struct {
+type column struct {
 	name string
 	of   func(*stress.Result) float64
 }
 
-func figures() []figure {
-	return []figure{
+func columns() []column {
+	return []column{
 		{"CPU us/delivery", func(r *stress.Result) float64 { return r.CPU }},
 		{"writes/delivery", func(r *stress.Result) float64 { return r.Writes }},
 		{"deliveries/s", func(r *stress.Result) float64 { return r.PerSecond }},
@@ -31,15 +31,15 @@ func figures() []figure {
 // addRatios adds px's results divided by those of each other target in the same turn.
 func (f *findings) addRatios(results map[string]*stress.Result) {
 	for _, other := range slices.Sorted(maps.Keys(results)) {
-		for _, figure := range figures() {
-			if theirs := figure.of(results[other]); other != "px" && theirs != 0 {
-				f.add(fmt.Sprintf("px / %-8s %s", other, figure.name), figure.of(results["px"])/theirs)
+		for _, col := range columns() {
+			if theirs := col.of(results[other]); other != "px" && theirs != 0 {
+				f.add(fmt.Sprintf("px / %-8s %s", other, col.name), col.of(results["px"])/theirs)
 			}
 		}
 	}
 }
 
-func spreadOf(list []float64) (low, middle, high float64) {
+func minMedianMax(list []float64) (low, middle, high float64) {
 	slices.Sort(list)
 	n := len(list)
 	return list[0], (list[(n-1)/2] + list[n/2]) / 2, list[n-1]
@@ -47,7 +47,7 @@ func spreadOf(list []float64) (low, middle, high float64) {
 
 func printHead(w io.Writer, profile string) {
 	fmt.Fprintf(w, "\n%s\n%4s %-8s", profile, "turn", "target")
-	for _, f := range figures() {
+	for _, f := range columns() {
 		fmt.Fprintf(w, " %15s", f.name)
 	}
 	fmt.Fprintf(w, " %7s %7s %9s\n", "cores", "own us", "strangers")
@@ -55,7 +55,7 @@ func printHead(w io.Writer, profile string) {
 
 func printRow(w io.Writer, turn int, target string, result *stress.Result) {
 	fmt.Fprintf(w, "%4d %-8s", turn, target)
-	for _, f := range figures() {
+	for _, f := range columns() {
 		fmt.Fprintf(w, " %15.4g", f.of(result))
 	}
 	fmt.Fprintf(w, " %7.2f %7.3f %9.2f\n", result.CPUCores, result.OwnCPU, result.Strangers)

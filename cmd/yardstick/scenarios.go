@@ -34,7 +34,7 @@ func scenarios() []scenario {
 			&cli.IntFlag{Name: "silent", Value: 4000, Usage: "`N` silent people, each in another room"},
 			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "`N` people who read along in the room of the message"},
 		}, silence},
-		{"tls", "CPU of the profiles under TLS, with a certificate made for it, beside that without", []cli.Flag{profileFlag()}, secure},
+		{"tls", "CPU of the profiles under TLS, with a certificate made for it, beside that without", []cli.Flag{profileFlag()}, compareTLS},
 	}
 }
 
@@ -79,7 +79,7 @@ func (f *findings) add(name string, value float64) {
 
 func (f *findings) print() {
 	for _, x := range *f {
-		low, middle, high := spreadOf(slices.Clone(x.values))
+		low, middle, high := minMedianMax(slices.Clone(x.values))
 		fmt.Printf("%-52s median %10.4g   min %10.4g   max %10.4g  ", x.name, middle, low, high)
 		for _, v := range x.values {
 			fmt.Printf(" %.4g", v)
@@ -89,7 +89,7 @@ func (f *findings) print() {
 }
 
 // alternate returns its arguments, swapped in every other turn, so that neither is always measured first.
-func inTurns[T any](b *bench, first, second T) []T {
+func alternate[T any](b *bench, first, second T) []T {
 	if b.turn%2 == 1 {
 		return []T{second, first}
 	}
@@ -100,9 +100,9 @@ func inTurns[T any](b *bench, first, second T) []T {
 // load, which changes within a minute, affects both equally.
 func spreadLoad(b *bench, f *findings) error {
 	const many, runs = 4, 3
-	p := named("rooms", b.Duration("duration"))
+	p := mustProfile("rooms", b.Duration("duration"))
 	p.Window, p.Rate = 0, b.Float64("rate")
-	counts := inTurns(b, 1, many)
+	counts := alternate(b, 1, many)
 	clusters := make([]running, len(counts))
 	for i, n := range counts {
 		r, err := b.cluster(n, "").start(b.Context.Context)
@@ -135,14 +135,14 @@ func spreadLoad(b *bench, f *findings) error {
 func history(b *bench, f *findings) error {
 	store := filepath.Join(b.dir, "long")
 	if b.turn == 0 {
-		if err := fill(b.Context.Context, store, []string{"stress-0"}, storedMessages, numbered); err != nil {
+		if err := fill(b.Context.Context, store, []string{"stress-0"}, storedMessages, numberedText); err != nil {
 			return err
 		}
 	}
-	p := named("small", b.Duration("duration"))
+	p := mustProfile("small", b.Duration("duration"))
 	p.Rooms, p.Sessions = 1, 5
 	cpu := map[string]float64{} // CPU per delivery, by store
-	for _, s := range inTurns(b, "", store) {
+	for _, s := range alternate(b, "", store) {
 		r, err := b.run(b.cluster(1, s), p)
 		if err != nil {
 			return err

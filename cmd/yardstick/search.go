@@ -13,7 +13,7 @@ import (
 )
 
 // rareWord occurs only in the oldest message of each searched room.
-const saidOnce = "yardstick"
+const rareWord = "yardstick"
 
 // smallRooms returns the names of 50 rooms that together hold as many messages as the large room.
 func smallRooms() (names []string) {
@@ -24,9 +24,9 @@ func smallRooms() (names []string) {
 }
 
 // realisticText returns the text of a stored message, with a typical length for chat.
-func chatter(seq int) string {
+func realisticText(seq int) string {
 	if seq == 1 {
-		return "has anyone seen my " + saidOnce + "?"
+		return "has anyone seen my " + rareWord + "?"
 	}
 	return [...]string{
 		"yes", "on it", "has anyone tried the new table builder?", "lunch?", "back in five minutes",
@@ -41,9 +41,9 @@ func chatter(seq int) string {
 func searchRooms(b *bench, f *findings) error {
 	store := filepath.Join(b.dir, "searched")
 	if b.turn == 0 {
-		err := fill(b.Context.Context, store, []string{"stress-0"}, storedMessages, chatter)
+		err := fill(b.Context.Context, store, []string{"stress-0"}, storedMessages, realisticText)
 		if err == nil {
-			err = fill(b.Context.Context, store, smallRooms(), storedMessages/len(smallRooms()), chatter)
+			err = fill(b.Context.Context, store, smallRooms(), storedMessages/len(smallRooms()), realisticText)
 		}
 		if err != nil {
 			return err
@@ -67,14 +67,14 @@ func searchRooms(b *bench, f *findings) error {
 	conn := comms.NewClientConn(nc)
 	defer conn.Close()                  //nolint:errcheck // it was only read
 	for _, room := range smallRooms() { // users search the rooms that they have joined
-		if _, err := ask[comms.UserJoinedRoom](conn, comms.JoinRoom{Room: room}); err != nil {
+		if _, err := request[comms.UserJoinedRoom](conn, comms.JoinRoom{Room: room}); err != nil {
 			return err
 		}
 	}
 	if _, err := searchFor(conn, "lunch"); err != nil { // warm up: makes the shard acquire the large room, too
 		return err
 	}
-	for _, text := range []string{"lunch", saidOnce} {
+	for _, text := range []string{"lunch", rareWord} {
 		took, err := searchFor(conn, text)
 		if err != nil {
 			return err
@@ -82,12 +82,12 @@ func searchRooms(b *bench, f *findings) error {
 		f.add(fmt.Sprintf("ms until %q is found, alone", text), ms(took))
 	}
 	took := map[bool]time.Duration{} // true: all small rooms; false: the large room
-	for _, all := range inTurns(b, false, true) {
+	for _, all := range alternate(b, false, true) {
 		var first time.Duration
 		if all {
-			first, took[all], err = searchAll(conn, saidOnce)
+			first, took[all], err = searchAll(conn, rareWord)
 		} else {
-			took[all], err = searchFor(conn, saidOnce)
+			took[all], err = searchFor(conn, rareWord)
 		}
 		if err != nil {
 			return err
@@ -98,18 +98,18 @@ func searchRooms(b *bench, f *findings) error {
 		}
 	}
 	f.add("50 rooms / one as large, until all is searched", float64(took[true])/float64(took[false]))
-	return searchBesideTalk(b, r, conn, f)
+	return searchUnderLoad(b, r, conn, f)
 }
 
 // searchUnderLoad measures message latency without searches, and while one user searches continuously.
-func searchBesideTalk(b *bench, r running, conn *comms.Conn, f *findings) error {
+func searchUnderLoad(b *bench, r running, conn *comms.Conn, f *findings) error {
 	searches := []struct {
 		name   string
 		search func() error // nil for no search
 	}{
 		{"p99 us of talk", nil},
-		{"p99 us of talk while somebody searches", func() error { _, err := searchFor(conn, saidOnce); return err }},
-		{"p99 us of talk while somebody searches 50 rooms", func() error { _, _, err := searchAll(conn, saidOnce); return err }},
+		{"p99 us of talk while somebody searches", func() error { _, err := searchFor(conn, rareWord); return err }},
+		{"p99 us of talk while somebody searches 50 rooms", func() error { _, _, err := searchAll(conn, rareWord); return err }},
 	}
 	p99 := make([]float64, len(searches))
 	for i := range searches {
@@ -124,7 +124,7 @@ func searchBesideTalk(b *bench, r running, conn *comms.Conn, f *findings) error 
 				}
 			})
 		}
-		result, err := b.load(r, named("latency", 3*b.Duration("duration")))
+		result, err := b.load(r, mustProfile("latency", 3*b.Duration("duration")))
 		talked()
 		searching.Wait()
 		if err = errors.Join(err, failed); err != nil {
@@ -144,7 +144,7 @@ func searchBesideTalk(b *bench, r running, conn *comms.Conn, f *findings) error 
 func searchFor(conn *comms.Conn, text string) (time.Duration, error) {
 	began := time.Now()
 	for q := (comms.SearchRoom{Room: "stress-0", Text: text, Limit: 50}); q.Before != 1; {
-		page, err := askForMatches(conn, q)
+		page, err := searchPage(conn, q)
 		if err != nil {
 			return 0, err
 		}
@@ -163,7 +163,7 @@ func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err err
 	began, search := time.Now(), state.State{}.Find(state.Query{Text: text}, smallRooms())
 	for part := search.Next(); part != nil && search.Final() < screen; part = search.Next() {
 		asked := time.Now()
-		page, err := askForMatches(conn, part.Question(screen, 0))
+		page, err := searchPage(conn, part.Question(screen, 0))
 		if err != nil {
 			return 0, 0, err
 		}
@@ -179,9 +179,9 @@ func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err err
 }
 
 // searchPage requests a page of matches, and retries while the shard is busy.
-func askForMatches(conn *comms.Conn, q comms.SearchRoom) (comms.SearchPage, error) {
+func searchPage(conn *comms.Conn, q comms.SearchRoom) (comms.SearchPage, error) {
 	for {
-		page, err := ask[comms.SearchPage](conn, q)
+		page, err := request[comms.SearchPage](conn, q)
 		var refused *comms.Error
 		if errors.As(err, &refused) && refused.Retry > 0 {
 			time.Sleep(time.Duration(refused.Retry) * time.Millisecond)

@@ -18,26 +18,26 @@ import (
 )
 
 // readMarkInterval is the minimum time between a user's read marks.
-const tellEvery = 500 * time.Millisecond
+const readMarkInterval = 500 * time.Millisecond
 
 // silence measures the cost of a message while many idle users are connected to the same router: either each in a
 // separate room, or all in the message's room, where they send read marks to their other clients.
 func silence(b *bench, f *findings) error {
-	talk := named("latency", b.Duration("duration"))
-	err := b.addCPU(f, "beside silent people in other rooms / alone, CPU of a delivery", talk,
+	talk := mustProfile("latency", b.Duration("duration"))
+	err := b.addCPURatio(f, "beside silent people in other rooms / alone, CPU of a delivery", talk,
 		[]string{"talk", "--silent", "--sessions", b.String("silent"), "px"}, nil)
 	if err != nil {
 		return err
 	}
 	talk.Sessions, talk.Senders, talk.Rate = 10, 1, 4
 	read := []string{"read", "--sessions", b.String("readers")}
-	return b.addCPU(f, "where everybody tells what was read / nobody, CPU of a delivery", talk, append(read, "--tell"), read)
+	return b.addCPURatio(f, "where everybody tells what was read / nobody, CPU of a delivery", talk, append(read, "--tell"), read)
 }
 
 // addCPURatio adds the ratio of CPU time per delivery between two clusters. people and others are the yardstick
 // subcommands that add background users to each; nil adds none. Both clusters run throughout and are measured
 // alternately, because the machine's other load changes within a minute.
-func (b *bench) addCPU(f *findings, name string, talk stress.Profile, people, others []string) error {
+func (b *bench) addCPURatio(f *findings, name string, talk stress.Profile, people, others []string) error {
 	const turns = 3
 	t := b.cluster(1, "")
 	t.public = b.Bool("public")
@@ -129,7 +129,7 @@ func readAlong(ctx context.Context, s *client.Session, tells bool) {
 	var toldAt time.Time
 	for e := range s.Events() {
 		m, said := e.(client.Message)
-		if !said || m.Room != readRoom || !tells || time.Since(toldAt) < tellEvery {
+		if !said || m.Room != readRoom || !tells || time.Since(toldAt) < readMarkInterval {
 			continue
 		}
 		toldAt = time.Now()

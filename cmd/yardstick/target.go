@@ -118,7 +118,7 @@ func (t pxTarget) start(ctx context.Context) (r running, err error) {
 	r.others = []int{router.pid()}
 	r.kind, r.addr = "px", router.addr("client")
 	r.dialect = stress.NewPx([]string{r.addr}, config)
-	return r, agree(ctx, r.dialect, append(addrs, r.addr), t.shards)
+	return r, awaitOneTable(ctx, r.dialect, append(addrs, r.addr), t.shards)
 }
 
 // freeAddr returns a loopback address with an unused port.
@@ -132,7 +132,7 @@ func freeAddr() (string, error) {
 
 // awaitOneTable waits until all nodes have the same partition table, with all shards in it. Rooms loaded earlier
 // would move during the measurement.
-func agree(ctx context.Context, d stress.Dialect, addrs []string, shards int) error {
+func awaitOneTable(ctx context.Context, d stress.Dialect, addrs []string, shards int) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	ticket, err := d.Login(ctx, "yardstick")
@@ -147,13 +147,13 @@ func agree(ctx context.Context, d stress.Dialect, addrs []string, shards int) er
 				return err
 			}
 			conn := comms.NewClientConn(nc)
-			report, err := ask[comms.StatusReport](conn, comms.Status{})
+			report, err := request[comms.StatusReport](conn, comms.Status{})
 			conn.Close() //nolint:errcheck // it was only read
 			if err != nil {
 				return err
 			}
 			tables[report.Table]++
-			if len(report.Members) > 1 && active(report) != shards {
+			if len(report.Members) > 1 && activeShards(report) != shards {
 				tables["not all shards are active"]++
 			}
 		}
@@ -168,7 +168,7 @@ func agree(ctx context.Context, d stress.Dialect, addrs []string, shards int) er
 	}
 }
 
-func active(report comms.StatusReport) (n int) {
+func activeShards(report comms.StatusReport) (n int) {
 	for _, m := range report.Members {
 		if m.Role == "shard" && m.State == "active" {
 			n++

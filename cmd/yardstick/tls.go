@@ -8,7 +8,7 @@ import (
 )
 
 // compareTLS measures the profiles on px with and without TLS.
-func secure(b *bench, f *findings) error {
+func compareTLS(b *bench, f *findings) error {
 	plain, underTLS := b.cluster(1, ""), b.cluster(1, "")
 	authority, err := testcert.NewAuthority(b.dir)
 	if err != nil {
@@ -24,7 +24,7 @@ func secure(b *bench, f *findings) error {
 		}
 		p.Duration = b.Duration("duration")
 		cpu := map[bool]float64{} // CPU per delivery, by whether TLS is on
-		for _, t := range inTurns(b, plain, underTLS) {
+		for _, t := range alternate(b, plain, underTLS) {
 			r, err := b.run(t, p)
 			if err != nil {
 				return err

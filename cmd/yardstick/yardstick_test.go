@@ -40,7 +40,7 @@ func TestSameLoadOnNATS(t *testing.T) {
 	addr := natsServer(t)
 	for _, name := range []string{"fanout", "rooms", "small", "latency", "idle", "churn", "ancestor"} {
 		t.Run(name, func(t *testing.T) {
-			p := named(name, 300*time.Millisecond)
+			p := mustProfile(name, 300*time.Millisecond)
 			p.Sessions, p.Warmup = max(p.Sessions/20, 48), 0
 			if p.Ramp > 0 {
 				p.Ramp, p.Every = 200*time.Millisecond, 100*time.Millisecond
@@ -72,14 +72,14 @@ func TestRatiosAreOfTheSameTurn(t *testing.T) {
 	if len(f) != 1 || f[0].name != "px / nats     CPU us/delivery" || !slices.Equal(f[0].values, []float64{1, 2, 1}) {
 		t.Errorf("got %+v, want 1, 2 and 1 for the processor time alone: nothing else was measured", f)
 	}
-	if low, middle, high := spreadOf([]float64{4, 1, 3, 2}); low != 1 || middle != 2.5 || high != 4 {
+	if low, middle, high := minMedianMax([]float64{4, 1, 3, 2}); low != 1 || middle != 2.5 || high != 4 {
 		t.Errorf("got %g, %g, %g of 1 to 4", low, middle, high)
 	}
 }
 
 // TestFilledStoreIsAStore: a shard can use what fill writes.
 func TestFilledStoreIsAStore(t *testing.T) {
-	rooms := roomsOfAll()
+	rooms := roomPerPartition()
 	seen := map[int]bool{}
 	for _, room := range rooms {
 		seen[membership.Partition(room)] = true
@@ -88,7 +88,7 @@ func TestFilledStoreIsAStore(t *testing.T) {
 		t.Fatalf("rooms in %d partitions", len(seen))
 	}
 	dir, copied := t.TempDir(), t.TempDir()+"/copy"
-	if err := fill(t.Context(), dir, rooms[:2], 2500, numbered); err != nil {
+	if err := fill(t.Context(), dir, rooms[:2], 2500, numberedText); err != nil {
 		t.Fatal(err)
 	}
 	if err := copyStore(dir, copied); err != nil {

@@ -13,12 +13,12 @@ import (
 )
 
 // pollInterval is the time between two checks of a condition.
-const lookEvery = 20 * time.Millisecond
+const pollInterval = 20 * time.Millisecond
 
 // await polls a condition until it holds or ctx is done. In the latter case the error begins with unmet.
 func await(ctx context.Context, unmet string, done func() bool) error {
 	for !done() {
-		if !people.Pause(ctx, lookEvery) {
+		if !people.Pause(ctx, pollInterval) {
 			return errors.New(unmet + " after a long wait, as on an overloaded machine")
 		}
 	}
@@ -26,15 +26,15 @@ func await(ctx context.Context, unmet string, done func() bool) error {
 }
 
 // recordFault records the start of a fault in the history.
-func (c *crowd) began(cmd command) {
+func (c *simUsers) recordFault(cmd command) {
 	c.history.Add(checker.Event{Kind: checker.Fault, Who: string(cmd.Verb), Code: cmd.Shard})
 }
 
 // recordHeal pauses the simulated traffic until all messages are acknowledged, and records the end of the fault. It
 // returns the number of acknowledged messages and the highest latency of the pulse.
-func (c *crowd) healed(ctx context.Context, cmd command) (messages int64, pause time.Duration, err error) {
-	c.talking.Lock()
-	defer c.talking.Unlock()
+func (c *simUsers) recordHeal(ctx context.Context, cmd command) (messages int64, pause time.Duration, err error) {
+	c.trafficMu.Lock()
+	defer c.trafficMu.Unlock()
 	err = await(ctx, "messages still wait to be acknowledged", func() (done bool) {
 		c.history.Ask(func(ch *checker.Checker) { done = ch.Unanswered() <= 0 })
 		return done
@@ -45,7 +45,7 @@ func (c *crowd) healed(ctx context.Context, cmd command) (messages int64, pause 
 }
 
 // reread reads all rooms back with a new session, and waits until the reader has caught up in each.
-func (c *crowd) reread(ctx context.Context) error {
+func (c *simUsers) reread(ctx context.Context) error {
 	s, err := client.Connect(ctx, client.Options{Routers: []string{c.router}, EventBuffer: -1})
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (c *crowd) reread(ctx context.Context) error {
 
 // forgetOld makes the history forget what had been read back at the previous call. This bounds its memory, while a
 // read-back after a fault still covers several minutes.
-func (c *crowd) forgetOld() {
+func (c *simUsers) forgetOld() {
 	for _, room := range c.rooms {
 		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.old[room]})
 	}
@@ -79,16 +79,16 @@ func (c *crowd) forgetOld() {
 }
 
 // checkResult returns the checker's findings, with messages as the total.
-func (c *crowd) figures(messages int64) (f figures) {
+func (c *simUsers) checkResult(messages int64) (f checkResult) {
 	c.history.Ask(func(ch *checker.Checker) {
 		tally := ch.Tally()
 		first, all := ch.Breaches()
-		f = figures{Messages: messages, Lost: ch.Missing() + tally.Lost, Doubled: tally.Doubled, OutOfOrder: tally.OutOfOrder, Breaches: all}
+		f = checkResult{Messages: messages, Lost: ch.Missing() + tally.Lost, Doubled: tally.Doubled, OutOfOrder: tally.OutOfOrder, Breaches: all}
 		if all > 0 {
 			f.First = fmt.Sprintf("#%s: %s", first[0].Room, first[0].Text)
 		}
 	})
-	for _, p := range c.everybody() {
+	for _, p := range c.all() {
 		if err := p.Err(); err != nil {
 			if f.Breaches++; f.First == "" {
 				f.First = "the talk of " + err.Error()

@@ -23,7 +23,7 @@ const anyPort = "127.0.0.1:0"
 // cluster is the set of processes of a demo.
 type cluster struct {
 	program string
-	place   *place
+	workDir *workDir
 	shards  map[string]*shard // by name; an exited shard stays until the host notices
 	others  []*child.Process  // routers and the SSH gateway
 }
@@ -35,13 +35,13 @@ type shard struct {
 	thawsAt time.Time // zero if it is not frozen
 }
 
-func (s *shard) isFrozen() bool { return !s.thawsAt.IsZero() }
-func (s *shard) isToThaw() bool { return s.isFrozen() && time.Now().After(s.thawsAt) }
-func (s *shard) runs() bool     { return s.Alive() && !s.isFrozen() }
+func (s *shard) isFrozen() bool  { return !s.thawsAt.IsZero() }
+func (s *shard) thawDue() bool   { return s.isFrozen() && time.Now().After(s.thawsAt) }
+func (s *shard) isRunning() bool { return s.Alive() && !s.isFrozen() }
 
 func (s *shard) freeze() {
 	s.Signal(freezeSignal)
-	s.thawsAt = time.Now().Add(frozenFor)
+	s.thawsAt = time.Now().Add(freezeDuration)
 }
 
 func (s *shard) thaw() {
@@ -49,8 +49,8 @@ func (s *shard) thaw() {
 	s.thawsAt = time.Time{}
 }
 
-func (c *cluster) data() string      { return filepath.Join(c.place.dir, "data") }
-func (c *cluster) roomsFile() string { return filepath.Join(c.place.dir, "rooms.json") }
+func (c *cluster) data() string      { return filepath.Join(c.workDir.dir, "data") }
+func (c *cluster) roomsFile() string { return filepath.Join(c.workDir.dir, "rooms.json") }
 
 func (c *cluster) writeRooms(rooms []resources.Room) error {
 	text, err := json.Marshal(rooms)
@@ -68,8 +68,8 @@ func environment(all []string) []string {
 func (c *cluster) start(ctx context.Context, name string, args ...string) (*child.Process, string, error) {
 	cmd := exec.Command(c.program, append(args, "--data", c.data(), "--log-level", "warn")...)
 	cmd.Env = environment(os.Environ())
-	c.place.include(cmd)
-	log := filepath.Join(c.place.dir, name+".log")
+	c.workDir.include(cmd)
+	log := filepath.Join(c.workDir.dir, name+".log")
 	os.Remove(log) //nolint:errcheck // that of an earlier process of this name, if there was one
 	p, err := child.Start(cmd, child.Options{Name: name, Log: log})
 	if err != nil {
@@ -80,12 +80,12 @@ func (c *cluster) start(ctx context.Context, name string, args ...string) (*chil
 }
 
 // nodeArgs returns the arguments for a shard or router.
-func (c *cluster) memberArgs(role, name, listen string) []string {
-	return []string{role, "--name", name, "--listen", listen, "--gossip", anyPort, "--rooms", c.roomsFile(), "--history", fmt.Sprint(keeps.Hours(), "h")}
+func (c *cluster) nodeArgs(role, name, listen string) []string {
+	return []string{role, "--name", name, "--listen", listen, "--gossip", anyPort, "--rooms", c.roomsFile(), "--history", fmt.Sprint(retention.Hours(), "h")}
 }
 
 func (c *cluster) startShard(ctx context.Context, name string) error {
-	p, ready, err := c.start(ctx, name, c.memberArgs("shard", name, anyPort)...)
+	p, ready, err := c.start(ctx, name, c.nodeArgs("shard", name, anyPort)...)
 	if err == nil {
 		c.shards[name] = &shard{Process: p, owner: name + "@" + child.Value(ready, "client")}
 	}
@@ -103,7 +103,7 @@ func (c *cluster) startOther(ctx context.Context, name, key string, args ...stri
 
 // startRouter starts a router and returns its address.
 func (c *cluster) startRouter(ctx context.Context, name, listen string, more ...string) (addr string, err error) {
-	return c.startOther(ctx, name, "client", slices.Concat(c.memberArgs("router", name, listen), []string{"--http", ""}, more)...)
+	return c.startOther(ctx, name, "client", slices.Concat(c.nodeArgs("router", name, listen), []string{"--http", ""}, more)...)
 }
 
 // names returns the sorted names of the shards that match a predicate.
@@ -119,5 +119,5 @@ func (c *cluster) close() error {
 	for _, p := range c.others {
 		p.Kill()
 	}
-	return c.place.close()
+	return c.workDir.close()
 }

@@ -30,11 +30,11 @@ type command struct {
 }
 
 // maxCommandLen is the maximum length in bytes of a message that is parsed as a command.
-const longestCommand = 60
+const maxCommandLen = 60
 
 // parse parses a message as a command. A message with other words, such as "kill me now", is not a command.
 func parse(who, text string) (c command, ok bool) {
-	if len(text) > longestCommand {
+	if len(text) > maxCommandLen {
 		return command{}, false
 	}
 	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune(" \t\r\n.,:!`*@", r) })

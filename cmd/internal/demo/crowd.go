@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	talkEvery  = 20 * time.Millisecond // between two messages across all background rooms
-	chatEvery  = 5 * time.Second       // between two messages in the demo's room
-	pulseEvery = 5 * time.Millisecond
+	postInterval  = 20 * time.Millisecond // between two messages across all background rooms
+	chatInterval  = 5 * time.Second       // between two messages in the demo's room
+	pulseInterval = 5 * time.Millisecond
 )
 
 // simUsers is the group of simulated users. Everything that they do and observe goes into a history.
-type crowd struct {
-	router   string
-	rooms    []string // the first two are Room and the pulse room
-	history  *checker.History
-	speakers []*people.Person
-	reader   *people.Person
+type simUsers struct {
+	router  string
+	rooms   []string // the first two are Room and the pulse room
+	history *checker.History
+	senders []*people.Person
+	reader  *people.Person
 
-	talking sync.Mutex // held to pause the traffic
+	trafficMu sync.Mutex // held to pause the traffic
 
 	readBack  map[string]uint64 // by room, the sequence that the last read-back reached
 	old       map[string]uint64 // readBack as of the last call of forgetOld
@@ -38,23 +38,23 @@ type crowd struct {
 }
 
 // newSimUsers creates the simulated users. Their history is also written to lines.
-func newCrowd(router string, rooms []string, lines io.Writer) *crowd {
-	c := &crowd{router: router, rooms: rooms, history: checker.NewHistory(checkerOptions(), lines)}
-	connect := func(ctx context.Context, user string) (*client.Session, error) { return claim(ctx, router, user) }
-	for _, name := range speakerNames() {
-		c.speakers = append(c.speakers, &people.Person{Name: name, Connect: connect, History: c.history})
+func newSimUsers(router string, rooms []string, lines io.Writer) *simUsers {
+	c := &simUsers{router: router, rooms: rooms, history: checker.NewHistory(checkerOptions(), lines)}
+	connect := func(ctx context.Context, user string) (*client.Session, error) { return register(ctx, router, user) }
+	for _, name := range senderNames() {
+		c.senders = append(c.senders, &people.Person{Name: name, Connect: connect, History: c.history})
 	}
 	c.reader = &people.Person{Name: readerName, Connect: connect, History: c.history, Reads: true}
 	return c
 }
 
 func checkerOptions() checker.Options {
-	names := speakerNames()
+	names := senderNames()
 	return checker.Options{PartitionOf: membership.Partition, Foreign: func(author string) bool { return !slices.Contains(names, author) }}
 }
 
 // register logs in and registers an account, so that no other user can take the name.
-func claim(ctx context.Context, router, user string) (*client.Session, error) {
+func register(ctx context.Context, router, user string) (*client.Session, error) {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err
@@ -68,23 +68,23 @@ func claim(ctx context.Context, router, user string) (*client.Session, error) {
 
 // senderOf returns the sender of a room's n-th message. All senders take turns in the first two rooms, and two in
 // each other room.
-func (c *crowd) speakerOf(room, n int) *people.Person {
+func (c *simUsers) senderOf(room, n int) *people.Person {
 	if room >= 2 {
 		n = room + n%2
 	}
-	return c.speakers[n%len(c.speakers)]
+	return c.senders[n%len(c.senders)]
 }
 
-func (c *crowd) everybody() []*people.Person { return append(slices.Clone(c.speakers), c.reader) }
+func (c *simUsers) all() []*people.Person { return append(slices.Clone(c.senders), c.reader) }
 
 // enter joins all users to their rooms.
-func (c *crowd) enter(ctx context.Context) error {
+func (c *simUsers) enter(ctx context.Context) error {
 	var wg sync.WaitGroup
-	errs := make([]error, len(c.everybody()))
-	for i, p := range c.everybody() {
+	errs := make([]error, len(c.all()))
+	for i, p := range c.all() {
 		var rooms []string
 		for k, room := range c.rooms {
-			if k < 2 || p == c.reader || p == c.speakerOf(k, 0) || p == c.speakerOf(k, 1) {
+			if k < 2 || p == c.reader || p == c.senderOf(k, 0) || p == c.senderOf(k, 1) {
 				rooms = append(rooms, room)
 			}
 		}
@@ -94,34 +94,34 @@ func (c *crowd) enter(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (c *crowd) leave() {
-	for _, p := range c.everybody() {
+func (c *simUsers) leave() {
+	for _, p := range c.all() {
 		p.Leave()
 	}
 }
 
 // postLoop posts to the background rooms in turn, and occasionally to Room, until ctx is done.
-func (c *crowd) talk(ctx context.Context) {
-	const chatAfter = int(chatEvery / talkEvery)
+func (c *simUsers) postLoop(ctx context.Context) {
+	const chatAfter = int(chatInterval / postInterval)
 	texts, others := phrases(), len(c.rooms)-2
-	repeat(ctx, talkEvery, func(n int) {
-		c.talking.Lock()
-		defer c.talking.Unlock()
+	repeat(ctx, postInterval, func(n int) {
+		c.trafficMu.Lock()
+		defer c.trafficMu.Unlock()
 		room, round := 2+n%others, n/others
-		c.speakerOf(room, round).Say(c.rooms[room], texts[(room+round)%len(texts)], 0)
+		c.senderOf(room, round).Say(c.rooms[room], texts[(room+round)%len(texts)], 0)
 		if chat := n / chatAfter; n%chatAfter == chatAfter/3 {
-			c.speakerOf(0, chat).Say(Room, texts[chat%len(texts)], 0)
+			c.senderOf(0, chat).Say(Room, texts[chat%len(texts)], 0)
 		}
 	})
 }
 
 // pulse posts in quick succession to the pulse room until the returned function is called. The senders take turns,
 // because a single user would hit the rate limit.
-func (c *crowd) pulse(ctx context.Context) (stop func()) {
+func (c *simUsers) pulse(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		repeat(ctx, pulseEvery, func(n int) { c.speakerOf(1, n).Say(c.rooms[1], "beat", 0) })
+		repeat(ctx, pulseInterval, func(n int) { c.senderOf(1, n).Say(c.rooms[1], "beat", 0) })
 	})
 	return func() {
 		cancel()
@@ -145,7 +145,7 @@ func repeat(ctx context.Context, every time.Duration, f func(n int)) {
 }
 
 // placement returns the rooms' owners as the users have observed them.
-func (c *crowd) placement() placement {
+func (c *simUsers) placement() placement {
 	p := placement{}
 	c.history.Ask(func(ch *checker.Checker) {
 		for _, room := range c.rooms {

@@ -21,9 +21,9 @@ type Options struct {
 	Said   func(text string) // optional; receives the host's reports about the cluster
 
 	// For tests.
-	history    io.Writer     // receives the lines of the simulated users' history
-	told       func(outcome) // receives each outcome before the host posts it
-	checkEvery time.Duration // 0 means defaultCheckInterval
+	history       io.Writer     // receives the lines of the simulated users' history
+	onOutcome     func(outcome) // receives each outcome before the host posts it
+	checkInterval time.Duration // 0 means defaultCheckInterval
 }
 
 // Demo is a cluster with simulated users and a host bot.
@@ -43,15 +43,15 @@ func Start(ctx context.Context, program string, opts Options) (*Demo, error) {
 	if opts.Said == nil {
 		opts.Said = func(string) {}
 	}
-	if opts.told == nil {
-		opts.told = func(outcome) {}
+	if opts.onOutcome == nil {
+		opts.onOutcome = func(outcome) {}
 	}
-	place, err := newPlace()
+	dir, err := newWorkDir()
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{program: program, place: place, shards: map[string]*shard{}}
-	d := &Demo{Dir: place.dir, Data: c.data(), host: host{cluster: c, opts: opts, waiting: make(chan command, mostWaiting)}}
+	c := &cluster{program: program, workDir: dir, shards: map[string]*shard{}}
+	d := &Demo{Dir: dir.dir, Data: c.data(), host: host{cluster: c, opts: opts, queue: make(chan command, maxQueued)}}
 	if err := d.start(ctx); err != nil {
 		return nil, errors.Join(cmp.Or(ctx.Err(), err), d.Close())
 	}
@@ -59,14 +59,14 @@ func Start(ctx context.Context, program string, opts Options) (*Demo, error) {
 }
 
 func (d *Demo) start(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*restWithin)
+	ctx, cancel := context.WithTimeout(ctx, 2*stepTimeout)
 	defer cancel()
 	h := &d.host
 	rooms, err := allRooms()
 	if err := cmp.Or(err, h.cluster.writeRooms(rooms)); err != nil {
 		return err
 	}
-	for n := 1; n <= firstShards; n++ {
+	for n := 1; n <= initialShards; n++ {
 		if err := h.cluster.startShard(ctx, shardName(n)); err != nil {
 			return err
 		}
@@ -74,28 +74,28 @@ func (d *Demo) start(ctx context.Context) error {
 	if d.Router, err = h.cluster.startRouter(ctx, "router", anyPort); err != nil {
 		return err
 	}
-	if h.session, err = claim(ctx, d.Router, HostName); err != nil {
+	if h.session, err = register(ctx, d.Router, HostName); err != nil {
 		return err
 	}
 	var names []string
 	for _, r := range rooms {
 		names = append(names, r.Name)
 	}
-	h.crowd = newCrowd(d.Router, names, cmp.Or(h.opts.history, io.Discard))
-	if err := h.crowd.enter(ctx); err != nil {
+	h.users = newSimUsers(d.Router, names, cmp.Or(h.opts.history, io.Discard))
+	if err := h.users.enter(ctx); err != nil {
 		return err
 	}
 	if err := h.greet(ctx); err != nil {
 		return err
 	}
-	return d.open(ctx) // only now that the host's and the simulated users' names are registered
+	return d.openPublic(ctx) // only now that the host's and the simulated users' names are registered
 }
 
 // greet waits until all shards own their rooms, and posts the help text.
 func (h *host) greet(ctx context.Context) error {
 	err := await(ctx, "the shards have not shared out the rooms", func() bool {
-		h.placed = h.crowd.placement()
-		return len(h.cluster.names(func(s *shard) bool { return h.placed.has(s.owner) })) == firstShards && h.placed.isAtRest()
+		h.placed = h.users.placement()
+		return len(h.cluster.names(func(s *shard) bool { return h.placed.has(s.owner) })) == initialShards && h.placed.isSettled()
 	})
 	if err != nil {
 		return err
@@ -103,13 +103,13 @@ func (h *host) greet(ctx context.Context) error {
 	if err := h.session.Join(ctx, Room, nil); err != nil {
 		return err
 	}
-	_, err = h.session.Send(ctx, Room, helpWords(h.placed.shardOf(Room)))
+	_, err = h.session.Send(ctx, Room, helpText(h.placed.shardOf(Room)))
 	return err
 }
 
 // openPublic starts the listeners for remote users that the options request. The shards stay on localhost. A separate
 // router relays remote traffic, so that the simulated users still see which shard serves them.
-func (d *Demo) open(ctx context.Context) (err error) {
+func (d *Demo) openPublic(ctx context.Context) (err error) {
 	c, opts := d.host.cluster, d.host.opts
 	if opts.Listen != "" {
 		listen, err := withPort(opts.Listen)
@@ -146,9 +146,9 @@ func (d *Demo) Run(ctx context.Context) error {
 	defer wg.Wait()
 	defer h.session.Close() //nolint:errcheck // never fails; it ends listen
 	defer cancel()
-	wg.Go(func() { h.crowd.talk(ctx) })
+	wg.Go(func() { h.users.postLoop(ctx) })
 	wg.Go(h.listen)
-	h.checkAt = time.Now().Add(cmp.Or(h.opts.checkEvery, checkEvery))
+	h.checkAt = time.Now().Add(cmp.Or(h.opts.checkInterval, defaultCheckInterval))
 	return h.serve(ctx)
 }
 
@@ -157,8 +157,8 @@ func (d *Demo) Close() error {
 	if d.host.session != nil {
 		d.host.session.Close() //nolint:errcheck // never fails
 	}
-	if d.host.crowd != nil {
-		d.host.crowd.leave()
+	if d.host.users != nil {
+		d.host.users.leave()
 	}
 	return d.host.cluster.close()
 }

@@ -55,7 +55,7 @@ func startDemo(t *testing.T, opts Options) *running {
 			t.Error(err)
 		}
 	})
-	if r.ada, err = claim(ctx, d.Router, "ada"); err != nil {
+	if r.ada, err = register(ctx, d.Router, "ada"); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { r.ada.Close() }) //nolint:errcheck // never fails
@@ -94,11 +94,11 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	commands, _ := strconv.Atoi(os.Getenv("PX_DEMO_COMMANDS")) //nolint:errcheck // 0: 50
 	t.Logf("PX_DEMO_SEED=%d", seed)
 	var history strings.Builder
-	r := startDemo(t, Options{history: &history, checkEvery: 3 * time.Second})
+	r := startDemo(t, Options{history: &history, checkInterval: 3 * time.Second})
 	r.hostSays() // the help
 	answers := r.attack(t, rand.New(rand.NewPCG(seed, 0)), cmp.Or(commands, 50))
 	r.stop()
-	r.host.crowd.leave()
+	r.host.users.leave()
 
 	second, acknowledged := replay(t, history.String()+r.readBackAnew(t))
 	if second.Breached > 0 || second.Wrong() > 0 {
@@ -115,7 +115,7 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 			t.Fatalf("answer %d is %q, that is %q; the checker has %q", i, answer, got, want[min(i, len(want)-1)])
 		}
 	}
-	t.Logf("the demo's checker has forgotten %d records of the pulse", r.host.crowd.forgotten[pulseRoom()])
+	t.Logf("the demo's checker has forgotten %d records of the pulse", r.host.users.forgotten[pulseRoom()])
 	t.Logf("%d answers agree; the checker has %d messages, %d moves and %d breaches", len(answers), second.Acknowledged, second.Moves, second.Breached)
 }
 
@@ -126,7 +126,7 @@ func (r *running) attack(t *testing.T, rng *rand.Rand, commands int) (answers []
 		what := []verb{kill, kill, kill, drain, drain, drain, freeze, thaw, thaw, add, add, add, add, add, add}[rng.IntN(15)]
 		text := string(what)
 		if what != add && what != thaw && rng.IntN(2) == 0 {
-			text += " " + shardName(1+rng.IntN(firstShards))
+			text += " " + shardName(1+rng.IntN(initialShards))
 		}
 		r.say(t, text)
 		for isForAda := false; !isForAda; {
@@ -168,7 +168,7 @@ func (r *running) readBackAnew(t *testing.T) string {
 	defer s.Close() //nolint:errcheck // never fails
 	var lines strings.Builder
 	history := checker.NewHistory(checker.Options{}, &lines)
-	for _, room := range r.host.crowd.rooms {
+	for _, room := range r.host.users.rooms {
 		if _, err := people.ReadBack(t.Context(), s, room, history); err != nil {
 			t.Fatal(err)
 		}
@@ -241,7 +241,7 @@ func numbersOf(report *checker.Report, i int) string {
 	}
 	text := fmt.Sprintf("%s: %d moved", fault.Code, moved)
 	if owner := now[Room]; owner != "" && owner != before[Room] && fault.Name != string(ended) {
-		text += ", paused for " + inWords(report.Longest(pulseRoom(), fault))
+		text += ", paused for " + formatPause(report.Longest(pulseRoom(), fault))
 	}
 	return text
 }

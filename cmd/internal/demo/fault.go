@@ -6,46 +6,46 @@ import (
 )
 
 // execute executes a command and measures its effect on the rooms.
-func (h *host) carryOut(ctx context.Context, c command) outcome {
+func (h *host) execute(ctx context.Context, c command) outcome {
 	o := outcome{command: c}
 	if s := h.cluster.shards[c.Shard]; s != nil {
 		o.WasFrozen = s.isFrozen()
 	}
 	within := func(part func(context.Context) error) error {
-		ctx, cancel := context.WithTimeout(ctx, restWithin)
+		ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 		defer cancel()
 		return part(ctx)
 	}
 	if c.Shard != "" && c.Verb != ended { // the rooms of an exited shard may have moved already
-		h.placed = h.crowd.placement()
+		h.placed = h.users.placement()
 	}
-	h.crowd.began(c)
+	h.users.recordFault(c)
 	var moveErr error
 	if c.Shard != "" {
 		moveErr = within(func(ctx context.Context) error { return h.move(ctx, c) })
 	}
 	var messages int64
 	ackErr := within(func(ctx context.Context) (err error) {
-		messages, o.Pause, err = h.crowd.healed(ctx, c)
+		messages, o.Pause, err = h.users.recordHeal(ctx, c)
 		return err
 	})
 	if c.Shard != "" {
-		now := h.crowd.placement()
+		now := h.users.placement()
 		o.Moved, o.HereMoved, h.placed = now.movedSince(h.placed), now[Room] != h.placed[Room], now
 	}
 	if c.Verb == ended {
 		o.Pause = 0 // the pause began before the pulse did
 	}
-	if err := cmp.Or(moveErr, ackErr, within(h.crowd.reread)); err != nil {
+	if err := cmp.Or(moveErr, ackErr, within(h.users.reread)); err != nil {
 		o.Trouble = err.Error()
 	}
-	o.Shards, o.Figures = h.shards(), h.crowd.figures(messages)
+	o.Shards, o.Figures = h.clusterState(), h.users.checkResult(messages)
 	return o
 }
 
 // move applies a command to its shard and waits until the rooms have moved.
 func (h *host) move(ctx context.Context, c command) error {
-	defer h.crowd.pulse(ctx)()
+	defer h.users.pulse(ctx)()
 	s := h.cluster.shards[c.Shard]
 	var err error
 	switch c.Verb {
@@ -53,7 +53,7 @@ func (h *host) move(ctx context.Context, c command) error {
 		s.Kill()
 		delete(h.cluster.shards, c.Shard)
 	case drain:
-		err = s.Terminate(ctx, restWithin)
+		err = s.Terminate(ctx, stepTimeout)
 		s.Kill() // in case it has not exited
 		delete(h.cluster.shards, c.Shard)
 	case freeze:
@@ -72,9 +72,9 @@ func (h *host) move(ctx context.Context, c command) error {
 		return err
 	}
 	return await(ctx, "rooms are still on their way", func() bool {
-		now := h.crowd.placement()
+		now := h.users.placement()
 		h.thawNeeded(now)
-		return now.has(s.owner) == s.runs() && now.isAtRest()
+		return now.has(s.owner) == s.isRunning() && now.isSettled()
 	})
 }
 
@@ -82,9 +82,9 @@ func (h *host) move(ctx context.Context, c command) error {
 // running, or they froze during a write on a system where other shards cannot kill them. All other shards thaw
 // between commands, so that each event is measured separately.
 func (h *host) thawNeeded(now placement) {
-	noneRuns := len(h.cluster.names((*shard).runs)) == 0
+	noneRuns := len(h.cluster.names((*shard).isRunning)) == 0
 	for _, s := range h.cluster.shards {
-		if s.isToThaw() && (noneRuns || now.has(s.owner)) {
+		if s.thawDue() && (noneRuns || now.has(s.owner)) {
 			s.thaw()
 		}
 	}

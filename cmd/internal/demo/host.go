@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	mostWaiting = 3                      // commands queued in addition to the running one
-	dueEvery    = 200 * time.Millisecond // between checks for work that is due without a command
-	checkEvery  = 2 * time.Minute
-	restWithin  = time.Minute // for each of a command's three steps: moves, acknowledgements, read-back
+	maxQueued            = 3                      // commands queued in addition to the running one
+	duePollInterval      = 200 * time.Millisecond // between checks for work that is due without a command
+	defaultCheckInterval = 2 * time.Minute
+	stepTimeout          = time.Minute // for each of a command's three steps: moves, acknowledgements, read-back
 )
 
 // host is the bot that executes the commands that users post in Room, and replies there.
 type host struct {
 	cluster *cluster
-	crowd   *crowd
+	users   *simUsers
 	session *client.Session
 	opts    Options
-	waiting chan command
+	queue   chan command
 
 	// Only the goroutine of serve uses these fields.
 	placed   placement // as of the last command
@@ -35,16 +35,16 @@ func (h *host) listen() {
 	var l listener
 	saidBusy := false
 	for e := range h.session.Events() {
-		c, ok := l.hear(e)
+		c, ok := l.commandFor(e)
 		if !ok {
 			continue
 		}
 		select {
-		case h.waiting <- c:
+		case h.queue <- c:
 			saidBusy = false
 		default:
 			if !saidBusy { // reply only once, or a flood would cause a flood of replies
-				h.post(busyWords)
+				h.post(busyText)
 			}
 			saidBusy = true
 		}
@@ -57,7 +57,7 @@ func (h *host) post(text string) {
 
 // serve executes commands one at a time until ctx is done or a router or the gateway exits.
 func (h *host) serve(ctx context.Context) error {
-	tick := time.NewTicker(dueEvery)
+	tick := time.NewTicker(duePollInterval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		for _, p := range h.cluster.others {
@@ -66,12 +66,12 @@ func (h *host) serve(ctx context.Context) error {
 			}
 		}
 		if c, isDue := h.due(); isDue {
-			h.answer(ctx, c)
+			h.handle(ctx, c)
 			continue
 		}
 		select {
-		case c := <-h.waiting:
-			h.answer(ctx, c)
+		case c := <-h.queue:
+			h.handle(ctx, c)
 		case <-tick.C:
 		case <-ctx.Done():
 		}
@@ -84,46 +84,46 @@ func (h *host) due() (c command, isDue bool) {
 	if names := h.cluster.names(func(s *shard) bool { return !s.Alive() }); len(names) > 0 {
 		return command{Verb: ended, Shard: names[0]}, true
 	}
-	if names := h.cluster.names((*shard).isToThaw); len(names) > 0 {
+	if names := h.cluster.names((*shard).thawDue); len(names) > 0 {
 		return command{Verb: thaw, Shard: names[0]}, true
 	}
 	return command{Verb: check}, time.Now().After(h.checkAt)
 }
 
 // clusterState returns the current state of the shards.
-func (h *host) shards() shards {
-	return shards{
-		Running: h.cluster.names((*shard).runs),
+func (h *host) clusterState() clusterState {
+	return clusterState{
+		Running: h.cluster.names((*shard).isRunning),
 		Frozen:  h.cluster.names(func(s *shard) bool { return s.Alive() && s.isFrozen() }),
-		Here:    h.crowd.placement().shardOf(Room),
+		Here:    h.users.placement().shardOf(Room),
 	}
 }
 
 // handle executes a command, unless the rules reject it, and posts the outcome. A periodic check is reported only if
 // it finds a problem.
-func (h *host) answer(ctx context.Context, c command) {
-	now := h.shards()
+func (h *host) handle(ctx context.Context, c command) {
+	now := h.clusterState()
 	c, refusal := decide(now, c)
 	switch {
 	case refusal != "":
 		h.post(refusal)
 		return
 	case c.Verb == help:
-		h.post(helpWords(now.Here))
+		h.post(helpText(now.Here))
 		return
 	}
-	o := h.carryOut(ctx, c)
+	o := h.execute(ctx, c)
 	if c.Verb == check {
-		h.checkAt = time.Now().Add(cmp.Or(h.opts.checkEvery, checkEvery))
+		h.checkAt = time.Now().Add(cmp.Or(h.opts.checkInterval, defaultCheckInterval))
 		if o.Trouble == "" {
-			h.crowd.forgetOld()
+			h.users.forgetOld()
 		}
 	}
 	if ctx.Err() != nil || c.Verb == check && o.Trouble == "" && o.Figures.Breaches == h.breaches {
 		return
 	}
 	h.breaches = o.Figures.Breaches
-	h.opts.told(o)
-	h.opts.Said(o.words())
-	h.post(o.words())
+	h.opts.onOutcome(o)
+	h.opts.Said(o.text())
+	h.post(o.text())
 }

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	helpLasts = 12    // messages after which the help may have scrolled off a new user's screen
-	mostKnown = 10000 // maximum number of remembered usernames
+	helpRepeatAfter = 12    // messages after which the help may have scrolled off a new user's screen
+	maxKnownUsers   = 10000 // maximum number of remembered usernames
 )
 
 // listener extracts commands from the events of Room. Its zero value is ready to use.
@@ -20,7 +20,7 @@ type listener struct {
 
 // commandFor returns the command that an event implies. A new user's join requests the help, unless it was posted
 // recently.
-func (l *listener) hear(e client.Event) (c command, ok bool) {
+func (l *listener) commandFor(e client.Event) (c command, ok bool) {
 	switch e := e.(type) {
 	case client.Message:
 		l.sinceHelp++
@@ -29,7 +29,7 @@ func (l *listener) hear(e client.Event) (c command, ok bool) {
 			c, ok = parse(e.User, text)
 		}
 	case client.Presence:
-		c, ok = command{Verb: help}, l.meet(e.Joined) && l.sinceHelp > helpLasts
+		c, ok = command{Verb: help}, l.recordUsers(e.Joined) && l.sinceHelp > helpRepeatAfter
 	}
 	if ok && c.Verb == help {
 		l.sinceHelp = 0
@@ -38,8 +38,8 @@ func (l *listener) hear(e client.Event) (c command, ok bool) {
 }
 
 // recordUsers remembers users and reports whether a real user among them is new.
-func (l *listener) meet(users []string) (isNew bool) {
-	if l.known == nil || len(l.known) > mostKnown {
+func (l *listener) recordUsers(users []string) (isNew bool) {
+	if l.known == nil || len(l.known) > maxKnownUsers {
 		l.known = map[string]bool{HostName: true}
 	}
 	for _, user := range users {

@@ -11,11 +11,11 @@ import (
 const freezeSignal, thawSignal = syscall.Signal(0), syscall.Signal(0)
 
 // workDir is not supported on this system.
-type place struct{ dir string }
+type workDir struct{ dir string }
 
-func newPlace() (*place, error) {
+func newWorkDir() (*workDir, error) {
 	return nil, errors.New("the demo freezes processes with signals: run it on Linux, macOS or a BSD")
 }
 
-func (*place) include(*exec.Cmd) {}
-func (*place) close() error      { return nil }
+func (*workDir) include(*exec.Cmd) {}
+func (*workDir) close() error      { return nil }

@@ -27,18 +27,18 @@ const guardScript = `read line; rm -rf -- "$0"; kill -s KILL 0`
 
 // workDir is a temporary directory and a process group, both of which are removed when the demo exits. Terminal
 // signals such as Ctrl-C do not reach the group.
-type place struct {
-	dir   string
-	lock  *os.File // lock on dir, held while the demo runs
-	guard *exec.Cmd
-	alive io.Closer // the guard's standard input
+type workDir struct {
+	dir        string
+	lock       *os.File // lock on dir, held while the demo runs
+	guard      *exec.Cmd
+	guardStdin io.Closer // the guard's standard input
 }
 
 // newWorkDir creates a workDir. It also removes the leftovers of demos that died together with their guards, as in a
 // power failure.
-func newPlace() (p *place, err error) {
-	clearAway(os.TempDir())
-	p = &place{}
+func newWorkDir() (p *workDir, err error) {
+	removeStale(os.TempDir())
+	p = &workDir{}
 	if p.dir, err = os.MkdirTemp("", dirPattern); err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func newPlace() (p *place, err error) {
 	return p, nil
 }
 
-func (p *place) open() (err error) {
+func (p *workDir) open() (err error) {
 	if p.dir, err = filepath.Abs(p.dir); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (p *place) open() (err error) {
 	}
 	guard := exec.Command("/bin/sh", "-c", guardScript, p.dir)
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if p.alive, err = guard.StdinPipe(); err != nil {
+	if p.guardStdin, err = guard.StdinPipe(); err != nil {
 		return err
 	}
 	if err := guard.Start(); err != nil {
@@ -71,15 +71,15 @@ func (p *place) open() (err error) {
 }
 
 // include makes a command run in the process group.
-func (p *place) include(cmd *exec.Cmd) {
+func (p *workDir) include(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: p.guard.Process.Pid}
 }
 
 // close kills the processes of the group and removes the directory.
-func (p *place) close() error {
+func (p *workDir) close() error {
 	if p.guard != nil {
-		p.alive.Close() //nolint:errcheck // nothing was written
-		p.guard.Wait()  //nolint:errcheck // it kills itself
+		p.guardStdin.Close() //nolint:errcheck // nothing was written
+		p.guard.Wait()       //nolint:errcheck // it kills itself
 	}
 	defer p.lock.Close() //nolint:errcheck // nothing was written
 	return os.RemoveAll(p.dir)
@@ -98,7 +98,7 @@ func lock(dir string) (*os.File, error) {
 }
 
 // removeStale removes the directories of this user's demos that are no longer running.
-func clearAway(tmp string) {
+func removeStale(tmp string) {
 	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) //nolint:errcheck // then there are none
 	for _, mark := range marks {
 		var stat unix.Stat_t

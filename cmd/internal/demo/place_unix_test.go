@@ -13,7 +13,7 @@ import (
 // TestTheGuardLeavesNothing once its input ends, as when the demo is killed.
 func TestTheGuardLeavesNothing(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	p, err := newPlace()
+	p, err := newWorkDir()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +24,7 @@ func TestTheGuardLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	frozen.Process.Signal(freezeSignal) //nolint:errcheck // it runs
-	p.alive.Close()                     //nolint:errcheck // nothing was written
+	p.guardStdin.Close()                //nolint:errcheck // nothing was written
 	frozen.Wait()                       //nolint:errcheck // killed
 	if _, err := os.Stat(p.dir); !os.IsNotExist(err) {
 		t.Errorf("the directory is left: %v", err)
@@ -34,7 +34,7 @@ func TestTheGuardLeavesNothing(t *testing.T) {
 func TestOnlyDirectoriesOfDeadDemosAreClearedAway(t *testing.T) {
 	tmp, elsewhere := t.TempDir(), t.TempDir()
 	t.Setenv("TMPDIR", tmp)
-	running, err := newPlace()
+	running, err := newWorkDir()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestOnlyDirectoriesOfDeadDemosAreClearedAway(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	next, err := newPlace()
+	next, err := newWorkDir()
 	if err != nil || next.close() != nil {
 		t.Fatal(err)
 	}

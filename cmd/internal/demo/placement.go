@@ -24,7 +24,7 @@ func (p placement) has(owner string) bool {
 
 // isSettled reports whether each room is where a partition table of the current owners puts it. Otherwise some rooms
 // have yet to move.
-func (p placement) isAtRest() bool {
+func (p placement) isSettled() bool {
 	var owners []membership.Member
 	for room := range p {
 		owners = append(owners, membership.Member{Name: p.shardOf(room)})

@@ -28,9 +28,9 @@ func placedOn(t *testing.T, names ...string) placement {
 
 // TestEachShardHasRooms, whichever run: the host knows shards by their rooms alone.
 func TestEachShardHasRooms(t *testing.T) {
-	for set := 1; set < 1<<mostShards; set++ {
+	for set := 1; set < 1<<maxShards; set++ {
 		var names []string
-		for n := range mostShards {
+		for n := range maxShards {
 			if set&(1<<n) != 0 {
 				names = append(names, shardName(n+1))
 			}
@@ -53,11 +53,11 @@ func TestRoomsAreAtRestOnceAllHaveMoved(t *testing.T) {
 		}
 		now[room] = owner
 		moved++
-		if now.movedSince(before) != moved || now.isAtRest() != maps.Equal(now, after) {
-			t.Fatalf("after %d moves: %d moved, at rest: %v", moved, now.movedSince(before), now.isAtRest())
+		if now.movedSince(before) != moved || now.isSettled() != maps.Equal(now, after) {
+			t.Fatalf("after %d moves: %d moved, at rest: %v", moved, now.movedSince(before), now.isSettled())
 		}
 	}
-	if !before.isAtRest() || (placement{Room: ""}).isAtRest() {
+	if !before.isSettled() || (placement{Room: ""}).isSettled() {
 		t.Error("rooms are not at rest before, or one without an owner is")
 	}
 }

@@ -57,16 +57,16 @@ func TestTheRecordingHasThePresentWords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	people := slices.Sorted(slices.Values(append(speakerNames(), readerName, HostName, "ada")))
-	if r.Topic != topic || r.Rooms != roomCount || r.Keeps != keeps.Milliseconds() || !slices.Equal(r.People, people) {
+	people := slices.Sorted(slices.Values(append(senderNames(), readerName, HostName, "ada")))
+	if r.Topic != topic || r.Rooms != roomCount || r.Keeps != retention.Milliseconds() || !slices.Equal(r.People, people) {
 		t.Errorf("the room is another by now: run scripts/picture")
 	}
-	greeting := helpWords(placedOn(t, "s1", "s2", "s3", "s4", "s5").shardOf(Room))
+	greeting := helpText(placedOn(t, "s1", "s2", "s3", "s4", "s5").shardOf(Room))
 	for _, m := range r.Moments {
 		isPresent := true
 		switch {
 		case m.Outcome != nil:
-			isPresent = m.Text == m.Outcome.words()
+			isPresent = m.Text == m.Outcome.text()
 		case m.User == HostName:
 			isPresent = m.Text == greeting
 		case strings.HasPrefix(m.User, simulatedPrefix):
@@ -82,9 +82,9 @@ func TestTheRecordingHasThePresentWords(t *testing.T) {
 // between, so that people can read the picture.
 func recordDemo(t *testing.T) recording {
 	outcomes := make(chan outcome, 10)
-	r := startDemo(t, Options{told: func(o outcome) { outcomes <- o }})
+	r := startDemo(t, Options{onOutcome: func(o outcome) { outcomes <- o }})
 	rec, began := recording{Rooms: roomCount}, time.Now()
-	here := r.host.crowd.placement().shardOf(Room)
+	here := r.host.users.placement().shardOf(Room)
 	note := func(m moment) {
 		m.At = time.Since(began).Milliseconds()
 		rec.Moments = append(rec.Moments, m)

@@ -16,14 +16,14 @@ const (
 	HostName = "host"
 
 	topic           = "say kill, freeze, drain, add or help"
-	keeps           = time.Hour
+	retention       = time.Hour
 	roomCount       = 120
 	simulatedPrefix = "sim-"
 	readerName      = simulatedPrefix + "reader" // reads all rooms and never posts
 )
 
 // senderNames returns the names of the simulated users who post.
-func speakerNames() []string {
+func senderNames() []string {
 	return strings.Fields("sim-bob sim-eve sim-ivo sim-mia sim-raj sim-zoe")
 }
 

@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	firstShards = 5
-	mostShards  = 9                // they are named s1 to s9
-	frozenFor   = 10 * time.Second // until a shard thaws by itself
+	initialShards  = 5
+	maxShards      = 9                // they are named s1 to s9
+	freezeDuration = 10 * time.Second // until a shard thaws by itself
 )
 
 // clusterState is the state of the demo's shards. The lists are sorted.
-type shards struct {
+type clusterState struct {
 	Running []string `json:"running"`
 	Frozen  []string `json:"frozen,omitempty"`
 	Here    string   `json:"here"` // the shard that serves Room
@@ -24,8 +24,8 @@ type shards struct {
 func shardName(n int) string { return fmt.Sprint("s", n) }
 
 // free lists the names available for a new shard.
-func (s shards) free() (names []string) {
-	for n := 1; n <= mostShards; n++ {
+func (s clusterState) free() (names []string) {
+	for n := 1; n <= maxShards; n++ {
 		if name := shardName(n); !slices.Contains(s.Running, name) && !slices.Contains(s.Frozen, name) {
 			names = append(names, name)
 		}
@@ -35,7 +35,7 @@ func (s shards) free() (names []string) {
 
 // decide fills in the command's default shard and validates it. A non-empty refusal is the reply that rejects the
 // command.
-func decide(s shards, c command) (_ command, refusal string) {
+func decide(s clusterState, c command) (_ command, refusal string) {
 	switch c.Verb {
 	case kill, freeze, drain:
 		c.Shard = cmp.Or(c.Shard, s.Here)
@@ -50,17 +50,17 @@ func decide(s shards, c command) (_ command, refusal string) {
 	case add:
 		free := s.free()
 		if len(free) == 0 {
-			return c, fmt.Sprintf("%d shards are enough for one machine. Try `kill`.", mostShards)
+			return c, fmt.Sprintf("%d shards are enough for one machine. Try `kill`.", maxShards)
 		}
 		if c.Shard = cmp.Or(c.Shard, free[0]); !slices.Contains(free, c.Shard) {
-			return c, fmt.Sprintf("A new shard can be %s.", list(free, "or"))
+			return c, fmt.Sprintf("A new shard can be %s.", joinNames(free, "or"))
 		}
 	}
 	return c, ""
 }
 
 // refuseToStop returns the reply that rejects a kill, freeze or drain, or "" if the command is allowed.
-func (s shards) refuseToStop(c command) string {
+func (s clusterState) refuseToStop(c command) string {
 	isFrozen := slices.Contains(s.Frozen, c.Shard)
 	switch {
 	case isFrozen && c.Verb == kill:
@@ -68,7 +68,7 @@ func (s shards) refuseToStop(c command) string {
 	case isFrozen:
 		return fmt.Sprintf("%s is frozen. Try `thaw %[1]s` or `kill %[1]s`.", c.Shard)
 	case !slices.Contains(s.Running, c.Shard):
-		return fmt.Sprintf("You can %s %s.", c.Verb, list(s.Running, "or"))
+		return fmt.Sprintf("You can %s %s.", c.Verb, joinNames(s.Running, "or"))
 	case len(s.Running) == 1:
 		return fmt.Sprintf("%s is the last shard that runs: without it nobody could say `add`.", c.Shard)
 	}
@@ -76,7 +76,7 @@ func (s shards) refuseToStop(c command) string {
 }
 
 // joinNames formats names as in "s1, s2 and s3".
-func list(names []string, last string) string {
+func joinNames(names []string, last string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
 	}

@@ -18,7 +18,7 @@ func TestWhatIsACommand(t *testing.T) {
 
 		"": "", "please": "", "kill me": "", "kill me now": "", "kill s2 s3": "", "kill s2?": "", "do not kill s2": "", "killed s2": "",
 		"kill s": "", "kill ../s2": "", "kill s12345": "", "help me": "", "add milk": "", "ended s2": "", "check": "",
-		"kill" + strings.Repeat(" ", longestCommand): "",
+		"kill" + strings.Repeat(" ", maxCommandLen): "",
 	} {
 		got := ""
 		if c, ok := parse("ada", text); ok {
@@ -36,11 +36,11 @@ func TestWhatIsACommand(t *testing.T) {
 }
 
 func TestWhatIsAllowedWhen(t *testing.T) {
-	three := shards{Running: []string{"s1", "s3", "s4"}, Here: "s3"}
-	last := shards{Running: []string{"s2"}, Frozen: []string{"s1"}, Here: "s2"}
-	full := shards{Running: strings.Fields("s1 s2 s3 s4 s5 s6 s7 s8"), Frozen: []string{"s9"}, Here: "s1"}
+	three := clusterState{Running: []string{"s1", "s3", "s4"}, Here: "s3"}
+	last := clusterState{Running: []string{"s2"}, Frozen: []string{"s1"}, Here: "s2"}
+	full := clusterState{Running: strings.Fields("s1 s2 s3 s4 s5 s6 s7 s8"), Frozen: []string{"s9"}, Here: "s1"}
 	for _, c := range []struct {
-		shards     shards
+		shards     clusterState
 		said, want string // the shard, or the refusal
 	}{
 		{three, "kill s1", "s1"},
@@ -81,7 +81,7 @@ func FuzzTalk(f *testing.F) {
 	f.Add("kill\nkill\nfreeze\ndrain\nkill\nkill s5\nthaw")
 	f.Add("add\nadd s9\nadd 0\nadd\nadd\nadd\nadd all\nkill --data")
 	f.Fuzz(func(t *testing.T, talk string) {
-		s := shards{Running: strings.Fields("s1 s2 s3 s4 s5")}
+		s := clusterState{Running: strings.Fields("s1 s2 s3 s4 s5")}
 		for line := range strings.Lines(talk) {
 			s.Here = s.Running[0]
 			c, ok := parse("ada", line)
@@ -96,7 +96,7 @@ func FuzzTalk(f *testing.F) {
 				continue
 			}
 			s = s.after(c)
-			if all := slices.Concat(s.Running, s.Frozen, s.free()); len(s.Running) == 0 || len(all) != mostShards {
+			if all := slices.Concat(s.Running, s.Frozen, s.free()); len(s.Running) == 0 || len(all) != maxShards {
 				t.Fatalf("after %q there are %v", line, s)
 			}
 		}
@@ -104,7 +104,7 @@ func FuzzTalk(f *testing.F) {
 }
 
 // after returns how the cluster stands once a command is carried out.
-func (s shards) after(c command) shards {
+func (s clusterState) after(c command) clusterState {
 	isIt := func(name string) bool { return name == c.Shard }
 	s.Running, s.Frozen = slices.DeleteFunc(slices.Clone(s.Running), isIt), slices.DeleteFunc(slices.Clone(s.Frozen), isIt)
 	switch c.Verb {
@@ -123,7 +123,7 @@ func TestWhatTheHostHears(t *testing.T) {
 	comes := func(user string) client.Event { return client.Presence{Room: Room, Joined: []string{user}} }
 	own, edit, topic := says("kill"), says("kill"), says("kill")
 	own.Mine, edit.Fields, topic.Kind = true, comms.ChangeOf(1, "kill").Fields(), comms.KindTopic
-	talk := slices.Repeat([]client.Event{says("hello")}, helpLasts+1)
+	talk := slices.Repeat([]client.Event{says("hello")}, helpRepeatAfter+1)
 	for name, c := range map[string]struct {
 		events []client.Event
 		want   []verb
@@ -137,7 +137,7 @@ func TestWhatTheHostHears(t *testing.T) {
 		var l listener
 		var got []verb
 		for _, e := range c.events {
-			if command, ok := l.hear(e); ok {
+			if command, ok := l.commandFor(e); ok {
 				got = append(got, command.Verb)
 			}
 		}

@@ -10,16 +10,16 @@ import (
 const redMark = "🔴 "
 
 // busyText is the reply to a command while the queue is full.
-const busyWords = "One at a time: enough commands are waiting."
+const busyText = "One at a time: enough commands are waiting."
 
 // helpText lists the commands. here is the shard that serves Room.
-func helpWords(here string) string {
+func helpText(here string) string {
 	return fmt.Sprintf("This room is on the shard %s, a real process. Say\n`kill %[1]s`, `freeze %[1]s`, `drain %[1]s`, `add` or `status`.\n"+
 		"Simulated people (%s…) talk in %d rooms, and each of their messages is checked.", here, simulatedPrefix, roomCount)
 }
 
 // checkResult is what the checker has found since the demo began.
-type figures struct {
+type checkResult struct {
 	Messages   int64  `json:"messages"`       // acknowledged messages of simulated users
 	Lost       int64  `json:"lost,omitempty"` // not stored, or not received by the reader
 	Doubled    int64  `json:"doubled,omitempty"`
@@ -28,7 +28,7 @@ type figures struct {
 	First      string `json:"first,omitempty"`    // description of the first violation
 }
 
-func (f figures) words() string {
+func (f checkResult) text() string {
 	text := fmt.Sprintf("%s of %s messages lost", thousands(f.Lost), thousands(f.Messages))
 	if f.Doubled > 0 {
 		text += ", " + thousands(f.Doubled) + " doubled"
@@ -45,21 +45,21 @@ func (f figures) words() string {
 // outcome is the result of a command.
 type outcome struct {
 	command
-	Shards    shards        `json:"shards"`               // state after the command
+	Shards    clusterState  `json:"shards"`               // state after the command
 	WasFrozen bool          `json:"was_frozen,omitempty"` // the shard was frozen before the command
 	Moved     int           `json:"moved,omitempty"`      // number of rooms that moved
 	HereMoved bool          `json:"here_moved,omitempty"` // Room is among them
 	Pause     time.Duration `json:"pause,omitempty"`      // pause of Room; 0 if it was not measured
-	Figures   figures       `json:"figures"`
+	Figures   checkResult   `json:"figures"`
 	Trouble   string        `json:"trouble,omitempty"` // why the command or the check did not complete
 }
 
 // text returns the host's reply.
-func (o outcome) words() string {
+func (o outcome) text() string {
 	if o.Trouble != "" {
 		return o.failure()
 	}
-	text := o.deed() + o.moves() + o.Figures.words()
+	text := o.actionText() + o.movesText() + o.Figures.text()
 	if o.Figures.Breaches > 0 {
 		return redMark + text
 	}
@@ -75,13 +75,13 @@ func (o outcome) failure() string {
 	}
 	text := fmt.Sprintf("%s*%s: %s.*", redMark, what, o.Trouble)
 	if o.Figures.Breaches > 0 {
-		text += " " + o.Figures.words()
+		text += " " + o.Figures.text()
 	}
 	return text
 }
 
 // actionText returns the sentence about the action, with a trailing space.
-func (o outcome) deed() string {
+func (o outcome) actionText() string {
 	switch o.Verb {
 	case kill:
 		return fmt.Sprintf("%s killed %s. ", o.Who, o.Shard)
@@ -102,9 +102,9 @@ func (o outcome) deed() string {
 		}
 		return o.Shard + " has ended without a command from here. "
 	case status:
-		text := "Running: " + list(o.Shards.Running, "and") + ". "
+		text := "Running: " + joinNames(o.Shards.Running, "and") + ". "
 		if len(o.Shards.Frozen) > 0 {
-			text += "Frozen: " + list(o.Shards.Frozen, "and") + ". "
+			text += "Frozen: " + joinNames(o.Shards.Frozen, "and") + ". "
 		}
 		return text + "This room is on " + o.Shards.Here + ". "
 	}
@@ -112,7 +112,7 @@ func (o outcome) deed() string {
 }
 
 // movesText returns the sentence about the moved rooms, with a trailing space.
-func (o outcome) moves() string {
+func (o outcome) movesText() string {
 	moved := fmt.Sprint(o.Moved, " rooms moved")
 	if o.Moved == 1 {
 		moved = "1 room moved"
@@ -129,11 +129,11 @@ func (o outcome) moves() string {
 	case o.Pause == 0:
 		return fmt.Sprintf("%s; this one is on %s now. ", moved, o.Shards.Here)
 	}
-	return fmt.Sprintf("%s; this one paused for %s and is on %s now. ", moved, inWords(o.Pause), o.Shards.Here)
+	return fmt.Sprintf("%s; this one paused for %s and is on %s now. ", moved, formatPause(o.Pause), o.Shards.Here)
 }
 
 // formatPause formats a pause as "41 ms" or "1.4 s", rounding up.
-func inWords(d time.Duration) string {
+func formatPause(d time.Duration) string {
 	if ms := (d + time.Millisecond - 1).Milliseconds(); ms < 1000 {
 		return fmt.Sprint(ms, " ms")
 	}

@@ -6,15 +6,15 @@ import (
 )
 
 func TestTheHostsWords(t *testing.T) {
-	now := shards{Running: []string{"s1", "s3", "s4"}, Frozen: []string{"s5"}, Here: "s4"}
-	well := figures{Messages: 12408}
-	bad := figures{Messages: 1234567, Lost: 3, Doubled: 1, OutOfOrder: 1200, Breaches: 9, First: "#go: 7 is gone"}
+	now := clusterState{Running: []string{"s1", "s3", "s4"}, Frozen: []string{"s5"}, Here: "s4"}
+	well := checkResult{Messages: 12408}
+	bad := checkResult{Messages: 1234567, Lost: 3, Doubled: 1, OutOfOrder: 1200, Breaches: 9, First: "#go: 7 is gone"}
 	for want, o := range map[string]outcome{
 		"ada killed s2. 54 rooms moved; this one paused for 41 ms and is on s4 now. 0 of 12,408 messages lost.": {
 			command: command{"ada", kill, "s2"}, Moved: 54, HereMoved: true, Pause: 40100 * time.Microsecond, Figures: well,
 		},
 		"ada froze s5. 1 room moved; this one paused for 1.5 s and is on s4 now. 0 of 999 messages lost.": {
-			command: command{"ada", freeze, "s5"}, Moved: 1, HereMoved: true, Pause: 1401 * time.Millisecond, Figures: figures{Messages: 999},
+			command: command{"ada", freeze, "s5"}, Moved: 1, HereMoved: true, Pause: 1401 * time.Millisecond, Figures: checkResult{Messages: 999},
 		},
 		"ada froze s5. Its rooms had to wait until it thawed. 0 of 12,408 messages lost.": {command: command{"ada", freeze, "s5"}, Figures: well},
 		"ada drained s2. 20 rooms moved; this one stays on s4. 0 of 12,408 messages lost.": {
@@ -29,12 +29,12 @@ func TestTheHostsWords(t *testing.T) {
 			command: command{"ada", add, "s3"}, Figures: bad,
 		},
 		"🔴 *0 of 5 messages lost.* px has broken a promise, first in #go: epoch 3 is s1's and s2's.": {
-			command: command{Verb: check}, Figures: figures{Messages: 5, Breaches: 1, First: "#go: epoch 3 is s1's and s2's"},
+			command: command{Verb: check}, Figures: checkResult{Messages: 5, Breaches: 1, First: "#go: epoch 3 is s1's and s2's"},
 		},
 		"🔴 *kill s2: rooms are still on their way.*": {command: command{"ada", kill, "s2"}, Figures: well, Trouble: "rooms are still on their way"},
 	} {
-		if o.Shards = now; o.words() != want {
-			t.Errorf("got  %s\nwant %s", o.words(), want)
+		if o.Shards = now; o.text() != want {
+			t.Errorf("got  %s\nwant %s", o.text(), want)
 		}
 	}
 }

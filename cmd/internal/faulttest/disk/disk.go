@@ -26,11 +26,11 @@ const (
 
 // Disk is a file system mounted on a directory.
 type Disk struct {
-	dir    string
-	image  string // backing file of a freezable disk
-	frozen bool
-	guard  *exec.Cmd
-	leash  io.Closer // closing it makes the guard clean up
+	dir        string
+	image      string // backing file of a freezable disk
+	frozen     bool
+	guard      *exec.Cmd
+	guardStdin io.Closer // closing it makes the guard clean up
 }
 
 // New mounts a disk of about size bytes on dir, which it creates if necessary. A freezable disk needs at least 32
@@ -51,11 +51,11 @@ func New(dir string, size int64, kind Kind) (*Disk, error) {
 		}
 		mount = []string{"-t", "ext4", "-o", "loop,noatime", d.image, dir}
 	}
-	if err := d.watch(); err != nil {
+	if err := d.startGuard(); err != nil {
 		return nil, err
 	}
 	if err := run("mount", mount...); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", ErrUnavailable, err), d.end())
+		return nil, errors.Join(fmt.Errorf("%w: %w", ErrUnavailable, err), d.cleanUp())
 	}
 	return d, nil
 }
@@ -73,20 +73,20 @@ func (d *Disk) format(size int64) error {
 
 // startGuard starts the shell that unmounts the disk when its input closes. It runs in its own session, so that it
 // survives signals to the test's process group.
-func (d *Disk) watch() error {
+func (d *Disk) startGuard() error {
 	d.guard = exec.Command("sh", "-c", `read -r line; mountpoint -q "$1" || exit 0; fsfreeze -u "$1" 2>/dev/null; umount -l "$1"; rm -f "$2"`, "sh", d.dir, d.image)
 	d.guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	in, err := d.guard.StdinPipe()
 	if err != nil {
 		return err
 	}
-	d.leash = in
+	d.guardStdin = in
 	return d.guard.Start()
 }
 
 // cleanUp makes the guard unmount the disk and waits for it.
-func (d *Disk) end() error {
-	err := errors.Join(d.leash.Close(), d.guard.Wait())
+func (d *Disk) cleanUp() error {
+	err := errors.Join(d.guardStdin.Close(), d.guard.Wait())
 	if d.image != "" {
 		if e := os.Remove(d.image); !errors.Is(e, os.ErrNotExist) {
 			err = errors.Join(err, e)
@@ -96,7 +96,7 @@ func (d *Disk) end() error {
 }
 
 // Close thaws the disk if necessary and unmounts it lazily: processes that still use it keep their open files.
-func (d *Disk) Close() error { return d.end() }
+func (d *Disk) Close() error { return d.cleanUp() }
 
 // filler returns the path of the file that occupies the free space.
 func (d *Disk) filler() string { return filepath.Join(d.dir, ".filler") }

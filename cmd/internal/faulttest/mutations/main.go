@@ -69,9 +69,9 @@ func run(ctx context.Context, only, which, keep string) (uncaught int, err error
 	if err != nil {
 		return 0, err
 	}
-	var chosen []witness
+	var chosen []detector
 	header := "| Mutation |"
-	for _, w := range witnesses {
+	for _, w := range detectors {
 		if _, err := os.Stat(filepath.Join(root, w.folder)); err == nil && strings.HasPrefix(w.name, which) {
 			chosen = append(chosen, w)
 			header += " " + w.name + " |"
@@ -96,7 +96,7 @@ func run(ctx context.Context, only, which, keep string) (uncaught int, err error
 		}
 		fmt.Printf("| %s |", m.name)
 		for n, w := range chosen {
-			v, err := w.ask(ctx, root, of, overlay, m)
+			v, err := w.run(ctx, root, of, overlay, m)
 			if err != nil {
 				fmt.Println()
 				return uncaught, err

@@ -68,7 +68,7 @@ func TestFindingNamesWhatWasBroken(t *testing.T) {
 		"    run.go:7: the load did not come in\n--- FAIL: TestX (3.00s)\n":                                                                  "",
 		"    run.go:7: 1-zombie: I6 one writer: there was no refused append\n--- FAIL: TestX (3.00s)\n":                                      "I6 one writer",
 	} {
-		if got := finding(text); got != want {
+		if got := failureCause(text); got != want {
 			t.Errorf("of %q: %q, want %q", text, got, want)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // detector is a test that should detect mutations.
-type witness struct {
+type detector struct {
 	name     string
 	folder   string // the test's package directory, relative to the module
 	test     string // pattern for -test.run
@@ -23,7 +23,7 @@ type witness struct {
 	limit    time.Duration
 }
 
-var witnesses = []witness{
+var detectors = []detector{
 	{
 		name: "fault test", folder: "cmd/internal/faulttest", test: "^TestChosen$", limit: 4 * time.Minute,
 		settings: func(m mutation) []string { return []string{"PX_FAULT_NEMESES=" + m.nemeses} },
@@ -54,7 +54,7 @@ func (v verdict) String() string {
 
 // run runs the detector on the source with an overlay, and saves its output in dir. An error means that the test
 // could not be run.
-func (w witness) ask(ctx context.Context, root, dir, overlay string, m mutation) (verdict, error) {
+func (w detector) run(ctx context.Context, root, dir, overlay string, m mutation) (verdict, error) {
 	binary := filepath.Join(dir, "witness.test")
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-overlay", overlay, "-o", binary, "./"+w.folder)
 	build.Dir = root
@@ -74,7 +74,7 @@ func (w witness) ask(ctx context.Context, root, dir, overlay string, m mutation)
 	run.WaitDelay = 10 * time.Second
 	start := time.Now()
 	err := run.Run()
-	v := verdict{failed: err != nil, by: finding(out.String()), took: time.Since(start)}
+	v := verdict{failed: err != nil, by: failureCause(out.String()), took: time.Since(start)}
 	v.caught = v.failed && v.by != ""
 	if ctx.Err() != nil {
 		return v, ctx.Err()
@@ -102,7 +102,7 @@ var (
 
 // failureCause extracts the violated invariants from a failed test's output, in order of appearance, or else the
 // crash message. A pause over its limit does not count, because a loaded machine also causes those.
-func finding(out string) string {
+func failureCause(out string) string {
 	var names []string
 	for _, m := range breach.FindAllStringSubmatch(out, -1) {
 		if !slices.Contains(names, m[1]) {

@@ -20,7 +20,7 @@ type Cut struct {
 func (n *Network) Isolate(m *Machine) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	m.off = true
+	m.isolated = true
 	return n.inHub("ip", "", "link", "set", m.port, "nomaster")
 }
 
@@ -32,7 +32,7 @@ func (n *Network) Rejoin(m *Machine) error {
 }
 
 func (n *Network) rejoin(m *Machine) error {
-	m.off = false
+	m.isolated = false
 	return n.inHub("ip", "", "link", "set", m.port, "master", "hub")
 }
 
@@ -100,7 +100,7 @@ func (n *Network) Heal() error {
 	errs := []error{n.apply()}
 	for _, m := range n.machines {
 		errs = append(errs, n.slow(m, 0))
-		if m.off {
+		if m.isolated {
 			errs = append(errs, n.rejoin(m))
 		}
 	}

@@ -32,11 +32,11 @@ type Network struct {
 type Machine struct {
 	Name string
 
-	space namespace
-	addr  netip.Addr
-	port  string // the link's interface at the bridge
-	off   bool   // port is detached from the bridge
-	slow  bool
+	space    namespace
+	addr     netip.Addr
+	port     string // the link's interface at the bridge
+	isolated bool   // port is detached from the bridge
+	slow     bool
 }
 
 // New creates a network without machines.
@@ -70,9 +70,9 @@ func (n *Network) build() error {
 		return err
 	}
 	third := n.subnet.Addr().As4()[2]
-	cable := fmt.Sprintf("px%d-%d", os.Getpid(), third) // at most 15 bytes
+	veth := fmt.Sprintf("px%d-%d", os.Getpid(), third) // at most 15 bytes
 	err = run("ip", fmt.Sprintf("link add %[1]s type veth peer name host netns %[2]s\naddr add %[3]s/24 dev %[1]s\nlink set %[1]s up\n",
-		cable, n.hub.path(), n.Host()), "-batch", "-")
+		veth, n.hub.path(), n.Host()), "-batch", "-")
 	if err != nil {
 		return err
 	}

@@ -34,18 +34,18 @@ type cluster struct {
 	current   map[string]*process // the newest process with each name
 	users     []*user
 	quiet     []*user // the writer of each quiet room; a subset of users
-	guest     error   // why the reconnecting reader failed to rejoin
+	rejoinErr error   // why the reconnecting reader failed to rejoin
 
-	keeps   time.Duration // the rooms' retention period; 0 means forever
-	history *checker.History
-	lines   bytes.Buffer // the history as text
+	retention time.Duration // the rooms' retention period; 0 means forever
+	history   *checker.History
+	lines     bytes.Buffer // the history as text
 }
 
 const (
-	firstShards = 3
-	routers     = 2
-	busyRooms   = 5
-	quietRooms  = 3
+	initialShards = 3
+	routers       = 2
+	busyRooms     = 5
+	quietRooms    = 3
 )
 
 func newCluster(seed uint64, opts Options) *cluster {
@@ -66,9 +66,9 @@ func newCluster(seed uint64, opts Options) *cluster {
 		c.rooms = append(c.rooms, comms.Room{Name: fmt.Sprint("quiet-", i)})
 	}
 	if seed%2 == 0 {
-		c.keeps = 2 * time.Second
+		c.retention = 2 * time.Second
 		for _, room := range c.rooms {
-			c.history.Add(checker.Event{Kind: checker.Keeps, Room: room.Name, Seq: uint64(c.keeps.Milliseconds())})
+			c.history.Add(checker.Event{Kind: checker.Keeps, Room: room.Name, Seq: uint64(c.retention.Milliseconds())})
 		}
 	}
 	return c
@@ -76,18 +76,18 @@ func newCluster(seed uint64, opts Options) *cluster {
 
 // boot starts the initial processes and waits until they are active.
 func (c *cluster) boot() error {
-	for i := range firstShards {
+	for i := range initialShards {
 		c.start(fmt.Sprint("s", i+1), membership.RoleShard, "")
 	}
 	for i := range routers {
 		c.start(fmt.Sprint("r", i+1), membership.RoleRouter, "")
 	}
-	return c.until("the first start", 10*time.Second, c.agree)
+	return c.waitFor("the first start", 10*time.Second, c.tablesAgree)
 }
 
 // tablesAgree reports whether all running nodes are active and have the same partition table, which includes all
 // running shards.
-func (c *cluster) agree() bool {
+func (c *cluster) tablesAgree() bool {
 	shards := 0
 	var first *membership.Table
 	for _, p := range c.living("") {
@@ -117,7 +117,7 @@ func (c *cluster) living(role membership.Role) []*process {
 }
 
 // waitFor polls done on the simulated clock.
-func (c *cluster) until(what string, limit time.Duration, done func() bool) error {
+func (c *cluster) waitFor(what string, limit time.Duration, done func() bool) error {
 	for start := time.Now(); !done(); time.Sleep(10 * time.Millisecond) {
 		if time.Since(start) > limit {
 			return fmt.Errorf("%s did not happen within %s", what, limit)
@@ -131,14 +131,14 @@ func (c *cluster) heal() {
 	c.network.Heal()
 	for _, p := range c.processes {
 		p.host.Thaw()
-		p.log.set(trouble{})
+		p.log.set(logFaults{})
 		p.log.arm(nil)
 		p.view.SetIsolated(false)
 	}
 }
 
 // shutdownsComplete reports whether all processes that were asked to shut down have exited.
-func (c *cluster) allEnded() bool {
+func (c *cluster) shutdownsComplete() bool {
 	for _, p := range c.processes {
 		if p.ending.Err() != nil && p.alive() {
 			return false
@@ -148,8 +148,8 @@ func (c *cluster) allEnded() bool {
 }
 
 // restartMissing restarts the initial processes that are not running.
-func (c *cluster) complete() {
-	for _, first := range c.processes[:firstShards+routers] {
+func (c *cluster) restartMissing() {
+	for _, first := range c.processes[:initialShards+routers] {
 		p := c.current[first.name]
 		if p.alive() && !p.host.Dead() {
 			continue

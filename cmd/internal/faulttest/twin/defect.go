@@ -29,23 +29,23 @@ const (
 var allDefects = []Defect{AckBeforeAppend, NoFence, SameEpoch, OffByOne, NoMemory, SwappedRooms, Twice, FalseRefusal, LostAppend}
 
 // open opens the store for a process, with the defect injected.
-func (d Defect) plant(c *cluster) roomlog.Log {
+func (d Defect) open(c *cluster) roomlog.Log {
 	l := c.store.Open()
 	if d == "" {
 		return l
 	}
-	return &defective{Log: l, cluster: c, defect: d}
+	return &defectiveLog{Log: l, cluster: c, defect: d}
 }
 
 // defectiveLog is a room log with a Defect.
-type defective struct {
+type defectiveLog struct {
 	*memlog.Log
 	cluster *cluster
 	defect  Defect
 	appends int
 }
 
-func (l *defective) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
+func (l *defectiveLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	o, err := l.Log.Owner(ctx, partition)
 	if l.defect == SameEpoch {
 		o.Epoch = min(o.Epoch, 1)
@@ -54,14 +54,14 @@ func (l *defective) Owner(ctx context.Context, partition int) (roomlog.Owner, er
 }
 
 // trueOwner returns the stored owner record, which Owner may falsify.
-func (l *defective) real(partition int) roomlog.Owner {
+func (l *defectiveLog) trueOwner(partition int) roomlog.Owner {
 	o, _ := l.Log.Owner(context.Background(), partition) //nolint:errcheck // the zero record will do
 	return o
 }
 
-func (l *defective) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
+func (l *defectiveLog) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	if l.defect == SameEpoch && from.Epoch == 1 {
-		from.Epoch = l.real(partition).Epoch
+		from.Epoch = l.trueOwner(partition).Epoch
 	}
 	o, err := l.Log.Acquire(ctx, partition, from, to)
 	if l.defect == SameEpoch {
@@ -70,22 +70,22 @@ func (l *defective) Acquire(ctx context.Context, partition int, from, to roomlog
 	return o, err
 }
 
-func (l *defective) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
+func (l *defectiveLog) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
 	if l.defect == SameEpoch {
-		epoch = l.real(partition).Epoch
+		epoch = l.trueOwner(partition).Epoch
 	}
 	return l.Log.Release(ctx, partition, epoch, r)
 }
 
-func (l *defective) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
+func (l *defectiveLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	l.appends++
 	now := l.appends%20 == 0
 	if records[0].Kind == roomlog.KindCreated {
-		return l.Log.Append(ctx, partition, l.real(partition).Epoch, records)
+		return l.Log.Append(ctx, partition, l.trueOwner(partition).Epoch, records)
 	}
 	switch l.defect {
 	case AckBeforeAppend:
-		if o := l.real(partition); o.Epoch != epoch || o.Released {
+		if o := l.trueOwner(partition); o.Epoch != epoch || o.Released {
 			return roomlog.ErrFenced
 		}
 		l.cluster.late.Go(func() {
@@ -96,11 +96,11 @@ func (l *defective) Append(ctx context.Context, partition int, epoch uint64, rec
 	case NoFence:
 		err := l.Log.Append(ctx, partition, epoch, records)
 		if errors.Is(err, roomlog.ErrFenced) {
-			return l.Log.Append(ctx, partition, l.real(partition).Epoch, l.renumber(partition, records))
+			return l.Log.Append(ctx, partition, l.trueOwner(partition).Epoch, l.renumber(partition, records))
 		}
 		return err
 	case SameEpoch:
-		return l.Log.Append(ctx, partition, l.real(partition).Epoch, records)
+		return l.Log.Append(ctx, partition, l.trueOwner(partition).Epoch, records)
 	case Twice:
 		err := l.Log.Append(ctx, partition, epoch, records)
 		if err == nil && now {
@@ -122,7 +122,7 @@ func (l *defective) Append(ctx context.Context, partition int, epoch uint64, rec
 }
 
 // renumber numbers the records so that they follow those that are stored.
-func (l *defective) renumber(partition int, records []roomlog.Record) []roomlog.Record {
+func (l *defectiveLog) renumber(partition int, records []roomlog.Record) []roomlog.Record {
 	records = slices.Clone(records)
 	next := map[string]uint64{}
 	for i, r := range records {
@@ -136,7 +136,7 @@ func (l *defective) renumber(partition int, records []roomlog.Record) []roomlog.
 	return records
 }
 
-func (l *defective) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *defectiveLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if l.defect == NoMemory && limit == 1000 { // the limit with which a shard searches for duplicates
 		return nil, nil
 	}
@@ -157,7 +157,7 @@ func (l *defective) Read(ctx context.Context, partition int, room string, from u
 	return records, err
 }
 
-func (l *defective) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *defectiveLog) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if l.defect == NoMemory {
 		return nil, nil
 	}

@@ -17,7 +17,7 @@ type user struct {
 }
 
 // addUser adds a user who is not connected yet.
-func (c *cluster) user(name string, reads bool) *user {
+func (c *cluster) addUser(name string, reads bool) *user {
 	u := &user{host: c.network.Host()}
 	u.Person = &people.Person{Name: name, History: c.history, Reads: reads, Connect: func(ctx context.Context, name string) (*client.Session, error) {
 		var at []string

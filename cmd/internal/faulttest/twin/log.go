@@ -13,7 +13,7 @@ import (
 )
 
 // logFaults describes the current faults between a process and storage.
-type trouble struct {
+type logFaults struct {
 	cut     bool          // no connection: reads fail, and writes fail or have an unknown outcome
 	slow    time.Duration // delays each call by about this time
 	refused float64       // fraction of writes that fail and are not stored
@@ -27,10 +27,10 @@ type faultyLog struct {
 	host        *membershiptest.Host
 	late        *sync.WaitGroup // writes that take effect after their call has returned
 
-	mu      sync.Mutex
-	rng     *rand.Rand
-	trouble trouble
-	armed   *trap // nil if no trap is set
+	mu     sync.Mutex
+	rng    *rand.Rand
+	faults logFaults
+	armed  *trap // nil if no trap is set
 }
 
 // trap calls do once, inside the next call of one kind.
@@ -48,7 +48,7 @@ func (l *faultyLog) arm(t *trap) {
 }
 
 // fireTrap fires the trap if it matches this point of the call.
-func (l *faultyLog) spring(op string, after bool) {
+func (l *faultyLog) fireTrap(op string, after bool) {
 	l.mu.Lock()
 	t := l.armed
 	if t == nil || t.op != op || t.after != after {
@@ -61,10 +61,10 @@ func (l *faultyLog) spring(op string, after bool) {
 }
 
 // set replaces the current faults. The zero value heals them.
-func (l *faultyLog) set(t trouble) {
+func (l *faultyLog) set(t logFaults) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.trouble = t
+	l.faults = t
 }
 
 // Kinds of calls.
@@ -78,25 +78,25 @@ const (
 )
 
 // writeOutcome is the fate of one write.
-type fate int
+type writeOutcome int
 
 const (
-	stored       fate = iota
-	refused           // not stored, and the caller knows
-	lost              // not stored, and the caller does not know
-	storedSilent      // stored, and the caller does not know
-	storedLater       // stored after the caller was told that the outcome is unknown
+	stored       writeOutcome = iota
+	refused                   // not stored, and the caller knows
+	lost                      // not stored, and the caller does not know
+	storedSilent              // stored, and the caller does not know
+	storedLater               // stored after the caller was told that the outcome is unknown
 )
 
 // planCall randomly decides the course of one call: the delays before and after its effect, its outcome if it is a
 // write, and whether it was sent before the process froze or died.
-func (l *faultyLog) draw(write bool) (before, after time.Duration, f fate, sent bool) {
+func (l *faultyLog) planCall(write bool) (before, after time.Duration, f writeOutcome, sent bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	some := func() time.Duration {
 		d := 20*time.Microsecond + time.Duration(l.rng.ExpFloat64()*float64(150*time.Microsecond))
-		if l.trouble.slow > 0 {
-			d += l.trouble.slow/4 + time.Duration(l.rng.Int64N(int64(l.trouble.slow)))
+		if l.faults.slow > 0 {
+			d += l.faults.slow/4 + time.Duration(l.rng.Int64N(int64(l.faults.slow)))
 		}
 		return d
 	}
@@ -106,10 +106,10 @@ func (l *faultyLog) draw(write bool) (before, after time.Duration, f fate, sent 
 		return before, after, stored, sent
 	}
 	switch x := l.rng.Float64(); {
-	case x < l.trouble.refused:
+	case x < l.faults.refused:
 		f = refused
-	case x < l.trouble.refused+l.trouble.unknown:
-		f = lost + fate(l.rng.IntN(3))
+	case x < l.faults.refused+l.faults.unknown:
+		f = lost + writeOutcome(l.rng.IntN(3))
 	}
 	return before, after, f, sent
 }
@@ -117,7 +117,7 @@ func (l *faultyLog) draw(write bool) (before, after time.Duration, f fate, sent 
 func (l *faultyLog) isCut() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.trouble.cut
+	return l.faults.cut
 }
 
 // call performs one storage call with delays and faults. effect is the real call.
@@ -130,7 +130,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 	if err := ctx.Err(); err != nil {
 		return refusal(err.Error())
 	}
-	before, after, f, sent := l.draw(write)
+	before, after, f, sent := l.planCall(write)
 	if l.isCut() {
 		time.Sleep(50*time.Millisecond + 100*before)
 		if !write || f != stored || sent {
@@ -139,7 +139,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 		return fmt.Errorf("%w: no answer", roomlog.ErrUnknown)
 	}
 	time.Sleep(before)
-	l.spring(op, false)
+	l.fireTrap(op, false)
 	if !write || !sent { // a write that was sent takes effect even if its sender is frozen or dead
 		if err := l.host.WaitThawed(); err != nil {
 			return refusal(err.Error())
@@ -167,7 +167,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 		return unknown
 	}
 	err := effect(ctx)
-	l.spring(op, true)
+	l.fireTrap(op, true)
 	time.Sleep(after)
 	if dead := l.host.WaitThawed(); dead != nil && write {
 		return unknown
@@ -179,7 +179,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 }
 
 // callValue is like faultyLog.call for an effect that returns a result.
-func ask[T any](ctx context.Context, l *faultyLog, op string, effect func(context.Context) (T, error)) (result T, err error) {
+func callValue[T any](ctx context.Context, l *faultyLog, op string, effect func(context.Context) (T, error)) (result T, err error) {
 	results := make(chan T, 1) // a channel, because the effect may run after callValue has returned
 	err = l.call(ctx, op, func(ctx context.Context) error {
 		r, err := effect(ctx)
@@ -197,7 +197,7 @@ func (l *faultyLog) Register(ctx context.Context, p roomlog.Process) error {
 }
 
 func (l *faultyLog) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	return ask(ctx, l, opBeat, func(ctx context.Context) ([]roomlog.Entry, error) { return l.Log.Beat(ctx, boot, wants) })
+	return callValue(ctx, l, opBeat, func(ctx context.Context) ([]roomlog.Entry, error) { return l.Log.Beat(ctx, boot, wants) })
 }
 
 func (l *faultyLog) Strike(ctx context.Context, boot string) error {
@@ -205,15 +205,15 @@ func (l *faultyLog) Strike(ctx context.Context, boot string) error {
 }
 
 func (l *faultyLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
-	return ask(ctx, l, opOther, l.Log.Entries)
+	return callValue(ctx, l, opOther, l.Log.Entries)
 }
 
 func (l *faultyLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
-	return ask(ctx, l, opOther, func(ctx context.Context) (roomlog.Owner, error) { return l.Log.Owner(ctx, partition) })
+	return callValue(ctx, l, opOther, func(ctx context.Context) (roomlog.Owner, error) { return l.Log.Owner(ctx, partition) })
 }
 
 func (l *faultyLog) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
-	return ask(ctx, l, opAcquire, func(ctx context.Context) (roomlog.Owner, error) { return l.Log.Acquire(ctx, partition, from, to) })
+	return callValue(ctx, l, opAcquire, func(ctx context.Context) (roomlog.Owner, error) { return l.Log.Acquire(ctx, partition, from, to) })
 }
 
 func (l *faultyLog) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
@@ -235,13 +235,13 @@ func (l *faultyLog) Head(ctx context.Context, partition int, room string) (at ro
 }
 
 func (l *faultyLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	return ask(ctx, l, opOther, func(ctx context.Context) ([]roomlog.Record, error) {
+	return callValue(ctx, l, opOther, func(ctx context.Context) ([]roomlog.Record, error) {
 		return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 	})
 }
 
 func (l *faultyLog) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	return ask(ctx, l, opOther, func(ctx context.Context) ([]roomlog.Record, error) {
+	return callValue(ctx, l, opOther, func(ctx context.Context) ([]roomlog.Record, error) {
 		return l.Log.ReadBack(ctx, partition, room, before, limit, maxBytes)
 	})
 }

@@ -29,7 +29,7 @@ type process struct {
 	view    *membershiptest.View // its view of the membership
 	addr    string               // host:port for clients
 	log     *faultyLog
-	census  *ownership.Census
+	monitor *ownership.Census
 	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
 	ending  context.Context    // done once cancel has been called
 	end     context.CancelFunc // stops it immediately
@@ -62,17 +62,17 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	logger := c.logger.With("member", name)
 	self := membership.Member{Name: name, Boot: membership.NewBoot(), Role: role, State: membership.StateJoining, Client: p.addr}
 	p.view = c.views.Add(h, self)
-	p.log = &faultyLog{Log: c.defect.plant(c), host: h, late: &c.late, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
+	p.log = &faultyLog{Log: c.defect.open(c), host: h, late: &c.late, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	p.census = ownership.NewCensus(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
+	p.monitor = ownership.NewCensus(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
 		ownership.CensusOptions{Logger: logger, Alive: p.view.Alive})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
 	if role == membership.RoleShard {
-		server := p.shard(ln, peers, logger)
+		server := p.newShard(ln, peers, logger)
 		serve, drain = server.Run, func(ctx context.Context) error { return server.Drain(ctx, nil) }
 	} else {
-		serve = p.router(ln, peers, logger).Run
+		serve = p.newRouter(ln, peers, logger).Run
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	killed, end := context.WithCancel(context.Background())
@@ -110,10 +110,10 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 	enrolling, cancel := context.WithCancel(all)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
-	if err := p.census.Enroll(enrolling); err != nil {
+	if err := p.monitor.Enroll(enrolling); err != nil {
 		return err
 	}
-	task(p.census.Run)
+	task(p.monitor.Run)
 	p.view.SetState(membership.StateActive)
 	select {
 	case <-all.Done():
@@ -128,27 +128,27 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 	p.view.Leave()
 	limited, done := context.WithTimeout(all, 3*time.Second)
 	defer done()
-	if struck := p.census.Strike(limited); err == nil {
+	if struck := p.monitor.Strike(limited); err == nil {
 		err = struck
 	}
 	return err
 }
 
 // newShard returns the process's shard server.
-func (p *process) shard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *shard.Server {
+func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *shard.Server {
 	self := p.view.Self()
 	return shard.New(shard.Options{
-		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Census: p.census,
+		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Census: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
-		Keeper: ownership.Options{Logger: logger}, Limits: room.Limits{Keeps: p.cluster.keeps},
+		Keeper: ownership.Options{Logger: logger}, Limits: room.Limits{Keeps: p.cluster.retention},
 	})
 }
 
 // newRouter returns the process's router.
-func (p *process) router(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *router.Router {
+func (p *process) newRouter(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *router.Router {
 	return router.New(router.Options{
 		Name: p.name, Boot: p.view.Self().Boot, Cluster: "twin", Listener: ln, HTTP: listen(p.host, ":0"), Gossip: p.view,
-		Gone: p.census.Gone, Peers: peers, Dial: p.host.Dial, Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
+		Gone: p.monitor.Gone, Peers: peers, Dial: p.host.Dial, Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
 	})
 }
 

@@ -40,15 +40,15 @@ type Result struct {
 }
 
 const (
-	settleFor   = 20 * time.Second       // for the cluster to recover from the last fault (I12)
-	afterFaults = 500 * time.Millisecond // how long traffic continues after the faults
+	recoveryTimeout = 20 * time.Second       // for the cluster to recover from the last fault (I12)
+	afterFaults     = 500 * time.Millisecond // how long traffic continues after the faults
 )
 
 // Run performs one run. It must be called in a testing/synctest bubble.
 func Run(seed uint64, opts Options) *Result {
 	start := time.Now()
 	c := newCluster(seed, opts)
-	schedule := plan(rand.New(rand.NewPCG(seed, 3)))
+	schedule := newSchedule(rand.New(rand.NewPCG(seed, 3)))
 	res := &Result{Seed: seed}
 	for _, f := range schedule {
 		res.Schedule = append(res.Schedule, f.String())
@@ -91,35 +91,35 @@ func (c *cluster) play(schedule []fault) error {
 	}()
 	writing, stopWriting := context.WithCancel(ctx)
 	defer stopWriting()
-	if err := c.people(ctx, writing, &people); err != nil {
+	if err := c.startUsers(ctx, writing, &people); err != nil {
 		return err
 	}
-	c.faults(schedule)
+	c.runFaults(schedule)
 	c.heal()
-	if err := c.until("the end of what was told to end", settleFor, c.allEnded); err != nil {
+	if err := c.waitFor("the end of what was told to end", recoveryTimeout, c.shutdownsComplete); err != nil {
 		return err
 	}
-	c.complete()
+	c.restartMissing()
 	time.Sleep(afterFaults)
 	stopWriting()
 	people.Wait()
 	for i, u := range c.quiet {
 		u.Say(fmt.Sprint("quiet-", i), "the last word", 0)
 	}
-	if err := c.until("an answer to every message", settleFor, func() bool { return c.firstFailure() != nil || c.unanswered() == 0 }); err != nil {
+	if err := c.waitFor("an answer to every message", recoveryTimeout, func() bool { return c.firstFailure() != nil || c.unanswered() == 0 }); err != nil {
 		return fmt.Errorf("%w: %d are missing", err, c.unanswered())
 	}
 	if err := c.firstFailure(); err != nil {
 		return err
 	}
-	if err := c.until("one table", settleFor, c.agree); err != nil {
+	if err := c.waitFor("one table", recoveryTimeout, c.tablesAgree); err != nil {
 		return err
 	}
 	return c.readAll(ctx)
 }
 
 // startUsers starts the readers, and the writers, which send until writing is done.
-func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error {
+func (c *cluster) startUsers(ctx, writing context.Context, wg *sync.WaitGroup) error {
 	rng := rand.New(rand.NewPCG(c.seed, 4))
 	entering, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -129,7 +129,7 @@ func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error
 	}
 	for i, room := range busy {
 		for n := range 2 {
-			u := c.user(fmt.Sprintf("w%d-%d", i, n), false)
+			u := c.addUser(fmt.Sprintf("w%d-%d", i, n), false)
 			rooms := []string{room}
 			if n == 0 {
 				rooms = append(rooms, busy[(i+1)%busyRooms])
@@ -145,7 +145,7 @@ func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error
 		}
 	}
 	for i := range quietRooms {
-		u := c.user(fmt.Sprint("q", i), false)
+		u := c.addUser(fmt.Sprint("q", i), false)
 		c.quiet = append(c.quiet, u)
 		room := fmt.Sprint("quiet-", i)
 		if err := u.Enter(entering, room); err != nil {
@@ -153,16 +153,16 @@ func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error
 		}
 		u.Say(room, "the first word", 0)
 	}
-	all := c.user("reader", true)
+	all := c.addUser("reader", true)
 	if err := all.Enter(entering, append(busy, "quiet-0", "quiet-1", "quiet-2")...); err != nil {
 		return err
 	}
-	guest := c.user("guest", true)
+	guest := c.addUser("guest", true)
 	if err := guest.Enter(entering, busy[:3]...); err != nil {
 		return err
 	}
 	wg.Go(func() {
-		c.guest = guest.ComeAndGo(writing, people.Stay{Least: time.Second, More: 3 * time.Second, Away: time.Second}, c.rng(0), func() error {
+		c.rejoinErr = guest.ComeAndGo(writing, people.Stay{Least: time.Second, More: 3 * time.Second, Away: time.Second}, c.rng(0), func() error {
 			trying, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 			defer cancel()
 			return guest.Enter(trying, busy[:3]...)
@@ -172,7 +172,7 @@ func (c *cluster) people(ctx, writing context.Context, wg *sync.WaitGroup) error
 }
 
 // runFaults injects each fault of the schedule at its time, and heals it after its length.
-func (c *cluster) faults(schedule []fault) {
+func (c *cluster) runFaults(schedule []fault) {
 	type step struct {
 		at time.Duration
 		do func()
@@ -180,7 +180,7 @@ func (c *cluster) faults(schedule []fault) {
 	var steps []step
 	for _, f := range schedule {
 		var end func()
-		steps = append(steps, step{f.at, func() { end = c.do(f) }}, step{f.at + f.length, func() {
+		steps = append(steps, step{f.at, func() { end = c.inject(f) }}, step{f.at + f.length, func() {
 			if end != nil {
 				end()
 				c.history.Add(checker.Event{Kind: checker.Heal, Who: f.kind})
@@ -211,14 +211,14 @@ func (c *cluster) firstFailure() error {
 			return err
 		}
 	}
-	return c.guest
+	return c.rejoinErr
 }
 
 // readAll reads all rooms back with a new client, and waits until the readers have received all their messages.
 func (c *cluster) readAll(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, settleFor)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
-	fresh, err := c.user("fresh", true).Connect(ctx, "fresh")
+	fresh, err := c.addUser("fresh", true).Connect(ctx, "fresh")
 	if err != nil {
 		return err
 	}
@@ -233,7 +233,7 @@ func (c *cluster) readAll(ctx context.Context) error {
 				continue
 			}
 			var has uint64
-			err := c.until(u.Name+" has all of "+room.Name, settleFor, func() bool {
+			err := c.waitFor(u.Name+" has all of "+room.Name, recoveryTimeout, func() bool {
 				c.history.Ask(func(checked *checker.Checker) { has = checked.Has(room.Name, u.Name) })
 				return has >= head
 			})

@@ -12,18 +12,18 @@ import (
 )
 
 // faultWindow is the time after the start within which faults begin.
-const faultsFor = 10 * time.Second
+const faultWindow = 10 * time.Second
 
 // fault is one entry of a schedule.
 type fault struct {
 	at     time.Duration
 	length time.Duration
 	kind   string
-	draw   uint64 // seeds the choice of the target and of other details
+	seed   uint64 // seeds the choice of the target and of other details
 }
 
 // faultKinds lists the kinds of faults. A kind that is listed twice occurs twice as often.
-var kinds = []string{
+var faultKinds = []string{
 	"kill", "kill", "kill dark", "kill two", "freeze", "freeze", "freeze in append", "freeze in append", "freeze in acquire", "freeze in beat",
 	"short freeze", "freeze and kill", "kill in append", "kill in acquire", "drain", "drain", "join", "double", "restart at once",
 	"isolate", "one way", "shard from shard", "clients from shard", "routers from shards", "gossip", "halves",
@@ -31,15 +31,15 @@ var kinds = []string{
 }
 
 // newSchedule generates a random schedule of faults.
-func plan(rng *rand.Rand) []fault {
+func newSchedule(rng *rand.Rand) []fault {
 	n := 3 + rng.IntN(7)
 	list := make([]fault, n)
 	for i := range list {
 		list[i] = fault{
-			at:     time.Duration(rng.Int64N(int64(faultsFor))),
+			at:     time.Duration(rng.Int64N(int64(faultWindow))),
 			length: 200*time.Millisecond + time.Duration(rng.Int64N(int64(4*time.Second))),
-			kind:   kinds[rng.IntN(len(kinds))],
-			draw:   rng.Uint64(),
+			kind:   faultKinds[rng.IntN(len(faultKinds))],
+			seed:   rng.Uint64(),
 		}
 	}
 	slices.SortFunc(list, func(a, b fault) int { return int(a.at - b.at) })
@@ -66,8 +66,8 @@ func (c *cluster) target(rng *rand.Rand) *process {
 }
 
 // inject begins a fault and returns a function that heals it, or nil if it ends by itself.
-func (c *cluster) do(f fault) (end func()) {
-	rng := rand.New(rand.NewPCG(f.draw, 0))
+func (c *cluster) inject(f fault) (end func()) {
+	rng := rand.New(rand.NewPCG(f.seed, 0))
 	p := c.target(rng)
 	if p == nil {
 		return nil
@@ -100,7 +100,7 @@ func (c *cluster) do(f fault) (end func()) {
 		if q := c.target(rng); q != nil {
 			q.kill()
 		}
-		return c.complete
+		return c.restartMissing
 	case "restart at once":
 		p.kill()
 		time.Sleep(time.Duration(rng.Int64N(int64(300 * time.Millisecond))))
@@ -140,7 +140,7 @@ func (c *cluster) do(f fault) (end func()) {
 			}
 		}
 	case "join":
-		name := fmt.Sprint("s", firstShards+1+rng.IntN(2))
+		name := fmt.Sprint("s", initialShards+1+rng.IntN(2))
 		if q := c.current[name]; q != nil && q.alive() {
 			q.cancel()
 			return nil
@@ -149,13 +149,13 @@ func (c *cluster) do(f fault) (end func()) {
 	case "double":
 		return c.start(p.name, membership.RoleShard, "").cancel
 	default:
-		return c.disturb(f.kind, p, rng)
+		return c.injectIOFault(f.kind, p, rng)
 	}
 	return nil
 }
 
 // injectIOFault begins a network or storage fault that hits p.
-func (c *cluster) disturb(kind string, p *process, rng *rand.Rand) (end func()) {
+func (c *cluster) injectIOFault(kind string, p *process, rng *rand.Rand) (end func()) {
 	part := func(a, b []*membershiptest.Host) func() {
 		set := func(cut bool) {
 			for _, x := range a {
@@ -173,13 +173,13 @@ func (c *cluster) disturb(kind string, p *process, rng *rand.Rand) (end func()) 
 		set(true)
 		return func() { set(false) }
 	}
-	logTrouble := func(t trouble, hit ...*process) func() {
+	logTrouble := func(t logFaults, hit ...*process) func() {
 		for _, q := range hit {
 			q.log.set(t)
 		}
 		return func() {
 			for _, q := range hit {
-				q.log.set(trouble{})
+				q.log.set(logFaults{})
 			}
 		}
 	}
@@ -214,19 +214,19 @@ func (c *cluster) disturb(kind string, p *process, rng *rand.Rand) (end func()) 
 		p.view.SetIsolated(true)
 		return func() { p.view.SetIsolated(false) }
 	case "log cut":
-		return logTrouble(trouble{cut: true}, p)
+		return logTrouble(logFaults{cut: true}, p)
 	case "log cut for all":
-		return logTrouble(trouble{cut: true}, c.living("")...)
+		return logTrouble(logFaults{cut: true}, c.living("")...)
 	case "log slow":
-		return logTrouble(trouble{slow: 500 * time.Millisecond}, p)
+		return logTrouble(logFaults{slow: 500 * time.Millisecond}, p)
 	case "log slow for all":
-		return logTrouble(trouble{slow: 200 * time.Millisecond}, c.living("")...)
+		return logTrouble(logFaults{slow: 200 * time.Millisecond}, c.living("")...)
 	case "log refuses":
-		return logTrouble(trouble{refused: 0.4}, p)
+		return logTrouble(logFaults{refused: 0.4}, p)
 	case "log loses answers":
-		return logTrouble(trouble{unknown: 0.4}, p)
+		return logTrouble(logFaults{unknown: 0.4}, p)
 	case "log loses all answers":
-		return logTrouble(trouble{unknown: 0.3, refused: 0.1}, c.living("")...)
+		return logTrouble(logFaults{unknown: 0.3, refused: 0.1}, c.living("")...)
 	case "slow link":
 		c.network.SetDelay(p.host, time.Duration(rng.Int64N(int64(200*time.Millisecond))))
 		return func() { c.network.SetDelay(p.host, 0) }
@@ -236,7 +236,7 @@ func (c *cluster) disturb(kind string, p *process, rng *rand.Rand) (end func()) 
 				c.current[fmt.Sprint("r", i+1)].kill()
 			}
 		}
-		return c.complete
+		return c.restartMissing
 	}
 	return nil
 }
