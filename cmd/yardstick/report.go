@@ -60,3 +60,32 @@ func printRow(w io.Writer, turn int, target string, result *stress.Result) {
 	}
 	fmt.Fprintf(w, " %7.2f %7.3f %9.2f\n", result.CPUCores, result.OwnCPU, result.Strangers)
 }
+
+// findings holds a scenario's metrics in the order in which they were first added.
+type findings []finding
+
+// finding is one metric, with a value for each turn.
+type finding struct {
+	name   string
+	values []float64
+}
+
+func (f *findings) add(name string, value float64) {
+	i := slices.IndexFunc(*f, func(x finding) bool { return x.name == name })
+	if i < 0 {
+		i = len(*f)
+		*f = append(*f, finding{name: name})
+	}
+	(*f)[i].values = append((*f)[i].values, value)
+}
+
+func (f *findings) print() {
+	for _, x := range *f {
+		low, middle, high := minMedianMax(slices.Clone(x.values))
+		fmt.Printf("%-52s median %10.4g   min %10.4g   max %10.4g  ", x.name, middle, low, high)
+		for _, v := range x.values {
+			fmt.Printf(" %.4g", v)
+		}
+		fmt.Println()
+	}
+}

@@ -2,7 +2,6 @@ package faulttest
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -16,23 +15,4 @@ func Build(dir string, tags ...string) (string, error) {
 		return "", fmt.Errorf("build px: %w: %s", err, out)
 	}
 	return path, nil
-}
-
-// stopPoints are the failpoints at which any process of a run can be stopped; see package shard/failpoint.
-var stopPoints = []string{
-	"roomlog.append.beforeBegin", "roomlog.append.inTx", "roomlog.append.afterCommit",
-	"roomlog.acquire.inTx", "roomlog.acquire.afterCommit", "roomlog.release.inTx", "roomlog.release.afterCommit", "roomlog.beat.inWrite",
-}
-
-// failpoints returns the environment variable that configures a process's failpoints. A failpoint stops the process
-// once a file with its name exists in folder.
-func failpoints(folder string) (env string, err error) {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return "", err
-	}
-	env = "PX_FAILPOINTS="
-	for _, place := range stopPoints {
-		env += place + "=stop@" + filepath.Join(folder, place) + ";"
-	}
-	return env + slowLogFailpoints(folder) + appendFailpoints(folder), nil
 }

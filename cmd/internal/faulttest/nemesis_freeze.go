@@ -91,24 +91,6 @@ func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession
 	return nil
 }
 
-// slack is the time that a loaded machine, or an overlapping episode, may add to a
-// limit that a nemesis checks itself.
-func (e *Episode) slack() time.Duration {
-	if e.alone {
-		return 500 * time.Millisecond
-	}
-	return 3 * time.Second
-}
-
-// takeoverTimeout bounds the wait for a successor. It is longer when episodes overlap, because NATS may have to elect
-// leaders first.
-func (e *Episode) takeoverTimeout() time.Duration {
-	if e.alone {
-		return 12 * time.Second
-	}
-	return 25 * time.Second
-}
-
 // zombieAcquiring freezes a successor while it takes over. The next successor must not
 // wait for it.
 func zombieAcquiring(ctx context.Context, e *Episode) error {

@@ -2,7 +2,7 @@
 // resource usage. px stress and cmd/yardstick use it. It is not a client: it keeps no history and never reconnects,
 // and a run fails if a room moves to another shard. Read run.go first.
 //
-// Run creates the rooms, logs all sessions in and joins their rooms (join.go). After a warm-up, it samples the
+// Run creates the rooms, logs all sessions in and joins their rooms (session.go). After a warm-up, it samples the
 // resource usage of the server's processes (usage.go), keeps up the load for the profile's duration, and samples
 // again. Then the senders stop, and Run waits until all readers have received all messages.
 //

@@ -7,18 +7,6 @@ import (
 	"time"
 )
 
-// session is one user with its connections.
-type session struct {
-	user, ticket string
-	began        time.Duration // when it began to log in
-	links        []*link
-	seats        []*seat
-	senders      []*sender     // the senders of its seats
-	due          time.Duration // open loop: when its next message is due
-	sent         int           // open loop: messages sent so far
-	gone         bool          // it ended as planned, so closed connections are not errors
-}
-
 // link is one connection of a session.
 type link struct {
 	engine  *engine

@@ -5,13 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
-	"syscall"
 	"time"
 
 	"positivity-exchange/comms"
@@ -162,113 +156,4 @@ func participants(ctx context.Context, l *Load, room string) ([]string, error) {
 	}
 	conn.Close() //nolint:errcheck // read
 	return slices.DeleteFunc(users, func(u string) bool { return u == r.user }), nil
-}
-
-// usage is the resource usage of a process.
-type usage struct {
-	rss int // KiB
-	fds int
-}
-
-func (p *Process) usage() (u usage, err error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
-	if err != nil {
-		return u, err
-	}
-	for line := range strings.Lines(string(status)) {
-		if rest, ok := strings.CutPrefix(line, "VmRSS:"); ok {
-			u.rss, err = strconv.Atoi(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(rest), "kB")))
-		}
-	}
-	fds, err2 := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.PID()))
-	if err == nil {
-		err = err2
-	}
-	u.fds = len(fds)
-	return u, err
-}
-
-var goroutineLine = regexp.MustCompile(`(?m)^goroutine \d+ `)
-
-// goroutines counts a process's goroutines. It terminates the process with SIGQUIT, which makes the Go runtime print
-// them.
-func (p *Process) goroutines() (int, error) {
-	p.MayEnd()
-	before := len(goroutineLine.FindAllString(p.Logged(), -1))
-	p.Signal(syscall.SIGQUIT)
-	select {
-	case <-p.Ended():
-	case <-time.After(time.Minute):
-		return 0, fmt.Errorf("%s does not end at SIGQUIT", p.Name)
-	}
-	return len(goroutineLine.FindAllString(p.Logged(), -1)) - before, nil
-}
-
-// Bounds of invariant I10 for a process without sessions. Each process gets a base allowance, which covers its
-// connections to other nodes; an allowance per partition file whose rooms it has listed (database, write-ahead log,
-// index, and a database/sql goroutine); and an allowance per partition that it owns.
-const (
-	maxRSSKiB              = 256 << 10
-	baseFDs                = 60
-	fdsPerFile             = 3
-	fdsPerPartition        = 8
-	baseGoroutines         = 120
-	goroutinesPerFile      = 1
-	goroutinesPerPartition = 6
-)
-
-// checkResources checks invariant I10 for all running processes and terminates them. All sessions must have ended.
-func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []error) {
-	parts := map[string]int{} // owned partitions, by process name
-	for _, p := range append(c.Live("router"), c.Live("up")...) {
-		var report comms.StatusReport
-		var why error
-		err := waitFor(ctx, convergeTimeout, "status of "+p.Name, func() bool {
-			report, why = p.status(ctx)
-			return why == nil
-		})
-		if err != nil {
-			errs = append(errs, fmt.Errorf("%w: %w", err, why))
-			continue
-		}
-		for _, m := range report.Members {
-			if p.Kind == "up" {
-				m.Name = "up"
-			}
-			parts[m.Name] = max(parts[m.Name], m.Owned)
-			if p.Kind == "up" && m.Role == "shard" {
-				parts["up"] += m.Owned
-			}
-		}
-	}
-	files, err := filepath.Glob(filepath.Join(c.data, "partitions", "*.db"))
-	if err != nil {
-		errs = append(errs, err)
-	}
-	for _, p := range c.All() {
-		if !p.Alive() {
-			continue
-		}
-		held := parts[p.Name]
-		var u usage
-		// database/sql closes an idle connection 5 to 10 s after its last use.
-		err := waitFor(ctx, convergeTimeout, "base line of descriptors of "+p.Name, func() bool {
-			u, _ = p.usage()
-			return u.fds <= baseFDs+fdsPerFile*len(files)+fdsPerPartition*held
-		})
-		n, err2 := p.goroutines()
-		lines = append(lines, fmt.Sprintf("%-4s %3d partitions, %4d MiB, %4d descriptors, %4d goroutines", p.Name, held, u.rss>>10, u.fds, n))
-		for _, e := range []error{err, err2} {
-			if e != nil {
-				errs = append(errs, fmt.Errorf("I10 bounded: %w", e))
-			}
-		}
-		if u.rss > maxRSSKiB {
-			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d MiB without a session", p.Name, u.rss>>10))
-		}
-		if n > baseGoroutines+goroutinesPerFile*len(files)+goroutinesPerPartition*held {
-			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d goroutines without a session and with %d partitions", p.Name, n, held))
-		}
-	}
-	return lines, errs
 }
