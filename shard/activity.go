@@ -6,23 +6,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxSlowed is how many of a room's users are named who speak too fast.
+// maxThrottledListed is the most rate-limited users that are listed per room.
 const maxSlowed = 3
 
-// survey collects what goes on at the shard, for operators.
+// activityCollector builds the shard's activity report, which px top displays.
 type survey struct {
 	focus    comms.Focus
-	name     string // of the shard
+	name     string // the shard's name
 	now      time.Time
-	lags     map[string]map[*session]uint64 // records that connections are behind, by room
-	open     map[int]int                    // number of open rooms that are not private, by partition
+	lags     map[string]map[*session]uint64 // how many records each session lags, by room
+	open     map[int]int                    // number of open public rooms, by partition
 	own      comms.ShardActivity
-	delays   comms.Delays // of all rooms
+	delays   comms.Delays // commit latencies across all rooms
 	activity comms.Activity
 }
 
-// activity returns what goes on at the shard. It holds each lock for a look at memory alone, so it also answers while the
-// store does not.
+// activity returns the shard's activity report. It does no I/O and takes only locks that are never held during I/O,
+// so it works while storage is unresponsive.
 func (s *Server) activity(focus comms.Focus) *comms.Activity {
 	v := survey{
 		focus: focus, name: s.opts.Name, now: time.Now(), lags: map[string]map[*session]uint64{}, open: map[int]int{},
@@ -47,7 +47,7 @@ func (s *Server) activity(focus comms.Focus) *comms.Activity {
 	return &v.activity
 }
 
-// addLags notes in which rooms a connection is behind.
+// addLags records the rooms in which a session lags.
 func (v *survey) addLags(s *session) {
 	lags := s.out.Lags()
 	if len(lags) > 0 {
@@ -79,7 +79,7 @@ func (v *survey) addRoom(r *openRoom) {
 		return
 	}
 	inFocus := shown != "" && shown == v.focus.Room
-	// Of many silent rooms some will do: to sort them all would cost more than the talk.
+	// List only a sample of the idle rooms: sorting them all would cost more than handling the messages.
 	if inFocus || a.Flow.Messages > 0 || a.IsSlow() || shown != "" && len(v.activity.Rooms) < comms.MaxPage {
 		v.activity.Rooms = append(v.activity.Rooms, a)
 	}
@@ -88,7 +88,7 @@ func (v *survey) addRoom(r *openRoom) {
 	}
 }
 
-// addReaders adds the people in a room that the focus lists, and routers that are behind. The caller holds the partition's mu.
+// addReaders adds the room's users that match the focus, and routers that lag. The caller holds the partition's mu.
 func (v *survey) addReaders(r *openRoom, shown string) {
 	lags := v.lags[r.Name()]
 	add := func(s *session, reader comms.ReaderActivity) {

@@ -14,12 +14,12 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The audit log is part of accounts.Room, and request.changeName writes all its entries. A change of an account and its
-// entry are one record. An action in any other room is stored in another partition, so it takes two notes: one before the
-// action, without which the action is rejected, and one with the outcome. If the second is lost, the log shows the action
-// with an unknown outcome; see roomlog.ReadActs.
+// The audit log is part of accounts.Room, and request.changeAccount writes all its entries. An account change and its
+// audit entry are one record. An action in any other room is stored in another partition, so it needs two notes: one
+// before the action, without which the action is rejected, and one with the outcome. If the second is lost, the log
+// shows the action with an unknown outcome; see roomlog.ReadActs.
 
-// audit follows one SetFact command to its outcome.
+// audit tracks one SetFact command until its outcome is known.
 type audit struct {
 	who      *speaker
 	command  comms.SetFact
@@ -83,7 +83,7 @@ func (a *audit) finish(err error) {
 	}
 }
 
-// note stores one note in the audit log.
+// record stores one note in the audit log.
 func (a *audit) note(ctx context.Context, outcome roomlog.Outcome) error {
 	if a.id == "" {
 		a.id = base64.RawURLEncoding.EncodeToString([]byte(rand.Text()[:12])) // ChangeName.Code must be base64.
@@ -113,10 +113,10 @@ func (a *audit) expectsMore() bool {
 	return len(seqs) == comms.MaxChanged || reacts
 }
 
-// deletions are the bulk deletions that have begun within the last minute. Each has one audit entry.
+// bulkDeletions tracks the bulk deletions that began within the last minute. Each has one audit entry.
 type deletions struct {
 	mu sync.Mutex
-	at map[string]time.Time // by audit.series
+	at map[string]time.Time // start times, by audit.series
 }
 
 // continues reports whether a command belongs to a deletion that has begun. Unless more is true, the deletion ends.
@@ -131,7 +131,7 @@ func (d *deletions) continues(series string, more bool, now time.Time) bool {
 	return begun
 }
 
-// begin notes that a deletion has begun.
+// begin records the start of a bulk deletion.
 func (d *deletions) begin(series string, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

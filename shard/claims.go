@@ -10,11 +10,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// checkVersion refuses facts while the room log has the version of the first release, whose shards
-// may use it, too, and do not know facts.
+// checkVersion rejects facts while storage is at the format version of the first release. Shards of that release may
+// share the storage, and do not understand facts.
 func (s *Server) checkVersion(ctx context.Context) error {
 	if s.opts.Names.Given() {
-		return nil // the version never goes back
+		return nil // The version never decreases.
 	}
 	version, err := s.opts.Log.Version(ctx)
 	if err != nil {
@@ -26,8 +26,8 @@ func (s *Server) checkVersion(ctx context.Context) error {
 	return nil
 }
 
-// checkAnew calls check, which refuses names that belong to others. The key may have been added to
-// the name a moment ago: so if there is one, it reads the newest names and calls check again.
+// checkWithRefresh runs an authorization check. If the check fails for a user who has a key, it reloads the accounts
+// and runs the check again, because the key may have just been added.
 func (s *Server) checkAnew(ctx context.Context, key string, check func() error) error {
 	err := check()
 	if err != nil && key != "" {
@@ -37,8 +37,8 @@ func (s *Server) checkAnew(ctx context.Context, key string, check func() error) 
 	return err
 }
 
-// checkName returns nil if the speaker may use the name that it has given. Members and operators have
-// shown the cluster's secret instead.
+// checkLogin returns nil if the actor may use its username. Nodes and operators are exempt, because they authenticate
+// with the cluster secret.
 func (who *speaker) checkName() error {
 	s := who.session
 	if s.role != comms.AsClient && who == &s.speaker {
@@ -47,8 +47,8 @@ func (who *speaker) checkName() error {
 	return s.server.opts.Names.CheckLogin(who.User, who.Key)
 }
 
-// checkHook returns nil unless the speaker is a hook and may not do this: in the room for which it was made it speaks and
-// changes what its name has said, or it reads.
+// checkWebhook returns an error if the actor is a webhook and the action is outside its scope. A webhook is limited
+// to one room, where it either posts and changes its user's messages, or only reads.
 func (who *speaker) checkHook(name string, do room.Act) error {
 	if !who.Hook || do == room.ActLeave {
 		return nil
@@ -63,8 +63,8 @@ func (who *speaker) checkHook(name string, do room.Act) error {
 	return nil
 }
 
-// refuseByName refuses a command about a private room if names are enough to decide. So strangers
-// cannot have the shard read or open rooms.
+// rejectByName rejects a command for a private room if the names of the room and the user suffice to decide. This
+// stops non-members from making the shard read or open such rooms.
 func (who *speaker) refuseByName(name string, do room.Act) error {
 	switch {
 	case !comms.IsPrivate(name) || !who.IsStranger(name, nil, do):
@@ -75,8 +75,7 @@ func (who *speaker) refuseByName(name string, do room.Act) error {
 	return comms.NoRoom(name)
 }
 
-// isClaimed reports whether a name belongs to somebody. If this shard does not know of that, it reads
-// the newest names first.
+// isRegistered reports whether a username has an account. It reloads the accounts before it returns false.
 func (s *Server) isClaimed(ctx context.Context, user string) bool {
 	known := s.opts.Names
 	if !known.Claimed(user) {
@@ -85,7 +84,7 @@ func (s *Server) isClaimed(ctx context.Context, user string) bool {
 	return known.Claimed(user)
 }
 
-// isGone reports whether the owner of a name was deleted, as isClaimed does.
+// isDeleted reports whether a user's account was deleted. It reloads the accounts before it returns false.
 func (s *Server) isGone(ctx context.Context, user string) bool {
 	known := s.opts.Names
 	if !known.IsGone(user) {
@@ -94,9 +93,9 @@ func (s *Server) isGone(ctx context.Context, user string) bool {
 	return known.IsGone(user)
 }
 
-// readNames brings the names up to date at once, if the store answers.
+// refreshAccounts brings the account directory up to date. It leaves the directory as it is if storage fails.
 func (s *Server) readNames(ctx context.Context) {
 	if err := roomlog.ReadNames(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Names); err != nil {
-		s.logger.Debug("read the names", "err", err) // the program reads them every second, and warns there
+		s.logger.Debug("read the names", "err", err) // The periodic refresh logs a warning.
 	}
 }

@@ -2,22 +2,23 @@ package shard
 
 import "time"
 
-// A machine may start with a clock that is wrong by years. By such a clock, everything in all rooms would be old.
+// A machine may boot with a clock that is wrong by years, which would make retention delete every message. These
+// constants define when the clock is trusted.
 const (
-	clockSettles = time.Hour          // a clock that shows something else than before is believed after so long,
-	clockSet     = time.Minute        // and this is how much it may gain or lose at once
-	clockNear    = 7 * 24 * time.Hour // people have talked within such a time, unless the clock is wrong
+	clockSettles = time.Hour          // how long after a jump the clock is trusted again
+	clockSet     = time.Minute        // a larger adjustment counts as a jump
+	clockNear    = 7 * 24 * time.Hour // the clock is suspect if no record is this close to it
 )
 
-// clock tells whether the machine's clock may decide what is removed.
+// clockGuard decides whether the wall clock is reliable enough for retention to delete messages.
 type clock struct {
-	began    time.Time     // when the process has begun, as the clock shows it now
-	ran      time.Duration // how long the process has run
-	setAt    time.Duration // how long it had run when the clock was last seen to be set
-	talkedAt time.Time     // time of a record that was near to what the clock has shown; zero: none was seen
+	began    time.Time     // process start time, according to the current wall clock
+	ran      time.Duration // process uptime
+	setAt    time.Duration // uptime when the last jump was detected
+	talkedAt time.Time     // time of a record close to the wall clock; zero if none was seen
 }
 
-// note notes what the clock shows after the process has run for a time, which other clocks count.
+// observe records a wall clock reading together with the monotonic uptime, and detects jumps.
 func (c *clock) note(shows time.Time, ran time.Duration) {
 	began := shows.Add(-ran)
 	if !c.began.IsZero() && began.Sub(c.began).Abs() > clockSet {
@@ -26,10 +27,11 @@ func (c *clock) note(shows time.Time, ran time.Duration) {
 	c.began, c.ran = began, ran
 }
 
-// isSettled reports whether the clock was right for long enough to remove what a room keeps for a time.
+// isSettled reports whether the clock has been stable for long enough to enforce the given retention period.
 func (c *clock) isSettled(keeps time.Duration) bool { return c.ran-c.setAt >= min(keeps, clockSettles) }
 
-// noteTalk notes the time of a room's newest record, and reports whether the clock agrees with it.
+// observeRecord reports whether the time of a room's newest record is close to the wall clock, and remembers it if
+// so.
 func (c *clock) noteTalk(at time.Time) bool {
 	if c.shows().Sub(at).Abs() > clockNear {
 		return false
@@ -38,8 +40,8 @@ func (c *clock) noteTalk(at time.Time) bool {
 	return true
 }
 
-// hasTalk reports whether the clock agrees with a record that was seen.
+// hasRecentRecord reports whether the remembered record is still close to the wall clock.
 func (c *clock) hasTalk() bool { return c.noteTalk(c.talkedAt) }
 
-// shows returns what the clock has shown last.
+// lastReading returns the last wall clock time passed to observe.
 func (c *clock) shows() time.Time { return c.began.Add(c.ran) }

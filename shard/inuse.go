@@ -7,8 +7,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// useName has it decided that the speaker's own name is in use, before something is stored under it: from then on the
-// name cannot be given back. The speaker may have given it back already. Its error is one to refuse the command with.
+// markAccountUsed marks the actor's account as used, after which it can no longer be unregistered. It must be called
+// before anything is stored under the account. It fails if the account was already unregistered. Its errors can be
+// sent to the client.
 func (who *speaker) useName() error {
 	if who.usesName() {
 		return nil
@@ -18,7 +19,8 @@ func (who *speaker) useName() error {
 	return err
 }
 
-// usesName reports whether useName has nothing to decide: a guest has no name to give back.
+// accountIsUsed reports whether markAccountUsed has nothing to do: the account is already marked, or the actor is a
+// guest.
 func (who *speaker) usesName() bool {
 	if who.Key == "" || who.inUse.Load() {
 		return true
@@ -28,7 +30,8 @@ func (who *speaker) usesName() bool {
 	return known
 }
 
-// useName is speaker.useName for any name. Without a key it is about what others do, such as to give the owner a role.
+// markAccountUsed marks any user's account as used. key is empty if another user's action causes this, such as
+// granting a role.
 func (s *Server) useName(ctx context.Context, user, key string) error {
 	if s.opts.ChangeName == nil || s.opts.Names.InUse(user) {
 		return nil
@@ -36,14 +39,14 @@ func (s *Server) useName(ctx context.Context, user, key string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timing.commandWait)
 	defer cancel()
 	err := s.opts.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.UseName, Key: key})
-	if err != nil && comms.AsError(err).Code == comms.CodeBadField { // an older shard decides, which lets nobody give a name back
+	if err != nil && comms.AsError(err).Code == comms.CodeBadField { // An older shard owns the accounts, and never unregisters any.
 		return nil
 	}
 	return err
 }
 
-// useNames is useName for a fact that is about to be stored: it also concerns the person that gets a role. How far
-// somebody has read, and what a client has left behind, is nothing that the next owner of the name would inherit.
+// markAccountsUsed marks the accounts involved in a fact as used: the actor's, and that of a user who is granted a
+// role. Read marks and saved client state are exempt, because a later holder of the username would not inherit them.
 func (who *speaker) useNames(in string, fact comms.Fact) error {
 	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit) {
 		return nil

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// listInvitations answers an operator who has the cluster's secret with the invitations of all users.
+// listInvitations responds with the invitations of all users. It requires the cluster secret.
 func (q request) listInvitations(comms.ListInvitations) {
 	s := q.session
 	if s.role != comms.AsOperator {

@@ -8,27 +8,27 @@ import (
 	"positivity-exchange/comms"
 )
 
-// meterPeriod is the time for which a meter counts before it begins anew.
+// meterPeriod is the length of a meter's counting period.
 const meterPeriod = 5 * time.Second
 
-// meter counts what has happened in a room in this period and the one before. Times are Unix times in ns.
+// meter counts a room's traffic in the current and the previous period. Times are Unix nanoseconds.
 type meter struct {
-	began           int64 // when the first thing was counted
-	period          int64 // number of the period of current
+	began           int64 // when counting began
+	period          int64 // index of the current period
 	current, before traffic
 }
 
-// traffic is what has happened in some time.
+// traffic holds the counters of one period.
 type traffic struct {
 	stored, refused   uint64
 	bytesIn, bytesOut uint64
 	delays            comms.Delays
 }
 
-// at returns where to count what happens now.
+// at returns the counters for the given time, and starts a new period if necessary.
 func (m *meter) at(now int64) *traffic {
 	switch period := now / int64(meterPeriod); period - m.period {
-	case 0, -1: // the caller may have read the clock before it got the lock
+	case 0, -1: // The caller may have read the clock before it got the lock.
 	case 1:
 		m.period, m.before, m.current = period, m.current, traffic{}
 	default:
@@ -37,14 +37,14 @@ func (m *meter) at(now int64) *traffic {
 	return &m.current
 }
 
-// flow returns what has happened for each minute, and adds the delays to others. A nil meter has counted nothing.
+// flow returns the traffic per minute, and adds the meter's latencies to delays. A nil meter has no traffic.
 func (m *meter) flow(now int64, delays *comms.Delays) comms.Flow {
 	if m == nil {
 		return comms.Flow{}
 	}
 	copied := *m
 	current, before := copied.at(now), &copied.before
-	// A room that has just come from another shard is as busy as it was there.
+	// Divide by the time actually measured, so that a room that has just moved here shows its true rate.
 	minutes := max(time.Second, min(time.Duration(now-m.began), time.Duration(now)-time.Duration(copied.period-1)*meterPeriod)).Minutes()
 	rate := func(a, b uint64) uint64 { return uint64(math.Round(float64(a+b) / minutes)) }
 	own := current.delays
@@ -56,10 +56,10 @@ func (m *meter) flow(now int64, delays *comms.Delays) comms.Flow {
 	}
 }
 
-// isOver reports whether the meter has counted nothing that flow would tell.
+// isStale reports whether the meter has no counts recent enough for flow to include.
 func (m *meter) isOver(now int64) bool { return m == nil || now/int64(meterPeriod) > m.period+1 }
 
-// traffic returns where to count what happens in the room now.
+// traffic returns the room's counters for the given time.
 func (r *openRoom) traffic(now int64) *traffic {
 	if r.meter == nil {
 		r.meter = &meter{}
@@ -67,17 +67,18 @@ func (r *openRoom) traffic(now int64) *traffic {
 	return r.meter.at(now)
 }
 
-// totals counts since the shard's start. Everybody can ask for them, so private rooms are left out.
+// totals holds the counters since the shard started. Any client can read them, so they exclude private rooms.
 type totals struct {
 	stored            atomic.Uint64 // messages and topics
-	refused           atomic.Uint64 // those that the store did not take
-	slowed            atomic.Uint64 // those that came too fast, and were stored later
+	refused           atomic.Uint64 // records that storage rejected
+	slowed            atomic.Uint64 // records delayed by the rate limit
 	bytesIn, bytesOut atomic.Uint64 // as in comms.Flow
 	delays            [len(comms.Delays{}.Counts)]atomic.Uint64
-	delayed           atomic.Uint64 // as comms.Delays.Micros
+	delayed           atomic.Uint64 // as in comms.Delays.Micros
 }
 
-// describe adds the totals to the shard's status. Those that could pass the highest number of the protocol begin anew there.
+// describe adds the totals to the shard's status. Counters that could exceed the protocol's largest number wrap
+// around.
 func (t *totals) describe(m *comms.MemberStatus) {
 	m.Stored, m.Refused, m.Slowed = t.stored.Load(), t.refused.Load(), t.slowed.Load()
 	m.BytesIn, m.BytesOut, m.Delays.Micros = t.bytesIn.Load(), t.bytesOut.Load()%comms.MaxSeq, t.delayed.Load()%comms.MaxSeq
@@ -86,8 +87,8 @@ func (t *totals) describe(m *comms.MemberStatus) {
 	}
 }
 
-// countStored counts a record that was stored now. accepted is when the room took it, 0 for no message. The caller holds the
-// partition's mu.
+// countStored counts a stored record. accepted is when the room queued it, or 0 if it is not a message. The caller
+// holds the partition's mu.
 func (r *openRoom) countStored(now, accepted int64, bytesIn, bytesOut int) {
 	delay := time.Duration(max(0, now-accepted))
 	class := comms.DelayClass(delay)
@@ -111,7 +112,7 @@ func (r *openRoom) countStored(now, accepted int64, bytesIn, bytesOut int) {
 	}
 }
 
-// countRefused counts records that the store did not take. The caller holds the partition's mu.
+// countRejected counts records that storage rejected. The caller holds the partition's mu.
 func (r *openRoom) countRefused(now int64, records int) {
 	r.traffic(now).refused += uint64(records)
 	if !comms.IsPrivate(r.Name()) {

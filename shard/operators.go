@@ -12,11 +12,12 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// An operator has shown the cluster's secret, or has a key of a name with that role. audit.go records what operators do.
+// An operator has authenticated either with the cluster secret or with the key of an account that has the operator
+// role. audit.go records what operators do.
 
-// takeCharge returns a function that carries out a command with the rights of an operator, for somebody who has that
-// role. It returns nil for all others, and for what takes the secret: private rooms stay private, and closing one
-// cannot be undone. Whoever edits or reacts says something, and operators do that like everybody else.
+// operatorRetry returns a function that runs a command again with operator permissions, or nil if the user lacks the
+// operator role. It also returns nil for commands that require the cluster secret (anything in a private room, and
+// closing a room, which is irreversible), and for edits and reactions, where operators have no special permissions.
 func (q request) takeCharge(c comms.SetFact) func() {
 	inCharge := q.speaker.inCharge(c.Room)
 	if inCharge == nil || c.Key == comms.FactClosed || saysSomething(c) {
@@ -25,14 +26,14 @@ func (q request) takeCharge(c comms.SetFact) func() {
 	return func() { request{session: q.session, speaker: inCharge, tag: q.tag}.setFact(c) }
 }
 
-// saysSomething reports whether a command edits a message or reacts to one.
+// isEditOrReaction reports whether a command edits a message or reacts to one.
 func saysSomething(c comms.SetFact) bool {
 	_, deletes := comms.Fact{Key: c.Key}.Messages()
 	return strings.HasPrefix(c.Key, comms.FactMessage) && !(deletes && c.Value == "")
 }
 
-// inCharge returns the speaker with the rights of an operator in a room, or nil if the speaker has no such role there, or
-// has them by the secret.
+// asOperator returns a copy of the actor with operator permissions. It returns nil if the user lacks the operator
+// role, the room is private, or the actor already has these permissions.
 func (who *speaker) inCharge(room string) *speaker {
 	if who.Operator || comms.IsPrivate(room) || !who.session.server.opts.Names.IsOperator(who.User, who.Key) {
 		return nil
@@ -42,7 +43,8 @@ func (who *speaker) inCharge(room string) *speaker {
 	return inCharge
 }
 
-// whileOperator has a change refused if its author, who makes it as an operator, is none any more once it is numbered.
+// requireOperatorRole makes a change fail if its author relies on the operator role and loses it while the change is
+// queued.
 func (who *speaker) whileOperator(c *room.Change) {
 	if !who.Operator || who.Key == "" {
 		return
@@ -56,8 +58,8 @@ func (who *speaker) whileOperator(c *room.Change) {
 	}
 }
 
-// placeWords says where something was done. Of a private room it does not: more people read that than may know who talks
-// to whom.
+// describeRoom names a room for the audit log. It hides the names of private rooms, because readers of the audit log
+// must not learn who talks to whom.
 func placeWords(room string) string {
 	if comms.IsPrivate(room) {
 		return " in a private room"
@@ -65,7 +67,7 @@ func placeWords(room string) string {
 	return " in #" + room
 }
 
-// actWords says what a command does, for comms.Act.
+// describeAction returns the audit log's description of a command; see comms.Act.
 func actWords(c comms.SetFact) string {
 	where := placeWords(c.Room)
 	if _, reacts := (comms.Fact{Key: c.Key}).Reaction(); reacts {
@@ -78,10 +80,10 @@ func actWords(c comms.SetFact) string {
 		return roleWords(user, c.Value) + where
 	}
 	if user, isEnd := strings.CutPrefix(c.Key, comms.FactUntil); isEnd {
-		after, _ := strconv.ParseInt(strings.TrimPrefix(c.Value, "+"), 10, 64) //nolint:errcheck // comms.CheckFact has seen it
+		after, _ := strconv.ParseInt(strings.TrimPrefix(c.Value, "+"), 10, 64) //nolint:errcheck // validated by comms.CheckFact
 		return "limited the ban or silence of " + user + " to " + comms.InWords(time.Duration(after)*time.Millisecond) + where
 	}
-	if strings.HasPrefix(c.Key, comms.FactInvited) { // a private room's name follows
+	if strings.HasPrefix(c.Key, comms.FactInvited) { // The rest of the key is a private room's name.
 		return "took an invitation back"
 	}
 	switch c.Key {
@@ -101,7 +103,7 @@ func actWords(c comms.SetFact) string {
 	return "changed " + c.Key + where
 }
 
-// roleWords says that a user was given a role.
+// describeRole returns the audit log's description of a role change.
 func roleWords(user, role string) string {
 	switch role {
 	case comms.RoleBanned, comms.RoleMuted:
@@ -118,7 +120,7 @@ func roleWords(user, role string) string {
 	return "took the role or the ban from " + user
 }
 
-// speakWords names those who may speak, for a value of comms.FactGuests.
+// describePosters describes who may post under a value of comms.FactGuests.
 func speakWords(value string) string {
 	switch value {
 	case comms.SpeakAll:
@@ -131,7 +133,7 @@ func speakWords(value string) string {
 	return "no new names"
 }
 
-// listActs answers with what operators have done. Who asks has shown the secret, or is an operator by name.
+// listAuditEntries responds with a page of the audit log. It requires the cluster secret or the operator role.
 func (q request) listActs(c comms.ListActs) {
 	s, who := q.session.server, q.speaker
 	if !who.Operator && !s.opts.Names.IsOperator(who.User, who.Key) {

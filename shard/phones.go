@@ -11,20 +11,21 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A message for somebody with a phone passes two shards. The owner of its room sees for whom it is, and tells the owner of
-// that person's own room, where the person's clients tell that they are looked at. See package phone.
+// A push notification involves two shards. The shard of the message's room finds the recipients, and sends a
+// comms.Call to the shard of each recipient's personal room. That shard learns from the user's clients whether the
+// user is active, and posts the notification. See package phone.
 
 const (
-	// recheckWithin bounds the storage reads before a push notification is posted.
+	// recheckTimeout bounds the storage reads before a push notification is posted.
 	recheckWithin = 10 * time.Second
-	// recheckAgainAfter is how long a push notification waits after those reads have failed.
+	// recheckRetryDelay is how long a push notification waits after those reads have failed.
 	recheckAgainAfter = 10 * time.Second
 	// probePush names delivery failures of push notifications on the shard's health.Board.
 	probePush = "push"
 )
 
-// callPeople tells the owners of people's own rooms of a stored message that may be for them. Nearly always there is
-// nobody to tell. The caller holds mu.
+// notifyRecipients sends a stored message to the shards of the users who should get a push notification for it.
+// Usually there are none. The caller holds mu.
 func (p *partition) callPeople(r *openRoom, rec *roomlog.Record) {
 	s, text := p.server, rec.Content
 	if !s.opts.Names.HasPhones() || rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
@@ -50,7 +51,8 @@ func (p *partition) callPeople(r *openRoom, rec *roomlog.Record) {
 	}
 }
 
-// call tells the owner of a person's own room of a message. What it cannot be told is lost.
+// sendCall sends a push request to the shard of the user's personal room. A request that cannot be delivered is
+// dropped.
 func (s *Server) call(call comms.Call) {
 	if s.opts.Call == nil {
 		return
@@ -60,10 +62,11 @@ func (s *Server) call(call comms.Call) {
 	}
 }
 
-// takeCall notes a message, or the result of a push notification, for a person whose own room this shard serves.
+// handleCall records a push request, or the result of a push notification, for a user whose personal room this shard
+// serves.
 func (q request) takeCall(c comms.Call) {
 	s, own := q.session.server, comms.PersonalRoom(c.User)
-	s.wg.Go(func() { // other commands of the member must not wait for the log
+	s.wg.Go(func() { // The node's other commands must not wait for storage.
 		p, err := s.holdPartition(s.ctx, membership.Partition(own))
 		var r *openRoom
 		if err == nil {
@@ -88,7 +91,7 @@ func (q request) takeCall(c comms.Call) {
 	})
 }
 
-// callsOf returns what waits for a person's phone. The caller holds mu.
+// pushQueue returns a user's pending push notifications. The caller holds mu.
 func (p *partition) callsOf(user string) *phone.Calls {
 	if p.calls[user] == nil {
 		p.calls[user] = &phone.Calls{}
@@ -96,14 +99,14 @@ func (p *partition) callsOf(user string) *phone.Calls {
 	return p.calls[user]
 }
 
-// noteLooked notes that a client has told what its user reads. The caller holds mu.
+// recordUserActive records that a client has reported what its user is reading. The caller holds mu.
 func (p *partition) noteLooked(user string) {
 	if p.server.opts.Names.Phone(user).URL != "" {
 		p.callsOf(user).Looked(time.Now())
 	}
 }
 
-// tellPhones posts what has waited for long enough. The caller holds mu.
+// pushDue posts the notifications whose delay has passed. The caller holds mu.
 func (p *partition) tellPhones(now time.Time) {
 	for user, calls := range p.calls {
 		if due := calls.Due(now, p.server.opts.PhonePause); len(due) > 0 {
@@ -132,7 +135,7 @@ func (p *partition) push(user string, calls []comms.Call) {
 	}
 	failure, retryAt := s.post(to, phone.Notice(current, to.Text))
 	p.updateCalls(user, func(c *phone.Calls) {
-		if s.opts.Names.Phone(user).URL == to.URL { // otherwise the result is about a topic that the user has given up
+		if s.opts.Names.Phone(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
 			p.notePushResult(user, failure)
 		}
 		if !retryAt.IsZero() {
@@ -151,7 +154,7 @@ func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt ti
 	return "", time.Time{}
 }
 
-// updateCalls calls update with mu held. If the partition has moved meanwhile, it passes the result on to the new owner.
+// updatePushQueue calls update with mu held. If the partition has moved, it forwards the result to the new owner.
 func (p *partition) updateCalls(user string, update func(*phone.Calls)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -161,12 +164,12 @@ func (p *partition) updateCalls(user string, update func(*phone.Calls)) {
 	}
 }
 
-// notePushResult records why the user's last push notification failed, or "" for success, and tells the user's clients of
-// a change. The caller holds mu.
+// recordPushResult records why the user's last push notification failed, or "" for success, and tells the user's
+// clients if that has changed. The caller holds mu.
 func (p *partition) notePushResult(user, failure string) {
 	if r := p.rooms[comms.PersonalRoom(user)]; p.callsOf(user).SetFailure(failure) && r != nil {
 		r.ring.Notice(pushResultEvent(r.Name(), failure))
-		p.server.wg.Go(r.ring.Wake) // not while mu is held
+		p.server.wg.Go(r.ring.Wake) // Wake must not run while mu is held.
 	}
 }
 
@@ -183,7 +186,8 @@ func pushResultEvent(room, failure string) []byte {
 	return comms.AppendEvent(nil, comms.FactTold{Room: room, Key: comms.FactPushFailure, Value: failure})
 }
 
-// passCalls has the partition's next owner go on with what waits for phones. The caller holds mu.
+// forwardPushQueues sends all pending push notifications and failures to the partition's next owner. The caller holds
+// mu.
 func (p *partition) passCalls() {
 	for user, calls := range p.calls {
 		for _, call := range calls.Take() {
@@ -196,7 +200,7 @@ func (p *partition) passCalls() {
 	clear(p.calls)
 }
 
-// checkPhone returns nil if px may post to a phone, as comms.Phone.String has it.
+// checkPushURL returns nil if the shard may post to a push target, given in the format of comms.Phone.String.
 func (s *Server) checkPhone(value string) error {
 	to, err := comms.ParsePhone(value)
 	if err != nil || to.URL == "" {
@@ -205,8 +209,8 @@ func (s *Server) checkPhone(value string) error {
 	return s.opts.Phones.Check(to.URL)
 }
 
-// greetPhone posts a test notification to a topic that the user has just set, and reports the result to the owner of the
-// user's personal room. If the user has turned notifications off, that clears an earlier failure.
+// sendTestPush posts a test notification to the URL that a user has just set, and reports the result to the shard of
+// the user's personal room. If the user has turned notifications off, that clears an earlier failure.
 func (s *Server) greetPhone(user string) {
 	s.wg.Go(func() {
 		result := comms.Call{User: user}

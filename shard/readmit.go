@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A client forgets a private room from which its user is banned, and nobody can guess such a room's name. So when the ban
-// ends, the room's shard invites the user again.
+// A client forgets a private room from which its user is banned, and the name of such a room cannot be guessed. When
+// the ban ends, the room's shard therefore invites the user again.
 
 // reinvite invites the user whose ban a record has lifted, in the name of the record's author. The caller holds p.mu.
 func (p *partition) reinvite(lifted *roomlog.Record) {

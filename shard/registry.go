@@ -9,28 +9,28 @@ import (
 	"positivity-exchange/comms"
 )
 
-// findPartition returns an open partition, nil if the shard has not opened it.
+// findPartition returns a partition, or nil if the shard has not opened it.
 func (s *Server) findPartition(id int) *partition {
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
 	return s.open.partitions[id]
 }
 
-// allPartitions returns the open partitions at this moment.
+// allPartitions returns a snapshot of the open partitions.
 func (r *registry) allPartitions() []*partition {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Values(r.partitions))
 }
 
-// allSessions returns the sessions at this moment.
+// allSessions returns a snapshot of the sessions.
 func (r *registry) allSessions() []*session {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Keys(r.sessions))
 }
 
-// roomsChanged has the watchers report a partition again.
+// roomsChanged makes the room reporters send a partition's rooms again.
 func (s *Server) roomsChanged(partition int) {
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
@@ -39,12 +39,12 @@ func (s *Server) roomsChanged(partition int) {
 	}
 }
 
-// clientTicket issues all tickets for people and bots.
+// clientTicket issues a fresh ticket for a client. All client tickets from this shard come from here.
 func (s *Server) clientTicket(who *speaker) comms.Ticket {
 	return s.opts.Keys.IssueOwner(who.User, who.Key, time.Now())
 }
 
-// endOf ends the searches that came over a connection.
+// cancelSession cancels the searches that a session has started.
 func (s *searches) endOf(connection *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -55,9 +55,8 @@ func (s *searches) endOf(connection *session) {
 	}
 }
 
-// begin notes a person's search. The search has to end with ctx, and to call done after that. A person
-// has one search at a time, over whichever connection, so that everybody gets a turn: for a second one,
-// ctx is nil.
+// begin registers a user's search. The search must stop when ctx ends, and then call done. For fairness, each user
+// may run one search at a time across all connections; ctx is nil if one is already running.
 func (s *searches) begin(who *speaker) (ctx context.Context, done func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

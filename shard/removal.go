@@ -13,22 +13,22 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Rooms may keep what is said for a time alone: see comms.FactKeeps. The owner of a partition looks through its rooms
-// now and then, and has the log remove what is older.
+// A room may have a retention period; see comms.FactKeeps. The partition's owner scans its rooms periodically and
+// removes older records from the log.
 
 const (
-	removalLooks = 10              // looks at a room within the time for which it keeps what is said
-	removalFirst = 3 * time.Second // after a partition is opened, since its first commands are urgent
-	removalEvery = time.Hour       // between two looks at most
+	removalLooks = 10              // scans of a room per retention period
+	removalFirst = 3 * time.Second // delay after opening a partition, whose first commands are urgent
+	removalEvery = time.Hour       // longest time between scans
 )
 
-// removal says when the partition's rooms are looked through next. The partition's mu guards it.
+// retention schedules a partition's retention scans. The partition's mu guards it.
 type removal struct {
 	next     time.Time
 	underway bool
 }
 
-// removeIfDue looks through the partition's rooms if it is time. The caller holds mu.
+// expireIfDue starts a retention scan of the partition if one is due. The caller holds mu.
 func (p *partition) removeIfDue(now time.Time) {
 	s := p.server
 	if p.removal.underway || now.Before(p.removal.next) {
@@ -37,7 +37,7 @@ func (p *partition) removeIfDue(now time.Time) {
 	select {
 	case s.eraseSlot <- struct{}{}:
 	default:
-		return // another partition has its turn
+		return // Another partition holds the slot.
 	}
 	p.removal = removal{next: now.Add(removalEvery), underway: true}
 	epoch := p.epoch
@@ -50,14 +50,14 @@ func (p *partition) removeIfDue(now time.Time) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.removal.underway = false
-		if next := time.Now().Add(pause); next.Before(p.removal.next) { // unless a room wants it at once
+		if next := time.Now().Add(pause); next.Before(p.removal.next) { // A changed retention period may have requested an earlier scan.
 			p.removal.next = next
 		}
 	})
 }
 
-// removeOld removes what the partition's rooms do not keep any longer, and returns the time until the next look. It goes on
-// after a room has failed: in a full store, the next room may free the space that this one needs.
+// expireRooms removes the expired records of the partition's rooms, and returns the time until the next scan. It
+// continues after a room fails: in a full store, the next room may free the space that this one needs.
 func (p *partition) removeOld(ctx context.Context, epoch uint64) (pause time.Duration, failed error) {
 	pause = removalEvery
 	for info, err := range roomlog.EachRoom(ctx, p.server.opts.Log, p.id, "") {
@@ -74,16 +74,16 @@ func (p *partition) removeOld(ctx context.Context, epoch uint64) (pause time.Dur
 	return pause, failed
 }
 
-// keeps returns for how long a room keeps what is said; 0: for ever.
+// retentionPeriod returns a room's retention period, or 0 if it keeps messages forever.
 func (s *Server) keeps(info roomlog.RoomInfo) time.Duration {
 	facts := room.StoredFacts(info.Name, info)
-	if facts.Closed() { // its text is gone already
+	if facts.Closed() { // Its text is already deleted.
 		return 0
 	}
 	return facts.Keeps(s.roomLimits())
 }
 
-// hasRemovals reports whether a room of a partition keeps what is said for a time alone.
+// hasRetention reports whether any room of a partition has a retention period.
 func (s *Server) hasRemovals(ctx context.Context, partition int) (bool, error) {
 	for info, err := range roomlog.EachRoom(ctx, s.opts.Log, partition, "") {
 		if err != nil || s.keeps(info) > 0 {
@@ -98,10 +98,11 @@ type expiry struct {
 	from        uint64 // sequence of the oldest stored record
 	before      int64  // records dated before this time have expired, in Unix milliseconds
 	description string
-	topic       roomlog.Record // the newest record seen that has set the description
+	topic       roomlog.Record // newest record seen that set the current topic
 }
 
-// isOld reports whether a record has expired by its own date, and notes it if it has set the room's description.
+// isOld reports whether a record has expired by its own date. It also remembers the record if it set the room's
+// current topic.
 func (e *expiry) isOld(r *roomlog.Record) bool {
 	if r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == e.description {
 		e.topic = *r
@@ -109,7 +110,8 @@ func (e *expiry) isOld(r *roomlog.Record) bool {
 	return r.Time < e.before
 }
 
-// authorNote returns the record that keeps the author of the room's description if a cut before first removes its record.
+// authorNote returns the record that preserves the author of the room's topic, if removing the records before first
+// would lose it.
 func (e *expiry) authorNote(first uint64) []roomlog.Record {
 	if e.topic.Content == "" || e.topic.Seq >= first {
 		return nil
@@ -117,11 +119,11 @@ func (e *expiry) authorNote(first uint64) []roomlog.Record {
 	return []roomlog.Record{roomlog.TopicAuthorNote(&e.topic)}
 }
 
-// beginExpiry returns nil if nothing in a room can have expired, or if the clock cannot be trusted. The caller holds the
-// value of eraseSlot.
+// beginExpiry prepares the scan of one room. It returns nil if nothing in the room can have expired, or if the clock
+// cannot be trusted. The caller holds eraseSlot.
 func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, keeps time.Duration) (*expiry, error) {
 	now := time.Now()
-	if s.clock.began.IsZero() { // the clock may have been set before any room removed messages
+	if s.clock.began.IsZero() { // Detect jumps that happened before the first scan.
 		s.clock.note(s.began.Round(0), 0)
 	}
 	if s.clock.note(now.Round(0), now.Sub(s.began)); !s.clock.isSettled(keeps) {
@@ -132,8 +134,8 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 		return nil, err
 	}
 	e := &expiry{from: oldest[0].Seq, before: now.Add(-keeps).UnixMilli(), description: info.Description}
-	isReclaimed := e.from > max(info.First, 1)                                                // the cut is still to be stored
-	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli()) // the newest record stays
+	isReclaimed := e.from > max(info.First, 1)                                                // Space was reclaimed, but the cut is not stored yet.
+	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli()) // The newest record always stays.
 	if !isReclaimed && !mayExpire {
 		return nil, nil
 	}
@@ -143,7 +145,7 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 	return e, nil
 }
 
-// removeOlder removes the records of a room that are older than the time for which it keeps them.
+// expireRoom removes the records of one room that are older than its retention period.
 func (p *partition) removeOlder(ctx context.Context, epoch uint64, info roomlog.RoomInfo, keeps time.Duration) error {
 	e, err := p.server.beginExpiry(ctx, p.id, info, keeps)
 	if e == nil {
@@ -153,17 +155,17 @@ func (p *partition) removeOlder(ctx context.Context, epoch uint64, info roomlog.
 	if err != nil {
 		return err
 	}
-	read := p.beginRead(info.Name) // which keeps the room open: nobody is to read it anew with its former beginning
+	read := p.beginRead(info.Name) // Keep the room open, so that it is not reloaded with its old first sequence.
 	head := r.Head().Seq
 	p.mu.Unlock()
 	first, err := p.findFirst(ctx, info.Name, e.from, head, e.isOld)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer p.endRead(read)
-	if err != nil || first <= max(info.First, 1) || r.keeps() != keeps { // somebody has changed that since info was read: the next look heeds it
+	if err != nil || first <= max(info.First, 1) || r.keeps() != keeps { // If the period has changed, the next scan applies it.
 		return err
 	}
-	r.RemoveBefore(first) // before the log does: whoever does not find a record looks at this
+	r.RemoveBefore(first) // Do this before the cut: readers check it when a record is missing.
 	p.mu.Unlock()
 	err = p.cut(ctx, epoch, info.Name, first, e.authorNote(first))
 	p.mu.Lock()
@@ -171,8 +173,8 @@ func (p *partition) removeOlder(ctx context.Context, epoch uint64, info roomlog.
 	return err
 }
 
-// cut has the log remove a room's records before first, and store note unless that is empty. A full log accepts the note
-// only after the cut.
+// cut removes a room's records before first, and stores note unless that is empty. A full log accepts the note only
+// after the cut.
 func (p *partition) cut(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
 	log := p.server.opts.Log
 	isNoted := len(note) == 0 || roomlog.AllowCuts(ctx, log, room) == nil && log.Append(ctx, p.id, epoch, note) == nil
@@ -187,9 +189,9 @@ func (p *partition) findFirst(ctx context.Context, room string, from, newest uin
 	return firstKept(roomlog.EachRecord(ctx, p.server.opts.Log, p.id, room, from), from, newest, isOld)
 }
 
-// firstKept returns the first record of a room that stays, from a sequence up to the newest. It reads all records before that
-// one, because a clock that was behind makes records look older than their predecessors. A record dated in the future has no
-// known age: it expires with the next record that does.
+// firstKept returns the first sequence between from and newest that retention keeps. It reads all records before that
+// one, because a clock that was behind makes records look older than their predecessors. A record dated in the future
+// has no known age: it expires with the next record that does.
 func firstKept(records iter.Seq2[*roomlog.Record, error], from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
 	for record, err := range records {
 		switch {
@@ -248,10 +250,11 @@ func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
 	return log.Append(ctx, id, epoch, notes)
 }
 
-// hasTalkedLately reports whether any room ends with what somebody has said or done in the last days. If not, the clock may
-// be wrong by years: then all bans with an end are over, too, and rooms say so by themselves. The caller holds the value of eraseSlot.
+// hasRecentActivity reports whether the newest record of any room was written by a user within clockTolerance of the
+// wall clock. If not, the clock may be wrong by years. Records by the server do not count, because a wrong clock also
+// expires timed bans, which writes such records. The caller holds eraseSlot.
 func (s *Server) hasTalkedLately(ctx context.Context) (bool, error) {
-	if s.clock.hasTalk() { // as nearly always
+	if s.clock.hasTalk() { // This is the common case.
 		return true, nil
 	}
 	for id := range membership.Partitions {

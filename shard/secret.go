@@ -4,11 +4,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxEnded is how many sessions end in one round after a change of the secret. Their clients are back at once, and all of
-// them together would have each other wait.
+// maxClosedPerRound limits how many sessions are closed per maintenance round after a secret rotation. Their clients
+// reconnect immediately, and would delay each other if they all did so at once.
 const maxEnded = 500
 
-// endFormer ends sessions that a secret has let in which is not accepted any more. It reports whether there may be others.
+// closeStaleSecret closes sessions that authenticated with a secret that is no longer accepted. It reports whether
+// more may remain.
 func (s *Server) endFormer() (more bool) {
 	var ended []*session
 	s.open.mu.Lock()
