@@ -7,10 +7,10 @@ import (
 )
 
 // maxThrottledListed is the most rate-limited users that are listed per room.
-const maxSlowed = 3
+const maxThrottledListed = 3
 
 // activityCollector builds the shard's activity report, which px top displays.
-type survey struct {
+type activityCollector struct {
 	focus    comms.Focus
 	name     string // the shard's name
 	now      time.Time
@@ -24,7 +24,7 @@ type survey struct {
 // activity returns the shard's activity report. It does no I/O and takes only locks that are never held during I/O,
 // so it works while storage is unresponsive.
 func (s *Server) activity(focus comms.Focus) *comms.Activity {
-	v := survey{
+	v := activityCollector{
 		focus: focus, name: s.opts.Name, now: time.Now(), lags: map[string]map[*session]uint64{}, open: map[int]int{},
 		own: comms.ShardActivity{Boot: s.opts.Boot, Start: s.opts.Start},
 	}
@@ -38,7 +38,7 @@ func (s *Server) activity(focus comms.Focus) *comms.Activity {
 		}
 		p.mu.Unlock()
 	}
-	for _, held := range s.keeper.Held() {
+	for _, held := range s.manager.Held() {
 		v.own.Held = append(v.own.Held, comms.HeldPartition{Partition: held.Partition, Rooms: v.open[held.Partition]})
 	}
 	v.own.Flow.P99 = v.delays.P99()
@@ -48,7 +48,7 @@ func (s *Server) activity(focus comms.Focus) *comms.Activity {
 }
 
 // addLags records the rooms in which a session lags.
-func (v *survey) addLags(s *session) {
+func (v *activityCollector) addLags(s *session) {
 	lags := s.out.Lags()
 	if len(lags) > 0 {
 		v.own.Behind++
@@ -63,7 +63,7 @@ func (v *survey) addLags(s *session) {
 }
 
 // addRoom adds an open room and its readers. The caller holds the partition's mu.
-func (v *survey) addRoom(r *openRoom) {
+func (v *activityCollector) addRoom(r *openRoom) {
 	shown := comms.ShownRoom(r.Name())
 	a := comms.RoomActivity{
 		Room: shown, Partition: r.partition.id, Shard: v.name, People: r.Seats(),
@@ -72,7 +72,7 @@ func (v *survey) addRoom(r *openRoom) {
 	a.Waiting, a.Waited = r.Backlog(v.now.UnixNano())
 	if shown != "" {
 		v.open[a.Partition]++
-		a.Slowed = r.Slowed(maxSlowed)
+		a.Slowed = r.Slowed(maxThrottledListed)
 	}
 	v.own.Flow.Add(a.Flow)
 	if v.focus.Shard != "" && v.focus.Shard != v.name {
@@ -89,26 +89,26 @@ func (v *survey) addRoom(r *openRoom) {
 }
 
 // addReaders adds the room's users that match the focus, and routers that lag. The caller holds the partition's mu.
-func (v *survey) addReaders(r *openRoom, shown string) {
+func (v *activityCollector) addReaders(r *openRoom, shown string) {
 	lags := v.lags[r.Name()]
 	add := func(s *session, reader comms.ReaderActivity) {
 		if reader.Room, reader.Member = shown, v.name; v.focus.Lists(&reader) {
 			if reader.Through == "" {
-				reader.From = s.userAt.String()
+				reader.From = s.remoteAddr.String()
 			}
 			v.activity.Readers = append(v.activity.Readers, reader)
 		}
 	}
 	for person := range r.People() {
-		if s := speakerOf(person).session; s.role == comms.AsRouter {
-			add(s, comms.ReaderActivity{User: person.User, Through: s.speaker.User})
+		if s := actorOf(person).session; s.role == comms.AsRouter {
+			add(s, comms.ReaderActivity{User: person.User, Through: s.actor.User})
 		} else {
 			add(s, comms.ReaderActivity{User: person.User, Behind: lags[s]})
 		}
 	}
 	for s, behind := range lags {
-		if r.audience[s] && s.role == comms.AsRouter {
-			add(s, comms.ReaderActivity{User: s.speaker.User, Router: true, Behind: behind})
+		if r.subscribers[s] && s.role == comms.AsRouter {
+			add(s, comms.ReaderActivity{User: s.actor.User, Router: true, Behind: behind})
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // audit tracks one SetFact command until its outcome is known.
 type audit struct {
-	who      *speaker
+	actor    *actor
 	command  comms.SetFact
 	id       string // links the two notes
 	required bool   // the outcome must be recorded
@@ -30,9 +30,9 @@ type audit struct {
 
 // beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, the
 // first note is stored on return.
-func (who *speaker) beginAudit(c comms.SetFact) (*audit, error) {
+func (who *actor) beginAudit(c comms.SetFact) (*audit, error) {
 	s := who.session.server
-	mayModerate := !comms.IsPrivate(c.Room) && !who.Hook && !saysSomething(c)
+	mayModerate := !comms.IsPrivate(c.Room) && !who.Hook && !isEditOrReaction(c)
 	if s.opts.ChangeName == nil || c.Live || !who.Operator && c.Key != comms.FactClosed && !mayModerate {
 		return nil, nil
 	}
@@ -40,14 +40,14 @@ func (who *speaker) beginAudit(c comms.SetFact) (*audit, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &audit{who: who, command: c}
+	a := &audit{actor: who, command: c}
 	a.required = r.Facts().IsAudited(&who.Person, c.Key)
 	p.mu.Unlock()
 	if a.required && s.deletions.continues(a.series(), a.expectsMore(), time.Now()) {
 		return nil, nil
 	}
 	if a.required {
-		if err := a.note(who.session.ctx, roomlog.OutcomePending); err != nil {
+		if err := a.record(who.session.ctx, roomlog.OutcomePending); err != nil {
 			return nil, err
 		}
 	}
@@ -59,38 +59,38 @@ func (q request) proposeFact(p *partition, r *openRoom, c *room.Change) {
 	if a, decide := q.audit, c.Decide; a != nil {
 		c.Decide = func(record *roomlog.Record) (changes bool, err error) {
 			// The user may have become an owner while the command was queued.
-			a.required = a.required || r.Facts().IsAudited(&a.who.Person, a.command.Key)
+			a.required = a.required || r.Facts().IsAudited(&a.actor.Person, a.command.Key)
 			a.changed, err = decide(record)
 			return a.changed, err
 		}
 	}
-	p.propose(q.speaker, r, roomlog.KindSet, c)
+	p.propose(q.actor, r, roomlog.KindSet, c)
 }
 
 // finish records the outcome of a command that has ended with err. It does so even if the client has disconnected.
 func (a *audit) finish(err error) {
-	s, outcome := a.who.session.server, roomlog.OutcomeNone
+	s, outcome := a.actor.session.server, roomlog.OutcomeNone
 	switch {
 	case err == nil && a.changed:
 		outcome = roomlog.OutcomeDone
 	case err != nil && comms.AsError(err).Code == comms.CodeUnknownFate:
 		return
 	}
-	if err := a.note(s.ctx, outcome); err != nil {
-		s.logger.Warn("cannot record an outcome in the audit log", "user", a.who.User, "action", actWords(a.command), "outcome", outcome, "err", err)
+	if err := a.record(s.ctx, outcome); err != nil {
+		s.logger.Warn("cannot record an outcome in the audit log", "user", a.actor.User, "action", describeAction(a.command), "outcome", outcome, "err", err)
 	} else if outcome == roomlog.OutcomeDone && a.expectsMore() {
 		s.deletions.begin(a.series(), time.Now())
 	}
 }
 
 // record stores one note in the audit log.
-func (a *audit) note(ctx context.Context, outcome roomlog.Outcome) error {
+func (a *audit) record(ctx context.Context, outcome roomlog.Outcome) error {
 	if a.id == "" {
 		a.id = base64.RawURLEncoding.EncodeToString([]byte(rand.Text()[:12])) // ChangeName.Code must be base64.
 	}
-	s, did := a.who.session.server, outcome.Label(actWords(a.command))
+	s, did := a.actor.session.server, outcome.Label(describeAction(a.command))
 	err := s.opts.ChangeName(ctx, comms.ChangeName{
-		User: a.who.User, Do: comms.NoteAct, Device: a.who.session.device, Did: did, Why: a.command.Why, Code: a.id, Value: string(outcome),
+		User: a.actor.User, Do: comms.NoteAct, Device: a.actor.session.device, Did: did, Why: a.command.Why, Code: a.id, Value: string(outcome),
 	})
 	if err != nil && comms.AsError(err).Code == comms.CodeBadField {
 		s.logger.Warn("cannot write to the audit log, because an older shard owns it: upgrade all shards", "action", did)
@@ -101,7 +101,7 @@ func (a *audit) note(ctx context.Context, outcome roomlog.Outcome) error {
 
 // series identifies the commands that may share one audit entry.
 func (a *audit) series() string {
-	return strings.Join([]string{a.who.User, a.who.session.device, a.command.Room, actWords(a.command), a.command.Why}, "\n")
+	return strings.Join([]string{a.actor.User, a.actor.session.device, a.command.Room, describeAction(a.command), a.command.Why}, "\n")
 }
 
 // expectsMore reports whether the command may be one of many in a bulk deletion: it names as many messages as one
@@ -114,13 +114,13 @@ func (a *audit) expectsMore() bool {
 }
 
 // bulkDeletions tracks the bulk deletions that began within the last minute. Each has one audit entry.
-type deletions struct {
+type bulkDeletions struct {
 	mu sync.Mutex
 	at map[string]time.Time // start times, by audit.series
 }
 
 // continues reports whether a command belongs to a deletion that has begun. Unless more is true, the deletion ends.
-func (d *deletions) continues(series string, more bool, now time.Time) bool {
+func (d *bulkDeletions) continues(series string, more bool, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.at, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
@@ -132,7 +132,7 @@ func (d *deletions) continues(series string, more bool, now time.Time) bool {
 }
 
 // begin records the start of a bulk deletion.
-func (d *deletions) begin(series string, now time.Time) {
+func (d *bulkDeletions) begin(series string, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.at == nil {

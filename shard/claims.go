@@ -18,7 +18,7 @@ func (s *Server) checkVersion(ctx context.Context) error {
 	}
 	version, err := s.opts.Log.Version(ctx)
 	if err != nil {
-		return storeRefusal(err, "")
+		return storageError(err, "")
 	}
 	if version < roomlog.VersionFacts {
 		return room.NotAllowed("rooms have no owners and bans here yet, and messages stay as they are; an operator changes that with px people on")
@@ -28,10 +28,10 @@ func (s *Server) checkVersion(ctx context.Context) error {
 
 // checkWithRefresh runs an authorization check. If the check fails for a user who has a key, it reloads the accounts
 // and runs the check again, because the key may have just been added.
-func (s *Server) checkAnew(ctx context.Context, key string, check func() error) error {
+func (s *Server) checkWithRefresh(ctx context.Context, key string, check func() error) error {
 	err := check()
 	if err != nil && key != "" {
-		s.readNames(ctx)
+		s.refreshAccounts(ctx)
 		err = check()
 	}
 	return err
@@ -39,9 +39,9 @@ func (s *Server) checkAnew(ctx context.Context, key string, check func() error) 
 
 // checkLogin returns nil if the actor may use its username. Nodes and operators are exempt, because they authenticate
 // with the cluster secret.
-func (who *speaker) checkName() error {
+func (who *actor) checkLogin() error {
 	s := who.session
-	if s.role != comms.AsClient && who == &s.speaker {
+	if s.role != comms.AsClient && who == &s.actor {
 		return nil
 	}
 	return s.server.opts.Names.CheckLogin(who.User, who.Key)
@@ -49,7 +49,7 @@ func (who *speaker) checkName() error {
 
 // checkWebhook returns an error if the actor is a webhook and the action is outside its scope. A webhook is limited
 // to one room, where it either posts and changes its user's messages, or only reads.
-func (who *speaker) checkHook(name string, do room.Act) error {
+func (who *actor) checkWebhook(name string, do room.Act) error {
 	if !who.Hook || do == room.ActLeave {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (who *speaker) checkHook(name string, do room.Act) error {
 
 // rejectByName rejects a command for a private room if the names of the room and the user suffice to decide. This
 // stops non-members from making the shard read or open such rooms.
-func (who *speaker) refuseByName(name string, do room.Act) error {
+func (who *actor) rejectByName(name string, do room.Act) error {
 	switch {
 	case !comms.IsPrivate(name) || !who.IsStranger(name, nil, do):
 		return nil
@@ -76,25 +76,25 @@ func (who *speaker) refuseByName(name string, do room.Act) error {
 }
 
 // isRegistered reports whether a username has an account. It reloads the accounts before it returns false.
-func (s *Server) isClaimed(ctx context.Context, user string) bool {
+func (s *Server) isRegistered(ctx context.Context, user string) bool {
 	known := s.opts.Names
 	if !known.Claimed(user) {
-		s.readNames(ctx)
+		s.refreshAccounts(ctx)
 	}
 	return known.Claimed(user)
 }
 
 // isDeleted reports whether a user's account was deleted. It reloads the accounts before it returns false.
-func (s *Server) isGone(ctx context.Context, user string) bool {
+func (s *Server) isDeleted(ctx context.Context, user string) bool {
 	known := s.opts.Names
 	if !known.IsGone(user) {
-		s.readNames(ctx)
+		s.refreshAccounts(ctx)
 	}
 	return known.IsGone(user)
 }
 
 // refreshAccounts brings the account directory up to date. It leaves the directory as it is if storage fails.
-func (s *Server) readNames(ctx context.Context) {
+func (s *Server) refreshAccounts(ctx context.Context) {
 	if err := roomlog.ReadNames(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Names); err != nil {
 		s.logger.Debug("read the names", "err", err) // The periodic refresh logs a warning.
 	}

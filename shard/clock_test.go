@@ -13,10 +13,10 @@ func TestWhenTheClockRemovesMessages(t *testing.T) {
 		wrong time.Duration // what the clock gains
 	}
 	for name, test := range map[string]struct {
-		looks  []look
-		talked time.Time // last, in any room
-		keeps  time.Duration
-		want   bool
+		looks           []look
+		talked          time.Time // last, in any room
+		retentionPeriod time.Duration
+		want            bool
 	}{
 		"right after a start":     {[]look{{time.Minute, 0}}, now, month, false},
 		"an hour later":           {[]look{{time.Minute, 0}, {time.Hour, 0}}, now, month, true},
@@ -32,12 +32,12 @@ func TestWhenTheClockRemovesMessages(t *testing.T) {
 		"nobody has ever talked":                        {[]look{{2 * time.Hour, 0}}, time.Time{}, month, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var c clock
+			var c clockGuard
 			for _, l := range test.looks {
-				c.note(now.Add(l.ran+l.wrong), l.ran)
+				c.observe(now.Add(l.ran+l.wrong), l.ran)
 			}
-			c.noteTalk(test.talked)
-			if got := c.isSettled(test.keeps) && c.hasTalk(); got != test.want {
+			c.observeRecord(test.talked)
+			if got := c.isSettled(test.retentionPeriod) && c.hasRecentRecord(); got != test.want {
 				t.Errorf("got %v, want %v", got, test.want)
 			}
 		})

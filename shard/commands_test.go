@@ -131,7 +131,7 @@ func TestWelcomeRepeatsTheTag(t *testing.T) {
 // TestRedirectRepeatsTheTag of a command on a room that another shard serves.
 func TestRedirectRepeatsTheTag(t *testing.T) {
 	elsewhere := &ownership.RedirectError{Where: ownership.Where{Name: "s2", Addr: "h:2", Epoch: 4}}
-	line := appendAnswer(nil, refusal(elsewhere, "go", ""), "t.1")
+	line := appendReply(nil, errorEvent(elsewhere, "go", ""), "t.1")
 	want := fmt.Sprintf(`{"_et":"redirect","r":"go","p":%d,"shard":"s2","addr":"h:2","epoch":4,"tag":"t.1"}`, membership.Partition("go"))
 	if got := strings.TrimSpace(string(line)); got != want {
 		t.Errorf("got %s, want %s", got, want)

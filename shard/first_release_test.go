@@ -33,8 +33,8 @@ func TestTheFirstReleaseHoldsNoTalk(t *testing.T) {
 			eve := login(t, opts.Listener.Addr().String(), "eve")
 			eve.join("go", nil)
 			eve.flood("go", 100)
-			await(t, "all is stored or held", func() bool { return server.totals.stored.Load()+server.totals.slowed.Load() >= 100 })
-			if held := server.totals.slowed.Load(); held != c.want {
+			await(t, "all is stored or held", func() bool { return server.totals.stored.Load()+server.totals.throttled.Load() >= 100 })
+			if held := server.totals.throttled.Load(); held != c.want {
 				t.Errorf("%d messages are held, want %d", held, c.want)
 			}
 		})

@@ -46,10 +46,10 @@ func TestHistoryWhileTheRoomMoves(t *testing.T) {
 	ada := login(t, server.opts.Listener.Addr().String(), "ada")
 	ada.join("go", nil)
 	partition := membership.Partition("go")
-	if _, err := (*rooms)(server).Stop(t.Context(), partition); err != nil {
+	if _, err := (*ownershipHooks)(server).Stop(t.Context(), partition); err != nil {
 		t.Fatal(err)
 	}
-	defer (*rooms)(server).Resume(partition)
+	defer (*ownershipHooks)(server).Resume(partition)
 	if page, is := ada.ask(comms.History{Room: "go", Limit: 1}).(comms.HistoryPage); !is {
 		t.Errorf("got %+v", page)
 	}

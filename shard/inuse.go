@@ -10,33 +10,33 @@ import (
 // markAccountUsed marks the actor's account as used, after which it can no longer be unregistered. It must be called
 // before anything is stored under the account. It fails if the account was already unregistered. Its errors can be
 // sent to the client.
-func (who *speaker) useName() error {
-	if who.usesName() {
+func (who *actor) markAccountUsed() error {
+	if who.accountIsUsed() {
 		return nil
 	}
-	err := who.session.server.useName(who.session.ctx, who.User, who.Key)
-	who.inUse.Store(err == nil)
+	err := who.session.server.markAccountUsed(who.session.ctx, who.User, who.Key)
+	who.accountUsed.Store(err == nil)
 	return err
 }
 
 // accountIsUsed reports whether markAccountUsed has nothing to do: the account is already marked, or the actor is a
 // guest.
-func (who *speaker) usesName() bool {
-	if who.Key == "" || who.inUse.Load() {
+func (who *actor) accountIsUsed() bool {
+	if who.Key == "" || who.accountUsed.Load() {
 		return true
 	}
 	known := who.session.server.opts.Names.InUse(who.User)
-	who.inUse.Store(known)
+	who.accountUsed.Store(known)
 	return known
 }
 
 // markAccountUsed marks any user's account as used. key is empty if another user's action causes this, such as
 // granting a role.
-func (s *Server) useName(ctx context.Context, user, key string) error {
+func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
 	if s.opts.ChangeName == nil || s.opts.Names.InUse(user) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timing.commandWait)
+	ctx, cancel := context.WithTimeout(ctx, s.timing.commandTimeout)
 	defer cancel()
 	err := s.opts.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.UseName, Key: key})
 	if err != nil && comms.AsError(err).Code == comms.CodeBadField { // An older shard owns the accounts, and never unregisters any.
@@ -47,16 +47,16 @@ func (s *Server) useName(ctx context.Context, user, key string) error {
 
 // markAccountsUsed marks the accounts involved in a fact as used: the actor's, and that of a user who is granted a
 // role. Read marks and saved client state are exempt, because a later holder of the username would not inherit them.
-func (who *speaker) useNames(in string, fact comms.Fact) error {
+func (who *actor) markAccountsUsed(in string, fact comms.Fact) error {
 	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit) {
 		return nil
 	}
-	if err := who.useName(); err != nil {
+	if err := who.markAccountUsed(); err != nil {
 		return err
 	}
 	s := who.session
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != "" && s.server.isClaimed(s.ctx, user) {
-		return s.server.useName(s.ctx, user, "")
+	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != "" && s.server.isRegistered(s.ctx, user) {
+		return s.server.markAccountUsed(s.ctx, user, "")
 	}
 	return nil
 }

@@ -11,9 +11,9 @@ import (
 func (q request) listInvitations(comms.ListInvitations) {
 	s := q.session
 	if s.role != comms.AsOperator {
-		q.refuse(room.NotAllowed("a shard lists invitations only for the cluster's secret; ask a router for your own"), "")
+		q.reject(room.NotAllowed("a shard lists invitations only for the cluster's secret; ask a router for your own"), "")
 		return
 	}
-	s.server.readNames(s.ctx)
+	s.server.refreshAccounts(s.ctx)
 	q.reply(comms.InvitationList{Invitations: s.server.opts.Names.Invitations("", time.Now())})
 }

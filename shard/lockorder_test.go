@@ -17,7 +17,7 @@ func TestPartitionIsFoundWithoutItsLock(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open())
 	login(t, server.opts.Listener.Addr().String(), "ada").join("go", nil)
 	partition := membership.Partition("go")
-	h, err := server.keeper.Hold(t.Context(), partition)
+	h, err := server.manager.Hold(t.Context(), partition)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,11 +13,11 @@ func TestRoomsInWhichNothingHappensAreSeldomMaintained(t *testing.T) {
 		usedAgo, maintainedAgo time.Duration
 		due                    bool
 	}{
-		{"somebody speaks", 0, maintainEvery, true},
-		{"people have left a moment ago", reconnectGrace, maintainEvery, true},
-		{"the partition has moved here", moveGrace, maintainEvery, true},
-		{"all are silent", time.Minute, maintainEvery, false},
-		{"all are silent, and it is time", time.Minute, calmEvery, true},
+		{"somebody speaks", 0, maintainInterval, true},
+		{"people have left a moment ago", reconnectGrace, maintainInterval, true},
+		{"the partition has moved here", moveGrace, maintainInterval, true},
+		{"all are silent", time.Minute, maintainInterval, false},
+		{"all are silent, and it is time", time.Minute, quietInterval, true},
 	} {
 		p := &partition{usedAt: now.Add(-c.usedAgo), maintainedAt: now.Add(-c.maintainedAgo)}
 		if due := p.isDue(now); due != c.due {

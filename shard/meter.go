@@ -13,14 +13,14 @@ const meterPeriod = 5 * time.Second
 
 // meter counts a room's traffic in the current and the previous period. Times are Unix nanoseconds.
 type meter struct {
-	began           int64 // when counting began
-	period          int64 // index of the current period
-	current, before traffic
+	began             int64 // when counting began
+	period            int64 // index of the current period
+	current, previous traffic
 }
 
 // traffic holds the counters of one period.
 type traffic struct {
-	stored, refused   uint64
+	stored, rejected  uint64
 	bytesIn, bytesOut uint64
 	delays            comms.Delays
 }
@@ -30,7 +30,7 @@ func (m *meter) at(now int64) *traffic {
 	switch period := now / int64(meterPeriod); period - m.period {
 	case 0, -1: // The caller may have read the clock before it got the lock.
 	case 1:
-		m.period, m.before, m.current = period, m.current, traffic{}
+		m.period, m.previous, m.current = period, m.current, traffic{}
 	default:
 		*m = meter{began: now, period: period}
 	}
@@ -43,7 +43,7 @@ func (m *meter) flow(now int64, delays *comms.Delays) comms.Flow {
 		return comms.Flow{}
 	}
 	copied := *m
-	current, before := copied.at(now), &copied.before
+	current, before := copied.at(now), &copied.previous
 	// Divide by the time actually measured, so that a room that has just moved here shows its true rate.
 	minutes := max(time.Second, min(time.Duration(now-m.began), time.Duration(now)-time.Duration(copied.period-1)*meterPeriod)).Minutes()
 	rate := func(a, b uint64) uint64 { return uint64(math.Round(float64(a+b) / minutes)) }
@@ -51,13 +51,13 @@ func (m *meter) flow(now int64, delays *comms.Delays) comms.Flow {
 	own.Add(&before.delays)
 	delays.Add(&own)
 	return comms.Flow{
-		Messages: rate(current.stored, before.stored), Refused: rate(current.refused, before.refused),
+		Messages: rate(current.stored, before.stored), Refused: rate(current.rejected, before.rejected),
 		BytesIn: rate(current.bytesIn, before.bytesIn), BytesOut: rate(current.bytesOut, before.bytesOut), P99: own.P99(),
 	}
 }
 
 // isStale reports whether the meter has no counts recent enough for flow to include.
-func (m *meter) isOver(now int64) bool { return m == nil || now/int64(meterPeriod) > m.period+1 }
+func (m *meter) isStale(now int64) bool { return m == nil || now/int64(meterPeriod) > m.period+1 }
 
 // traffic returns the room's counters for the given time.
 func (r *openRoom) traffic(now int64) *traffic {
@@ -70,8 +70,8 @@ func (r *openRoom) traffic(now int64) *traffic {
 // totals holds the counters since the shard started. Any client can read them, so they exclude private rooms.
 type totals struct {
 	stored            atomic.Uint64 // messages and topics
-	refused           atomic.Uint64 // records that storage rejected
-	slowed            atomic.Uint64 // records delayed by the rate limit
+	rejected          atomic.Uint64 // records that storage rejected
+	throttled         atomic.Uint64 // records delayed by the rate limit
 	bytesIn, bytesOut atomic.Uint64 // as in comms.Flow
 	delays            [len(comms.Delays{}.Counts)]atomic.Uint64
 	delayed           atomic.Uint64 // as in comms.Delays.Micros
@@ -80,7 +80,7 @@ type totals struct {
 // describe adds the totals to the shard's status. Counters that could exceed the protocol's largest number wrap
 // around.
 func (t *totals) describe(m *comms.MemberStatus) {
-	m.Stored, m.Refused, m.Slowed = t.stored.Load(), t.refused.Load(), t.slowed.Load()
+	m.Stored, m.Refused, m.Slowed = t.stored.Load(), t.rejected.Load(), t.throttled.Load()
 	m.BytesIn, m.BytesOut, m.Delays.Micros = t.bytesIn.Load(), t.bytesOut.Load()%comms.MaxSeq, t.delayed.Load()%comms.MaxSeq
 	for class := range t.delays {
 		m.Delays.Counts[class] = t.delays[class].Load()
@@ -113,9 +113,9 @@ func (r *openRoom) countStored(now, accepted int64, bytesIn, bytesOut int) {
 }
 
 // countRejected counts records that storage rejected. The caller holds the partition's mu.
-func (r *openRoom) countRefused(now int64, records int) {
-	r.traffic(now).refused += uint64(records)
+func (r *openRoom) countRejected(now int64, records int) {
+	r.traffic(now).rejected += uint64(records)
 	if !comms.IsPrivate(r.Name()) {
-		r.partition.server.totals.refused.Add(uint64(records))
+		r.partition.server.totals.rejected.Add(uint64(records))
 	}
 }

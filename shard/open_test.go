@@ -50,7 +50,7 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 		defer cancel()
-		_, err := (*rooms)(s).Stop(ctx, partition)
+		_, err := (*ownershipHooks)(s).Stop(ctx, partition)
 		stopped <- err
 	}()
 	select {

@@ -18,34 +18,34 @@ import (
 // operatorRetry returns a function that runs a command again with operator permissions, or nil if the user lacks the
 // operator role. It also returns nil for commands that require the cluster secret (anything in a private room, and
 // closing a room, which is irreversible), and for edits and reactions, where operators have no special permissions.
-func (q request) takeCharge(c comms.SetFact) func() {
-	inCharge := q.speaker.inCharge(c.Room)
-	if inCharge == nil || c.Key == comms.FactClosed || saysSomething(c) {
+func (q request) operatorRetry(c comms.SetFact) func() {
+	operator := q.actor.asOperator(c.Room)
+	if operator == nil || c.Key == comms.FactClosed || isEditOrReaction(c) {
 		return nil
 	}
-	return func() { request{session: q.session, speaker: inCharge, tag: q.tag}.setFact(c) }
+	return func() { request{session: q.session, actor: operator, tag: q.tag}.setFact(c) }
 }
 
 // isEditOrReaction reports whether a command edits a message or reacts to one.
-func saysSomething(c comms.SetFact) bool {
+func isEditOrReaction(c comms.SetFact) bool {
 	_, deletes := comms.Fact{Key: c.Key}.Messages()
 	return strings.HasPrefix(c.Key, comms.FactMessage) && !(deletes && c.Value == "")
 }
 
 // asOperator returns a copy of the actor with operator permissions. It returns nil if the user lacks the operator
 // role, the room is private, or the actor already has these permissions.
-func (who *speaker) inCharge(room string) *speaker {
+func (who *actor) asOperator(room string) *actor {
 	if who.Operator || comms.IsPrivate(room) || !who.session.server.opts.Names.IsOperator(who.User, who.Key) {
 		return nil
 	}
-	inCharge := newSpeaker(who.session, comms.Person{User: who.User, Key: who.Key})
-	inCharge.Operator = true
-	return inCharge
+	operator := newActor(who.session, comms.Person{User: who.User, Key: who.Key})
+	operator.Operator = true
+	return operator
 }
 
 // requireOperatorRole makes a change fail if its author relies on the operator role and loses it while the change is
 // queued.
-func (who *speaker) whileOperator(c *room.Change) {
+func (who *actor) requireOperatorRole(c *room.Change) {
 	if !who.Operator || who.Key == "" {
 		return
 	}
@@ -60,7 +60,7 @@ func (who *speaker) whileOperator(c *room.Change) {
 
 // describeRoom names a room for the audit log. It hides the names of private rooms, because readers of the audit log
 // must not learn who talks to whom.
-func placeWords(room string) string {
+func describeRoom(room string) string {
 	if comms.IsPrivate(room) {
 		return " in a private room"
 	}
@@ -68,8 +68,8 @@ func placeWords(room string) string {
 }
 
 // describeAction returns the audit log's description of a command; see comms.Act.
-func actWords(c comms.SetFact) string {
-	where := placeWords(c.Room)
+func describeAction(c comms.SetFact) string {
+	where := describeRoom(c.Room)
 	if _, reacts := (comms.Fact{Key: c.Key}).Reaction(); reacts {
 		return "changed reactions" + where
 	}
@@ -77,7 +77,7 @@ func actWords(c comms.SetFact) string {
 		return "deleted messages" + where
 	}
 	if user, isRole := strings.CutPrefix(c.Key, comms.FactRole); isRole {
-		return roleWords(user, c.Value) + where
+		return describeRole(user, c.Value) + where
 	}
 	if user, isEnd := strings.CutPrefix(c.Key, comms.FactUntil); isEnd {
 		after, _ := strconv.ParseInt(strings.TrimPrefix(c.Value, "+"), 10, 64) //nolint:errcheck // validated by comms.CheckFact
@@ -90,7 +90,7 @@ func actWords(c comms.SetFact) string {
 	case comms.FactClosed:
 		return "closed the room for ever" + where
 	case comms.FactGuests:
-		return "let " + speakWords(c.Value) + " speak" + where
+		return "let " + describePosters(c.Value) + " speak" + where
 	case comms.FactSlow:
 		return "changed the pause between messages" + where
 	case comms.FactTopics:
@@ -104,7 +104,7 @@ func actWords(c comms.SetFact) string {
 }
 
 // describeRole returns the audit log's description of a role change.
-func roleWords(user, role string) string {
+func describeRole(user, role string) string {
 	switch role {
 	case comms.RoleBanned, comms.RoleMuted:
 		return role + " " + user
@@ -121,7 +121,7 @@ func roleWords(user, role string) string {
 }
 
 // describePosters describes who may post under a value of comms.FactGuests.
-func speakWords(value string) string {
+func describePosters(value string) string {
 	switch value {
 	case comms.SpeakAll:
 		return "everybody"
@@ -134,15 +134,15 @@ func speakWords(value string) string {
 }
 
 // listAuditEntries responds with a page of the audit log. It requires the cluster secret or the operator role.
-func (q request) listActs(c comms.ListActs) {
-	s, who := q.session.server, q.speaker
+func (q request) listAuditEntries(c comms.ListActs) {
+	s, who := q.session.server, q.actor
 	if !who.Operator && !s.opts.Names.IsOperator(who.User, who.Key) {
 		q.reply(*accounts.ErrNotOperator)
 		return
 	}
 	acts, err := roomlog.ReadActs(q.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
 	if err != nil {
-		q.refuse(storeRefusal(err, ""), "")
+		q.reject(storageError(err, ""), "")
 		return
 	}
 	q.reply(comms.ActList{Acts: acts})

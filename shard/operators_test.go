@@ -74,7 +74,7 @@ func TestWhatOperatorsDidInWords(t *testing.T) {
 		{Key: comms.FactClosed, Value: "yes"}:              "closed the room for ever in #go",
 		{Key: comms.ChangeOf(3, "").Key}:                   "deleted messages in #go",
 	} {
-		if got := actWords(comms.SetFact{Room: "go", Key: fact.Key, Value: fact.Value}); got != want {
+		if got := describeAction(comms.SetFact{Room: "go", Key: fact.Key, Value: fact.Value}); got != want {
 			t.Errorf("%+v: got %q, want %q", fact, got, want)
 		}
 	}

@@ -17,16 +17,16 @@ import (
 
 const (
 	// recheckTimeout bounds the storage reads before a push notification is posted.
-	recheckWithin = 10 * time.Second
+	recheckTimeout = 10 * time.Second
 	// recheckRetryDelay is how long a push notification waits after those reads have failed.
-	recheckAgainAfter = 10 * time.Second
+	recheckRetryDelay = 10 * time.Second
 	// probePush names delivery failures of push notifications on the shard's health.Board.
 	probePush = "push"
 )
 
 // notifyRecipients sends a stored message to the shards of the users who should get a push notification for it.
 // Usually there are none. The caller holds mu.
-func (p *partition) callPeople(r *openRoom, rec *roomlog.Record) {
+func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 	s, text := p.server, rec.Content
 	if !s.opts.Names.HasPhones() || rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
 		return
@@ -45,7 +45,7 @@ func (p *partition) callPeople(r *openRoom, rec *roomlog.Record) {
 		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
 		s.wg.Go(func() {
 			if call.Text = phone.Beginning(text); isFor(user, call.Room, text) {
-				s.call(call)
+				s.sendCall(call)
 			}
 		})
 	}
@@ -53,7 +53,7 @@ func (p *partition) callPeople(r *openRoom, rec *roomlog.Record) {
 
 // sendCall sends a push request to the shard of the user's personal room. A request that cannot be delivered is
 // dropped.
-func (s *Server) call(call comms.Call) {
+func (s *Server) sendCall(call comms.Call) {
 	if s.opts.Call == nil {
 		return
 	}
@@ -64,7 +64,7 @@ func (s *Server) call(call comms.Call) {
 
 // handleCall records a push request, or the result of a push notification, for a user whose personal room this shard
 // serves.
-func (q request) takeCall(c comms.Call) {
+func (q request) handleCall(c comms.Call) {
 	s, own := q.session.server, comms.PersonalRoom(c.User)
 	s.wg.Go(func() { // The node's other commands must not wait for storage.
 		p, err := s.holdPartition(s.ctx, membership.Partition(own))
@@ -73,18 +73,18 @@ func (q request) takeCall(c comms.Call) {
 			r, err = p.openRoom(s.ctx, own)
 		}
 		if errors.Is(err, roomlog.ErrNoRoom) {
-			if err = q.session.makeByName(p, own); err == nil {
+			if err = q.session.createImplicitRoom(p, own); err == nil {
 				r, err = p.openRoom(s.ctx, own)
 			}
 		}
 		if err != nil {
-			q.refuse(clientError(err, own), own)
+			q.reject(clientError(err, own), own)
 			return
 		}
 		if c.Room == "" {
-			p.notePushResult(c.User, c.Failure)
+			p.recordPushResult(c.User, c.Failure)
 		} else if phone.Wants(r.Facts().Set, c) {
-			p.callsOf(c.User).Add(c, time.Now())
+			p.pushQueue(c.User).Add(c, time.Now())
 		}
 		p.mu.Unlock()
 		q.send(comms.Done{})
@@ -92,28 +92,28 @@ func (q request) takeCall(c comms.Call) {
 }
 
 // pushQueue returns a user's pending push notifications. The caller holds mu.
-func (p *partition) callsOf(user string) *phone.Calls {
-	if p.calls[user] == nil {
-		p.calls[user] = &phone.Calls{}
+func (p *partition) pushQueue(user string) *phone.Calls {
+	if p.pushQueues[user] == nil {
+		p.pushQueues[user] = &phone.Calls{}
 	}
-	return p.calls[user]
+	return p.pushQueues[user]
 }
 
 // recordUserActive records that a client has reported what its user is reading. The caller holds mu.
-func (p *partition) noteLooked(user string) {
+func (p *partition) recordUserActive(user string) {
 	if p.server.opts.Names.Phone(user).URL != "" {
-		p.callsOf(user).Looked(time.Now())
+		p.pushQueue(user).Looked(time.Now())
 	}
 }
 
 // pushDue posts the notifications whose delay has passed. The caller holds mu.
-func (p *partition) tellPhones(now time.Time) {
-	for user, calls := range p.calls {
+func (p *partition) pushDue(now time.Time) {
+	for user, calls := range p.pushQueues {
 		if due := calls.Due(now, p.server.opts.PhonePause); len(due) > 0 {
 			p.server.wg.Go(func() { p.push(user, due) })
 		}
 		if calls.IsIdle(now) {
-			delete(p.calls, user)
+			delete(p.pushQueues, user)
 		}
 	}
 }
@@ -121,12 +121,12 @@ func (p *partition) tellPhones(now time.Time) {
 // push posts one notification for the calls that are still valid.
 func (p *partition) push(user string, calls []comms.Call) {
 	s := p.server
-	ctx, cancel := context.WithTimeout(s.ctx, recheckWithin)
+	ctx, cancel := context.WithTimeout(s.ctx, recheckTimeout)
 	defer cancel()
 	current, err := s.recheckCalls(ctx, user, calls)
 	if err != nil {
-		s.outages.phones.Note(err)
-		p.updateCalls(user, func(c *phone.Calls) { c.Retry(calls, time.Now().Add(recheckAgainAfter)) })
+		s.outages.push.Note(err)
+		p.updatePushQueue(user, func(c *phone.Calls) { c.Retry(calls, time.Now().Add(recheckRetryDelay)) })
 		return
 	}
 	to := s.opts.Names.Phone(user)
@@ -134,9 +134,9 @@ func (p *partition) push(user string, calls []comms.Call) {
 		return
 	}
 	failure, retryAt := s.post(to, phone.Notice(current, to.Text))
-	p.updateCalls(user, func(c *phone.Calls) {
+	p.updatePushQueue(user, func(c *phone.Calls) {
 		if s.opts.Names.Phone(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
-			p.notePushResult(user, failure)
+			p.recordPushResult(user, failure)
 		}
 		if !retryAt.IsZero() {
 			c.Retry(current, retryAt)
@@ -147,7 +147,7 @@ func (p *partition) push(user string, calls []comms.Call) {
 // post posts a notification. It returns why that failed, or "", and when to retry, or zero.
 func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt time.Time) {
 	err := s.opts.Phones.Post(s.ctx, to.URL, notice)
-	s.outages.phones.Note(err)
+	s.outages.push.Note(err)
 	if failed, is := errors.AsType[*phone.Failure](err); is {
 		return failed.Summary(), failed.RetryAt
 	}
@@ -155,19 +155,19 @@ func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt ti
 }
 
 // updatePushQueue calls update with mu held. If the partition has moved, it forwards the result to the new owner.
-func (p *partition) updateCalls(user string, update func(*phone.Calls)) {
+func (p *partition) updatePushQueue(user string, update func(*phone.Calls)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	update(p.callsOf(user))
+	update(p.pushQueue(user))
 	if p.ended {
-		p.passCalls()
+		p.forwardPushQueues()
 	}
 }
 
 // recordPushResult records why the user's last push notification failed, or "" for success, and tells the user's
 // clients if that has changed. The caller holds mu.
-func (p *partition) notePushResult(user, failure string) {
-	if r := p.rooms[comms.PersonalRoom(user)]; p.callsOf(user).SetFailure(failure) && r != nil {
+func (p *partition) recordPushResult(user, failure string) {
+	if r := p.rooms[comms.PersonalRoom(user)]; p.pushQueue(user).SetFailure(failure) && r != nil {
 		r.ring.Notice(pushResultEvent(r.Name(), failure))
 		p.server.wg.Go(r.ring.Wake) // Wake must not run while mu is held.
 	}
@@ -176,7 +176,7 @@ func (p *partition) notePushResult(user, failure string) {
 // repeatPushFailure queues the user's last push failure, if any, in a personal room whose clients have changed: the user
 // was probably offline when it happened. The caller holds mu, and wakes the ring.
 func (p *partition) repeatPushFailure(r *openRoom) {
-	if calls := p.calls[comms.RoomPeople(r.Name())[0]]; calls != nil && calls.Failure() != "" {
+	if calls := p.pushQueues[comms.RoomPeople(r.Name())[0]]; calls != nil && calls.Failure() != "" {
 		r.ring.Notice(pushResultEvent(r.Name(), calls.Failure()))
 	}
 }
@@ -188,20 +188,20 @@ func pushResultEvent(room, failure string) []byte {
 
 // forwardPushQueues sends all pending push notifications and failures to the partition's next owner. The caller holds
 // mu.
-func (p *partition) passCalls() {
-	for user, calls := range p.calls {
+func (p *partition) forwardPushQueues() {
+	for user, calls := range p.pushQueues {
 		for _, call := range calls.Take() {
-			p.server.wg.Go(func() { p.server.call(call) })
+			p.server.wg.Go(func() { p.server.sendCall(call) })
 		}
 		if failure := calls.Failure(); failure != "" {
-			p.server.wg.Go(func() { p.server.call(comms.Call{User: user, Failure: failure}) })
+			p.server.wg.Go(func() { p.server.sendCall(comms.Call{User: user, Failure: failure}) })
 		}
 	}
-	clear(p.calls)
+	clear(p.pushQueues)
 }
 
 // checkPushURL returns nil if the shard may post to a push target, given in the format of comms.Phone.String.
-func (s *Server) checkPhone(value string) error {
+func (s *Server) checkPushURL(value string) error {
 	to, err := comms.ParsePhone(value)
 	if err != nil || to.URL == "" {
 		return err
@@ -211,12 +211,12 @@ func (s *Server) checkPhone(value string) error {
 
 // sendTestPush posts a test notification to the URL that a user has just set, and reports the result to the shard of
 // the user's personal room. If the user has turned notifications off, that clears an earlier failure.
-func (s *Server) greetPhone(user string) {
+func (s *Server) sendTestPush(user string) {
 	s.wg.Go(func() {
 		result := comms.Call{User: user}
 		if to := s.opts.Names.Phone(user); to.URL != "" {
 			result.Failure, _ = s.post(to, "px tells you here when somebody mentions "+user+", or writes to "+user+" alone.")
 		}
-		s.call(result)
+		s.sendCall(result)
 	})
 }

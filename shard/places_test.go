@@ -38,7 +38,7 @@ func TestFullShardRefusesClientsAlone(t *testing.T) {
 		for !places.Full() {
 			places.Add()
 		}
-		server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.opts.TLS, s.places = c.server, places })
+		server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.opts.TLS, s.connLimiter = c.server, places })
 		come := func(role string) *talker {
 			nc, err := tlsconn.Dial(t.Context(), server.opts.Listener.Addr().String(), c.client)
 			if err != nil {
@@ -57,7 +57,7 @@ func TestFullShardRefusesClientsAlone(t *testing.T) {
 		if e := ada.next(); e != comms.Event(comms.Goodbye{Reason: comms.CodeTooMany}) {
 			t.Errorf("%s: after the refusal: %+v", name, e)
 		}
-		if n := server.lobby.TurnedAway(); n != 1 {
+		if n := server.preLogin.TurnedAway(); n != 1 {
 			t.Errorf("%s: %d were counted", name, n)
 		}
 		if e, ok := come(comms.AsMember).next().(comms.Welcome); !ok {

@@ -42,25 +42,25 @@ func (q request) storeReinvitation(c comms.SetFact) {
 	s, fact := q.session.server, comms.Fact{Key: c.Key, Value: c.Value}
 	p, err := s.holdPartition(s.ctx, membership.Partition(c.Room))
 	if err != nil {
-		q.refuse(err, c.Room)
+		q.reject(err, c.Room)
 		return
 	}
 	r, err := p.openRoom(s.ctx, c.Room)
 	if err != nil {
-		if err = storeRefusal(err, c.Room); comms.AsError(err).Code == comms.CodeNoRoom {
+		if err = storageError(err, c.Room); comms.AsError(err).Code == comms.CodeNoRoom {
 			err = nil // The user has never used a client that follows invitations.
 		}
-		q.answerChange(err, c.Room)
+		q.replyToChange(err, c.Room)
 		return
 	}
 	defer p.mu.Unlock()
 	invited := comms.RoomPeople(c.Room)[0]
-	p.propose(newSpeaker(q.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
+	p.propose(newActor(q.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" back to #"+comms.RoomTitle(fact.PrivateRoom(), invited), fact)
 			takes, displaced := r.Facts().TakesInvitation(c.Value, fact.PrivateRoom(), s.opts.Names.Since)
 			return takes && displaced == "" && !r.Facts().Closed(), nil
 		},
-		Answer: func(err error) { q.answerChange(err, c.Room) },
+		Answer: func(err error) { q.replyToChange(err, c.Room) },
 	})
 }

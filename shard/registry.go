@@ -34,21 +34,21 @@ func (r *registry) allSessions() []*session {
 func (s *Server) roomsChanged(partition int) {
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
-	for _, w := range s.open.watchers {
+	for _, w := range s.open.reporters {
 		w.change(func() { w.changed[partition] = true })
 	}
 }
 
 // clientTicket issues a fresh ticket for a client. All client tickets from this shard come from here.
-func (s *Server) clientTicket(who *speaker) comms.Ticket {
+func (s *Server) clientTicket(who *actor) comms.Ticket {
 	return s.opts.Keys.IssueOwner(who.User, who.Key, time.Now())
 }
 
 // cancelSession cancels the searches that a session has started.
-func (s *searches) endOf(connection *session) {
+func (s *searches) cancelSession(connection *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, search := range s.byPerson {
+	for _, search := range s.byUser {
 		if search.session == connection {
 			search.cancel()
 		}
@@ -57,18 +57,18 @@ func (s *searches) endOf(connection *session) {
 
 // begin registers a user's search. The search must stop when ctx ends, and then call done. For fairness, each user
 // may run one search at a time across all connections; ctx is nil if one is already running.
-func (s *searches) begin(who *speaker) (ctx context.Context, done func()) {
+func (s *searches) begin(who *actor) (ctx context.Context, done func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, searches := s.byPerson[who.User]; searches {
+	if _, searches := s.byUser[who.User]; searches {
 		return nil, nil
 	}
 	ctx, cancel := context.WithCancel(who.session.ctx)
-	s.byPerson[who.User] = personSearch{who.session, cancel}
+	s.byUser[who.User] = userSearch{who.session, cancel}
 	return ctx, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		delete(s.byPerson, who.User)
+		delete(s.byUser, who.User)
 		cancel()
 	}
 }

@@ -17,21 +17,21 @@ import (
 // removes older records from the log.
 
 const (
-	removalLooks = 10              // scans of a room per retention period
-	removalFirst = 3 * time.Second // delay after opening a partition, whose first commands are urgent
-	removalEvery = time.Hour       // longest time between scans
+	retentionScans      = 10              // scans of a room per retention period
+	retentionFirstDelay = 3 * time.Second // delay after opening a partition, whose first commands are urgent
+	retentionInterval   = time.Hour       // longest time between scans
 )
 
 // retention schedules a partition's retention scans. The partition's mu guards it.
-type removal struct {
-	next     time.Time
-	underway bool
+type retention struct {
+	next    time.Time
+	running bool
 }
 
 // expireIfDue starts a retention scan of the partition if one is due. The caller holds mu.
-func (p *partition) removeIfDue(now time.Time) {
+func (p *partition) expireIfDue(now time.Time) {
 	s := p.server
-	if p.removal.underway || now.Before(p.removal.next) {
+	if p.retention.running || now.Before(p.retention.next) {
 		return
 	}
 	select {
@@ -39,32 +39,32 @@ func (p *partition) removeIfDue(now time.Time) {
 	default:
 		return // Another partition holds the slot.
 	}
-	p.removal = removal{next: now.Add(removalEvery), underway: true}
+	p.retention = retention{next: now.Add(retentionInterval), running: true}
 	epoch := p.epoch
 	s.wg.Go(func() {
-		pause, err := p.removeOld(s.ctx, epoch)
+		pause, err := p.expireRooms(s.ctx, epoch)
 		<-s.eraseSlot
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) && !errors.Is(err, errEnded) && s.ctx.Err() == nil {
 			s.logger.Warn("old messages cannot be removed; trying again later", "partition", p.id, "err", err)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.removal.underway = false
-		if next := time.Now().Add(pause); next.Before(p.removal.next) { // A changed retention period may have requested an earlier scan.
-			p.removal.next = next
+		p.retention.running = false
+		if next := time.Now().Add(pause); next.Before(p.retention.next) { // A changed retention period may have requested an earlier scan.
+			p.retention.next = next
 		}
 	})
 }
 
 // expireRooms removes the expired records of the partition's rooms, and returns the time until the next scan. It
 // continues after a room fails: in a full store, the next room may free the space that this one needs.
-func (p *partition) removeOld(ctx context.Context, epoch uint64) (pause time.Duration, failed error) {
-	pause = removalEvery
+func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.Duration, failed error) {
+	pause = retentionInterval
 	for info, err := range roomlog.EachRoom(ctx, p.server.opts.Log, p.id, "") {
-		keeps := p.server.keeps(info)
-		if err == nil && keeps > 0 {
-			pause = min(pause, keeps/removalLooks)
-			err = p.removeOlder(ctx, epoch, info, keeps)
+		period := p.server.retentionPeriod(info)
+		if err == nil && period > 0 {
+			pause = min(pause, period/retentionScans)
+			err = p.expireRoom(ctx, epoch, info, period)
 		}
 		if errors.Is(err, roomlog.ErrFenced) || errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, errEnded) || ctx.Err() != nil {
 			return pause, err
@@ -75,7 +75,7 @@ func (p *partition) removeOld(ctx context.Context, epoch uint64) (pause time.Dur
 }
 
 // retentionPeriod returns a room's retention period, or 0 if it keeps messages forever.
-func (s *Server) keeps(info roomlog.RoomInfo) time.Duration {
+func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	facts := room.StoredFacts(info.Name, info)
 	if facts.Closed() { // Its text is already deleted.
 		return 0
@@ -84,9 +84,9 @@ func (s *Server) keeps(info roomlog.RoomInfo) time.Duration {
 }
 
 // hasRetention reports whether any room of a partition has a retention period.
-func (s *Server) hasRemovals(ctx context.Context, partition int) (bool, error) {
+func (s *Server) hasRetention(ctx context.Context, partition int) (bool, error) {
 	for info, err := range roomlog.EachRoom(ctx, s.opts.Log, partition, "") {
-		if err != nil || s.keeps(info) > 0 {
+		if err != nil || s.retentionPeriod(info) > 0 {
 			return err == nil, err
 		}
 	}
@@ -121,33 +121,33 @@ func (e *expiry) authorNote(first uint64) []roomlog.Record {
 
 // beginExpiry prepares the scan of one room. It returns nil if nothing in the room can have expired, or if the clock
 // cannot be trusted. The caller holds eraseSlot.
-func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, keeps time.Duration) (*expiry, error) {
+func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiry, error) {
 	now := time.Now()
 	if s.clock.began.IsZero() { // Detect jumps that happened before the first scan.
-		s.clock.note(s.began.Round(0), 0)
+		s.clock.observe(s.began.Round(0), 0)
 	}
-	if s.clock.note(now.Round(0), now.Sub(s.began)); !s.clock.isSettled(keeps) {
+	if s.clock.observe(now.Round(0), now.Sub(s.began)); !s.clock.isSettled(period) {
 		return nil, nil
 	}
 	oldest, err := s.opts.Log.Read(ctx, partition, info.Name, max(info.First, 1), 2, 1<<20)
 	if err != nil || len(oldest) == 0 {
 		return nil, err
 	}
-	e := &expiry{from: oldest[0].Seq, before: now.Add(-keeps).UnixMilli(), description: info.Description}
+	e := &expiry{from: oldest[0].Seq, before: now.Add(-period).UnixMilli(), description: info.Description}
 	isReclaimed := e.from > max(info.First, 1)                                                // Space was reclaimed, but the cut is not stored yet.
 	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli()) // The newest record always stays.
 	if !isReclaimed && !mayExpire {
 		return nil, nil
 	}
-	if lately, err := s.hasTalkedLately(ctx); err != nil || !lately {
+	if lately, err := s.hasRecentActivity(ctx); err != nil || !lately {
 		return nil, err
 	}
 	return e, nil
 }
 
 // expireRoom removes the records of one room that are older than its retention period.
-func (p *partition) removeOlder(ctx context.Context, epoch uint64, info roomlog.RoomInfo, keeps time.Duration) error {
-	e, err := p.server.beginExpiry(ctx, p.id, info, keeps)
+func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.RoomInfo, period time.Duration) error {
+	e, err := p.server.beginExpiry(ctx, p.id, info, period)
 	if e == nil {
 		return err
 	}
@@ -162,14 +162,14 @@ func (p *partition) removeOlder(ctx context.Context, epoch uint64, info roomlog.
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer p.endRead(read)
-	if err != nil || first <= max(info.First, 1) || r.keeps() != keeps { // If the period has changed, the next scan applies it.
+	if err != nil || first <= max(info.First, 1) || r.retentionPeriod() != period { // If the period has changed, the next scan applies it.
 		return err
 	}
 	r.RemoveBefore(first) // Do this before the cut: readers check it when a record is missing.
 	p.mu.Unlock()
 	err = p.cut(ctx, epoch, info.Name, first, e.authorNote(first))
 	p.mu.Lock()
-	r.forgetText(time.Now())
+	r.discardDeletedText(time.Now())
 	return err
 }
 
@@ -223,8 +223,8 @@ func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
 	var notes []roomlog.Record
 	for info, err := range roomlog.EachRoom(ctx, log, id, "") {
 		var e *expiry
-		if keeps := s.keeps(info); err == nil && keeps > 0 {
-			e, err = s.beginExpiry(ctx, id, info, keeps)
+		if period := s.retentionPeriod(info); err == nil && period > 0 {
+			e, err = s.beginExpiry(ctx, id, info, period)
 		}
 		if e != nil {
 			var head roomlog.Position
@@ -253,8 +253,8 @@ func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
 // hasRecentActivity reports whether the newest record of any room was written by a user within clockTolerance of the
 // wall clock. If not, the clock may be wrong by years. Records by the server do not count, because a wrong clock also
 // expires timed bans, which writes such records. The caller holds eraseSlot.
-func (s *Server) hasTalkedLately(ctx context.Context) (bool, error) {
-	if s.clock.hasTalk() { // This is the common case.
+func (s *Server) hasRecentActivity(ctx context.Context) (bool, error) {
+	if s.clock.hasRecentRecord() { // This is the common case.
 		return true, nil
 	}
 	for id := range membership.Partitions {
@@ -266,7 +266,7 @@ func (s *Server) hasTalkedLately(ctx context.Context) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			if len(newest) > 0 && newest[0].User != comms.NoticeUser && s.clock.noteTalk(time.UnixMilli(newest[0].Time)) {
+			if len(newest) > 0 && newest[0].User != comms.NoticeUser && s.clock.observeRecord(time.UnixMilli(newest[0].Time)) {
 				return true, nil
 			}
 		}

@@ -151,7 +151,7 @@ func TestNothingIsRemovedByAClockThatMayBeWrong(t *testing.T) {
 	p := server.findPartition(membership.Partition("go"))
 	for looked := false; !looked; time.Sleep(time.Millisecond) {
 		p.mu.Lock()
-		looked = p.removal.next.After(time.Now()) && !p.removal.underway
+		looked = p.retention.next.After(time.Now()) && !p.retention.running
 		p.mu.Unlock()
 	}
 	if _, info, err := log.Head(t.Context(), p.id, "go"); info.First != 0 || err != nil {
@@ -173,8 +173,8 @@ func TestRoomsThatSpeakByThemselvesProveNoClock(t *testing.T) {
 			err = log.Append(t.Context(), 0, own.Epoch, []roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}, {Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: user, Time: now.UnixMilli()}})
 		}
 		s := &Server{opts: Options{Log: log}}
-		s.clock.note(now, time.Hour)
-		if lately, lookErr := s.hasTalkedLately(t.Context()); lately != want || err != nil || lookErr != nil {
+		s.clock.observe(now, time.Hour)
+		if lately, lookErr := s.hasRecentActivity(t.Context()); lately != want || err != nil || lookErr != nil {
 			t.Errorf("after a record by %s: %v, %v, %v", user, lately, err, lookErr)
 		}
 	}

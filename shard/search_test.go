@@ -98,8 +98,8 @@ func TestSearchesTakeTurns(t *testing.T) {
 	ada.send(q)
 	ada.refused(comms.CodeNotReady)
 	bob.send(q)
-	bob.refused(comms.CodeNotReady) // after searchWait
-	server.timing.searchWait = time.Hour
+	bob.refused(comms.CodeNotReady) // after searchQueueTimeout
+	server.timing.searchQueueTimeout = time.Hour
 	eve.send(q)
 	ada.conn.Close() //nolint:errcheck // a test's
 	<-search.Done()
@@ -117,7 +117,7 @@ func TestSearchesTakeTurns(t *testing.T) {
 func TestAPersonSearchesOnceAtATime(t *testing.T) {
 	t.Parallel()
 	log := longSearch{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
-	addr := serveOn(t, log, patient, func(s *Server) { s.timing.searchWait = time.Hour })
+	addr := serveOn(t, log, patient, func(s *Server) { s.timing.searchQueueTimeout = time.Hour })
 	ada, phone := login(t, addr, "ada"), login(t, addr, "ada")
 	ada.join("go", nil)
 	q := comms.SearchRoom{Room: "go", Text: "x", Limit: 1}

@@ -6,18 +6,18 @@ import (
 
 // maxClosedPerRound limits how many sessions are closed per maintenance round after a secret rotation. Their clients
 // reconnect immediately, and would delay each other if they all did so at once.
-const maxEnded = 500
+const maxClosedPerRound = 500
 
 // closeStaleSecret closes sessions that authenticated with a secret that is no longer accepted. It reports whether
 // more may remain.
-func (s *Server) endFormer() (more bool) {
+func (s *Server) closeStaleSecret() (more bool) {
 	var ended []*session
 	s.open.mu.Lock()
 	for sess := range s.open.sessions {
 		if s.opts.Keys.CheckSigner(sess.signer) != nil {
 			ended = append(ended, sess)
 		}
-		if len(ended) == maxEnded {
+		if len(ended) == maxClosedPerRound {
 			break
 		}
 	}

@@ -34,7 +34,7 @@ func noGrace(s *Server) { s.timing.reconnectGrace = 0 }
 
 // patient has commands wait as long as it takes: the test holds the log up, and the machine may
 // stand still at the same time.
-func patient(s *Server) { s.timing.commandWait, s.timing.headsKept = time.Hour, time.Hour }
+func patient(s *Server) { s.timing.commandTimeout, s.timing.prefetchTTL = time.Hour, time.Hour }
 
 func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()

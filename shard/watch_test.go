@@ -132,7 +132,7 @@ func TestRepeatedWatchReportsAllAgain(t *testing.T) {
 	}
 	server.open.mu.Lock()
 	defer server.open.mu.Unlock()
-	if n := len(server.open.watchers); n != 1 {
+	if n := len(server.open.reporters); n != 1 {
 		t.Errorf("%d watchers of one session", n)
 	}
 }
