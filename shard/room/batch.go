@@ -6,11 +6,12 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Batch begins a batch of up to so many records, and appends them to those of other rooms, with their
-// sequences. They are to be stored under an epoch, at a time in Unix milliseconds. It refuses records
-// that are out of order, and those that their authors have no right to. A change of what is allowed is
-// a batch of its own, since the rights to the next records depend on whether it is stored. If it
-// changes messages, these follow it.
+// Batch starts a batch. It takes up to most queued records, assigns their sequence numbers, the epoch and the time
+// now (Unix milliseconds), and appends them to records, which may hold other rooms' records. It rejects records whose
+// authors lack permission.
+//
+// A Change is always a batch of its own, because the permissions for later records depend on whether it is stored.
+// Any messages that it modifies are appended after it.
 func (r *Room) Batch(effects *Effects, records []roomlog.Record, most int, epoch uint64, now int64) []roomlog.Record {
 	taken := 0
 	for i := range r.queue[:min(most, len(r.queue))] {
@@ -40,7 +41,7 @@ func (r *Room) Batch(effects *Effects, records []roomlog.Record, most int, epoch
 	return records
 }
 
-// addToBatch gives a record its sequence, and appends it to those of the batch.
+// addToBatch assigns a record its sequence number and appends it to the batch.
 func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
 	rec := q.message.Record
 	rec.Seq, rec.Epoch, rec.Time, rec.Own = r.order.number(), epoch, now, q.from.Key != ""
@@ -48,10 +49,10 @@ func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now
 	return append(records, rec)
 }
 
-// Changes reports whether the batch is a change. Then no other room adds to it.
+// Changes reports whether the current batch is a Change. If so, no other room may add to the batch.
 func (r *Room) Changes() bool { return len(r.batch) > 0 && r.batch[0].change != nil }
 
-// decide decides about a change. If it is not to be stored, it has been answered.
+// decide runs a change's Decide function. If the change is not to be stored, decide adds the response to effects.
 func (r *Room) decide(effects *Effects, q *queued) (store bool) {
 	changes, err := q.change.Decide(&q.message.Record)
 	if err != nil || !changes {
@@ -64,9 +65,9 @@ func (r *Room) decide(effects *Effects, q *queued) (store bool) {
 	return true
 }
 
-// End ends the batch. records are what Batch has added for this room, as the log has them now. If err
-// is not nil, stored tells which of them are stored all the same; nil: none. It returns how many
-// records of the batch were stored, and how many refused.
+// End finishes the batch. records are this room's records from Batch, as the log now has them. If err is not nil,
+// stored marks those that were stored nevertheless; nil means none. End returns how many records were stored and how
+// many were rejected.
 func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
 	r.order.next = 0
 	var unstored []queued
@@ -88,8 +89,8 @@ func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, er
 	return kept, len(unstored)
 }
 
-// publish makes a stored record the newest of the room. Repeats of it are recognized from now on, and
-// the next record follows it.
+// publish makes a stored record the room's newest, updates the facts and the deduplication window, and adds the
+// resulting effects.
 func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	told := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec, Accepted: q.accepted}
 	c := q.change
@@ -123,7 +124,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	}
 	effects.add(Effect{Type: Answered, To: q.from, Change: c})
 	if len(c.Replaced) > 0 {
-		return // nobody's rights have changed
+		return // Edits and reactions do not change permissions.
 	}
 	for who := range r.seats {
 		if r.facts.Allowed(who, ActJoin) != nil {
@@ -132,7 +133,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	}
 }
 
-// Abandon refuses all that waits, since the room goes on elsewhere.
+// Abandon rejects all queued and held records, because the room has moved to another shard.
 func (r *Room) Abandon(effects *Effects, why error) {
 	r.deleteQueued(func(q *queued) bool {
 		r.refuse(effects, q, why)

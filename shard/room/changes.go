@@ -10,14 +10,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// MaxChangesAMinute is how many records that change messages somebody may have stored in a
-// room in a minute. Owners and operators may have any number.
+// MaxChangesAMinute is the rate limit on one user's edits and deletions in a room. Reactions have a separate limit of
+// the same size. Owners and operators are exempt.
 const MaxChangesAMinute = 30
 
-// maxHookChanges is the same for hooks: many alerts end at once, and each edits its message.
+// maxWebhookChanges replaces MaxChangesAMinute for webhooks. Many alerts can resolve at once, and each edits its
+// message.
 const maxHookChanges = 3000
 
-// changeWords returns the words in which people read that messages were changed.
+// describeChange returns the readable text of a record that edits or deletes messages.
 func changeWords(fact comms.Fact, messages []roomlog.Record) string {
 	first := &messages[0]
 	switch {
@@ -31,8 +32,7 @@ func changeWords(fact comms.Fact, messages []roomlog.Record) string {
 	return fmt.Sprintf("deleted %d messages", len(messages))
 }
 
-// count counts a record that changes messages. It returns false if the person has had too
-// many stored in this minute.
+// count counts one change. It returns false if the user has exceeded the limit for the current minute.
 func (c *changeCount) count(who *Person, now time.Time) bool {
 	if minute := now.Unix() / 60; c.minute != minute {
 		c.minute, c.byUser = minute, map[string]int{}
@@ -44,14 +44,14 @@ func (c *changeCount) count(who *Person, now time.Time) bool {
 	return c.byUser[who.User] <= MaxChangesAMinute
 }
 
-// errTooManyChanges refuses what is above MaxChangesAMinute.
+// errTooManyChanges returns the error for exceeding MaxChangesAMinute.
 func errTooManyChanges(what string, now time.Time) error {
 	next := now.Truncate(time.Minute).Add(time.Minute)
 	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("%d %s a minute are enough; try again in a minute", MaxChangesAMinute, what), Retry: next.Sub(now).Milliseconds() + 1}
 }
 
-// ChangedMessage returns the sequence of the one message that a record changes. It is not ok if
-// the record changes several, or none.
+// ChangedMessage returns the sequence of the message that a record edits or deletes. ok is false unless the record
+// changes exactly one message.
 func ChangedMessage(r *roomlog.Record) (seq uint64, ok bool) {
 	if r.Kind != roomlog.KindSet {
 		return 0, false
@@ -64,7 +64,7 @@ func ChangedMessage(r *roomlog.Record) (seq uint64, ok bool) {
 	return seqs[0], true
 }
 
-// WithText returns a record that changes a message, with the text that the message has.
+// WithText returns a copy of a change record that includes the message's current text.
 func WithText(change, message *roomlog.Record) roomlog.Record {
 	told := *change
 	fact, _ := change.Fact()
@@ -73,20 +73,20 @@ func WithText(change, message *roomlog.Record) roomlog.Record {
 	return told
 }
 
-// isInCharge reports whether somebody may do in the room what owners may.
+// canModerate reports whether a user is an operator or an owner of the room.
 func (r *Room) isInCharge(who *Person) bool {
 	return who.Operator || r.facts.roleOf(who) == comms.RoleOwner
 }
 
-// DecideChange decides about a change of messages, and completes its record. That has no text,
-// which stands in the message alone. It returns the messages as they will be; none if there is
-// nothing to change.
+// DecideChange validates an edit, a deletion or a reaction, and fills in its record. The record never contains the
+// new text, which is stored only in the message. DecideChange returns the new versions of the messages, or none if
+// nothing changes.
 func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Record, now time.Time, record *roomlog.Record) (replaced []roomlog.Record, err error) {
 	if to, reacts := fact.Reaction(); reacts {
 		return r.decideReaction(who, to, &messages[0], now, record)
 	}
 	do := ActSet
-	if fact.Value != "" { // who may not speak could otherwise do so in the place of what was said before
+	if fact.Value != "" { // Otherwise a user who may not post could do so by editing old messages.
 		do = actMessage
 	}
 	if err := r.facts.Allowed(who, do); err != nil {
@@ -96,14 +96,14 @@ func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Rec
 	named, _ := fact.Messages()
 	var seqs []uint64
 	for _, m := range messages {
-		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) // of a deleted description; see FormerTopic
+		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) // a copy of a deleted topic; see FormerTopic
 		if err := r.facts.allowedToChange(who, &m, isCopy || inCharge && fact.Value == ""); err != nil {
 			return nil, err
 		}
 		changed := m.WithText(fact.Value)
 		before, _ := m.Text()
 		switch after, _ := changed.Text(); {
-		case before == after: // so a command that comes twice does nothing the second time
+		case before == after: // Skipping this makes the command idempotent.
 		case m.IsDeleted():
 			return nil, NotAllowed(fmt.Sprintf("message %d is deleted: it cannot be edited", m.Seq))
 		default:
@@ -126,8 +126,8 @@ func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Rec
 	return replaced, nil
 }
 
-// DecideFact decides whether somebody may set a fact, and fills in the content of its record. It
-// returns false if the room has the fact already. claimed is as in allowedToSet.
+// DecideFact checks whether a user may set a fact, and fills in the content of its record. It returns false if the
+// room already has that value. claimed is as in allowedToSet.
 func (r *Room) DecideFact(who *Person, fact comms.Fact, claimed bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
 	if err := r.facts.Allowed(who, ActSet); err != nil {
 		return false, err

@@ -4,38 +4,38 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Effects are what follows from an input, in the order in which it is to be told. The caller lends
-// their memory, so that a message costs none.
+// Effects lists the actions that the caller of a Room method must perform, in order. The caller supplies and reuses
+// the slice, so that effects need no allocation.
 type Effects []Effect
 
-// Effect is one thing that follows from an input.
+// Effect is one action for the caller to perform. Type determines which fields are set.
 type Effect struct {
 	Type     EffectType
-	To       *Person          // whom it concerns
-	Bytes    int64            // by which the messages of To that wait to be stored have grown
-	ID       string           // of a refused message
-	Err      error            // why something is refused
-	Record   *roomlog.Record  // as the log has it
-	Shown    *roomlog.Record  // the same as members get it
-	Accepted int64            // when Record was queued, Unix time in ns; 0: it is no message or the like
-	Change   *Change          // that is answered
-	Messages []roomlog.Record // as they are now
+	To       *Person          // the affected user
+	Bytes    int64            // change in the size of To's uncommitted messages
+	ID       string           // ID of a rejected message
+	Err      error            // reason for a rejection
+	Record   *roomlog.Record  // the record as stored
+	Shown    *roomlog.Record  // the record as sent to subscribers
+	Accepted int64            // when Record was queued, in Unix nanoseconds; 0 unless it is a message or topic
+	Change   *Change          // the change to respond to
+	Messages []roomlog.Record // new versions of changed messages
 }
 
 // EffectType says what the caller has to do.
 type EffectType int
 
 const (
-	Counted    EffectType = iota // nothing, but for Bytes
-	Refused                      // tell To that the message ID is not stored, because of Err
-	Repeated                     // give To the Record again, which is stored already
-	Answered                     // tell the author of Change that it is done, or Err
-	Published                    // show Shown to all members, and so to its author
-	Changed                      // forget what Messages said before; none: forget all that was said
-	Reacted                      // Messages have other reactions than before
-	Listed                       // update the room's entry in lists
-	Replaced                     // have To leave, whose client uses another connection now
-	PutOut                       // have To leave, who may not be in the room any more
+	Counted    EffectType = iota // only apply Bytes
+	Refused                      // tell To that the message ID was rejected with Err
+	Repeated                     // acknowledge a duplicate by sending To the stored Record
+	Answered                     // call Change.Answer with Err
+	Published                    // send Shown to all subscribers, including its author
+	Changed                      // discard the old text of Messages, or of the whole room if there are none
+	Reacted                      // the reactions of Messages have changed
+	Listed                       // update the room's entry in room lists
+	Replaced                     // remove To, whose client has rejoined over another connection
+	PutOut                       // evict To, who has lost access to the room
 	Readmitted                   // Record has lifted the ban on a member of a private room
 )
 

@@ -9,19 +9,19 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// canEnd reports whether a user has a role that may end by itself. A shard of an earlier version, which knows of no ends, may
-// have made somebody an owner who was banned for a time.
+// canExpire reports whether a user has a ban or a mute, the only roles that can expire. An older shard, which does
+// not support expiry, may have made a user with a timed ban an owner.
 func (f *Facts) canEnd(user string) bool {
 	role := f.role(user)
 	return role == comms.RoleBanned || role == comms.RoleMuted
 }
 
-// ends returns the users who have a timed sanction, each with the earliest end in Unix milliseconds.
+// expiries returns the users who have a timed sanction, each with the earliest expiry in Unix milliseconds.
 func (f *Facts) ends() (ends map[string]int64) {
 	for key := range f.Set {
 		user, timed := strings.CutPrefix(key, comms.FactUntil)
 		if !timed {
-			user, timed = strings.CutPrefix(key, comms.FactStatus) // It has the end of a banned user's mute.
+			user, timed = strings.CutPrefix(key, comms.FactStatus) // It holds the expiry of a banned user's mute.
 		}
 		if !timed {
 			continue
@@ -45,7 +45,7 @@ func earlier(a, b int64) int64 {
 	return min(a, b)
 }
 
-// firstEnd returns when the next sanction ends, in Unix milliseconds; 0: none does.
+// firstExpiry returns when the next sanction expires, in Unix milliseconds, or 0 if none does.
 func (f *Facts) firstEnd() (first int64) {
 	for _, at := range f.ends() {
 		first = earlier(first, at)
@@ -53,9 +53,9 @@ func (f *Facts) firstEnd() (first int64) {
 	return first
 }
 
-// ended returns the users who have an expired sanction.
+// expiredUsers returns the users who have an expired sanction.
 func (f *Facts) ended(now time.Time) (users []string) {
-	if f.nextEnd == 0 || now.UnixMilli() < f.nextEnd { // as nearly always
+	if f.nextEnd == 0 || now.UnixMilli() < f.nextEnd { // This is the common case.
 		return nil
 	}
 	for user, at := range f.ends() {
@@ -66,8 +66,8 @@ func (f *Facts) ended(now time.Time) (users []string) {
 	return users
 }
 
-// At returns the facts without the sanctions that have expired. The record that takes one away may still wait to be stored, or
-// nobody was in the room to have it stored.
+// At returns the facts without the sanctions that have expired by now. The record that lifts a sanction may still be
+// queued, or may not exist yet because the room was not open.
 func (f *Facts) At(now time.Time) *Facts {
 	users := f.ended(now)
 	if len(users) == 0 {
@@ -84,8 +84,8 @@ func (f *Facts) At(now time.Time) *Facts {
 	return &still
 }
 
-// EndRoles lifts the sanctions that have expired. What follows is a record like any other, so that nobody has to look
-// at the clock to know who is banned.
+// EndRoles queues records that lift the expired bans and mutes. Storing expiry as an ordinary record means that
+// clients do not need a clock to know who is banned.
 func (r *Room) EndRoles(now time.Time) {
 	if r.endsRoles {
 		return
@@ -106,8 +106,8 @@ func (f *Facts) planExpiry(user string, now time.Time) (content string) {
 	return after.stored(user).Content(statusWords(comms.NoticeUser, user, before, after, ""))
 }
 
-// ownRecord returns a record by the room itself. plan returns its content when it is numbered, or "" if it is no longer
-// needed. waits becomes false once that is decided.
+// systemRecord returns a record authored by the room itself. plan is called when the batch is built, and returns the
+// content, or "" if the record is no longer needed. *pending is set to false once the outcome is known.
 func (r *Room) ownRecord(waits *bool, plan func() string) queued {
 	by := &Person{User: comms.NoticeUser, Operator: true}
 	rec := r.expect(roomlog.Record{Kind: roomlog.KindSet, User: by.User, ID: comms.NewSessionID()})

@@ -11,19 +11,18 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// maxFacts is how many facts of a kind a room has at most, such as roles. So somebody with very many private rooms can
-// still ignore people: see comms.FactRoom.
+// maxFacts limits the number of a room's facts of each kind, such as roles. The limit is per kind so that a user with
+// very many private rooms (see comms.FactRoom) can still ignore other users.
 const maxFacts = 1000
 
-// StoredFacts returns the facts of a room as the room log has them.
+// StoredFacts returns a room's facts from its stored info.
 func StoredFacts(room string, info roomlog.RoomInfo) Facts {
 	f := Facts{Room: room, Topic: info.Description, Set: info.Facts}
 	f.nextEnd = f.firstEnd()
 	return f
 }
 
-// add takes a stored record into account, and reports whether the room's entry in lists has
-// changed.
+// add applies a stored record, and reports whether the room's entry in room lists has changed.
 func (f *Facts) add(r *roomlog.Record) (listed bool) {
 	if r.Kind == roomlog.KindTopic {
 		f.Topic = r.Content
@@ -41,7 +40,7 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 // Closed reports whether the room is closed.
 func (f *Facts) Closed() bool { return f.Set[comms.FactClosed] != "" }
 
-// Keeps returns for how long the room keeps what is said; 0: for ever.
+// Keeps returns the room's retention period, or 0 if it keeps messages forever.
 func (f *Facts) Keeps(limits Limits) time.Duration {
 	own, isSet := f.Set[comms.FactKeeps]
 	if !isSet && !comms.IsPrivate(f.Room) {
@@ -53,8 +52,8 @@ func (f *Facts) Keeps(limits Limits) time.Duration {
 // role returns what is in effect for a user's name in the room: a ban, else a mute, else the role; "" for none.
 func (f *Facts) role(user string) string { return f.Set[comms.FactRole+user] }
 
-// roleOf returns the role that somebody has in the room, "" for none. Nobody owns a room as a guest: others may
-// use the same name.
+// roleOf returns a person's effective role in the room, or "" for none. A guest is never an owner, because anyone can
+// use a guest's name.
 func (f *Facts) roleOf(who *Person) string {
 	role := f.role(who.User)
 	if role == comms.RoleOwner && who.Key == "" {
@@ -74,14 +73,14 @@ func (f *Facts) owners() (names []string) {
 	return names
 }
 
-// someOwners returns the names of up to three owners, for sentences that name somebody to ask.
+// someOwners returns up to three owners, for error messages that suggest whom to ask.
 func (f *Facts) someOwners() []string {
 	owners := f.owners()
 	return owners[:min(3, len(owners))]
 }
 
-// isFull reports whether the room takes no further fact of a key's kind. There is always space for
-// comms.FactGuests and comms.FactClosed, which help where bans do not.
+// isFull reports whether the room has reached maxFacts for a key's kind. comms.FactGuests and comms.FactClosed can
+// always be set, so that moderators can act when no more bans fit.
 func (f *Facts) isFull(key string) bool {
 	kind, _, many := strings.Cut(key, ".")
 	if !many || len(f.Set) < maxFacts {
@@ -96,8 +95,8 @@ func (f *Facts) isFull(key string) bool {
 	return n >= maxFacts
 }
 
-// Listed returns all facts about the room, sorted by key: those that records have set, and for how long rooms keep what is
-// said where nobody has set that.
+// Listed returns the room's facts sorted by key. It includes the default retention period if the room has not set its
+// own.
 func (f *Facts) Listed(limits Limits) []comms.Fact {
 	set := f.Set
 	if keeps := f.Keeps(limits); keeps > 0 {
@@ -113,7 +112,7 @@ func (f *Facts) Listed(limits Limits) []comms.Fact {
 	return all
 }
 
-// whoCould returns the end of a refusal: the names of people that could do something.
+// suggestOwners returns a suffix for an error message that names who could perform an action.
 func (f *Facts) whoCould(do string) string {
 	owners := f.someOwners()
 	if len(owners) == 0 {
@@ -122,7 +121,7 @@ func (f *Facts) whoCould(do string) string {
 	return "; " + strings.Join(owners, ", ") + " could " + do
 }
 
-// factWords returns the words in which people read that author has set a fact. For roles, see statusWords.
+// describeFact returns the readable text of a record in which author sets a fact. For roles, see describeStatus.
 func factWords(author string, fact comms.Fact) string {
 	ignored, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored)
 	switch {
@@ -130,7 +129,7 @@ func factWords(author string, fact comms.Fact) string {
 		return "ignores " + ignored
 	case ignores:
 		return "hears " + ignored + " again"
-	case fact.Key == comms.FactInvited+fact.PrivateRoom(): // the invited user takes it away; request.invite has the words of the inviter
+	case fact.Key == comms.FactInvited+fact.PrivateRoom(): // The invited user removes it. Package shard describes its creation.
 		return "has seen the invitation to #" + comms.RoomTitle(fact.PrivateRoom(), author)
 	case fact.Key == comms.FactRoom+fact.PrivateRoom() && fact.Value != "":
 		return "is in #" + comms.RoomTitle(fact.PrivateRoom(), author)

@@ -6,17 +6,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Past is what the log, and the last owner, say of a room that is opened.
+// Past is the state from which a room is opened. It comes from the log and from the partition's previous owner.
 type Past struct {
-	Head         roomlog.Position     // of the newest record
-	Info         roomlog.RoomInfo     // what the records say about the room
+	Head         roomlog.Position     // position of the newest record
+	Info         roomlog.RoomInfo     // topic, facts and oldest sequence
 	Tail         []*Message           // newest records, oldest first, without a gap
-	Visit        *roomlog.Record      // the one that VisitAt names; nil: there is none
-	Away         map[string]time.Time // until when users count as present who may come back; the Room keeps the map
-	UnknownUntil time.Time            // until then others may come back, too, since the last owner crashed; zero: nobody else
+	Visit        *roomlog.Record      // the record that VisitAt refers to, or nil
+	Away         map[string]time.Time // until when disconnected users count as present; the Room takes ownership of the map
+	UnknownUntil time.Time            // after a crash, unlisted users may return until this time; otherwise zero
 }
 
-// Open makes a Room of its past.
+// Open returns a Room with the given state.
 func Open(name string, past Past, limits Limits) *Room {
 	r := &Room{
 		limits: limits, facts: StoredFacts(name, past.Info), order: order{first: past.Info.First, head: past.Head},
@@ -45,10 +45,10 @@ func Open(name string, past Past, limits Limits) *Room {
 // Name returns the room's name.
 func (r *Room) Name() string { return r.facts.Room }
 
-// Facts returns what all stored records say about the room. The caller does not change them.
+// Facts returns the room's current facts. The caller must not modify them.
 func (r *Room) Facts() *Facts { return &r.facts }
 
-// Trim is called now and then, and releases memory that the room does not need.
+// Trim releases memory that the room does not need. The caller runs it periodically.
 func (r *Room) Trim(now time.Time) {
 	r.forgetVoices(now)
 	r.recent.trim(r.order.head.Seq)
@@ -57,8 +57,8 @@ func (r *Room) Trim(now time.Time) {
 	}
 }
 
-// IsIdle reports whether the room would lose nothing if it were opened anew. While it knows how much
-// people have said lately, they could say as much again at once.
+// IsIdle reports whether the room could be closed and reopened without losing state. That includes rate limit state,
+// whose loss would grant users a new burst.
 func (r *Room) IsIdle() bool {
 	return len(r.queue)+len(r.batch)+len(r.presence.away)+len(r.talk.voices) == 0
 }

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// decideReaction decides about a reaction to a message, and completes its record. It returns the message as it
-// will be; none if the reaction changes nothing, so one that comes twice counts once.
+// decideReaction validates a reaction and fills in its record. It returns the new version of the message, or none if
+// the reaction changes nothing, which makes reactions idempotent.
 func (r *Room) decideReaction(who *Person, to comms.Reaction, message *roomlog.Record, now time.Time, record *roomlog.Record) (replaced []roomlog.Record, err error) {
 	if err := r.facts.Allowed(who, actReact); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (r *Room) decideReaction(who *Person, to comms.Reaction, message *roomlog.R
 	return []roomlog.Record{changed}, nil
 }
 
-// checkReactions refuses reactions that are too many for one message.
+// checkReactions returns an error if a message would have too many reactions.
 func checkReactions(all []comms.Reactions) error {
 	people := 0
 	for _, one := range all {

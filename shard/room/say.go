@@ -5,20 +5,20 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Repeat is what a client knows of a message that it says, as in comms.SendMessage.
+// Repeat holds a client's deduplication hints for a message, as in comms.SendMessage. Again marks a resend.
 type Repeat struct {
 	Again bool
 	Seen  uint64 // the message is not among the records up to this sequence
 }
 
-// Verdict is what becomes of a message that somebody says.
+// Verdict is the result of Say.
 type Verdict int
 
 const (
-	Settled Verdict = iota // it is answered, or waits already
-	Queued                 // it waits to be stored
-	Held                   // its author speaks too fast, and Release queues it later
-	Search                 // the log must be searched for it, from Seen to KnowsAfter: see Found. If it is not there, it is to be said again, with that as Seen
+	Settled Verdict = iota // acknowledged, rejected, or already queued
+	Queued                 // queued for the next batch
+	Held                   // delayed by the rate limit; Release queues it later
+	Search                 // search the log from Seen to KnowsAfter; then call Found, or Say again with the new Seen
 )
 
 var (
@@ -26,7 +26,7 @@ var (
 	errIDConflict = &comms.Error{Code: comms.CodeConflict, Message: "another message has this id; use a new id for other content"}
 )
 
-// Say takes a message, or another record, that somebody in the room says now, a Unix time in ns.
+// Say submits a message or topic from a person in the room. now is in Unix nanoseconds.
 func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Repeat, now int64) Verdict {
 	seat := r.seats[who]
 	if seat == nil {
@@ -66,7 +66,8 @@ func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Rep
 	return Queued
 }
 
-// Found answers a message for which Say wanted a search: the log has a record under its id.
+// Found responds to a message for which Say returned Search, after the caller has found a record with its ID in the
+// log.
 func (r *Room) Found(effects *Effects, who *Person, rec, found *roomlog.Record) {
 	if isRepeat(found, rec) {
 		if seat := r.seats[who]; seat != nil {
@@ -78,8 +79,8 @@ func (r *Room) Found(effects *Effects, who *Person, rec, found *roomlog.Record) 
 	}
 }
 
-// reassign follows a message that waits to be stored and comes again. If it came over another connection,
-// the older of the two was given up: its seat ends, and what it has said counts as said over the newer one.
+// reassign handles a duplicate of a message that is still queued. If the two came over different connections, the
+// client has abandoned the older one. That seat ends, and the message is attributed to the newer one.
 func (r *Room) reassign(effects *Effects, m *Message, who *Person) {
 	q := r.waiting(m)
 	q.again = true

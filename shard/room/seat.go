@@ -7,21 +7,22 @@ import (
 	"positivity-exchange/comms"
 )
 
-// One rule keeps people's messages in order. Clients send without waiting for answers, so after a refusal,
-// later messages may be under way. They are refused, too, until the client begins anew, as it does after each
-// refusal: with the oldest message that it does not know to be stored.
+// One rule keeps each client's messages in order. Clients send without waiting for responses, so later messages may
+// be in flight when one is rejected. Those are rejected too until the client restarts, as it does after every
+// rejection, with the oldest message that it does not know to be stored.
 //
-// People keep their seats meanwhile. A join would do as well for the order, but with each, clients forget why their
-// messages wait, and could not tell of a store that refuses them for long.
+// The client keeps its seat during this. Forcing a rejoin would also preserve the order, but a client forgets at each
+// join why its messages are waiting, and could then not report a long storage outage.
 
-// maxRefusals is how many messages refusals have at most. Clients send much fewer without an answer.
+// maxRejections limits the size of a seat's rejection list. Clients have far fewer messages in flight.
 const maxRefusals = 1024
 
-// errOutOfOrder refuses a message that was said after a refused one.
+// errOutOfOrder rejects a message that was sent after a rejected one.
 var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlier message was refused and must come again first", Retry: 1}
 
-// takes reports whether a message that comes is taken. After a refusal, that is the first of the refused ones, or
-// a later one with which the client begins anew: it has come before.
+// accepts reports whether an incoming message is in order, and records it as rejected if not. After a rejection, it
+// accepts only the first rejected message, or a later one that has arrived before and that the client is evidently
+// restarting with.
 func (s *seat) takes(id string) bool {
 	if s.refusals == nil {
 		return true
@@ -35,8 +36,8 @@ func (s *seat) takes(id string) bool {
 	return false
 }
 
-// isStored follows takes if the message proves to be stored already. Then it may be none with which the client begins anew, but
-// an old one that it repeats after those that were refused: these still come first.
+// markAlreadyStored is called after accepts if the message turns out to be stored already. The client may then not be
+// restarting, but resending an old message after the rejected ones, which must still come first.
 func (s *seat) isStored() {
 	if s.refusals == nil {
 		s.refusals = s.behind
@@ -44,7 +45,7 @@ func (s *seat) isStored() {
 	s.behind = nil
 }
 
-// after returns what is left of the refusals after the i-th; nil: nothing.
+// after returns the rejections that follow index i, or nil if there are none.
 func (r *refusals) after(i int) *refusals {
 	if i+1 == len(r.ids) {
 		return nil
@@ -52,7 +53,8 @@ func (r *refusals) after(i int) *refusals {
 	return &refusals{ids: r.ids[i+1:], came: max(0, r.came-i-1), stored: true}
 }
 
-// refuse notes that a message has come and is refused for now. again: it was a repeat.
+// reject records that an incoming message was rejected and must be resent. again tells whether it was already a
+// resend.
 func (s *seat) refuse(id string, again bool) {
 	if s.refusals == nil {
 		s.refusals = &refusals{stored: again}
@@ -61,16 +63,16 @@ func (s *seat) refuse(id string, again bool) {
 	i := slices.Index(r.ids, id)
 	if i < 0 && len(r.ids) < maxRefusals {
 		i = len(r.ids)
-		r.ids = append(r.ids, strings.Clone(id)) // its memory has the message's text, too
-		if r.came < i {                          // it was said before some of these, or after all: that shows when they come
+		r.ids = append(r.ids, strings.Clone(id)) // The ID shares memory with the message's text.
+		if r.came < i {                          // Its position is unknown until the others arrive again.
 			return
 		}
 	}
 	r.came = i + 1
 }
 
-// refuseLater follows the refusal of a batch, or of a part of it. What the same clients have said since is
-// refused, too. Changes have no place in this order.
+// rejectLater is called after some or all of a batch was rejected. It also rejects the messages that the same clients
+// have sent since. Changes are exempt from this ordering.
 func (r *Room) refuseLater(effects *Effects, unstored []queued) {
 	refused := map[*Person]*refusals{}
 	for _, q := range unstored {
@@ -85,7 +87,7 @@ func (r *Room) refuseLater(effects *Effects, unstored []queued) {
 	r.deleteQueued(func(q *queued) bool {
 		for who, all := range refused {
 			said := q.from == who
-			former := r.seats[q.from] == nil && q.from.isClient(who) // the message will come over this connection, too
+			former := r.seats[q.from] == nil && q.from.isClient(who) // The client will resend it over its current connection.
 			if q.change != nil || !said && !former {
 				continue
 			}
@@ -99,7 +101,7 @@ func (r *Room) refuseLater(effects *Effects, unstored []queued) {
 	})
 	for who, all := range refused {
 		if seat := r.seats[who]; seat != nil {
-			if seat.refusals != nil { // they came later, and were never queued
+			if seat.refusals != nil { // These arrived later, and were never queued.
 				all.ids = append(all.ids, seat.refusals.ids...)
 			}
 			seat.refusals = all
@@ -107,11 +109,11 @@ func (r *Room) refuseLater(effects *Effects, unstored []queued) {
 	}
 }
 
-// add adds a message that was queued.
+// add appends the ID of a queued message.
 func (r *refusals) add(q *queued) { r.ids = append(r.ids, strings.Clone(q.message.Record.ID)) }
 
-// InOrder reports whether a message of somebody in the room is taken once the caller can take any. If not, it
-// is answered.
+// InOrder reports whether a message from a person in the room passes the ordering check. If not, it adds the
+// rejection to effects.
 func (r *Room) InOrder(effects *Effects, who *Person, id string) bool {
 	if r.seats[who].takes(id) {
 		return true
@@ -120,15 +122,15 @@ func (r *Room) InOrder(effects *Effects, who *Person, id string) bool {
 	return false
 }
 
-// Refuse answers a message of somebody in the room that the caller cannot take now. again: it was a repeat.
+// Refuse rejects a message from a person in the room that the caller cannot queue now, and expects it to be resent.
+// again tells whether it was already a resend.
 func (r *Room) Refuse(effects *Effects, who *Person, id string, again bool, why error) {
 	r.seats[who].refuse(id, again)
 	effects.add(Effect{Type: Refused, To: who, ID: id, Err: why})
 }
 
-// SeenBy returns up to which sequence somebody has seen the room, given that the client says seen. That is
-// too much if the log has lost records that it had seen, and it has not read the HistoryCut yet: other
-// records have their sequences now.
+// SeenBy corrects the sequence that a client claims to have seen. The claim is too high if the log has lost records
+// and the client has not read the HistoryCut yet, because other records now have those sequence numbers.
 func (r *Room) SeenBy(who *Person, seen uint64) uint64 {
 	if seat := r.seats[who]; seat != nil && seat.cutAfter > 0 {
 		return min(seen, seat.cutAfter-1)

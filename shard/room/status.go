@@ -9,11 +9,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// status is a user's role in a room and, independently, the user's sanctions.
+// userStatus is a user's role in a room and, independently, the user's sanctions.
 //
 // It is stored in three facts, which one record sets together. comms.FactRole has the value that is in effect: a ban,
-// else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only these
-// two, so they enforce the sanction. comms.FactStatus has the rest.
+// else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only
+// these two, so they enforce the sanction. comms.FactStatus has the rest.
 type status struct {
 	role      string // comms.RoleOwner, comms.RoleMember or ""
 	delegated bool   // the ownership comes from an appointed operator, directly or through other owners
@@ -166,8 +166,8 @@ func (f *Facts) hasFullOwnership(who *Person) bool {
 	return who.Operator && who.Key == "" || f.roleOf(who) == comms.RoleOwner && !f.statusOf(who.User).delegated
 }
 
-// IsAudited reports whether the audit log records who setting a fact with this key. It records what operators do, what
-// owners do whose role comes from an appointed operator, and every close.
+// IsAudited reports whether the audit log must record it when the person sets a fact with this key. It records the
+// actions of operators, those of owners whose role comes from an appointed operator, and every closing of a room.
 func (f *Facts) IsAudited(who *Person, key string) bool {
 	return who.Operator || f.roleOf(who) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(who.User).delegated)
 }
@@ -218,7 +218,7 @@ func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
 	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.end()})
 }
 
-// statusWords describes a change of a user's status for the room's history. value is what author has set.
+// describeStatus describes a change of a user's status for the room's history. value is what author has set.
 func statusWords(author, user string, before, after status, value string) string {
 	var words string
 	switch {
@@ -251,7 +251,7 @@ func statusWords(author, user string, before, after status, value string) string
 	return words + stillWords(user, after)
 }
 
-// stillWords names the sanction that remains after a change.
+// describeRemaining names the sanction that remains after a change.
 func stillWords(user string, s status) string {
 	if effective, _ := s.effective(); effective != s.role {
 		return "; " + user + " is still " + effective

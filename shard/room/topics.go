@@ -7,22 +7,22 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// FormerTopic finds the description that a room gets back when somebody deletes some. The caller has it look at the
-// room's records from the newest back, and at last at the creation, until it has enough.
+// FormerTopic finds the topic to restore when topics are deleted. The caller passes the room's records to Look,
+// newest first and ending with the creation record, until Look returns true.
 //
-// The room gets the newest one of somebody else back, as a record of comms.NoticeUser. If the text of that is deleted
-// later, so are these copies.
+// The newest topic by another author is restored, as a copy authored by comms.NoticeUser. If that topic is deleted
+// later, its copies are deleted too.
 type FormerTopic struct {
-	Copies []roomlog.Record // of what is deleted
+	Copies []roomlog.Record // restored copies of the deleted topics
 
-	by      string // who deletes
+	by      string // the user who is deleting
 	deleted []roomlog.Record
-	needed  bool // the room has one of those now
+	needed  bool // the current topic is among those deleted
 	found   bool
 	text    string
 }
 
-// FormerTopic begins the search after the deletion of some records. It returns nil if no description is among them.
+// FormerTopic starts the search for the topic to restore. It returns nil if the deleted records include no topic.
 func (r *Room) FormerTopic(by string, deleted []roomlog.Record) *FormerTopic {
 	f := &FormerTopic{by: by}
 	for _, m := range deleted {
@@ -37,12 +37,12 @@ func (r *Room) FormerTopic(by string, deleted []roomlog.Record) *FormerTopic {
 	return f
 }
 
-// deletes reports whether a description with that text is deleted.
+// deletes reports whether a topic with this text is being deleted.
 func (f *FormerTopic) deletes(text string) bool {
 	return slices.ContainsFunc(f.deleted, func(m roomlog.Record) bool { return m.Content == text })
 }
 
-// Look looks at a record, and reports whether the older ones do not matter.
+// Look examines a record, and reports whether the search is complete.
 func (f *FormerTopic) Look(r *roomlog.Record) (enough bool) {
 	isTopic := r.Kind == roomlog.KindTopic || r.Kind == roomlog.KindCreated
 	isTheirs := func(m roomlog.Record) bool { return m.User == r.User && r.User != f.by }
@@ -59,7 +59,7 @@ func (f *FormerTopic) Look(r *roomlog.Record) (enough bool) {
 	return r.Seq <= f.deleted[0].Seq && (f.found || !f.needed)
 }
 
-// restored returns the record that gives the room its description back; nil if it keeps the one that it has.
+// restored returns the record that restores the former topic, or nil if the current topic stays.
 func (f *FormerTopic) restored(r *Room) *queued {
 	if f == nil || !f.deletes(r.facts.Topic) {
 		return nil

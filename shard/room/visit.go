@@ -5,14 +5,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A personal room has what its owner's last client has left behind: see comms.FactVisit. There are private texts in it. So
-// the record of the former one becomes a deleted message as the next is stored, and the log erases it like one. Each
-// belongs to one ownership of the name: who claims the name after that person enters the room once it is taken away.
+// A personal room stores the state that its user's last client saved, such as drafts; see comms.FactVisit. That state
+// is private, so storing a new version turns the previous record into a deleted message, which the log then erases.
+// The state belongs to one account: if the name is registered again, the new account can enter the room only after
+// the old state is deleted.
 
-// VisitAt returns the sequence of the record that has comms.FactVisit; 0: the room has none.
+// VisitAt returns the sequence of the record that holds the saved client state (comms.FactVisit), or 0 if there is
+// none.
 func VisitAt(info roomlog.RoomInfo) uint64 { return comms.ParseVisit(info.Facts[comms.FactVisit]).Seq }
 
-// noteVisit notes a stored record if it sets the fact.
+// trackClientState remembers a stored record if it sets comms.FactVisit.
 func (f *Facts) noteVisit(fact comms.Fact, r *roomlog.Record) {
 	if fact.Key != comms.FactVisit {
 		return
@@ -22,7 +24,7 @@ func (f *Facts) noteVisit(fact comms.Fact, r *roomlog.Record) {
 	}
 }
 
-// newVisit returns the fact for the text of a client, as the next record has it.
+// newClientState returns the fact that saves a client's state in the room's next record.
 func (r *Room) newVisit(who *Person, text string) comms.Fact {
 	fact := comms.Fact{Key: comms.FactVisit}
 	if text != "" {
@@ -31,7 +33,7 @@ func (r *Room) newVisit(who *Person, text string) comms.Fact {
 	return fact
 }
 
-// formerVisit returns what becomes of the former record if another one sets the fact; nil: nothing.
+// replacedClientState returns the deleted version of the previous client state record if next replaces it, or nil.
 func (r *Room) formerVisit(next *roomlog.Record) []roomlog.Record {
 	if !comms.IsPersonal(r.Name()) || r.facts.visit.Seq == 0 {
 		return nil
@@ -42,10 +44,10 @@ func (r *Room) formerVisit(next *roomlog.Record) []roomlog.Record {
 	return []roomlog.Record{r.facts.visit}
 }
 
-// errOthersVisit refuses the next owner of a name for now.
+// errStaleClientState rejects a name's new account until the previous account's client state is deleted.
 var errOthersVisit = &comms.Error{Code: comms.CodeNotReady, Message: "what the former owner of the name has left behind is being deleted; try again", Retry: 200}
 
-// hasOthersVisit reports whether the room has what an earlier owner of its name has left behind.
+// hasStaleClientState reports whether the room holds client state from an earlier account with the same name.
 func (f *Facts) hasOthersVisit(names Standing) bool {
 	if !comms.IsPersonal(f.Room) {
 		return false
@@ -54,7 +56,7 @@ func (f *Facts) hasOthersVisit(names Standing) bool {
 	return visit.Seq != 0 && visit.Since != names.Since(comms.RoomPeople(f.Room)[0])
 }
 
-// EndVisit takes away what an earlier owner of the name has left behind.
+// EndVisit queues the deletion of any client state from an earlier account with the same name.
 func (r *Room) EndVisit(names Standing) {
 	if !r.endsVisit && r.facts.hasOthersVisit(names) {
 		r.endsVisit = true
