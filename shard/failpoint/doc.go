@@ -1,36 +1,33 @@
-// Package failpoint lets a test stop or kill a process at a named place: the
-// only way to hit a window of microseconds on purpose. Without the build tag
-// "failpoint" (on Linux) a place costs nothing, and the environment has no effect.
+// Package failpoint lets a test stop, kill, delay or fail a process at a named point in the code. This is the only
+// way to hit a window of microseconds on purpose. It is not for production: unless the program is built for Linux
+// with the tag "failpoint", the calls cost nothing and the environment has no effect. The implementation is in on.go.
 //
-// The environment variable PX_FAILPOINTS arms places, separated by ';':
+// The environment variable PX_FAILPOINTS arms failpoints. Its entries are separated by ';':
 //
 //	name=action[*n][@file]
 //
-// The actions are
+// The actions are:
 //
-//	stop, kill         SIGSTOP or SIGKILL to the own process, once, at the n-th passage (by default the first)
-//	delay:50ms         each passage takes so long; delay:50ms-500ms: at random within the range
-//	fail               the place fails each time, if it can (Fails)
+//	stop, kill   send SIGSTOP or SIGKILL to this process, once, at the n-th hit (by default the first)
+//	delay:50ms   sleep at every hit; delay:50ms-500ms sleeps for a random time in that range
+//	fail         fail at every hit, if the failpoint supports that (see Fails)
 //
-// With @file only passages count while that file exists, so that a test can arm a place
-// late, and disarm delays and failures. stop and kill remove the file when they fire, and
-// fire again once it is back. A place that is named more than once does everything, in
-// that order.
+// With @file, hits count only while that file exists, so that a test can arm a failpoint late, and disarm delays and
+// failures. stop and kill remove the file when they fire, and fire again once it is recreated. If a failpoint is
+// listed more than once, its actions run in the listed order.
 //
-// A passage walked through: the code calls Hit with the name of its place. Hit looks up
-// the points that the environment has armed there, counts the passage, and carries out
-// their actions in the calling goroutine. The package starts no goroutine.
+// Hit runs the actions in the calling goroutine. The package starts no goroutines.
 //
-// It does not know what the places mean; their names are
+// The storage packages define these failpoints:
 //
-//	roomlog.append.beforeBegin   an append is about to take the write lock
-//	roomlog.append.inTx          its records are written, not committed
-//	roomlog.append.afterCommit   committed, not acknowledged
-//	roomlog.append.refuse        about to be made: fails with nothing stored
-//	roomlog.append.lose          made: fails as if its outcome were unknown
-//	roomlog.acquire.inTx         the owner record is changed, not committed
-//	roomlog.acquire.afterCommit  acquired, and the shard does not know yet
-//	roomlog.release.inTx         the owner record says released, not committed
-//	roomlog.release.afterCommit  released, and the sessions do not know yet where to go
-//	roomlog.beat.inWrite         half a heartbeat is written
+//	roomlog.append.beforeBegin    an append is about to take the write lock
+//	roomlog.append.inTx           the records are written but not committed
+//	roomlog.append.afterCommit    the records are committed but not acknowledged
+//	roomlog.append.refuse         before an append: fail with nothing stored
+//	roomlog.append.lose           after an append: fail as if the outcome were unknown
+//	roomlog.acquire.inTx          the owner record is changed but not committed
+//	roomlog.acquire.afterCommit   the partition is acquired, but the shard does not know yet
+//	roomlog.release.inTx          the release is written but not committed
+//	roomlog.release.afterCommit   the partition is released, but sessions are not redirected yet
+//	roomlog.beat.inWrite          half of a heartbeat is written
 package failpoint

@@ -5,5 +5,5 @@ package failpoint
 // Hit does nothing in this build.
 func Hit(string) {}
 
-// Fails is never true in this build.
+// Fails always returns false in this build.
 func Fails(string) bool { return false }

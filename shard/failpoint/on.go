@@ -14,36 +14,36 @@ import (
 	"time"
 )
 
-// point is one action at one place.
+// point is one action configured for a failpoint.
 type point struct {
-	signal     syscall.Signal   // of stop and kill; else 0
+	signal     syscall.Signal   // for stop and kill; otherwise 0
 	fail       bool             // the action is fail
 	delayRange [2]time.Duration // shortest and longest delay
 
-	passage      int    // of stop and kill: the passage at which they fire
-	passagesLeft int    // until they fire; 0: they have fired
-	armedBy      string // passages count only while this file exists; empty: always
+	passage      int    // for stop and kill, the hit at which they fire
+	passagesLeft int    // hits until the signal fires; 0 once it has fired
+	armedBy      string // hits count only while this file exists; if empty, they always count
 }
 
-// armedPoints returns the points that the environment arms, by the names of their places.
+// armedPoints returns the actions configured in the environment, by failpoint name.
 var armedPoints = sync.OnceValue(func() map[string][]*point {
 	points, err := parsePoints(os.Getenv("PX_FAILPOINTS"))
 	if err != nil {
-		panic(err) // a test with a mistake there must not pass
+		panic(err) // A misconfigured test must not pass.
 	}
 	return points
 })
 
 var passagesMu sync.Mutex // guards passagesLeft of all points
 
-// Hit fires the place if it is armed and due.
+// Hit runs the named failpoint's actions that are armed and due.
 func Hit(name string) {
 	for _, p := range armedPoints()[name] {
 		p.hit(name)
 	}
 }
 
-// Fails reports whether the place is to fail now.
+// Fails reports whether the named failpoint should fail now.
 func Fails(name string) bool {
 	for _, p := range armedPoints()[name] {
 		if p.fail && p.isArmed() {
@@ -54,10 +54,10 @@ func Fails(name string) bool {
 	return false
 }
 
-// hit counts a passage and carries out the action, if it is a delay or a signal that is due.
+// hit counts a hit and runs the action, if it is a delay or a signal that is due.
 func (p *point) hit(name string) {
 	if p.fail {
-		return // only Fails asks for it
+		return // Only Fails uses this action.
 	}
 	if p.signal == 0 {
 		if p.isArmed() {
@@ -70,16 +70,15 @@ func (p *point) hit(name string) {
 	passagesMu.Unlock()
 	if due {
 		fmt.Fprintf(os.Stderr, "failpoint %s: %s\n", name, p.signal)
-		// The signal goes to the calling thread. If another thread of the process took it,
-		// this goroutine would run past its place meanwhile.
+		// Signal the calling thread. If another thread handled the signal, this goroutine could run past the
+		// failpoint in the meantime.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
-		syscall.Tgkill(os.Getpid(), syscall.Gettid(), p.signal) //nolint:errcheck // one's own thread is there
+		syscall.Tgkill(os.Getpid(), syscall.Gettid(), p.signal) //nolint:errcheck // the calling thread exists
 	}
 }
 
-// due counts a passage and reports whether the signal is to be sent now. The caller holds
-// passagesMu.
+// due counts a hit and reports whether to send the signal now. The caller holds passagesMu.
 func (p *point) due() bool {
 	if p.passagesLeft == 0 {
 		return false
@@ -96,7 +95,7 @@ func (p *point) due() bool {
 	return true
 }
 
-// isArmed reports whether passages count now.
+// isArmed reports whether hits currently count.
 func (p *point) isArmed() bool {
 	if p.armedBy == "" {
 		return true

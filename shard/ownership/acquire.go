@@ -12,24 +12,24 @@ import (
 )
 
 const (
-	// lockWait bounds how long a command waits for others that want the same partition.
-	// While the log is away each of them takes seconds, one after the other.
+	// lockTimeout limits how long a command waits for a partition's lock. During a storage outage, each waiting
+	// command holds the lock for seconds in turn.
 	lockWait = time.Second
 
-	// answerWithin is how long another shard may take to answer. A living one needs a
-	// commit at most, and whoever asks tries again later.
+	// peerTimeout is how long another shard may take to respond. A live shard needs at most one commit, and the
+	// caller retries later.
 	answerWithin = 300 * time.Millisecond
 
-	// deadAnswerWithin is answerWithin for a shard that is dead for gossip.
+	// deadPeerTimeout replaces peerTimeout for a shard that gossip considers dead.
 	deadAnswerWithin = 100 * time.Millisecond
 
-	// wantReadWithin is how long a holder that cannot be reached takes to read on the
-	// roll what others want, and to give it up.
+	// wantDelay is how long an unreachable owner needs to read a want from the heartbeat registry and release the
+	// partition.
 	wantReadWithin = 500 * time.Millisecond
 )
 
-// Hold returns the holding of partition, acquiring it at first use. Errors:
-// *RedirectError, ErrNotReady, or one wrapping roomlog.ErrRefused.
+// Hold returns this shard's ownership of a partition, acquiring it on first use. The error is a *RedirectError,
+// ErrNotReady, or one that wraps roomlog.ErrRefused.
 func (k *Keeper) Hold(ctx context.Context, partition int) (Holding, error) {
 	s := &k.slots[partition]
 	h := s.held.Load()
@@ -69,9 +69,8 @@ func (k *Keeper) Hold(ctx context.Context, partition int) (Holding, error) {
 	return got, err
 }
 
-// ownerInstead returns which shard the table gives partition to, if this one is cut
-// off from the log and another should serve it. Clients are sent there at once: here
-// they would wait for as long as the log takes.
+// ownerInstead returns the shard that the table assigns a partition to, if this shard cannot reach storage and
+// another should serve the partition. Clients are redirected there immediately instead of waiting for storage.
 func (k *Keeper) ownerInstead(partition int) (where Where, ok bool) {
 	self := k.gossip.Self()
 	if !self.Cut {
@@ -81,8 +80,8 @@ func (k *Keeper) ownerInstead(partition int) (where Where, ok bool) {
 	return Where{Name: to.Name, Addr: to.Client}, ok && to.Boot != self.Boot
 }
 
-// acquireByRules does what decide says about a partition that is not held, until it
-// is acquired or an error says why not. The caller has the slot's lock.
+// acquireByRules follows decide for a partition that this shard does not own, until the partition is acquired or an
+// error occurs. The caller holds the slot's lock.
 func (k *Keeper) acquireByRules(ctx context.Context, partition int) (Holding, error) {
 	for range 4 {
 		v, err := k.gatherView(ctx, partition)
@@ -115,7 +114,7 @@ func (k *Keeper) acquireByRules(ctx context.Context, partition int) (Holding, er
 	return Holding{}, ErrNotReady
 }
 
-// gatherView reads all that decide needs to know of a partition.
+// gatherView collects the inputs of decide for a partition.
 func (k *Keeper) gatherView(ctx context.Context, partition int) (view, error) {
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil {
@@ -137,14 +136,14 @@ func (k *Keeper) gatherView(ctx context.Context, partition int) (view, error) {
 	return v, nil
 }
 
-// askHolder asks the holder to give the partition up. nil: it has. If the holder
-// cannot be asked, our heartbeats state on the roll that we want the partition.
+// askHolder asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
+// this shard's heartbeats advertise that it wants the partition.
 func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
 	age, wanted := k.census.wants.age(partition)
 	if wanted && age < wantReadWithin {
 		return ErrNotReady
 	}
-	patience := answerWithin // the holder may be frozen, and other commands wait for the slot's lock meanwhile
+	patience := answerWithin // The owner may be frozen, and other commands are waiting for the slot's lock.
 	if !k.gossip.Alive(holder.Boot) {
 		patience = deadAnswerWithin
 	}
@@ -155,8 +154,8 @@ func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Ow
 		k.census.wants.add(partition)
 		k.logger.Debug("yield", "partition", partition, "owner", where.Name, "err", err)
 		if wanted && k.census.isBeatingNow(holder.Boot) {
-			// The holder lives and we cannot reach it, but the client may. If no client
-			// can, the holder hears nothing in the partition's rooms and gives it up.
+			// The owner is alive and unreachable from here, but the client may be able to reach it. If no client can,
+			// the owner sees no activity in the partition and releases it.
 			return &RedirectError{where}
 		}
 		return ErrNotReady
@@ -170,8 +169,7 @@ func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Ow
 	return &RedirectError{where}
 }
 
-// acquire takes partition by compare-and-set on the owner record in v. The caller has
-// the slot's lock.
+// acquire takes a partition by compare-and-swap on the owner record in v. The caller holds the slot's lock.
 func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, error) {
 	start := k.census.now()
 	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
@@ -180,7 +178,7 @@ func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, e
 	defer s.writing.Store(false)
 	own, err := k.log.Acquire(ctx, partition, v.record, to)
 	if err != nil {
-		return Holding{}, err // if the outcome is unknown, the next use finds it in the record
+		return Holding{}, err // If the outcome is unknown, the next use finds it in the record.
 	}
 	h := &Holding{Partition: partition, Epoch: own.Epoch, Crashed: v.record.Epoch != 0 && !v.record.Released}
 	if v.record.Released {
@@ -194,13 +192,13 @@ func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, e
 	s.held.Store(h)
 	k.logger.Info("acquired", "partition", partition, "epoch", h.Epoch, "crashed", h.Crashed)
 	if k.census.since(start) >= freshFor {
-		return Holding{}, ErrNotReady // we may have been frozen, and deposed: the next use reads the record again
+		return Holding{}, ErrNotReady // This process may have been frozen and replaced. The next use rereads the record.
 	}
 	return *h, nil
 }
 
-// Reacquire follows an append of unknown outcome: the shard acquires the partition
-// from itself, so that a late write of the old epoch cannot enter.
+// Reacquire acquires an owned partition again under a new epoch. After an append with an unknown outcome, this fences
+// off any delayed write from the old epoch.
 func (k *Keeper) Reacquire(ctx context.Context, partition int, epoch uint64) (Holding, error) {
 	s := &k.slots[partition]
 	if err := s.changing.lock(ctx); err != nil {
@@ -217,8 +215,8 @@ func (k *Keeper) Reacquire(ctx context.Context, partition int, epoch uint64) (Ho
 	h, err := k.acquire(ctx, partition, v)
 	k.Refused(err)
 	if now := s.held.Load(); errors.Is(err, ErrNotReady) && now != nil && now.Epoch > epoch {
-		// It was acquired, but so slowly that we may have been deposed since. The caller
-		// needs the new epoch all the same: it answers what it then reads in the log.
+		// The partition was acquired, but so slowly that this shard may have been replaced since. The caller still
+		// needs the new epoch, and responds only with what it then reads from the log.
 		h, err = *now, nil
 	}
 	h.Crashed = false

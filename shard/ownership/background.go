@@ -5,17 +5,17 @@ import (
 	"sync"
 )
 
-// background runs goroutines that outlast the call that started them. Sessions may
-// call a Keeper after its Run has ended: nothing is started then.
+// background runs goroutines that outlive the call that started them. Sessions may call a Keeper after its Run has
+// returned; no goroutine is started then.
 type background struct {
-	ctx    context.Context // ends with Run
+	ctx    context.Context // cancelled when Run returns
 	cancel context.CancelFunc
 
 	mu sync.Mutex // held while a goroutine is started or cancel is called; no other lock is taken under it
 	wg sync.WaitGroup
 }
 
-// start runs f in a goroutine, unless end was called. ctx ends with Run.
+// start runs f in a goroutine, unless end was called. f's context is cancelled when Run returns.
 func (b *background) start(f func(ctx context.Context)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -24,7 +24,7 @@ func (b *background) start(f func(ctx context.Context)) {
 	}
 }
 
-// end cancels what was started and waits for it.
+// end cancels the goroutines and waits for them.
 func (b *background) end() {
 	b.mu.Lock()
 	b.cancel()

@@ -14,27 +14,27 @@ import (
 )
 
 const (
-	beatEvery       = 500 * time.Millisecond // between two heartbeats
-	uneasyReadEvery = 100 * time.Millisecond // between reads of the roll while gossip misses answers
-	silentFor       = time.Second            // an entry whose heartbeat stands still for so long is silent
-	enrollWait      = 5 * time.Second        // Enroll waits so long for a name that a living process has
-	enrollPatience  = time.Minute            // for a log that does not answer: it may also be forbidden to write there
-	enrollLooks     = 40                     // and looks so often at least, in 2 s: this process may stand still meanwhile
-	freshFor        = time.Second            // within this time after a heartbeat an owner may answer without reading its records
+	beatEvery       = 500 * time.Millisecond
+	uneasyReadEvery = 100 * time.Millisecond // time between registry reads while gossip is missing responses
+	silentFor       = time.Second            // an entry is silent if its heartbeat is unchanged for this long
+	enrollWait      = 5 * time.Second        // how long Enroll waits for a name that a live process is using
+	enrollPatience  = time.Minute            // how long Enroll waits for unresponsive storage, which may also be denying writes
+	enrollLooks     = 40                     // minimum number of checks of the name (2 s), in case this process is suspended
+	freshFor        = time.Second            // how long after a heartbeat an owner may respond without rereading its records
 )
 
-// roleShard is the role of shards on the roll.
+// roleShard is the role of shards in the heartbeat registry.
 const roleShard = string(membership.RoleShard)
 
 // CensusOptions configures a Census.
 type CensusOptions struct {
 	Logger *slog.Logger
-	Alive  func(boot string) bool // gossip's view (membership.Cluster.Alive); needed
-	Uneasy func() bool            // whether gossip misses answers just now; nil means never
+	Alive  func(boot string) bool // gossip's view (membership.Cluster.Alive); required
+	Uneasy func() bool            // reports whether gossip is currently missing responses; nil means never
 }
 
-// Census keeps this process's entry on the roll and judges which other processes
-// are gone. Shards and routers have one each.
+// Census maintains this process's entry in the heartbeat registry, and determines which other processes are gone.
+// Every shard and router has one. Processes are identified by their boot ID, which is unique to each start.
 type Census struct {
 	log    roomlog.Log
 	self   roomlog.Process
@@ -44,29 +44,28 @@ type Census struct {
 	outage *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
 	clock
 
-	own      ownEntry      // this process's entry on the roll
-	roll     sightings     // what was read of all entries
-	wants    wantList      // partitions that our heartbeats ask for
-	rollRead chan struct{} // a signal: Run has read the roll
+	own      ownEntry
+	roll     sightings     // what has been read from the registry
+	wants    wantList      // partitions that this shard's heartbeats ask for
+	rollRead chan struct{} // signalled when Run has read the registry
 
-	witnessing ctxLock // held while the roll is read to answer Uses
+	witnessing ctxLock // held while Uses reads the registry
 }
 
-// ownEntry is what a Census knows of this process's own entry on the roll.
+// ownEntry is the state of this process's entry in the heartbeat registry.
 type ownEntry struct {
 	writing ctxLock     // held while a heartbeat or Strike writes the entry
-	struck  atomic.Bool // Strike was called: no heartbeat may follow
+	struck  atomic.Bool // Strike was called, so no heartbeat may follow
 
 	lastBeat   atomic.Pointer[moment] // start of the last successful heartbeat; nil if none
 	triedSince atomic.Pointer[moment] // start of the first heartbeat tried after lastBeat; nil if none
 
-	// unbrokenSince is the start, in the clock's monotonic time, of the first heartbeat
-	// since which no gap between two was long enough for others to depose us. It is
-	// stored before lastBeat.
+	// unbrokenSince is the monotonic start time of the current unbroken series of heartbeats, in which no gap was
+	// long enough for another shard to replace this one. It is stored before lastBeat.
 	unbrokenSince atomic.Int64
 }
 
-// NewCensus makes a Census for p on log.
+// NewCensus returns a Census for the process p, using the heartbeat registry in log.
 func NewCensus(log roomlog.Log, p roomlog.Process, opts CensusOptions) *Census {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
@@ -85,10 +84,9 @@ func NewCensus(log roomlog.Log, p roomlog.Process, opts CensusOptions) *Census {
 	}
 }
 
-// Enroll puts this process on the roll once no other living process has its
-// name. It waits up to 5 s for that, then returns an error that names the other.
-// While the log does not answer, Enroll waits for it up to enrollPatience: its servers may
-// have been started at the same moment.
+// Enroll adds this process to the heartbeat registry once no other live process has its name. It waits up to 5 s for
+// that, and then returns an error that identifies the other process. It waits up to storageStartTimeout for
+// unresponsive storage, whose servers may be starting at the same time.
 func (c *Census) Enroll(ctx context.Context) error {
 	waiting := roomlog.NewOutage(c.logger, "waiting for the room log", "")
 	for deadline := time.Now().Add(enrollPatience); ; {
@@ -103,7 +101,7 @@ func (c *Census) Enroll(ctx context.Context) error {
 	}
 }
 
-// enroll is Enroll on a log that answers.
+// register makes one attempt at Enroll, and fails if storage does not respond.
 func (c *Census) enroll(ctx context.Context) error {
 	deadline := time.Now().Add(enrollWait)
 	for looks := 1; ; looks++ {
@@ -124,12 +122,12 @@ func (c *Census) enroll(ctx context.Context) error {
 	if err := c.log.Register(ctx, c.self); err != nil {
 		return err
 	}
-	return c.beat(ctx) // of several that start at once under one name, all but the newest fail here
+	return c.beat(ctx) // If several processes start at once with one name, all but the newest fail here.
 }
 
-// strikeDead removes entries of dead processes from the roll: those with our
-// name, and those of routers killed on this machine, whose random names nobody uses again.
-// It returns the entry of a living process that has our name, or nil.
+// removeDeadEntries removes two kinds of dead processes from the registry: those with this process's name, and
+// routers killed on this machine, whose random names are never reused. It returns the entry of a live process with
+// this process's name, or nil.
 func (c *Census) strikeDead(ctx context.Context) (holder *roomlog.Entry, err error) {
 	entries, err := c.readRoll(ctx)
 	if err != nil {
@@ -141,11 +139,11 @@ func (c *Census) strikeDead(ctx context.Context) (holder *roomlog.Entry, err err
 		}
 		if e.Name != c.self.Name {
 			if e.Role == roleShard {
-				continue // it is missed until it is back: see SilentShards
+				continue // A shard is reported as missing until it returns; see SilentShards.
 			}
-			// Gossip is asked too: a system may hide the processes of other users.
+			// Check gossip too, because the system may hide other users' processes.
 			if known, gone := roomlog.ProcessGone(e.OS); known && gone && !c.alive(e.Boot) {
-				c.log.Strike(ctx, e.Boot) //nolint:errcheck // the next process to enroll tries again
+				c.log.Strike(ctx, e.Boot) //nolint:errcheck // the next process to register tries again
 			}
 			continue
 		}
@@ -160,16 +158,16 @@ func (c *Census) strikeDead(ctx context.Context) (holder *roomlog.Entry, err err
 	return holder, nil
 }
 
-// Run beats every 500 ms, which reads the roll too, until ctx ends. While gossip
-// misses answers it reads the roll more often. It returns an error wrapping
-// roomlog.ErrNameTaken if a newer process has the name: the caller must exit.
+// Run writes a heartbeat every 500 ms, which also reads the registry, until ctx ends. It reads the registry more
+// often while gossip is missing responses. If a newer process has taken the name, it returns an error that wraps
+// roomlog.ErrNameTaken, and the caller must exit.
 func (c *Census) Run(ctx context.Context) error {
 	for {
 		due := time.Now().Add(beatEvery)
 		err := c.beat(ctx)
 		switch {
 		case c.own.struck.Load():
-			<-ctx.Done() // we removed the entry ourselves: its absence is no error
+			<-ctx.Done() // This process removed its own entry, so its absence is not an error.
 			return ctx.Err()
 		case errors.Is(err, roomlog.ErrNameTaken):
 			return err
@@ -181,8 +179,8 @@ func (c *Census) Run(ctx context.Context) error {
 	}
 }
 
-// waitForBeat returns when the next heartbeat is due, or earlier if a want was
-// added: the holder of a wanted partition may have the roll alone to learn of it.
+// waitForBeat returns when the next heartbeat is due, or earlier if a want was added: the registry may be the only
+// way for the partition's owner to learn of it.
 func (c *Census) waitForBeat(ctx context.Context, due time.Time) error {
 	for {
 		left := time.Until(due)
@@ -206,8 +204,8 @@ func (c *Census) waitForBeat(ctx context.Context, due time.Time) error {
 	}
 }
 
-// signal wakes the loop that receives from c, a channel with room for one value.
-// Signals that come before the loop receives count as one.
+// signal wakes the loop that receives from c, which must have a capacity of one. Signals sent before the loop
+// receives are coalesced.
 func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
@@ -215,8 +213,8 @@ func signal(c chan struct{}) {
 	}
 }
 
-// beat writes one heartbeat, with the partitions that this shard wants, and notes
-// the roll that the log returns.
+// beat writes one heartbeat with the partitions that this shard wants, and records the registry entries that storage
+// returns.
 func (c *Census) beat(ctx context.Context) error {
 	if err := c.own.writing.lock(ctx); err != nil {
 		return err
@@ -241,8 +239,7 @@ func (c *Census) beat(ctx context.Context) error {
 	return nil
 }
 
-// sinceBeat is how long ago the last successful heartbeat began; the longest
-// duration if there was none.
+// sinceBeat returns how long ago the last successful heartbeat began, or the maximum duration if there was none.
 func (c *Census) sinceBeat() time.Duration {
 	if last := c.own.lastBeat.Load(); last != nil {
 		return c.since(*last)
@@ -250,7 +247,7 @@ func (c *Census) sinceBeat() time.Duration {
 	return math.MaxInt64
 }
 
-// readRoll reads the roll and notes every entry's heartbeat.
+// readRegistry reads the heartbeat registry and records every entry's heartbeat.
 func (c *Census) readRoll(ctx context.Context) ([]roomlog.Entry, error) {
 	start := time.Now()
 	entries, err := c.log.Entries(ctx)
@@ -261,15 +258,15 @@ func (c *Census) readRoll(ctx context.Context) ([]roomlog.Entry, error) {
 	return entries, nil
 }
 
-// RollRead is signalled whenever Run has read the roll.
+// RollRead returns a channel that is signalled whenever Run has read the heartbeat registry.
 func (c *Census) RollRead() <-chan struct{} { return c.rollRead }
 
-// silent reports whether e's process is known not to exist, or its heartbeat did
-// not change between two reads of the roll that lie silentFor apart.
+// silent reports whether e's process is known not to exist, or its heartbeat did not change between two registry
+// reads that are silenceTimeout apart.
 //
-// With needOwnBeat, one of our own heartbeats must have succeeded between those
-// reads, and time in which ours failed does not count. Others' may have failed
-// with them: a log that nobody can write to must not depose everybody.
+// If needOwnBeat is true, one of this process's heartbeats must have succeeded between those reads, and time during
+// which they failed does not count. Other processes' heartbeats may have failed for the same reason, and a storage
+// outage must not make every shard appear gone.
 func (c *Census) silent(e roomlog.Entry, needOwnBeat bool) bool {
 	if known, gone := roomlog.ProcessGone(e.OS); known && gone {
 		return true
@@ -277,7 +274,7 @@ func (c *Census) silent(e roomlog.Entry, needOwnBeat bool) bool {
 	return c.standsStill(e, needOwnBeat)
 }
 
-// standsStill is silent by the heartbeat alone.
+// heartbeatStalled is like silent, but considers only the heartbeat.
 func (c *Census) standsStill(e roomlog.Entry, needOwnBeat bool) bool {
 	s, ok := c.roll.of(e.Boot)
 	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silentFor {
@@ -293,18 +290,18 @@ func (c *Census) standsStill(e roomlog.Entry, needOwnBeat bool) bool {
 	return last != nil && s.latestRead.Sub(since) >= silentFor && last.at.After(since) && last.at.Before(s.latestRead)
 }
 
-// Gone reports whether boot is gone: not alive for gossip, and silent on the
-// roll, not on it, or no process any more. Only shards that are gone are deposed.
+// Gone reports whether a process is gone: gossip considers it dead, and it is silent in the registry, missing from
+// it, or known to have exited. Only a shard that is gone can be replaced without its consent.
 func (c *Census) Gone(boot string) bool {
 	if c.alive(boot) {
-		return false // judge would say the same, but reads the roll first
+		return false // classify would agree, but reads the registry first.
 	}
 	gone, _ := c.judge(boot)
 	return gone
 }
 
-// judge reads the roll and reports whether boot is gone, and whether its heartbeat
-// stands still at least. A stalled shard answers nobody and may soon be gone.
+// classify reads the registry and reports whether a process is gone, and whether its heartbeat has at least stalled.
+// A stalled shard is unresponsive and may soon be gone.
 func (c *Census) judge(boot string) (gone, stalled bool) {
 	entries, err := c.readRoll(context.Background())
 	if err != nil {
@@ -319,45 +316,44 @@ func (c *Census) judge(boot string) (gone, stalled bool) {
 	return judgeHolder(c.alive(boot), false, false, false)
 }
 
-// isBeatingNow reads the roll, then reports what isBeating does.
+// isBeatingNow is isBeating after a fresh read of the registry.
 func (c *Census) isBeatingNow(boot string) bool {
 	_, err := c.readRoll(context.Background())
 	return err == nil && c.isBeating(boot)
 }
 
-// isBeating reports whether the heartbeat of boot changed lately, as of the last
-// read of the roll. A first sight of an entry is no change: its process may be dead.
+// isBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
+// the first time does not count, because its process may be dead.
 func (c *Census) isBeating(boot string) bool {
 	s, ok := c.roll.of(boot)
 	return ok && s.hasChanged && time.Since(s.changedAt) < beatEvery+beatEvery/2
 }
 
-// Outage is that of the heartbeats.
+// Outage returns the tracker of heartbeat failures.
 func (c *Census) Outage() *roomlog.Outage { return c.outage }
 
-// SilentShards lists the names of the shards that are on the roll and not heard of: they
-// ended without a goodbye, or stand still. A shard that is started again under the name
-// takes the old entry off the roll.
+// SilentShards returns the names of the registered shards whose heartbeats have stopped, because they crashed or are
+// frozen. A shard that restarts under the same name removes its old entry.
 func (c *Census) SilentShards() (names []string) {
 	for _, e := range c.roll.newest() {
-		if e.Role == roleShard && c.standsStill(e, false) { // a process that has ended may have struck its entry since
+		if e.Role == roleShard && c.standsStill(e, false) { // Ignore whether the process exists: it may have deregistered since the read.
 			names = append(names, e.Name)
 		}
 	}
 	return names
 }
 
-// Strike removes this process's entry; call it last. No heartbeat follows: it would
-// find the name lost, or, having read the roll before, put the entry back for ever.
+// Strike removes this process from the heartbeat registry, and should be called last. No heartbeat is written
+// afterwards, because it would either report the name as taken or restore the entry permanently.
 func (c *Census) Strike(ctx context.Context) error {
 	c.own.struck.Store(true)
-	if c.own.writing.lock(ctx) == nil { // else the log hangs in a heartbeat, and will hang in this call too
+	if c.own.writing.lock(ctx) == nil { // Otherwise storage is hanging in a heartbeat, and will hang in this call too.
 		defer c.own.writing.unlock()
 	}
 	return c.log.Strike(ctx, c.self.Boot)
 }
 
-// pause returns after d, or earlier with an error if ctx ends.
+// pause sleeps for d, or returns an error if ctx ends first.
 func pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():

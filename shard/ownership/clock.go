@@ -2,15 +2,15 @@ package ownership
 
 import "time"
 
-// clock tells for how long this process, or its machine, stood still. The monotonic
-// clock is never set back, but it stops while the machine is suspended, and others
-// may depose us meanwhile. The wall clock goes on, but people and NTP set it.
+// clock measures elapsed time, including time during which the process or machine was suspended. The monotonic clock
+// never goes backwards, but it stops during a suspend, when another shard may replace this one. The wall clock keeps
+// running, but administrators and NTP can set it.
 type clock struct {
-	madeAt time.Time             // zero of the monotonic time
-	wall   func(time.Time) int64 // what the wall clock said at a time, in Unix nanoseconds; tests set their own
+	madeAt time.Time             // origin of the monotonic time
+	wall   func(time.Time) int64 // returns a time's wall clock reading in Unix nanoseconds; tests override it
 }
 
-// moment is an instant by both clocks.
+// moment is an instant according to both clocks.
 type moment struct {
 	at   time.Time // with its monotonic reading
 	wall int64     // Unix nanoseconds
@@ -21,13 +21,13 @@ func (c *clock) now() moment {
 	return moment{t, c.wall(t)}
 }
 
-// monotonic returns m in nanoseconds since the clock was made. Only such values
-// tell which of two moments came first.
+// monotonic returns m in nanoseconds since the clock was created. Only these values can be compared to order two
+// moments.
 func (c *clock) monotonic(m moment) int64 { return int64(m.at.Sub(c.madeAt)) }
 
-// since returns how long ago m was, by the clock that says more: so a suspension
-// counts, and a wall clock that was set back does not matter. One that was set ahead
-// looks like a suspension, which costs one reading of the owner records.
+// since returns the time elapsed since m, by whichever clock reports more. A suspend therefore counts, and setting
+// the wall clock back has no effect. Setting it forward looks like a suspend, which costs one read of the owner
+// records.
 func (c *clock) since(m moment) time.Duration {
 	now := c.now()
 	return max(now.at.Sub(m.at), time.Duration(now.wall-m.wall))

@@ -5,35 +5,34 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// verdict is what to do about a partition that is not held here.
+// verdict is the action to take for a partition that this shard does not own.
 type verdict int
 
 const (
-	acquire         verdict = iota // compare-and-set the record
+	acquire         verdict = iota // compare-and-swap the owner record
 	redirect                       // send the client to another shard
-	ask                            // a living holder must yield first
-	releaseUnserved                // the record names us, but we drain and do not serve it: release
-	wait                           // no shard can serve it just now
+	ask                            // ask the live owner to yield
+	releaseUnserved                // the record names this shard, which is draining and does not serve it
+	wait                           // no shard can serve it yet
 )
 
-// view is all that a decision depends on.
+// view holds all inputs of decide.
 type view struct {
 	self       membership.Member // this shard
 	record     roomlog.Owner     // the partition's owner record
-	tableOwner membership.Member // the shard that the table gives the partition to; zero if none
+	tableOwner membership.Member // the shard that the table assigns the partition to; zero if none
 
-	// Of a record that names a holder:
-	gone    bool // the holder is gone: it may be deposed
-	stalled bool // the holder's heartbeat stands still: it would not answer a client
+	// These fields apply if the record names an owner.
+	gone    bool // the owner is gone and may be replaced
+	stalled bool // the owner's heartbeat has stalled, so it would not respond to a client
 
-	// Of a released record:
-	promisedTo   membership.Member // the living shard that the record names as the next owner; zero if none
-	releaserDead bool              // the shard that released it is not alive for gossip
+	// These fields apply if the record is released.
+	promisedTo   membership.Member // the live shard that the record names as the next owner; zero if none
+	releaserDead bool              // gossip considers the releasing shard dead
 }
 
-// decide is the heart of the ownership protocol, and pure. It says what to do about a
-// partition, and where a client goes or which holder to ask. It never takes a
-// partition from a living shard.
+// decide is the core of the ownership protocol, and is a pure function. It returns the action for a partition, and
+// the shard to redirect to or to ask. It never takes a partition from a live shard.
 func decide(v view) (verdict, Where) {
 	mine := v.tableOwner.Boot == v.self.Boot
 	tableSays := Where{Name: v.tableOwner.Name, Addr: v.tableOwner.Client}
@@ -50,16 +49,16 @@ func decide(v view) (verdict, Where) {
 	case r.Epoch == 0:
 		return byTable()
 	case r.Released && r.NextName == v.self.Name && v.self.State == membership.StateActive:
-		return acquire, Where{} // promised to us, whatever our own table says
+		return acquire, Where{} // Promised to this shard, regardless of its own table.
 	case r.Released && v.promisedTo.Name != "" && v.promisedTo.Name != v.self.Name:
-		// The address is gossip's: the shard may have started again since the record was written.
+		// Use the address from gossip, because the shard may have restarted since the record was written.
 		return redirect, Where{Name: v.promisedTo.Name, Addr: v.promisedTo.Client}
 	case r.Released:
 		return byTable()
 	case r.Boot == v.self.Boot && v.self.State == membership.StateDraining:
 		return releaseUnserved, tableSays
 	case r.Boot == v.self.Boot:
-		return acquire, Where{} // the answer to our own acquire was lost
+		return acquire, Where{} // The response to this shard's own acquire was lost.
 	case v.gone:
 		return byTable()
 	case v.stalled:

@@ -1,29 +1,24 @@
-// Package ownership decides which partitions a shard holds. Gossip says which shard
-// should own a partition; the owner record in the room log says which one does. The
-// package serves no rooms: it tells the serving side (Rooms) which partitions it has.
+// Package ownership decides which partitions a shard owns. The partition table, computed from gossip, says which
+// shard should own a partition. The owner record in storage says which one does. The package serves no rooms: it
+// reports ownership changes to package shard through the Rooms interface. Start with manager.go and decide.go.
 //
-// The first use of a partition, walked through: a command arrives for a partition that
-// this shard does not hold. Hold locks the partition's slot and reads the owner record.
-// decide, a pure function, then says what to do: acquire the partition (it is unused,
-// released, ours, or its holder is gone), ask a living holder to yield, or redirect the
-// client. No shard takes a partition from a living one, so members with different
-// tables cannot fight.
+// A partition is acquired on first use. When a command arrives for a partition that this shard does not own, Hold
+// locks the partition's slot and reads the owner record. The pure function decide then chooses an action: acquire the
+// partition (if it is unused, released, already ours, or its owner is gone), ask a live owner to yield it, or
+// redirect the client. No shard takes a partition from a live owner, so nodes with different tables cannot fight.
 //
-// Gone means both dead for gossip (or refused by its port) and silent on the roll. The
-// Census judges that, and keeps this process's own heartbeat. An owner whose last
-// heartbeat is older than a second reads its record before each answer, and so does
-// one whose heartbeats had a gap since it last read the record: it may have been
-// deposed in between.
+// A shard is gone if gossip considers it dead (or its port refuses connections) and its heartbeat in the heartbeat
+// registry has stopped. The Census (monitor.go) detects that, and writes this process's own heartbeat. An owner whose
+// last heartbeat is more than a second old rereads its owner record before each response. So does an owner whose
+// heartbeats had a gap since it last read the record, because it may have been replaced during the gap.
 //
-// decide.go and rules.go hold the protocol's decisions as pure functions. The
-// tests search all states of a model of everything around them (model_*_test.go:
-// three shards, one or two partitions, freezes, kills, cuts, lost answers,
-// drains, joins). They look for two writers, for partitions taken from the living, for
-// deposed owners that still answer, and for partitions that are left without an owner
-// that every client finds. Designs that failed there are kept as tests of the search.
+// decide.go and rules.go contain the protocol's decisions as pure functions. The tests (model_*_test.go) search all
+// states of a model around them: three shards, one or two partitions, freezes, kills, network failures, lost
+// responses, drains and joins. They look for two writers, for partitions taken from live owners, for replaced owners
+// that still respond, and for partitions left without an owner that every client can find. Designs that failed the
+// search are kept as tests of the search itself.
 //
-// Goroutines: Run's loop (re-reads records, serves wants), moveLoop with a bounded
-// number of moves under way, cutLoop, and what background starts: a reading of the
-// record after a fenced append or an offer, and the end of a process that blocks an
-// append. Run waits for all of them.
+// The goroutines are Run's loop, which rereads owner records and serves other shards' wants; moveLoop, with a bounded
+// number of concurrent moves; and storageStateLoop. Short-lived background goroutines read the owner record after a
+// fenced append or an offer, and kill a process that blocks an append. Run waits for all of them.
 package ownership

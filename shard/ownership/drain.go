@@ -10,19 +10,18 @@ import (
 	"positivity-exchange/membership"
 )
 
-// lastReleasesFor bounds the releases at the end of a drain, which are neither
-// announced nor paced.
+// finalReleaseTimeout bounds the releases at the end of a drain, which are neither announced nor paced.
 const lastReleasesFor = 5 * time.Second
 
 var errLogAway = errors.New("the room log does not answer")
 
-// Drain gives everything up: announced and paced until the deadline, then at once.
-// progress is called with the number still held after each change.
+// Drain releases all partitions: with announcements and pacing until Options.DrainTimeout, and then immediately.
+// After each change, it calls progress with the number still owned.
 //
-// An error says what is still held at the end. Nobody but a new owner can change
-// that, once our entry is off the roll or stands still, so the caller goes on leaving.
+// An error reports what is still owned at the end. The caller should shut down regardless: other shards take those
+// partitions once this shard's registry entry is removed or stalls.
 func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
-	var reporting sync.Mutex // moves run in parallel, calls of progress do not
+	var reporting sync.Mutex // Moves run in parallel, but calls of progress must not.
 	report := func() {
 		reporting.Lock()
 		defer reporting.Unlock()
@@ -36,7 +35,7 @@ func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
 	report()
 	for len(k.Held()) > 0 && paced.Err() == nil && !k.logAway() {
 		if len(k.gossip.Table().Shards()) == 0 {
-			break // no shard is left to take them
+			break // No shard is left to take them.
 		}
 		k.moveAll(paced, true, report)
 		if len(k.Held()) > 0 && pause(paced, 100*time.Millisecond) != nil {
@@ -50,8 +49,8 @@ func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
 	return ctx.Err()
 }
 
-// releaseAll gives up all that is still held, without announcing it. It calls
-// released after each attempt, and returns why the last failure happened.
+// releaseAll releases all remaining partitions without announcements. It calls released after each attempt, and
+// returns the reason for the last failure.
 func (k *Keeper) releaseAll(ctx context.Context, released func()) error {
 	ctx, stop := context.WithTimeout(ctx, lastReleasesFor)
 	defer stop()

@@ -10,13 +10,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// endBlockerAfter is how long a process must hold a partition's lock without progress
-// before it may be ended.
+// killBlockerAfter is how long a process must hold a partition's storage lock without progress before it may be
+// killed.
 const endBlockerAfter = 500 * time.Millisecond
 
-// Refused takes the error of an owner's append, which may be nil. If another process
-// blocked the append, the Keeper ends that process where it may: it can be a shard
-// that lost the race for the partition, frozen inside its transaction.
+// Refused inspects the error of a storage write, which may be nil. If another process blocked the write, the Keeper
+// kills that process where permitted. It may be a shard that lost the race for the partition and froze inside its
+// transaction.
 func (k *Keeper) Refused(err error) {
 	if err == nil {
 		return
@@ -27,8 +27,8 @@ func (k *Keeper) Refused(err error) {
 	}
 }
 
-// endBlocker ends the process that holds a partition's lock, if it is a shard that
-// is gone, and nothing else runs in that process.
+// killBlocker kills the process that holds a partition's storage lock, if it is a shard that is gone and nothing else
+// runs in that process.
 func (k *Keeper) endBlocker(ctx context.Context, b *roomlog.BlockedError) {
 	if b.For < endBlockerAfter || b.OS.PID == os.Getpid() {
 		return

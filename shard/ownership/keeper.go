@@ -12,59 +12,59 @@ import (
 )
 
 const (
-	rereadEvery = time.Second             // between two readings of the owner records of what does not rest
-	restFor     = 3500 * time.Millisecond // a partition with open rooms rests for so long after a reading: until the fourth of these times
-	cutAfter    = 2 * time.Second         // a shard whose heartbeats fail for so long is cut off from the log
-	cutEvery    = 250 * time.Millisecond  // between two checks; short, since people wait for gossip to know
+	rereadEvery = time.Second             // time between rounds of rereading owner records
+	restFor     = 3500 * time.Millisecond // a partition with open rooms skips the rounds for this long, so it is reread in every fourth
+	cutAfter    = 2 * time.Second         // storage counts as unreachable after heartbeats have failed for this long
+	cutEvery    = 250 * time.Millisecond  // time between checks of that; short, because users wait until gossip knows
 
-	// settleFor is how long a partition stays where a want brought it: it must not move
-	// to and fro between two shards that cannot reach each other.
+	// settleTime is how long a partition stays on the shard that got it through a want. It keeps the partition from
+	// bouncing between two shards that cannot reach each other.
 	settleFor = time.Minute
 )
 
-// Options configures a Keeper. Zero values mean the design's figures.
+// Options configures a Keeper. Zero values select the defaults.
 type Options struct {
 	Logger       *slog.Logger
-	NoFenceKill  bool          // never end a process by force
+	NoFenceKill  bool          // never kill a process that blocks storage
 	DrainTimeout time.Duration // 0 means 8 s
 }
 
-// Keeper decides which partitions this shard holds: it acquires them at first use,
-// moves them to other shards, and finds out when this shard was deposed.
+// Keeper manages this shard's partitions. It acquires them on first use, moves them to other shards, and detects when
+// another shard has taken them.
 type Keeper struct {
 	log    roomlog.Log
 	census *Census
 	gossip Gossip
 	peers  Peers
-	rooms  Rooms // the serving side
+	rooms  Rooms
 	opts   Options
 	logger *slog.Logger
 
 	slots      [membership.Partitions]slot // by partition
-	movesDue   chan struct{}               // a signal to moveLoop: look for partitions to move away
-	stops      pacer                       // spaces the stops of partitions that have sessions
+	movesDue   chan struct{}               // tells moveLoop to look for partitions to move
+	stops      pacer                       // paces the moves of partitions that have sessions
 	background background
 
 	recordOutage *roomlog.Outage // logs while owner records cannot be read or written
 	lockOutage   *roomlog.Outage // logs while another process holds a partition's lock
 }
 
-// slot is what a Keeper knows of one partition.
+// slot is the ownership state of one partition.
 type slot struct {
-	// changing is held during one change of who holds the partition, log I/O included.
-	// Readers of the other fields do not need it.
+	// changing is held during a change of the partition's owner, including the storage I/O. Readers of the other
+	// fields do not need it.
 	changing ctxLock
 
-	held     atomic.Pointer[Holding] // nil: not held
-	writing  atomic.Bool             // this shard writes the owner record, which may show the change before held does
-	askedFor atomic.Bool             // another shard asked for the partition: it moves before others
+	held     atomic.Pointer[Holding] // nil if this shard does not own the partition
+	writing  atomic.Bool             // this shard is writing the owner record, which may change before held does
+	askedFor atomic.Bool             // another shard asked for the partition, so it moves first
 
-	// In the census's monotonic time:
-	confirmedAt  atomic.Int64 // start of the last reading or writing of the record that found it ours
-	settledUntil atomic.Int64 // other shards' wants do not count until then
+	// These times are in the monotonic time of the monitor's clock.
+	confirmedAt  atomic.Int64 // start of the last read or write that confirmed this shard as owner
+	settledUntil atomic.Int64 // other shards' wants are ignored until this time
 }
 
-// ctxLock is a lock for as long as I/O takes: waiting for it ends with a ctx.
+// ctxLock is a mutex that may be held during I/O. Waiting for it can be cancelled with a context.
 type ctxLock chan struct{}
 
 func newCtxLock() ctxLock { return make(ctxLock, 1) }
@@ -80,7 +80,7 @@ func (l ctxLock) lock(ctx context.Context) error {
 
 func (l ctxLock) unlock() { <-l }
 
-// NewKeeper makes a Keeper. Nothing runs before Run.
+// NewKeeper returns a Keeper. Its loops do not start until Run is called.
 func NewKeeper(log roomlog.Log, census *Census, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Keeper {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
@@ -101,9 +101,8 @@ func NewKeeper(log roomlog.Log, census *Census, gossip Gossip, peers Peers, room
 	return k
 }
 
-// Run re-reads the owner records of partitions with open rooms, moves partitions away
-// that the table gives to others, and gives up what others want. It returns after
-// everything it started ended.
+// Run rereads the owner records of partitions with open rooms, moves the partitions that the table assigns to other
+// shards, and releases those that other shards want. It returns after ctx and all its goroutines have ended.
 func (k *Keeper) Run(ctx context.Context) error {
 	defer k.background.end()
 	changed, stop := k.gossip.Watch()
@@ -133,20 +132,20 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-// Fresh reports whether the holding may answer without reading the owner
-// record again. No lock, no allocation.
+// Fresh reports whether this shard may serve a partition under epoch without rereading the owner record. It takes no
+// lock and does not allocate.
 func (k *Keeper) Fresh(partition int, epoch uint64) bool {
 	c := k.census
 	return k.Holds(partition, epoch) && mayAnswer(c.sinceBeat(), c.own.unbrokenSince.Load(), k.slots[partition].confirmedAt.Load())
 }
 
-// Holds reports whether partition is held under epoch now. No I/O.
+// Holds reports whether this shard currently owns a partition under epoch. It does no I/O.
 func (k *Keeper) Holds(partition int, epoch uint64) bool {
 	h := k.slots[partition].held.Load()
 	return h != nil && h.Epoch == epoch
 }
 
-// Held lists what is held now.
+// Held returns the partitions that this shard currently owns.
 func (k *Keeper) Held() []Holding {
 	var held []Holding
 	for p := range k.slots {
@@ -157,11 +156,11 @@ func (k *Keeper) Held() []Holding {
 	return held
 }
 
-// Outage is that of the owner records, without which no room can be opened.
+// Outage returns the tracker of failures to access owner records. No room can be opened during such an outage.
 func (k *Keeper) Outage() *roomlog.Outage { return k.recordOutage }
 
-// cutLoop tells gossip when the log cannot be reached, and when it can again. It
-// is apart from Run's loop because SetCut waits until gossip has it.
+// storageStateLoop tells gossip when storage becomes unreachable and when it recovers. It is separate from Run's loop
+// because SetCut blocks until gossip has the change.
 func (k *Keeper) cutLoop(ctx context.Context) {
 	wait := cutEvery
 	for {
@@ -173,15 +172,14 @@ func (k *Keeper) cutLoop(ctx context.Context) {
 		away := k.logAway()
 		k.gossip.SetCut(away)
 		if wait = cutEvery; !away {
-			wait = max(wait, cutAfter-k.census.sinceBeat()) // the log cannot count as away before
+			wait = max(wait, cutAfter-k.census.sinceBeat()) // Storage cannot count as unreachable any sooner.
 		}
 	}
 }
 
-// logAway reports whether heartbeats have failed for so long that nothing can be
-// acquired or released now. It is false before the first heartbeat, while the shard
-// enrolls. Time in which no heartbeat was tried does not count: the process, or its
-// machine, stood still.
+// storageUnreachable reports whether heartbeats have been failing for so long that no partition can be acquired or
+// released. It is false before the first heartbeat, while the shard is registering. Time during which no heartbeat
+// was attempted does not count, because the process or machine was suspended.
 func (k *Keeper) logAway() bool {
 	c := k.census
 	tried := c.own.triedSince.Load()

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	moveWidth   = 8                      // partitions that move at the same time
-	announceFor = 100 * time.Millisecond // at least, between the announcement of a move and its stop
-	stopEvery   = 25 * time.Millisecond  // a shard that has every partition is empty in 7 s, within DrainTimeout
+	moveWidth   = 8
+	announceFor = 100 * time.Millisecond // minimum time between announcing a move and pausing the partition
+	stopEvery   = 25 * time.Millisecond  // a shard with all partitions drains in 7 s, within DrainTimeout
 )
 
-// moveLoop moves partitions away that the table gives to other shards.
+// moveLoop moves the partitions that the table assigns to other shards.
 func (k *Keeper) moveLoop(ctx context.Context) {
 	for {
 		select {
@@ -32,8 +32,8 @@ func (k *Keeper) moveLoop(ctx context.Context) {
 	}
 }
 
-// forEach calls do for each item, at most width at a time, and waits for all calls. It
-// begins no more once ctx has ended.
+// forEach calls do for each item, at most width at a time, and waits for all calls. It stops starting calls once ctx
+// has ended.
 func forEach[T any](ctx context.Context, items []T, width int, do func(T)) {
 	running := make(chan struct{}, width)
 	var wg sync.WaitGroup
@@ -51,15 +51,15 @@ func forEach[T any](ctx context.Context, items []T, width int, do func(T)) {
 	}
 }
 
-// plannedMove is a held partition that the table gives to another shard.
+// plannedMove is an owned partition that the table assigns to another shard.
 type plannedMove struct {
 	partition int
-	to        membership.Member // the shard that the table gives it to
-	rank      int               // sessions in its rooms; below 0 if another shard has asked for it
+	to        membership.Member
+	rank      int // number of sessions in its rooms; negative if another shard has asked for it
 }
 
-// moveAll moves every held partition that the table gives to another shard,
-// moveWidth at a time. It calls moved after each; moved may be nil.
+// moveAll moves every owned partition that the table assigns to another shard, maxParallelMoves at a time. It calls
+// moved, which may be nil, after each move.
 func (k *Keeper) moveAll(ctx context.Context, draining bool, moved func()) {
 	forEach(ctx, k.planMoves(), moveWidth, func(m plannedMove) {
 		asking, cancel := context.WithTimeout(ctx, answerWithin)
@@ -77,8 +77,8 @@ func (k *Keeper) moveAll(ctx context.Context, draining bool, moved func()) {
 	})
 }
 
-// planMoves lists the held partitions that the table gives to other shards: those
-// asked for first, then those with the fewest sessions.
+// planMoves lists the owned partitions that the table assigns to other shards. Those that were asked for come first,
+// then those with the fewest sessions.
 func (k *Keeper) planMoves() []plannedMove {
 	var moves []plannedMove
 	self, table := k.gossip.Self(), k.gossip.Table()
@@ -97,8 +97,8 @@ func (k *Keeper) planMoves() []plannedMove {
 	return moves
 }
 
-// move gives one held partition to `to`. With announce, sessions in its rooms are
-// told before.
+// move hands one owned partition to another shard. If announce is true, it first notifies the sessions in the
+// partition's rooms.
 func (k *Keeper) move(ctx context.Context, partition int, to membership.Member, announce bool) error {
 	s := &k.slots[partition]
 	if announce {
@@ -142,21 +142,21 @@ func (k *Keeper) move(ctx context.Context, partition int, to membership.Member, 
 	}
 	s.held.Store(nil)
 	s.askedFor.Store(false)
-	// The file is not closed here. Closing it as its last user takes an exclusive lock,
-	// just when the next owner opens it. The log closes idle files later.
+	// Do not close the partition's file here. Its last user takes an exclusive lock to close it, which would block
+	// the next owner from opening it. The log closes idle files later.
 	k.rooms.Released(partition, h.Epoch, Where{Name: to.Name, Addr: to.Client})
 	k.logger.Info("released", "partition", partition, "epoch", h.Epoch, "to", to.Name, "took", time.Since(start))
 	return nil
 }
 
-// pacer spaces the stops of partitions that have sessions by stopEvery. Otherwise
-// their new owners would all use the log at once, and people would wait for each.
+// pacer spaces the moves of partitions that have sessions by moveInterval. Otherwise their new owners would all load
+// rooms at once, and every user would wait for all of them.
 type pacer struct {
 	mu   sync.Mutex
 	next time.Time // earliest time of the next stop
 }
 
-// wait returns when the caller may stop its partition.
+// wait blocks until the caller may stop its partition.
 func (p *pacer) wait(ctx context.Context) error {
 	p.mu.Lock()
 	now := time.Now()
@@ -166,8 +166,8 @@ func (p *pacer) wait(ctx context.Context) error {
 	return pause(ctx, delay)
 }
 
-// serveWants gives up partitions that other shards want and cannot ask for, if the
-// partition's clients do not reach us either.
+// serveWants releases the partitions that other shards want but cannot ask for directly, provided that no clients of
+// those partitions are reaching this shard either.
 func (k *Keeper) serveWants(ctx context.Context) {
 	self := k.gossip.Self()
 	for _, e := range k.census.roll.newest() {

@@ -8,59 +8,57 @@ import (
 	"positivity-exchange/membership"
 )
 
-// Gossip is what a Keeper needs of the cluster. *membership.Cluster has it.
+// Gossip is the part of the cluster membership that a Keeper uses. *membership.Cluster implements it.
 type Gossip interface {
 	Self() membership.Member
 	Table() *membership.Table
 	Members() []membership.Member
-	// Watch returns a channel with room for one value, which is filled after every change of
-	// members or table.
+	// Watch returns a channel with a capacity of one, which is signalled after every change of the nodes or the
+	// table.
 	Watch() (changed <-chan struct{}, stop func())
-	// Alive reports whether this boot lives in this member's own view: known to
-	// gossip, not left, not cut, its client port not refused.
+	// Alive reports whether this node considers a process alive: gossip knows it, it has not left, it can reach
+	// storage, and its client port accepts connections.
 	Alive(boot string) bool
 	SetState(membership.State)
 	SetCut(bool)
 }
 
-// Peers asks other shards over the member connections.
+// Peers sends requests to other shards.
 type Peers interface {
-	// Yield asks the holder at addr to give partition up. The answer is one of comms.Yield*.
+	// Yield asks the owner at addr to release a partition. The answer is one of comms.Yield*.
 	Yield(ctx context.Context, addr string, partition int) (answer string, err error)
 	// Offer asks whether the shard at addr would take partition.
 	Offer(ctx context.Context, addr string, partition int, draining bool) (bool, error)
 }
 
-// Rooms is the serving side: it holds the rooms of the partitions that the
-// Keeper owns. The Keeper calls it from its own goroutines, never holding a lock.
+// Rooms is implemented by the server that hosts the rooms of the Keeper's partitions. The Keeper may call it from any
+// goroutine.
 type Rooms interface {
-	// Announce tells the sessions of partition that it will soon move to `to`.
+	// Announce tells a partition's sessions that it will soon move to another shard.
 	Announce(partition int, to membership.Member)
-	// Stop stops accepting for partition, waits for the commit in flight, and
-	// returns the hand-over. Commands that arrive from now on
-	// wait until Released, Resume or Lost.
+	// Stop pauses a partition, waits for the commit in progress, and returns the handover. Later commands wait until
+	// Released, Resume or Lost is called.
 	Stop(ctx context.Context, partition int) (handover []byte, err error)
-	// Resume accepts again after Stop: the release did not go through and the partition is still owned.
+	// Resume undoes Stop after a release has failed and the partition is still owned.
 	Resume(partition int)
-	// Released tells the sessions that the shard in `where` serves partition now
-	// (its Addr may be empty: ask a router) and forgets its rooms.
+	// Released redirects a partition's sessions to the shard in where, and discards its rooms. If where.Addr is
+	// empty, clients must ask a router.
 	Released(partition int, epoch uint64, where Where)
-	// Lost is Released for an owner that was deposed: nothing that is not in
-	// the log may be answered any more.
+	// Lost is like Released, but for a partition that another shard has taken. Nothing that is not in the log may be
+	// acknowledged afterwards.
 	Lost(partition int, epoch uint64, where Where)
-	// Load returns how busy partition is: the sessions in its rooms, and how many
-	// sessions sent something within the last second, those that have left included.
+	// Load returns the number of sessions in a partition's rooms, and how many sessions sent a command within the
+	// last second, including those that have since left.
 	Load(partition int) (sessions, heard int)
-	// AnyOpen reports whether a room of partition is open: somebody is there, or was a short while ago.
+	// AnyOpen reports whether a partition has an open room, that is, one that is in use or was recently.
 	AnyOpen(partition int) bool
 }
 
-// Where is an answer to "who serves this partition", quoted from the owner
-// record or guessed.
+// Where identifies the shard that serves a partition, either from the owner record or as a guess.
 type Where struct {
 	Name  string // stable name
-	Addr  string // client address; empty: not known
-	Epoch uint64 // 0: a guess
+	Addr  string // client address; empty if unknown
+	Epoch uint64 // 0 for a guess
 }
 
 // RedirectError is returned by Hold when another shard serves, or should serve, the partition.
@@ -70,30 +68,31 @@ type RedirectError struct {
 
 func (e *RedirectError) Error() string { return "partition is served by " + e.Where.Name }
 
-// ErrNotReady means that no shard serves the partition just now and this one
-// could not take it yet; the client should come again after about 200 ms.
+// ErrNotReady means that no shard currently serves the partition and this one could not acquire it yet. The client
+// should retry after about 200 ms.
 var ErrNotReady = errors.New("partition is being taken over")
 
-// Holding is an ownership. Valid until Rooms.Released or Rooms.Lost for its epoch.
+// Holding is this shard's ownership of a partition. It is valid until Rooms.Released or Rooms.Lost is called for its
+// epoch.
 type Holding struct {
 	Partition int
 	Epoch     uint64
-	Handover  *Handover // of the directly preceding epoch, if that one was released with one
-	Crashed   bool      // the preceding holder did not release: presence starts with a silent grace
+	Handover  *Handover // from the immediately preceding owner, if that released the partition
+	Crashed   bool      // the previous owner did not release the partition, so presence is unknown at first
 }
 
-// Handover is what the preceding holder left for the next one, as bytes that only the
-// serving side understands. They may be many, and are kept only until Take is called.
+// Handover is opaque state that a partition's previous owner left for the next one. It may be large, so it is kept
+// only until Take is called.
 type Handover struct{ left atomic.Pointer[[]byte] }
 
-// NewHandover holds b.
+// NewHandover returns a Handover that contains b.
 func NewHandover(b []byte) *Handover {
 	h := &Handover{}
 	h.left.Store(&b)
 	return h
 }
 
-// Take returns the bytes and forgets them: nil if there are none, or Take was called before.
+// Take returns the bytes and releases them. It returns nil if there are none, or if Take was called before.
 func (h *Handover) Take() []byte {
 	if h == nil {
 		return nil

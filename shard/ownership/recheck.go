@@ -8,12 +8,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// recheckWidth is how many owner records are read at the same time after this process stood still.
+// maxParallelRechecks is how many owner records are read concurrently after this process was suspended.
 const recheckWidth = 8
 
-// recheckAll reads the owner records of all that is held and does not rest, one after the other.
-// With hurry, after this process stood still, it reads several at a time: people in rooms
-// that were taken over meanwhile must soon hear where those are served now.
+// recheckAll rereads the owner records that are due, one at a time. After a suspend, hurry makes it read several at
+// once, so that users of rooms that were taken over are redirected quickly.
 func (k *Keeper) recheckAll(ctx context.Context, hurry bool) {
 	width := 1
 	if hurry {
@@ -23,10 +22,10 @@ func (k *Keeper) recheckAll(ctx context.Context, hurry bool) {
 	forEach(ctx, due, width, func(h Holding) { k.recheck(ctx, h.Partition) })
 }
 
-// rests reports whether the record of a held partition need not be read for now. While this shard may
-// answer for it, no other takes it. A record that cannot be read, or that somebody has put back from a copy,
-// is still to be noticed soon where a room is open. Elsewhere the log can close what it keeps open for the
-// partition. During an outage no partition rests, since a record that can be read ends it.
+// canSkipRecheck reports whether rereading a partition's owner record can wait. While the ownership is fresh, no
+// other shard takes the partition. If a room is open, an unreadable record or one restored from a backup should still
+// be noticed soon. Otherwise, skipping lets the log close the partition's resources. Nothing is skipped during an
+// outage, because a successful read is what ends it.
 func (k *Keeper) rests(h Holding) bool {
 	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Lasts() {
 		return false
@@ -35,12 +34,12 @@ func (k *Keeper) rests(h Holding) bool {
 	return readAgo < restFor || !k.rooms.AnyOpen(h.Partition)
 }
 
-// Recheck reads the owner record at once: a client knows a later sequence than this
-// shard, so the shard may have been deposed.
+// Recheck rereads a partition's owner record immediately. Call it when a client has seen a later sequence than this
+// shard, which suggests that another shard has taken over.
 func (k *Keeper) Recheck(partition int) { k.recheck(k.background.ctx, partition) }
 
-// recheck reads the owner record of a held partition and reports whether it is still
-// ours. If it names another owner we were deposed, and the serving side is told.
+// recheck rereads the owner record of an owned partition, and reports whether this shard still owns it. If the record
+// names another owner, it calls Rooms.Lost.
 func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 	s := &k.slots[partition]
 	h := s.held.Load()
@@ -56,10 +55,10 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 	k.recordOutage.Note(nil)
 	if record.Epoch == h.Epoch && !record.Released {
 		s.confirmedAt.Store(k.census.monotonic(start))
-		return k.census.since(start) < freshFor // else we may have been frozen, and deposed, after the read
+		return k.census.since(start) < freshFor // Otherwise this process may have been frozen and replaced after the read.
 	}
 	if record.Boot == k.census.self.Boot && s.writing.Load() {
-		return false // the record shows what this shard itself changes just now
+		return false // The record shows this shard's own change in progress.
 	}
 	if s.held.CompareAndSwap(h, nil) {
 		k.logger.Warn("deposed", "partition", partition, "epoch", h.Epoch, "owner", record.Name)
@@ -69,9 +68,8 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 	return false
 }
 
-// recheckBriefly is recheck, but gives up after answerWithin if this shard is cut
-// off from the log. The record may be readable even then: where the roll is a
-// stream of its own, heartbeats alone can fail.
+// recheckBriefly is recheck with a timeout of peerTimeout if this shard is marked as cut off from storage. The record
+// may still be readable then: where the registry is a separate stream, heartbeats can fail on their own.
 func (k *Keeper) recheckBriefly(ctx context.Context, partition int, cut bool) bool {
 	if cut {
 		var cancel context.CancelFunc
@@ -81,7 +79,7 @@ func (k *Keeper) recheckBriefly(ctx context.Context, partition int, cut bool) bo
 	return k.recheck(ctx, partition)
 }
 
-// whereFrom is the answer that an owner record gives to "who serves this partition?".
+// whereFrom returns the shard that serves a partition according to its owner record.
 func whereFrom(o roomlog.Owner) Where {
 	if o.Released {
 		return Where{Name: o.NextName, Addr: o.NextAddr}
@@ -89,9 +87,9 @@ func whereFrom(o roomlog.Owner) Where {
 	return Where{Name: o.Name, Addr: o.Addr, Epoch: o.Epoch}
 }
 
-// Fenced handles a fenced append under epoch: it calls Rooms.Lost, also if this
-// shard holds the partition under another epoch. Otherwise the serving side would
-// go on with the old epoch, and each of its appends would be fenced.
+// Fenced handles an append under epoch that storage has fenced off. It calls Rooms.Lost even if this shard owns the
+// partition under another epoch. Otherwise the server would keep using the old epoch, and all its appends would be
+// fenced.
 func (k *Keeper) Fenced(partition int, epoch uint64) {
 	k.background.start(func(ctx context.Context) {
 		k.recheck(ctx, partition)

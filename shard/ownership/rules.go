@@ -6,15 +6,15 @@ import (
 	"positivity-exchange/membership"
 )
 
-// The rules below, with decide, are all of the protocol that is not reading,
-// writing and waiting. They are pure: the state model of the tests searches
-// through these very functions.
+// These rules and decide are the whole protocol, apart from I/O and waiting. They are pure functions, and the model
+// in the tests calls them directly.
 
-// judgeHolder reports whether a holder is gone: dead for gossip, and silent on the
-// roll or not on it. stalled: its heartbeat stands still at least, so it answers nobody.
+// classifyOwner reports whether an owner is gone and whether it is stalled. It is gone if gossip considers it dead,
+// and it is silent in the heartbeat registry or missing from it. It is stalled, and thus unresponsive, if its
+// heartbeat has stopped.
 //
-// alive is gossip's view; listed: the holder is on the roll; silent: its heartbeat did
-// not change while one of our own succeeded; still: it did not change.
+// alive is gossip's view. listed means that the owner is in the registry. silent means that its heartbeat did not
+// change while one of this process's succeeded. still means only that it did not change.
 func judgeHolder(alive, listed, silent, still bool) (gone, stalled bool) {
 	if !listed {
 		return !alive, !alive
@@ -22,27 +22,27 @@ func judgeHolder(alive, listed, silent, still bool) (gone, stalled bool) {
 	return !alive && silent, still
 }
 
-// mayAnswer reports whether an owner may answer without reading its record again.
-// sinceBeat is how long ago its last successful heartbeat began. The others are in
-// monotonic nanoseconds. unbrokenSince is the start of the first heartbeat since which
-// no two lay so far apart that others could see the owner silent. confirmedAt is the
-// start of the last reading or writing of the record that found it ours. An owner that
-// was silent may have been deposed meanwhile, which a new heartbeat alone does not show.
+// mayServe reports whether an owner may respond without rereading its owner record. An owner that was silent may have
+// been replaced, which a new heartbeat alone does not reveal.
+//
+// sinceBeat is how long ago its last successful heartbeat began. unbrokenSince is the start of its current series of
+// heartbeats without a gap long enough to look silent. confirmedAt is the start of the last read or write that
+// confirmed it as owner. Both are in monotonic nanoseconds.
 func mayAnswer(sinceBeat time.Duration, unbrokenSince, confirmedAt int64) bool {
 	return sinceBeat < freshFor && confirmedAt >= unbrokenSince
 }
 
-// reply is what a shard does when another asks it for a partition that it holds.
+// yieldAction is what a shard does when another shard asks for one of its partitions.
 type reply int
 
 const (
-	keepIt    reply = iota // our own table gives it to us
-	giveNow                // no session is in its rooms: release it at once
-	giveLater              // sessions are in its rooms: announce the move first
+	keepIt    reply = iota // this shard's table assigns the partition to this shard
+	giveNow                // its rooms have no sessions, so release it immediately
+	giveLater              // its rooms have sessions, so announce the move first
 )
 
-// answerYield decides about a held partition that another shard asks for. mine:
-// our own table gives it to us. sessions counts those in its rooms.
+// decideYield decides what to do with an owned partition that another shard asks for. mine means that this shard's
+// table assigns it to this shard. sessions is the number of sessions in its rooms.
 func answerYield(mine bool, sessions int) reply {
 	switch {
 	case mine:
@@ -53,33 +53,29 @@ func answerYield(mine bool, sessions int) reply {
 	return giveLater
 }
 
-// takesOffer reports whether self would take a partition that its holder offers. From
-// a draining holder every active shard takes it. Otherwise our own table must give it
-// to us too (mine), or the partition would go to and fro between shards whose tables
-// differ.
+// acceptsOffer reports whether self would accept a partition that its owner offers. Every active shard accepts from a
+// draining owner. Otherwise self's table must also assign the partition to self (mine), or it would bounce between
+// shards whose tables differ.
 func takesOffer(self membership.Member, draining, mine bool) bool {
 	return self.State == membership.StateActive && !self.Cut && (draining || mine)
 }
 
-// movesAway reports whether a shard gives up what its table gives to others. Drain
-// does that by itself, so a draining shard does not. Nor does a shard that is cut off
-// from the log, which is out of the table for that reason alone: on a full disk all
-// are cut off one after the other, and everything would move to and fro. If it stays
-// cut off, others find it gone.
+// rebalances reports whether a shard moves away the partitions that its table assigns to others. A draining shard
+// does not, because Drain does that itself. Nor does a shard that is cut off from storage and missing from the table
+// only for that reason: on a full disk, all shards are cut off in turn, and every partition would bounce between
+// them. If it stays cut off, other shards consider it gone.
 func movesAway(self membership.Member) bool {
 	return self.State == membership.StateActive && !self.Cut
 }
 
-// servesWant reports whether a shard gives up a partition that another wants and
-// cannot ask for. The other must be beating: the entry of a dead shard stays on the
-// roll, with its wants. The partition must not be settled, and none of its sessions
-// may have sent anything lately (heard counts those that did).
+// servesWant reports whether a shard releases a partition that another shard wants but cannot ask for directly. The
+// other shard must be sending heartbeats, because a dead shard's entry stays in the registry with its wants. The
+// partition must not be settled, and heard, the number of its recently active sessions, must be zero.
 func servesWant(beats, settled bool, heard int) bool { return beats && !settled && heard == 0 }
 
-// settles reports whether a partition, now acquired, stays here for a while, whatever
-// others want. It does in two cases. Either it came from a shard that we cannot reach:
-// if that one cannot reach us, it wants the partition back for its next client. Or we
-// take back what we gave to another shard: clients reach us before they reach that one.
+// settles reports whether a newly acquired partition ignores other shards' wants for a while. There are two cases. It
+// came from a shard that this one cannot reach, which would want it back for its next client. Or this shard is taking
+// back a partition that it released to another, which shows that clients reach this shard first.
 func settles(v view, wanted bool) bool {
 	return v.record.Released && (wanted || v.releaserDead || v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name)
 }

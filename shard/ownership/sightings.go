@@ -7,31 +7,31 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// sightings is the roll as this process has read it: the newest entries, and when
-// each entry's heartbeat changed.
+// heartbeats is this process's view of the heartbeat registry: the latest entries, and when each entry's heartbeat
+// changed.
 type sightings struct {
 	mu     sync.Mutex
-	byBoot map[string]sighting // by the boot id of the entry's process
+	byBoot map[string]sighting // by the boot ID of the entry's process
 
-	entries   []roomlog.Entry // the newest read; never changed, so callers share it
+	entries   []roomlog.Entry // result of the latest read; immutable, so callers can share it
 	entriesAt time.Time       // start of that read
 }
 
-// sighting is when the heartbeat of one entry changed, as this process saw it. A
-// read may take long, since a process can freeze in it. So silence is measured from
-// the end of the read that showed a change to the start of the latest read.
+// heartbeatState records when this process saw one entry's heartbeat change. A read can take long, because the
+// process may freeze during it. Silence is therefore measured from the end of the read that showed a change to the
+// start of the latest read.
 type sighting struct {
-	beat       uint64    // the heartbeat's number
+	beat       uint64    // the heartbeat counter
 	changedAt  time.Time // end of the first read that showed beat
 	latestRead time.Time // start of the last read that showed beat
-	hasChanged bool      // an earlier read showed another beat: the process lived in between
-	isNew      bool      // an earlier read did not show the entry: the process began to live in between
+	hasChanged bool      // an earlier read showed another beat, so the process was alive in between
+	isNew      bool      // an earlier read lacked the entry, so the process started in between
 }
 
-// isLive reports whether the process wrote to the roll since this one began to read it.
+// isLive reports whether the process has written to the registry since this one began reading it.
 func (s sighting) isLive() bool { return s.hasChanged || s.isNew }
 
-// note remembers the entries that a read of the roll returned. The read began at start.
+// record stores the result of a registry read that began at start.
 func (s *sightings) note(entries []roomlog.Entry, start time.Time) {
 	now := time.Now()
 	s.mu.Lock()
@@ -39,7 +39,7 @@ func (s *sightings) note(entries []roomlog.Entry, start time.Time) {
 	for _, e := range entries {
 		seen, ok := s.byBoot[e.Boot]
 		if start.Before(seen.latestRead) {
-			continue // a read that began later has ended sooner
+			continue // A newer read has already finished.
 		}
 		if !ok || seen.beat != e.Beat {
 			seen = sighting{beat: e.Beat, changedAt: now, hasChanged: ok, isNew: !ok && !s.entriesAt.IsZero()}
@@ -52,7 +52,7 @@ func (s *sightings) note(entries []roomlog.Entry, start time.Time) {
 	}
 }
 
-// of returns what was seen of boot's entry.
+// of returns the observed state of a process's entry.
 func (s *sightings) of(boot string) (seen sighting, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,7 +67,7 @@ func (s *sightings) newest() []roomlog.Entry {
 	return s.entries
 }
 
-// readSince reports whether a read has ended that began after t.
+// readSince reports whether a read that began after t has finished.
 func (s *sightings) readSince(t time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// stateFor is how long heartbeats state a want after the last client that asked for it.
+// wantTTL is how long heartbeats advertise a want after the last client request for the partition.
 const stateFor = 2 * time.Second
 
-// wantList holds the partitions that this shard should own and whose holder it cannot
-// reach. Heartbeats state them on the roll, where the holder reads them.
+// wantList holds this shard's wants: the partitions that it should own and whose owner it cannot reach. Heartbeats
+// advertise them in the registry, where the owner reads them.
 type wantList struct {
 	mu          sync.Mutex
 	byPartition map[int]want
-	added       chan struct{} // a signal: the next heartbeat must not wait
+	added       chan struct{} // signalled when the next heartbeat should be sent immediately
 }
 
 // want is one wanted partition.
 type want struct {
-	since time.Time // the first client asked
-	until time.Time // heartbeats state it until then
+	since time.Time // time of the first client request
+	until time.Time // heartbeats advertise the want until this time
 }
 
-// add states in the heartbeats to come, the first of them at once, that we want partition.
+// add advertises a want in the coming heartbeats. A new want triggers a heartbeat immediately.
 func (w *wantList) add(partition int) {
 	now := time.Now()
 	w.mu.Lock()
@@ -49,8 +49,7 @@ func (w *wantList) age(partition int) (age time.Duration, ok bool) {
 	return now.Sub(wanted.since), now.Before(wanted.until)
 }
 
-// remove forgets that partition is wanted, since we acquired it, and reports
-// whether it was.
+// remove deletes the want for a partition that was acquired, and reports whether there was one.
 func (w *wantList) remove(partition int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -59,8 +58,7 @@ func (w *wantList) remove(partition int) bool {
 	return time.Now().Before(wanted.until)
 }
 
-// stated lists the partitions that a heartbeat at now states, in ascending order,
-// and forgets those whose time is over.
+// advertised returns the partitions for a heartbeat at now in ascending order, and deletes the expired wants.
 func (w *wantList) stated(now time.Time) []int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,15 +7,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// standsStillFor is how long a living process may fail to renew its entry on the roll until it
-// counts as one that uses a copy of the log.
+// foreignStoreAfter is how long a live process may leave its registry entry unchanged before it is considered to be
+// using a copy of the storage.
 const standsStillFor = 10 * time.Second
 
-// readAgainAfter is how old a reading of the roll may be when a question comes that it answers.
+// storeCheckMaxAge is the maximum age of a registry read that Uses relies on.
 const readAgainAfter = 250 * time.Millisecond
 
-// Uses implements membership.Witness. Nobody renews the entries of a copied roll, and nobody who
-// uses another log gets on this one.
+// Uses implements membership.Witness. It reports whether a process uses the same storage as this one. A process that
+// uses other storage is missing from this registry, and one that uses a copy never renews its entry here.
 func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
 	if s, ok := c.roll.of(boot); ok && s.isLive() {
 		return true, true
@@ -28,7 +28,7 @@ func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
 			continue
 		}
 		if known, gone := roomlog.ProcessGone(e.OS); known && gone {
-			return true, true // it was killed, and gossip will soon know
+			return true, true // The process was killed, and gossip will soon notice.
 		}
 	}
 	s, ok := c.roll.of(boot)
@@ -38,12 +38,12 @@ func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
 	case s.isLive():
 		return true, true
 	}
-	// While this process cannot renew its own entry, that says nothing of others.
+	// A stale entry proves nothing while this process cannot renew its own.
 	return false, c.sinceBeat() < freshFor && s.latestRead.Sub(s.changedAt) > standsStillFor
 }
 
-// readForWitness reads the roll, unless a heartbeat or another question has just done so. A new member asks
-// about all others at once, and one reading answers that.
+// readForStoreCheck reads the registry, unless a heartbeat or another check has just done so. A new node checks all
+// other nodes at once, and one read serves them all.
 func (c *Census) readForWitness(ctx context.Context) error {
 	since := time.Now().Add(-readAgainAfter)
 	if err := c.witnessing.lock(ctx); err != nil {

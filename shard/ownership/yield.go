@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Yield answers a shard that asks for partition. The answer is one of comms.Yield*.
+// Yield handles another shard's request for a partition. The result is one of comms.Yield*.
 func (k *Keeper) Yield(ctx context.Context, partition int, name, boot string) string {
 	if partition < 0 || partition >= len(k.slots) {
 		return comms.YieldNotHeld
@@ -35,15 +35,15 @@ func (k *Keeper) Yield(ctx context.Context, partition int, name, boot string) st
 			}
 		}
 		if s.held.Load() == nil {
-			return comms.YieldReleased // by a move that was under way, or we were deposed: the record says to whom
+			return comms.YieldReleased // A concurrent move released it, or another shard took it.
 		}
 	}
 	signal(k.movesDue)
 	return comms.YieldQueued
 }
 
-// releaseUnserved releases partition to `to` if the record says that we own it
-// although we do not serve it: the answer to our acquire was lost.
+// releaseUnserved releases a partition to another shard if the owner record names this shard but this shard does not
+// serve it. That happens when the response to an acquire is lost.
 func (k *Keeper) releaseUnserved(ctx context.Context, partition int, to membership.Member) (released bool, err error) {
 	s := &k.slots[partition]
 	if err := s.changing.lock(ctx); err != nil {
@@ -59,15 +59,15 @@ func (k *Keeper) releaseUnserved(ctx context.Context, partition int, to membersh
 	return err == nil, err
 }
 
-// Offered answers a shard that asks whether this one would take partition.
+// Offered reports whether this shard would accept a partition that another shard offers.
 func (k *Keeper) Offered(partition int, draining bool) bool {
 	self := k.gossip.Self()
 	owner, ok := k.gossip.Table().Owner(partition)
 	if !takesOffer(self, draining, ok && owner.Boot == self.Boot) {
 		return false
 	}
-	// The result is not used. Reading the record now opens the file, or checks the
-	// stream's leader, before people arrive and have to wait for it.
-	k.background.start(func(ctx context.Context) { k.log.Owner(ctx, partition) }) //nolint:errcheck // it is read again
+	// The result is not used. Reading the record opens the file, or checks the stream's leader, before users arrive
+	// and have to wait for that.
+	k.background.start(func(ctx context.Context) { k.log.Owner(ctx, partition) }) //nolint:errcheck // the record is read again later
 	return true
 }

@@ -9,25 +9,25 @@ import (
 )
 
 const (
-	// lateFor is how long a call may be on its way.
+	// maxCallDelay is how long a push request may take to arrive from another shard.
 	lateFor = time.Minute
-	// maxCalls is how many messages Calls has at most. The phone hears of the first ones.
+	// maxCalls is the most messages that Calls holds. Later ones are dropped.
 	maxCalls = 100
 	// maxAge is how old a message may be when its notification is retried. It outlasts the longest pause of a sender.
 	maxAge = 2 * maxRetryAfter
 )
 
-// Calls are the messages for one person of which the phone may have to hear.
+// Calls is one user's queue of messages that may need a push notification.
 type Calls struct {
-	lookedAt time.Time    // when the person has last looked at a client
-	since    time.Time    // when the oldest of waiting came
+	lookedAt time.Time    // when the user was last active in a client
+	since    time.Time    // when the oldest waiting message arrived
 	waiting  []comms.Call // oldest first
 	retryAt  time.Time    // nothing is due before this time
 	failure  string       // why the last notification failed; "" if it did not
 }
 
-// Add adds a message, unless the person has looked at a client since it was stored: what a client tells may overtake the
-// call. Then the clocks of two shards decide.
+// Add queues a message, unless the user has been active in a client since it was stored. The report of that activity
+// may overtake the push request, so the comparison uses the clocks of two shards.
 func (c *Calls) Add(call comms.Call, now time.Time) {
 	if seen := time.UnixMilli(call.Time).Before(c.lookedAt); seen || len(c.waiting) == maxCalls {
 		return
@@ -38,10 +38,10 @@ func (c *Calls) Add(call comms.Call, now time.Time) {
 	c.waiting = append(c.waiting, call)
 }
 
-// Looked notes that the person looks at a client, which shows all that there is.
+// Looked records that the user is active in a client, and clears the queue, because the client shows all messages.
 func (c *Calls) Looked(now time.Time) { c.lookedAt, c.waiting = now, nil }
 
-// Due takes out all that waits, once its oldest message has waited for so long.
+// Due removes and returns all queued messages once the oldest has waited for pause.
 func (c *Calls) Due(now time.Time, pause time.Duration) []comms.Call {
 	if len(c.waiting) == 0 || now.Sub(c.since) < pause || now.Before(c.retryAt) {
 		return nil
@@ -73,20 +73,21 @@ func (c *Calls) SetFailure(failure string) (changed bool) {
 // Failure returns why the last notification failed, or "".
 func (c *Calls) Failure() string { return c.failure }
 
-// Take takes out all that waits.
+// Take removes and returns all queued messages.
 func (c *Calls) Take() []comms.Call {
 	taken := c.waiting
 	c.waiting = nil
 	return taken
 }
 
-// IsIdle reports whether new Calls would do as well.
+// IsIdle reports whether the queue holds no useful state and can be discarded.
 func (c *Calls) IsIdle(now time.Time) bool {
 	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.lookedAt) > lateFor
 }
 
-// Wants reports whether a person whose comms.PersonalRoom has these facts wants to hear of a message. An open room
-// counts if the person takes part in it: a name may be a word that everybody uses.
+// Wants reports whether a user wants a push notification for a message, given the facts of the user's
+// comms.PersonalRoom. A mention in a public room counts only if the user takes part in the room, because a username
+// may be a common word.
 func Wants(facts map[string]string, call comms.Call) bool {
 	if facts[comms.FactIgnored+call.By] != "" {
 		return false

@@ -1,10 +1,11 @@
-// Package phone tells people's phones of messages that they have not seen.
+// Package phone sends push notifications for messages that users have not seen. It does not decide who receives them
+// or which shard queues them; package shard does that. Start with queue.go.
 //
-// Calls collects what is for one person, and forgets it once the person looks at a client. What is left after a pause
-// becomes one Notice, which a Poster posts to the topic that the person has named, if its host is among the Hosts of the
-// cluster's operators. Who calls whom, and which shard collects it, is not its job.
+// Calls queues one user's messages, and drops them when the user is active in a client. Whatever remains after a
+// delay is combined by Notice into one notification. A Poster posts it to the user's topic URL, if the host is among
+// the Hosts that the operators allow.
 //
-// Nobody hears of a message twice: Calls is in memory alone, and whoever takes something out of it, to post it or to
-// pass it on to another shard, tries that once. A notification is retried only if it certainly was not delivered: the
-// server rate limited it, or it was never posted.
+// Delivery is at most once. Calls is kept only in memory, and a message taken from it, to post it or to forward it to
+// another shard, gets one attempt. A notification is retried only if it certainly was not delivered: the server rate
+// limited it, or it was never posted.
 package phone

@@ -82,7 +82,7 @@ type recentFailure struct {
 	expires time.Time
 }
 
-// note records the result of a post to a topic. A nil failure means success.
+// record stores the result of a post to a topic. A nil failure means success.
 func (f *failures) note(topic *url.URL, failure *Failure, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,16 +11,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Hosts are those to which operators let px post. The zero value has none.
+// Hosts is the operators' allowlist of push servers. The zero value allows none.
 type Hosts struct {
-	names    []string       // "ntfy.sh", or with a port "ntfy.sh:2586", in small letters
-	networks []netip.Prefix // of addresses that are not public, to which the names may lead
+	names    []string       // lower case, such as "ntfy.sh" or "ntfy.sh:2586"
+	networks []netip.Prefix // non-public networks that the names may resolve to
 
-	tokens map[string]string // the operator's access tokens, by originOf their server
+	tokens map[string]string // the operator's access tokens, by server origin
 }
 
-// ParseHosts reads a list of hosts, each perhaps with a port, and of networks to which their names may lead although
-// these are not public. bad is the first value that is neither, "" if there is none.
+// ParseHosts parses a list of hosts, each with an optional port, and of non-public networks that these hosts may
+// resolve to. bad is the first value that is neither, or "" if all are valid.
 func ParseHosts(values []string) (h Hosts, bad string) {
 	for _, value := range values {
 		if network, err := netip.ParsePrefix(value); err == nil {
@@ -32,14 +32,14 @@ func ParseHosts(values []string) (h Hosts, bad string) {
 			return Hosts{}, value
 		}
 		h.names = append(h.names, strings.ToLower(value))
-		if address, err := netip.ParseAddr(u.Hostname()); err == nil { // whoever names an address means it
+		if address, err := netip.ParseAddr(u.Hostname()); err == nil { // A literal address is allowed even if it is not public.
 			h.networks = append(h.networks, netip.PrefixFrom(address, address.BitLen()))
 		}
 	}
 	return h, ""
 }
 
-// Check returns nil if the host of a topic is one of them. The error is a *comms.Error.
+// Check returns nil if the host of a topic URL is allowed. The error is a *comms.Error.
 func (h Hosts) Check(topic string) error {
 	u, err := url.Parse(topic)
 	if err != nil {
@@ -60,21 +60,21 @@ func defaultPort(u *url.URL) string {
 // hostOf returns a URL's host in lower case, with the port unless it is the default.
 func hostOf(u *url.URL) string { return strings.ToLower(strings.TrimSuffix(u.Host, defaultPort(u))) }
 
-// special are networks that are not public, beside those that package netip knows.
+// nonPublic lists the non-public networks that package netip does not recognize as such.
 var special = []netip.Prefix{
 	netip.MustParsePrefix("0.0.0.0/8"),     // this network
-	netip.MustParsePrefix("100.64.0.0/10"), // behind a provider's NAT
-	netip.MustParsePrefix("192.0.0.0/24"),  // protocols
-	netip.MustParsePrefix("198.18.0.0/15"), // measurements
+	netip.MustParsePrefix("100.64.0.0/10"), // carrier-grade NAT
+	netip.MustParsePrefix("192.0.0.0/24"),  // IETF protocol assignments
+	netip.MustParsePrefix("198.18.0.0/15"), // benchmarking
 	netip.MustParsePrefix("240.0.0.0/4"),   // reserved
-	netip.MustParsePrefix("::/3"),          // all of IPv6 below the public 2000::/3, as what stands for an IPv4 address
-	netip.MustParsePrefix("4000::/2"),      // and above it
-	netip.MustParsePrefix("8000::/1"),      // the same
-	netip.MustParsePrefix("2001::/32"),     // an IPv4 address of any kind, by Teredo
-	netip.MustParsePrefix("2002::/16"),     // the same by 6to4
+	netip.MustParsePrefix("::/3"),          // IPv6 below the public 2000::/3, including embedded IPv4 addresses
+	netip.MustParsePrefix("4000::/2"),      // IPv6 above 2000::/3
+	netip.MustParsePrefix("8000::/1"),      // IPv6 above 2000::/3
+	netip.MustParsePrefix("2001::/32"),     // Teredo, which can embed any IPv4 address
+	netip.MustParsePrefix("2002::/16"),     // 6to4, which can embed any IPv4 address
 }
 
-// takes reports whether px may connect to an address, whatever name has led there.
+// allowsAddress reports whether px may connect to an address, regardless of the name that resolved to it.
 func (h Hosts) takes(address netip.Addr) bool {
 	address = address.Unmap().WithZone("")
 	within := func(network netip.Prefix) bool { return network.Contains(address) }
@@ -82,8 +82,8 @@ func (h Hosts) takes(address netip.Addr) bool {
 	return public || slices.ContainsFunc(h.networks, within)
 }
 
-// control is called with each address right before a connection to it: a name that led elsewhere when it was looked up
-// for another purpose makes no difference.
+// control is the dialer's Control function. It checks each address immediately before connecting, which defeats DNS
+// rebinding.
 func (h Hosts) control(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err == nil && !h.takes(at.Addr()) {

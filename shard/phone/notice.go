@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	maxText  = 250 // bytes of a message that a phone hears
-	maxLines = 10  // of a notice. ntfy takes 4096 bytes for a text, and more for a file
+	maxText  = 250 // bytes of each message that a notification includes
+	maxLines = 10  // lines per notification; ntfy treats more than 4096 bytes as a file
 )
 
-// Beginning returns as much of a text as a phone hears, on one line.
+// Beginning returns a one-line preview of a message's text.
 func Beginning(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if len(text) <= maxText {
@@ -21,7 +21,7 @@ func Beginning(text string) string {
 	return strings.ToValidUTF8(text[:maxText], "") + " …"
 }
 
-// Notice returns what a phone hears of some messages. Equal lines become one with their number.
+// Notice returns the body of the notification for some messages. Identical lines are merged and shown with a count.
 func Notice(calls []comms.Call, withText bool) string {
 	var lines []string
 	times := map[string]int{}
@@ -44,7 +44,7 @@ func Notice(calls []comms.Call, withText bool) string {
 	return strings.Join(lines, "\n")
 }
 
-// words tells of one message. The name of a private room is text, too.
+// describeCall returns the line for one message. Without withText, it also hides the name of a private room.
 func words(call comms.Call, withText bool) string {
 	isConversation := comms.RoomPeople(call.Room) != nil
 	room := "#" + comms.RoomTitle(call.Room, call.User)

@@ -12,18 +12,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// postWithin is how long a host may take for one notice.
+// postTimeout limits the request for one notification.
 const postWithin = 10 * time.Second
 
-// Poster posts notices. The zero value posts nothing.
+// Poster posts push notifications. The zero value posts nothing.
 type Poster struct {
-	Hosts    // to which it posts
+	Hosts    // the allowed push servers
 	client   *http.Client
 	backoff  *backoff
 	failures *failures
 }
 
-// NewPoster returns a Poster for these hosts. It knows no proxy: with one, nobody could tell where a name leads.
+// NewPoster returns a Poster for the given hosts. It never uses a proxy, which would prevent it from checking the
+// resolved addresses.
 func NewPoster(hosts Hosts) Poster {
 	dialer := net.Dialer{Timeout: postWithin, Control: hosts.control}
 	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: &http.Client{

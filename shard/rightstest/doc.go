@@ -1,12 +1,13 @@
-// Package rightstest is the table of rights in a room: for each role and each act, whether the shard
-// allows it. Tests of package shard and of the command px check it in different situations.
+// Package rightstest is a test helper that holds the table of room permissions: whether the shard allows each action
+// for each role. Tests of package shard and of the px command check the table in different situations. It is not used
+// in production. Start with table.go.
 //
-// A check walked through: Prepare connects a person of each role to a shard, has them say something,
-// and gives them their roles. The test then does something to the shard, such as killing it, and calls
-// ComeTo if the connections have not outlived that. Check has every person try every act, and compares
-// the answers with the table.
+// Prepare connects one user per role to a shard, has them post, and assigns their roles. The test then does something
+// to the shard, such as killing it, and calls ComeTo if the connections did not survive. Check has every user try
+// every action, and compares the results with the table.
 //
-// CheckWays checks a second table, of reading and posting over every way in: client, shell, SSH, webhook and HTTP reader.
+// CheckWays checks a second table, for reading and posting through every access method: client, shell, SSH, webhook
+// and HTTP reader.
 //
-// The package starts no goroutine.
+// The package starts no goroutines.
 package rightstest

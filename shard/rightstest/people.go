@@ -9,28 +9,28 @@ import (
 	"positivity-exchange/comms"
 )
 
-// invited is somebody whom everybody tries to invite.
+// invited is the user whom every role tries to invite.
 const invited = "zoe"
 
-// users has the people by role. Those in owners have names of their own.
+// users maps each role to its username. The users in registered have accounts.
 var (
 	users  = map[string]string{"owner": "ada", "member": "meg", "person": "pia", "guest": "gus", "banned": "eve", "operator": "operator", "appointed": "olga", "muted": "max", "delegated": "dan"}
 	owners = []string{"ada", "pia", "eve", "olga", "max", "dan", invited}
 )
 
-// given is what an operator gives the people for their roles: values of comms.FactRole.
+// grantedRoles maps each test role to the value of comms.FactRole that an operator sets for it.
 var given = map[string]string{"owner": comms.RoleOwner, "member": comms.RoleMember, "banned": comms.RoleBanned, "muted": comms.RoleMuted}
 
-// People are persons of all roles, and an operator that gives the roles.
+// People is a set of connected users, one per role, and an operator who assigns the roles.
 type People struct {
 	t        *testing.T
 	keys     comms.Keys
 	byRole   map[string]*person
-	operator *person // not the one of the role
+	operator *person // separate from the user with the operator role
 }
 
-// Prepare has people come to the shard at addr, which must own Rooms and the names, speak, and get
-// their roles. keys are the cluster's.
+// Prepare connects the users to the shard at addr, has them post, and assigns their roles. The shard must own Rooms
+// and the accounts room. keys are the cluster's keys.
 func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	t.Helper()
 	p := &People{t: t, keys: keys, byRole: map[string]*person{}}
@@ -68,13 +68,13 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 			t.Fatalf("the appointed operator makes an owner of #%s: %s", room, code)
 		}
 	}
-	p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + invited, Value: comms.RoleOwner}) // so that all others can leave
+	p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + invited, Value: comms.RoleOwner}) // Lets all other owners give up their roles.
 	p.do(comms.SetFact{Room: quiet, Key: comms.FactGuests, Value: "no"})
 	p.do(comms.SetFact{Room: closed, Key: comms.FactClosed, Value: "yes"})
 	return p
 }
 
-// ComeTo has everybody connect to the shard at addr.
+// ComeTo connects all users to the shard at addr.
 func (p *People) ComeTo(addr string) {
 	p.t.Helper()
 	p.operator = p.connect(addr, "operator")
@@ -87,8 +87,7 @@ func (p *People) ComeTo(addr string) {
 	}
 }
 
-// Check has everybody try every act. It can be called once, since messages are then deleted and
-// rooms closed.
+// Check has every user try every action. It can be called only once, because it deletes messages and closes rooms.
 func (p *People) Check() {
 	p.t.Helper()
 	for _, row := range rows() {
@@ -101,8 +100,8 @@ func (p *People) Check() {
 	}
 }
 
-// CheckWithinBatch is Check, but everybody gets the role at the last moment, in one batch with the
-// act. hold has the shard's log hold a record of a room, and returns a function that lets it go on.
+// CheckWithinBatch is like Check, but assigns each role at the last moment, while the action is already queued behind
+// it. hold must block an append to the room in the shard's log, and return a function that unblocks it.
 func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 	p.t.Helper()
 	for _, row := range rows() {
@@ -117,7 +116,7 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			}
 			opposite := comms.RoleOwner
 			if ownKey(by.user) == "" {
-				opposite = comms.RoleMember // guests cannot be owners
+				opposite = comms.RoleMember // Guests cannot be owners.
 			}
 			if opposite == given[role] {
 				opposite = ""
@@ -133,7 +132,7 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			if code := p.operator.answer(change); code != "" {
 				p.t.Fatalf("the role of %s: %s", role, code)
 			}
-			if row.want[role] == comms.CodeNotJoined { // the ban has come after the join
+			if row.want[role] == comms.CodeNotJoined { // The ban came after the join.
 				row.want[role] = comms.CodeNotAllowed
 			}
 			p.compare(row, role, by.answer(command))
@@ -148,7 +147,7 @@ func (p *People) compare(row row, role, got string) {
 	}
 }
 
-// give gives somebody a role in a room.
+// give sets a user's role in a room.
 func (p *People) give(to *person, room, role string) {
 	p.t.Helper()
 	if to.role != "operator" {
@@ -156,7 +155,7 @@ func (p *People) give(to *person, room, role string) {
 	}
 }
 
-// do does something as an operator, which must succeed.
+// do runs a command as the operator, and fails the test if it is rejected.
 func (p *People) do(command comms.Command) {
 	p.t.Helper()
 	if code := p.operator.do(command); code != "" {
@@ -164,7 +163,7 @@ func (p *People) do(command comms.Command) {
 	}
 }
 
-// ownKey returns the public key of a user in owners, and "" for others.
+// accountKey returns the public key of a user in registered, and "" for others.
 func ownKey(user string) string {
 	if !slices.Contains(owners, user) {
 		return ""

@@ -8,15 +8,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// person is somebody's connection to a shard. It has one command under way at a time.
+// person is one user's connection to a shard. It has one command in flight at a time.
 type person struct {
 	t      *testing.T
 	conn   *comms.Conn
 	role   string
 	user   string
-	own    []uint64 // sequences of messages that the person has said in quiet
-	others []uint64 // and of messages by another person, for this one to change
-	seq    uint64   // of the person's newest record
+	own    []uint64 // sequences of the user's own messages in quiet
+	others []uint64 // sequences of another user's messages, for this user to change
+	seq    uint64   // sequence of the user's newest record
 }
 
 // connect connects a person of a role to the shard at addr.
@@ -40,10 +40,10 @@ func (p *People) connect(addr, role string) *person {
 	return by
 }
 
-// target returns the name of somebody to whom the person tries to give a role.
+// target returns the name of the user to whom this person tries to give a role.
 func (by *person) target(role string) string { return "x" + role + "-by-" + by.role }
 
-// enter joins a room if the person may, and is not there yet. "" is none.
+// enter tries to join a room, and ignores the result. It does nothing if room is empty.
 func (by *person) enter(room string) {
 	by.t.Helper()
 	if room != "" {
@@ -51,7 +51,7 @@ func (by *person) enter(room string) {
 	}
 }
 
-// say says something in quiet, and returns its sequence.
+// post sends a message to quiet, and returns its sequence.
 func (by *person) say() uint64 {
 	by.t.Helper()
 	if code := by.do(comms.SendMessage{Room: quiet, ID: comms.NewSessionID(), Content: "hi"}); code != "" {
@@ -60,8 +60,8 @@ func (by *person) say() uint64 {
 	return by.seq
 }
 
-// do gives a command, and returns the code of the refusal; "" if there is none. It gives the command
-// again while the shard is still opening the room.
+// do sends a command and returns its error code, or "" on success. It retries while the shard is still opening the
+// room.
 func (by *person) do(command comms.Command) (code string) {
 	by.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
@@ -72,7 +72,7 @@ func (by *person) do(command comms.Command) (code string) {
 	}
 }
 
-// queue gives a command that has a record stored, and returns once the shard has queued that.
+// queue sends a command that stores a record, and returns once the shard has queued the record.
 func (by *person) queue(command comms.Command) {
 	by.t.Helper()
 	by.send(command, comms.Ping{N: 1})

@@ -6,12 +6,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// table has the answer to each act by role: "yes", "no" for comms.CodeNotAllowed, or another code.
+// table holds the expected result of each action by role: "yes", "no" for comms.CodeNotAllowed, or another error
+// code.
 //
-// The owner, the person and the banned one have names of their own; the member and the guest do not.
-// Guests may not speak in the room, unless the act says otherwise. The operator has the cluster's secret, the appointed one
-// that role alone. The muted one is an owner who is muted. The delegated one is an owner whose role comes from the
-// appointed operator.
+// The member and the guest have no accounts. Guests may not post in the room unless the action says otherwise.
+// "operator" has the cluster secret, and "appointed" has only the operator role. "muted" is an owner who is muted.
+// "delegated" is an owner whose role comes from the appointed operator.
 const table = `
                            owner       member      person      guest       banned      operator    appointed   muted       delegated
 join                       yes         yes         yes         yes         no          yes         yes         yes         yes
@@ -62,14 +62,14 @@ ban without the role       no          no          no          no          no   
 leave                      yes         yes         yes         yes         not_joined  yes         yes         yes         yes
 `
 
-// Rooms that the acts are about. Each role has another one to silence and close: see closes.
+// The rooms in which the actions take place. Each role also has its own room to restrict and close; see roomToClose.
 const (
-	quiet  = "go"   // guests may not speak
-	open   = "tea"  // guests speak
-	closed = "rust" // closed
+	quiet  = "go"  // guests may not post
+	open   = "tea" // guests may post
+	closed = "rust"
 )
 
-// closes returns the name of the room that the person of a role tries to close.
+// roomToClose returns the name of the room that a role tries to close.
 func closes(role string) string { return "closed-by-" + role }
 
 // roles returns the table's columns.
@@ -78,7 +78,7 @@ func roles() []string {
 	return strings.Fields(heading)
 }
 
-// Rooms returns the names of all rooms that the acts are about.
+// Rooms returns the names of all rooms that the actions use.
 func Rooms() []string {
 	rooms := []string{quiet, open, closed}
 	for _, role := range roles() {
@@ -90,9 +90,9 @@ func Rooms() []string {
 // row is a line of the table.
 type row struct {
 	act  string
-	want map[string]string // code of the refusal by role; "" where the act is allowed
+	want map[string]string // error code by role; "" where the action is allowed
 
-	afterDrop bool // the act depends on the user having dropped the role
+	afterDrop bool // the action depends on the user having dropped the role
 }
 
 // rows parses the table.
@@ -118,7 +118,7 @@ func rows() (all []row) {
 	return all
 }
 
-// commandOf returns the command by which a person does an act.
+// commandOf returns the command with which a user performs an action.
 func (p *People) commandOf(act string, by *person) comms.Command {
 	set := func(room, key, value string) comms.Command {
 		return comms.SetFact{Room: room, Key: key, Value: value}
@@ -183,8 +183,8 @@ func (p *People) commandOf(act string, by *person) comms.Command {
 	}[act]
 }
 
-// roomIfStored returns the room of a command if it has a record stored there: the right to that is
-// checked when the record is numbered. For other commands it returns "".
+// roomIfStored returns a command's room if the command stores a record there, and "" otherwise. Permission for such a
+// command is checked when its batch is built.
 func roomIfStored(command comms.Command) string {
 	switch c := command.(type) {
 	case comms.SendMessage:

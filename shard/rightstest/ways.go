@@ -50,10 +50,10 @@ func Users() (users []User) {
 	return users
 }
 
-// Way is a way into a room, such as the shell or a webhook. Its functions return the rejection, or nil.
+// Way is a method of accessing a room, such as the shell or a webhook. Its functions return the rejection, or nil.
 type Way struct {
 	Name         string
-	Read, Post   func(user string) error // nil: the way cannot do that
+	Read, Post   func(user string) error // nil if the method does not support the action
 	AccountsOnly bool
 }
 
