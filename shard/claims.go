@@ -49,15 +49,15 @@ func (who *actor) checkLogin() error {
 
 // checkWebhook returns an error if the actor is a webhook and the action is outside its scope. A webhook is limited
 // to one room, where it either posts and changes its user's messages, or only reads.
-func (who *actor) checkWebhook(name string, do room.Act) error {
-	if !who.Hook || do == room.ActLeave {
+func (who *actor) checkWebhook(name string, action room.Act) error {
+	if !who.Hook || action == room.ActLeave {
 		return nil
 	}
 	h, _ := who.session.server.opts.Names.Hook(who.Key)
 	switch {
 	case h.Room != name:
 		return room.NotAllowed("this hook is not for #" + comms.RoomTitle(name, who.User) + "; px hook makes one that is")
-	case do == room.ActCreate, h.Reads && do != room.ActJoin && do != room.ActHistory:
+	case action == room.ActCreate, h.Reads && action != room.ActJoin && action != room.ActHistory:
 		return room.NotAllowed("this hook may not do that")
 	}
 	return nil
@@ -65,11 +65,11 @@ func (who *actor) checkWebhook(name string, do room.Act) error {
 
 // rejectByName rejects a command for a private room if the names of the room and the user suffice to decide. This
 // stops non-members from making the shard read or open such rooms.
-func (who *actor) rejectByName(name string, do room.Act) error {
+func (who *actor) rejectByName(name string, action room.Act) error {
 	switch {
-	case !comms.IsPrivate(name) || !who.IsStranger(name, nil, do):
+	case !comms.IsPrivate(name) || !who.IsStranger(name, nil, action):
 		return nil
-	case do == room.ActCreate:
+	case action == room.ActCreate:
 		return room.NotAllowed("private rooms are for people whose names are their own: claim yours first")
 	}
 	return comms.NoRoom(name)

@@ -20,9 +20,9 @@ type point struct {
 	fail       bool             // the action is fail
 	delayRange [2]time.Duration // shortest and longest delay
 
-	passage      int    // for stop and kill, the hit at which they fire
-	passagesLeft int    // hits until the signal fires; 0 once it has fired
-	armedBy      string // hits count only while this file exists; if empty, they always count
+	fireAt   int    // for stop and kill, the hit at which they fire
+	hitsLeft int    // hits until the signal fires; 0 once it has fired
+	armedBy  string // hits count only while this file exists; if empty, they always count
 }
 
 // armedPoints returns the actions configured in the environment, by failpoint name.
@@ -34,7 +34,7 @@ var armedPoints = sync.OnceValue(func() map[string][]*point {
 	return points
 })
 
-var passagesMu sync.Mutex // guards passagesLeft of all points
+var hitsMu sync.Mutex // guards hitsLeft of all points
 
 // Hit runs the named failpoint's actions that are armed and due.
 func Hit(name string) {
@@ -65,9 +65,9 @@ func (p *point) hit(name string) {
 		}
 		return
 	}
-	passagesMu.Lock()
+	hitsMu.Lock()
 	due := p.due()
-	passagesMu.Unlock()
+	hitsMu.Unlock()
 	if due {
 		fmt.Fprintf(os.Stderr, "failpoint %s: %s\n", name, p.signal)
 		// Signal the calling thread. If another thread handled the signal, this goroutine could run past the
@@ -78,19 +78,19 @@ func (p *point) hit(name string) {
 	}
 }
 
-// due counts a hit and reports whether to send the signal now. The caller holds passagesMu.
+// due counts a hit and reports whether to send the signal now. The caller holds hitsMu.
 func (p *point) due() bool {
-	if p.passagesLeft == 0 {
+	if p.hitsLeft == 0 {
 		return false
 	}
 	if !p.isArmed() {
 		return false
 	}
-	if p.passagesLeft--; p.passagesLeft > 0 {
+	if p.hitsLeft--; p.hitsLeft > 0 {
 		return false
 	}
 	if p.armedBy != "" && os.Remove(p.armedBy) == nil {
-		p.passagesLeft = p.passage
+		p.hitsLeft = p.fireAt
 	}
 	return true
 }
@@ -131,13 +131,13 @@ func parsePoints(text string) (map[string][]*point, error) {
 		name, rest, ok := strings.Cut(item, "=")
 		rest, file, _ := strings.Cut(rest, "@")
 		action, count, counted := strings.Cut(rest, "*")
-		p := &point{passage: 1, passagesLeft: 1, armedBy: file}
+		p := &point{fireAt: 1, hitsLeft: 1, armedBy: file}
 		if counted {
 			n, err := strconv.Atoi(count)
 			if err != nil || n < 1 {
 				return nil, fmt.Errorf("failpoint %q: the passage must be 1 or more", item)
 			}
-			p.passage, p.passagesLeft = n, n
+			p.fireAt, p.hitsLeft = n, n
 		}
 		action, length, _ := strings.Cut(action, ":")
 		switch action {

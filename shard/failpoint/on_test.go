@@ -10,7 +10,7 @@ import (
 
 func TestParse(t *testing.T) {
 	points, err := parsePoints("a=stop;b=delay:1ms;b=kill*3@/nowhere/at/all")
-	if err != nil || len(points) != 2 || len(points["b"]) != 2 || points["b"][1].passagesLeft != 3 {
+	if err != nil || len(points) != 2 || len(points["b"]) != 2 || points["b"][1].hitsLeft != 3 {
 		t.Fatalf("%+v, %v", points, err)
 	}
 	for _, bad := range []string{"a", "a=fly", "=stop", "a=stop*0", "a=stop*x", "a=fail*2", "a=delay", "a=delay:5", "a=delay:5ms-1ms", "a=delay:-1ms", "a=delay:1ms*2", "a=delay:1ms-"} {
@@ -22,8 +22,8 @@ func TestParse(t *testing.T) {
 
 func TestDueOnceAtItsPassageEachTimeTheFileIsThere(t *testing.T) {
 	file := t.TempDir() + "/armed"
-	p := &point{passage: 2, passagesLeft: 2, armedBy: file}
-	if p.due() || p.passagesLeft != 2 {
+	p := &point{fireAt: 2, hitsLeft: 2, armedBy: file}
+	if p.due() || p.hitsLeft != 2 {
 		t.Error("it counted without its file")
 	}
 	for range 2 {

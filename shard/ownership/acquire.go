@@ -14,18 +14,18 @@ import (
 const (
 	// lockTimeout limits how long a command waits for a partition's lock. During a storage outage, each waiting
 	// command holds the lock for seconds in turn.
-	lockWait = time.Second
+	lockTimeout = time.Second
 
 	// peerTimeout is how long another shard may take to respond. A live shard needs at most one commit, and the
 	// caller retries later.
-	answerWithin = 300 * time.Millisecond
+	peerTimeout = 300 * time.Millisecond
 
 	// deadPeerTimeout replaces peerTimeout for a shard that gossip considers dead.
-	deadAnswerWithin = 100 * time.Millisecond
+	deadPeerTimeout = 100 * time.Millisecond
 
 	// wantDelay is how long an unreachable owner needs to read a want from the heartbeat registry and release the
 	// partition.
-	wantReadWithin = 500 * time.Millisecond
+	wantDelay = 500 * time.Millisecond
 )
 
 // Hold returns this shard's ownership of a partition, acquiring it on first use. The error is a *RedirectError,
@@ -43,7 +43,7 @@ func (k *Keeper) Hold(ctx context.Context, partition int) (Holding, error) {
 	if cut {
 		return Holding{}, &RedirectError{where}
 	}
-	waiting, cancel := context.WithTimeout(ctx, lockWait)
+	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
 	err := s.changing.lock(waiting)
 	cancel()
 	if err != nil {
@@ -61,7 +61,7 @@ func (k *Keeper) Hold(ctx context.Context, partition int) (Holding, error) {
 	var blocked *roomlog.BlockedError
 	switch {
 	case errors.As(err, &blocked):
-		k.endBlocker(ctx, blocked)
+		k.killBlocker(ctx, blocked)
 		return Holding{}, ErrNotReady
 	case !errors.As(err, &to) && !errors.Is(err, ErrNotReady):
 		k.recordOutage.Note(err, "partition", partition)
@@ -123,7 +123,7 @@ func (k *Keeper) gatherView(ctx context.Context, partition int) (view, error) {
 	v := view{self: k.gossip.Self(), record: record}
 	v.tableOwner, _ = k.gossip.Table().Owner(partition)
 	if record.Epoch != 0 && !record.Released && record.Boot != v.self.Boot {
-		v.gone, v.stalled = k.census.judge(record.Boot)
+		v.gone, v.stalled = k.monitor.classify(record.Boot)
 	}
 	v.releaserDead = record.Released && record.Boot != v.self.Boot && !k.gossip.Alive(record.Boot)
 	if record.Released && record.NextName != "" {
@@ -139,21 +139,21 @@ func (k *Keeper) gatherView(ctx context.Context, partition int) (view, error) {
 // askHolder asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
 // this shard's heartbeats advertise that it wants the partition.
 func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
-	age, wanted := k.census.wants.age(partition)
-	if wanted && age < wantReadWithin {
+	age, wanted := k.monitor.wants.age(partition)
+	if wanted && age < wantDelay {
 		return ErrNotReady
 	}
-	patience := answerWithin // The owner may be frozen, and other commands are waiting for the slot's lock.
+	timeout := peerTimeout // The owner may be frozen, and other commands are waiting for the slot's lock.
 	if !k.gossip.Alive(holder.Boot) {
-		patience = deadAnswerWithin
+		timeout = deadPeerTimeout
 	}
-	asking, cancel := context.WithTimeout(ctx, patience)
+	asking, cancel := context.WithTimeout(ctx, timeout)
 	answer, err := k.peers.Yield(asking, holder.Addr, partition)
 	cancel()
 	if err != nil {
-		k.census.wants.add(partition)
+		k.monitor.wants.add(partition)
 		k.logger.Debug("yield", "partition", partition, "owner", where.Name, "err", err)
-		if wanted && k.census.isBeatingNow(holder.Boot) {
+		if wanted && k.monitor.isBeatingNow(holder.Boot) {
 			// The owner is alive and unreachable from here, but the client may be able to reach it. If no client can,
 			// the owner sees no activity in the partition and releases it.
 			return &RedirectError{where}
@@ -171,7 +171,7 @@ func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Ow
 
 // acquire takes a partition by compare-and-swap on the owner record in v. The caller holds the slot's lock.
 func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, error) {
-	start := k.census.now()
+	start := k.monitor.now()
 	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
 	s := &k.slots[partition]
 	s.writing.Store(true)
@@ -185,13 +185,13 @@ func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, e
 		h.Handover = NewHandover(v.record.Handover)
 	}
 	s.askedFor.Store(false)
-	s.confirmedAt.Store(k.census.monotonic(start))
-	if settles(v, k.census.wants.remove(partition)) {
-		s.settledUntil.Store(k.census.monotonic(k.census.now()) + int64(settleFor))
+	s.confirmedAt.Store(k.monitor.monotonic(start))
+	if settles(v, k.monitor.wants.remove(partition)) {
+		s.settledUntil.Store(k.monitor.monotonic(k.monitor.now()) + int64(settleTime))
 	}
 	s.held.Store(h)
 	k.logger.Info("acquired", "partition", partition, "epoch", h.Epoch, "crashed", h.Crashed)
-	if k.census.since(start) >= freshFor {
+	if k.monitor.since(start) >= freshnessWindow {
 		return Holding{}, ErrNotReady // This process may have been frozen and replaced. The next use rereads the record.
 	}
 	return *h, nil

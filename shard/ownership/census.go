@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	beatEvery       = 500 * time.Millisecond
-	uneasyReadEvery = 100 * time.Millisecond // time between registry reads while gossip is missing responses
-	silentFor       = time.Second            // an entry is silent if its heartbeat is unchanged for this long
-	enrollWait      = 5 * time.Second        // how long Enroll waits for a name that a live process is using
-	enrollPatience  = time.Minute            // how long Enroll waits for unresponsive storage, which may also be denying writes
-	enrollLooks     = 40                     // minimum number of checks of the name (2 s), in case this process is suspended
-	freshFor        = time.Second            // how long after a heartbeat an owner may respond without rereading its records
+	heartbeatInterval   = 500 * time.Millisecond
+	fastReadInterval    = 100 * time.Millisecond // time between registry reads while gossip is missing responses
+	silenceTimeout      = time.Second            // an entry is silent if its heartbeat is unchanged for this long
+	nameTimeout         = 5 * time.Second        // how long Enroll waits for a name that a live process is using
+	storageStartTimeout = time.Minute            // how long Enroll waits for unresponsive storage, which may also be denying writes
+	minNameChecks       = 40                     // minimum number of checks of the name (2 s), in case this process is suspended
+	freshnessWindow     = time.Second            // how long after a heartbeat an owner may respond without rereading its records
 )
 
 // roleShard is the role of shards in the heartbeat registry.
@@ -44,18 +44,18 @@ type Census struct {
 	outage *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
 	clock
 
-	own      ownEntry
-	roll     sightings     // what has been read from the registry
-	wants    wantList      // partitions that this shard's heartbeats ask for
-	rollRead chan struct{} // signalled when Run has read the registry
+	own          ownEntry
+	heartbeats   heartbeats    // what has been read from the registry
+	wants        wantList      // partitions that this shard's heartbeats ask for
+	registryRead chan struct{} // signalled when Run has read the registry
 
-	witnessing ctxLock // held while Uses reads the registry
+	storeCheckLock ctxLock // held while Uses reads the registry
 }
 
 // ownEntry is the state of this process's entry in the heartbeat registry.
 type ownEntry struct {
-	writing ctxLock     // held while a heartbeat or Strike writes the entry
-	struck  atomic.Bool // Strike was called, so no heartbeat may follow
+	writing      ctxLock     // held while a heartbeat or Strike writes the entry
+	deregistered atomic.Bool // Strike was called, so no heartbeat may follow
 
 	lastBeat   atomic.Pointer[moment] // start of the last successful heartbeat; nil if none
 	triedSince atomic.Pointer[moment] // start of the first heartbeat tried after lastBeat; nil if none
@@ -75,12 +75,12 @@ func NewCensus(log roomlog.Log, p roomlog.Process, opts CensusOptions) *Census {
 	}
 	return &Census{
 		log: log, self: p, alive: opts.Alive, uneasy: opts.Uneasy, logger: opts.Logger,
-		outage:   roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
-		clock:    clock{madeAt: time.Now(), wall: time.Time.UnixNano},
-		own:      ownEntry{writing: newCtxLock()},
-		roll:     sightings{byBoot: map[string]sighting{}},
-		wants:    wantList{byPartition: map[int]want{}, added: make(chan struct{}, 1)},
-		rollRead: make(chan struct{}, 1), witnessing: newCtxLock(),
+		outage:       roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
+		clock:        clock{origin: time.Now(), wall: time.Time.UnixNano},
+		own:          ownEntry{writing: newCtxLock()},
+		heartbeats:   heartbeats{byBoot: map[string]heartbeatState{}},
+		wants:        wantList{byPartition: map[int]want{}, added: make(chan struct{}, 1)},
+		registryRead: make(chan struct{}, 1), storeCheckLock: newCtxLock(),
 	}
 }
 
@@ -89,8 +89,8 @@ func NewCensus(log roomlog.Log, p roomlog.Process, opts CensusOptions) *Census {
 // unresponsive storage, whose servers may be starting at the same time.
 func (c *Census) Enroll(ctx context.Context) error {
 	waiting := roomlog.NewOutage(c.logger, "waiting for the room log", "")
-	for deadline := time.Now().Add(enrollPatience); ; {
-		err := c.enroll(ctx)
+	for deadline := time.Now().Add(storageStartTimeout); ; {
+		err := c.register(ctx)
 		if !errors.Is(err, roomlog.ErrNoAnswer) || time.Now().After(deadline) {
 			return err
 		}
@@ -102,17 +102,17 @@ func (c *Census) Enroll(ctx context.Context) error {
 }
 
 // register makes one attempt at Enroll, and fails if storage does not respond.
-func (c *Census) enroll(ctx context.Context) error {
-	deadline := time.Now().Add(enrollWait)
-	for looks := 1; ; looks++ {
-		holder, err := c.strikeDead(ctx)
+func (c *Census) register(ctx context.Context) error {
+	deadline := time.Now().Add(nameTimeout)
+	for checks := 1; ; checks++ {
+		holder, err := c.removeDeadEntries(ctx)
 		if err != nil {
 			return err
 		}
 		if holder == nil {
 			break
 		}
-		if looks > enrollLooks && time.Now().After(deadline) {
+		if checks > minNameChecks && time.Now().After(deadline) {
 			return fmt.Errorf("the name %q belongs to a living process (pid %d, %s): choose another --name, or stop it first", c.self.Name, holder.OS.PID, holder.Client)
 		}
 		if err := pause(ctx, 50*time.Millisecond); err != nil {
@@ -128,8 +128,8 @@ func (c *Census) enroll(ctx context.Context) error {
 // removeDeadEntries removes two kinds of dead processes from the registry: those with this process's name, and
 // routers killed on this machine, whose random names are never reused. It returns the entry of a live process with
 // this process's name, or nil.
-func (c *Census) strikeDead(ctx context.Context) (holder *roomlog.Entry, err error) {
-	entries, err := c.readRoll(ctx)
+func (c *Census) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry, err error) {
+	entries, err := c.readRegistry(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -163,10 +163,10 @@ func (c *Census) strikeDead(ctx context.Context) (holder *roomlog.Entry, err err
 // roomlog.ErrNameTaken, and the caller must exit.
 func (c *Census) Run(ctx context.Context) error {
 	for {
-		due := time.Now().Add(beatEvery)
+		due := time.Now().Add(heartbeatInterval)
 		err := c.beat(ctx)
 		switch {
-		case c.own.struck.Load():
+		case c.own.deregistered.Load():
 			<-ctx.Done() // This process removed its own entry, so its absence is not an error.
 			return ctx.Err()
 		case errors.Is(err, roomlog.ErrNameTaken):
@@ -184,8 +184,8 @@ func (c *Census) Run(ctx context.Context) error {
 func (c *Census) waitForBeat(ctx context.Context, due time.Time) error {
 	for {
 		left := time.Until(due)
-		if left > uneasyReadEvery && c.uneasy() {
-			left = uneasyReadEvery
+		if left > fastReadInterval && c.uneasy() {
+			left = fastReadInterval
 		}
 		select {
 		case <-ctx.Done():
@@ -197,10 +197,10 @@ func (c *Census) waitForBeat(ctx context.Context, due time.Time) error {
 		if !time.Now().Before(due) {
 			return nil
 		}
-		if _, err := c.readRoll(ctx); err != nil {
+		if _, err := c.readRegistry(ctx); err != nil {
 			c.logger.Debug("read the roll", "err", err)
 		}
-		signal(c.rollRead)
+		signal(c.registryRead)
 	}
 }
 
@@ -220,18 +220,18 @@ func (c *Census) beat(ctx context.Context) error {
 		return err
 	}
 	defer c.own.writing.unlock()
-	if c.own.struck.Load() {
+	if c.own.deregistered.Load() {
 		return nil
 	}
 	start := c.now()
 	c.own.triedSince.CompareAndSwap(nil, &start)
-	entries, err := c.log.Beat(ctx, c.self.Boot, c.wants.stated(start.at))
+	entries, err := c.log.Beat(ctx, c.self.Boot, c.wants.advertised(start.at))
 	if err != nil {
 		return err
 	}
-	c.roll.note(entries, start.at)
-	signal(c.rollRead)
-	if c.sinceBeat() > freshFor {
+	c.heartbeats.record(entries, start.at)
+	signal(c.registryRead)
+	if c.sinceBeat() > freshnessWindow {
 		c.own.unbrokenSince.Store(c.monotonic(start))
 	}
 	c.own.lastBeat.Store(&start)
@@ -248,18 +248,18 @@ func (c *Census) sinceBeat() time.Duration {
 }
 
 // readRegistry reads the heartbeat registry and records every entry's heartbeat.
-func (c *Census) readRoll(ctx context.Context) ([]roomlog.Entry, error) {
+func (c *Census) readRegistry(ctx context.Context) ([]roomlog.Entry, error) {
 	start := time.Now()
 	entries, err := c.log.Entries(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c.roll.note(entries, start)
+	c.heartbeats.record(entries, start)
 	return entries, nil
 }
 
 // RollRead returns a channel that is signalled whenever Run has read the heartbeat registry.
-func (c *Census) RollRead() <-chan struct{} { return c.rollRead }
+func (c *Census) RollRead() <-chan struct{} { return c.registryRead }
 
 // silent reports whether e's process is known not to exist, or its heartbeat did not change between two registry
 // reads that are silenceTimeout apart.
@@ -271,23 +271,23 @@ func (c *Census) silent(e roomlog.Entry, needOwnBeat bool) bool {
 	if known, gone := roomlog.ProcessGone(e.OS); known && gone {
 		return true
 	}
-	return c.standsStill(e, needOwnBeat)
+	return c.heartbeatStalled(e, needOwnBeat)
 }
 
 // heartbeatStalled is like silent, but considers only the heartbeat.
-func (c *Census) standsStill(e roomlog.Entry, needOwnBeat bool) bool {
-	s, ok := c.roll.of(e.Boot)
-	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silentFor {
+func (c *Census) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
+	s, ok := c.heartbeats.of(e.Boot)
+	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silenceTimeout {
 		return false
 	}
 	if !needOwnBeat {
 		return true
 	}
 	last, since := c.own.lastBeat.Load(), s.changedAt
-	if unbroken := c.madeAt.Add(time.Duration(c.own.unbrokenSince.Load())); unbroken.After(since) {
+	if unbroken := c.origin.Add(time.Duration(c.own.unbrokenSince.Load())); unbroken.After(since) {
 		since = unbroken
 	}
-	return last != nil && s.latestRead.Sub(since) >= silentFor && last.at.After(since) && last.at.Before(s.latestRead)
+	return last != nil && s.latestRead.Sub(since) >= silenceTimeout && last.at.After(since) && last.at.Before(s.latestRead)
 }
 
 // Gone reports whether a process is gone: gossip considers it dead, and it is silent in the registry, missing from
@@ -296,37 +296,37 @@ func (c *Census) Gone(boot string) bool {
 	if c.alive(boot) {
 		return false // classify would agree, but reads the registry first.
 	}
-	gone, _ := c.judge(boot)
+	gone, _ := c.classify(boot)
 	return gone
 }
 
 // classify reads the registry and reports whether a process is gone, and whether its heartbeat has at least stalled.
 // A stalled shard is unresponsive and may soon be gone.
-func (c *Census) judge(boot string) (gone, stalled bool) {
-	entries, err := c.readRoll(context.Background())
+func (c *Census) classify(boot string) (gone, stalled bool) {
+	entries, err := c.readRegistry(context.Background())
 	if err != nil {
 		return false, false
 	}
 	for _, e := range entries {
 		if e.Boot == boot {
 			silent := c.silent(e, true)
-			return judgeHolder(c.alive(boot), true, silent, silent || c.silent(e, false))
+			return classifyOwner(c.alive(boot), true, silent, silent || c.silent(e, false))
 		}
 	}
-	return judgeHolder(c.alive(boot), false, false, false)
+	return classifyOwner(c.alive(boot), false, false, false)
 }
 
 // isBeatingNow is isBeating after a fresh read of the registry.
 func (c *Census) isBeatingNow(boot string) bool {
-	_, err := c.readRoll(context.Background())
+	_, err := c.readRegistry(context.Background())
 	return err == nil && c.isBeating(boot)
 }
 
 // isBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
 // the first time does not count, because its process may be dead.
 func (c *Census) isBeating(boot string) bool {
-	s, ok := c.roll.of(boot)
-	return ok && s.hasChanged && time.Since(s.changedAt) < beatEvery+beatEvery/2
+	s, ok := c.heartbeats.of(boot)
+	return ok && s.hasChanged && time.Since(s.changedAt) < heartbeatInterval+heartbeatInterval/2
 }
 
 // Outage returns the tracker of heartbeat failures.
@@ -335,8 +335,8 @@ func (c *Census) Outage() *roomlog.Outage { return c.outage }
 // SilentShards returns the names of the registered shards whose heartbeats have stopped, because they crashed or are
 // frozen. A shard that restarts under the same name removes its old entry.
 func (c *Census) SilentShards() (names []string) {
-	for _, e := range c.roll.newest() {
-		if e.Role == roleShard && c.standsStill(e, false) { // Ignore whether the process exists: it may have deregistered since the read.
+	for _, e := range c.heartbeats.newest() {
+		if e.Role == roleShard && c.heartbeatStalled(e, false) { // Ignore whether the process exists: it may have deregistered since the read.
 			names = append(names, e.Name)
 		}
 	}
@@ -346,7 +346,7 @@ func (c *Census) SilentShards() (names []string) {
 // Strike removes this process from the heartbeat registry, and should be called last. No heartbeat is written
 // afterwards, because it would either report the name as taken or restore the entry permanently.
 func (c *Census) Strike(ctx context.Context) error {
-	c.own.struck.Store(true)
+	c.own.deregistered.Store(true)
 	if c.own.writing.lock(ctx) == nil { // Otherwise storage is hanging in a heartbeat, and will hang in this call too.
 		defer c.own.writing.unlock()
 	}

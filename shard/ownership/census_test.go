@@ -51,15 +51,15 @@ func TestShardThatHasLeftIsNotMissed(t *testing.T) {
 			}
 		}
 		router := NewCensus(store.Open(), roomlog.Process{Name: "r1", Boot: "1"}, CensusOptions{})
-		router.readRoll(t.Context()) //nolint:errcheck // it is in memory
+		router.readRegistry(t.Context()) //nolint:errcheck // it is in memory
 		if err := store.Open().Strike(t.Context(), "drained"); err != nil {
 			t.Fatal(err)
 		}
 		if missed := router.SilentShards(); slices.Contains(missed, "drained") {
 			t.Errorf("at once %v are missed", missed)
 		}
-		time.Sleep(silentFor)
-		router.readRoll(t.Context()) //nolint:errcheck // the same
+		time.Sleep(silenceTimeout)
+		router.readRegistry(t.Context()) //nolint:errcheck // the same
 		if missed := router.SilentShards(); !slices.Equal(missed, []string{"killed"}) {
 			t.Errorf("later %v are missed", missed)
 		}

@@ -6,7 +6,7 @@ import "time"
 // never goes backwards, but it stops during a suspend, when another shard may replace this one. The wall clock keeps
 // running, but administrators and NTP can set it.
 type clock struct {
-	madeAt time.Time             // origin of the monotonic time
+	origin time.Time             // origin of the monotonic time
 	wall   func(time.Time) int64 // returns a time's wall clock reading in Unix nanoseconds; tests override it
 }
 
@@ -23,7 +23,7 @@ func (c *clock) now() moment {
 
 // monotonic returns m in nanoseconds since the clock was created. Only these values can be compared to order two
 // moments.
-func (c *clock) monotonic(m moment) int64 { return int64(m.at.Sub(c.madeAt)) }
+func (c *clock) monotonic(m moment) int64 { return int64(m.at.Sub(c.origin)) }
 
 // since returns the time elapsed since m, by whichever clock reports more. A suspend therefore counts, and setting
 // the wall clock back has no effect. Setting it forward looks like a suspend, which costs one read of the owner

@@ -53,11 +53,11 @@ func TestClockSetBack(t *testing.T) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			a.keeper.slots[p].settledUntil.Store(a.census.monotonic(a.census.now()) + int64(settleFor))
+			a.keeper.slots[p].settledUntil.Store(a.census.monotonic(a.census.now()) + int64(settleTime))
 			a.astray.Store(-int64(2 * time.Hour))
 			b.set(func() { b.deaf["a"] = true })
 			b.setTable(b.Self())
-			membershiptest.Within(t, "a gives it up", settleFor+5*time.Second, func() bool {
+			membershiptest.Within(t, "a gives it up", settleTime+5*time.Second, func() bool {
 				_, err := b.keeper.Hold(t.Context(), p)
 				return err == nil
 			})
@@ -75,7 +75,7 @@ func TestShardThatStoodStillIsNotCutOff(t *testing.T) {
 				a, b := w.start("a"), w.start("b")
 				p := a.partitionOf(a)
 				a.mustHold(p, 0)
-				time.Sleep(beatEvery / 4) // not in step
+				time.Sleep(heartbeatInterval / 4) // not in step
 				a.astray.Store(int64(time.Hour))
 				if drains {
 					if err := a.keeper.Drain(t.Context(), nil); err != nil {
@@ -100,7 +100,7 @@ func TestMachineIsSuspended(t *testing.T) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		time.Sleep(beatEvery + beatEvery/4) // not in step
+		time.Sleep(heartbeatInterval + heartbeatInterval/4) // not in step
 		was := a.census.lastBeatTime()
 		a.astray.Store(int64(time.Hour))
 		membershiptest.Within(t, "a reads its record again", 2*time.Second, func() bool {

@@ -11,9 +11,9 @@ import (
 )
 
 // finalReleaseTimeout bounds the releases at the end of a drain, which are neither announced nor paced.
-const lastReleasesFor = 5 * time.Second
+const finalReleaseTimeout = 5 * time.Second
 
-var errLogAway = errors.New("the room log does not answer")
+var errStorageUnreachable = errors.New("the room log does not answer")
 
 // Drain releases all partitions: with announcements and pacing until Options.DrainTimeout, and then immediately.
 // After each change, it calls progress with the number still owned.
@@ -33,7 +33,7 @@ func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
 	paced, cancel := context.WithTimeout(ctx, k.opts.DrainTimeout)
 	defer cancel()
 	report()
-	for len(k.Held()) > 0 && paced.Err() == nil && !k.logAway() {
+	for len(k.Held()) > 0 && paced.Err() == nil && !k.storageUnreachable() {
 		if len(k.gossip.Table().Shards()) == 0 {
 			break // No shard is left to take them.
 		}
@@ -52,12 +52,12 @@ func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
 // releaseAll releases all remaining partitions without announcements. It calls released after each attempt, and
 // returns the reason for the last failure.
 func (k *Keeper) releaseAll(ctx context.Context, released func()) error {
-	ctx, stop := context.WithTimeout(ctx, lastReleasesFor)
+	ctx, stop := context.WithTimeout(ctx, finalReleaseTimeout)
 	defer stop()
-	failure := errLogAway
+	failure := errStorageUnreachable
 	for _, h := range k.Held() {
-		if ctx.Err() != nil || k.logAway() {
-			return errLogAway
+		if ctx.Err() != nil || k.storageUnreachable() {
+			return errStorageUnreachable
 		}
 		to, _ := k.gossip.Table().Owner(h.Partition)
 		if err := k.move(ctx, h.Partition, to, false); err != nil {

@@ -68,7 +68,7 @@ func TestNameOfTheDeadIsFreeAfterAStandstill(t *testing.T) {
 		next.lose(dead)
 		wake := make(chan struct{})
 		next.roll.frozen.Store(&wake)
-		time.AfterFunc(2*enrollWait, func() {
+		time.AfterFunc(2*nameTimeout, func() {
 			next.roll.frozen.Store(nil)
 			close(wake)
 		})
@@ -85,7 +85,7 @@ func TestShardThatEnrollsIsNotCut(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		a.cancel = cancel
 		a.ended.Go(func() { a.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
-		time.Sleep(cutAfter + 2*cutEvery)
+		time.Sleep(unreachableAfter + 2*storageCheckInterval)
 		if a.Self().Cut {
 			t.Error("it says that it is cut off from the log")
 		}

@@ -12,7 +12,7 @@ import (
 
 // killBlockerAfter is how long a process must hold a partition's storage lock without progress before it may be
 // killed.
-const endBlockerAfter = 500 * time.Millisecond
+const killBlockerAfter = 500 * time.Millisecond
 
 // Refused inspects the error of a storage write, which may be nil. If another process blocked the write, the Keeper
 // kills that process where permitted. It may be a shard that lost the race for the partition and froze inside its
@@ -23,14 +23,14 @@ func (k *Keeper) Refused(err error) {
 	}
 	var blocked *roomlog.BlockedError
 	if errors.As(err, &blocked) {
-		k.background.start(func(ctx context.Context) { k.endBlocker(ctx, blocked) })
+		k.background.start(func(ctx context.Context) { k.killBlocker(ctx, blocked) })
 	}
 }
 
 // killBlocker kills the process that holds a partition's storage lock, if it is a shard that is gone and nothing else
 // runs in that process.
-func (k *Keeper) endBlocker(ctx context.Context, b *roomlog.BlockedError) {
-	if b.For < endBlockerAfter || b.OS.PID == os.Getpid() {
+func (k *Keeper) killBlocker(ctx context.Context, b *roomlog.BlockedError) {
+	if b.For < killBlockerAfter || b.OS.PID == os.Getpid() {
 		return
 	}
 	forcer, ok := k.log.(roomlog.Forcer)
@@ -44,7 +44,7 @@ func (k *Keeper) endBlocker(ctx context.Context, b *roomlog.BlockedError) {
 		if e.OS != b.OS {
 			continue
 		}
-		if listed = true; !e.Alone || !k.census.Gone(e.Boot) {
+		if listed = true; !e.Alone || !k.monitor.Gone(e.Boot) {
 			k.lockOutage.Note(b, "pid", b.OS.PID, "member", e.Name)
 			return
 		}

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	rereadEvery = time.Second             // time between rounds of rereading owner records
-	restFor     = 3500 * time.Millisecond // a partition with open rooms skips the rounds for this long, so it is reread in every fourth
-	cutAfter    = 2 * time.Second         // storage counts as unreachable after heartbeats have failed for this long
-	cutEvery    = 250 * time.Millisecond  // time between checks of that; short, because users wait until gossip knows
+	recheckInterval      = time.Second             // time between rounds of rereading owner records
+	recheckSkipTime      = 3500 * time.Millisecond // a partition with open rooms skips the rounds for this long, so it is reread in every fourth
+	unreachableAfter     = 2 * time.Second         // storage counts as unreachable after heartbeats have failed for this long
+	storageCheckInterval = 250 * time.Millisecond  // time between checks of that; short, because users wait until gossip knows
 
 	// settleTime is how long a partition stays on the shard that got it through a want. It keeps the partition from
 	// bouncing between two shards that cannot reach each other.
-	settleFor = time.Minute
+	settleTime = time.Minute
 )
 
 // Options configures a Keeper. Zero values select the defaults.
@@ -32,13 +32,13 @@ type Options struct {
 // Keeper manages this shard's partitions. It acquires them on first use, moves them to other shards, and detects when
 // another shard has taken them.
 type Keeper struct {
-	log    roomlog.Log
-	census *Census
-	gossip Gossip
-	peers  Peers
-	rooms  Rooms
-	opts   Options
-	logger *slog.Logger
+	log     roomlog.Log
+	monitor *Census
+	gossip  Gossip
+	peers   Peers
+	rooms   Rooms
+	opts    Options
+	logger  *slog.Logger
 
 	slots      [membership.Partitions]slot // by partition
 	movesDue   chan struct{}               // tells moveLoop to look for partitions to move
@@ -81,7 +81,7 @@ func (l ctxLock) lock(ctx context.Context) error {
 func (l ctxLock) unlock() { <-l }
 
 // NewKeeper returns a Keeper. Its loops do not start until Run is called.
-func NewKeeper(log roomlog.Log, census *Census, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Keeper {
+func NewKeeper(log roomlog.Log, monitor *Census, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Keeper {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -89,7 +89,7 @@ func NewKeeper(log roomlog.Log, census *Census, gossip Gossip, peers Peers, room
 		opts.DrainTimeout = 8 * time.Second
 	}
 	k := &Keeper{
-		log: log, census: census, gossip: gossip, peers: peers, rooms: rooms, opts: opts, logger: opts.Logger,
+		log: log, monitor: monitor, gossip: gossip, peers: peers, rooms: rooms, opts: opts, logger: opts.Logger,
 		movesDue:     make(chan struct{}, 1),
 		recordOutage: roomlog.NewOutage(opts.Logger, "the owner records cannot be read or written; the log is asked again", "the owner records are read again"),
 		lockOutage:   roomlog.NewOutage(opts.Logger, "waiting for a process that holds a partition's lock", ""),
@@ -110,8 +110,8 @@ func (k *Keeper) Run(ctx context.Context) error {
 	loops := sync.WaitGroup{}
 	defer loops.Wait()
 	loops.Go(func() { k.moveLoop(ctx) })
-	loops.Go(func() { k.cutLoop(ctx) })
-	tick := time.NewTicker(rereadEvery)
+	loops.Go(func() { k.storageStateLoop(ctx) })
+	tick := time.NewTicker(recheckInterval)
 	defer tick.Stop()
 	last := time.Now()
 	for {
@@ -120,12 +120,12 @@ func (k *Keeper) Run(ctx context.Context) error {
 			return ctx.Err()
 		case <-changed:
 			signal(k.movesDue)
-		case <-k.census.RollRead():
+		case <-k.monitor.RollRead():
 			k.serveWants(ctx)
 		case <-tick.C:
 			now := time.Now()
-			stoodStill := now.Sub(last) > freshFor+rereadEvery/2
-			k.recheckAll(ctx, stoodStill)
+			wasSuspended := now.Sub(last) > freshnessWindow+recheckInterval/2
+			k.recheckAll(ctx, wasSuspended)
 			last = now
 			signal(k.movesDue)
 		}
@@ -135,8 +135,8 @@ func (k *Keeper) Run(ctx context.Context) error {
 // Fresh reports whether this shard may serve a partition under epoch without rereading the owner record. It takes no
 // lock and does not allocate.
 func (k *Keeper) Fresh(partition int, epoch uint64) bool {
-	c := k.census
-	return k.Holds(partition, epoch) && mayAnswer(c.sinceBeat(), c.own.unbrokenSince.Load(), k.slots[partition].confirmedAt.Load())
+	c := k.monitor
+	return k.Holds(partition, epoch) && mayServe(c.sinceBeat(), c.own.unbrokenSince.Load(), k.slots[partition].confirmedAt.Load())
 }
 
 // Holds reports whether this shard currently owns a partition under epoch. It does no I/O.
@@ -161,18 +161,18 @@ func (k *Keeper) Outage() *roomlog.Outage { return k.recordOutage }
 
 // storageStateLoop tells gossip when storage becomes unreachable and when it recovers. It is separate from Run's loop
 // because SetCut blocks until gossip has the change.
-func (k *Keeper) cutLoop(ctx context.Context) {
-	wait := cutEvery
+func (k *Keeper) storageStateLoop(ctx context.Context) {
+	wait := storageCheckInterval
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		away := k.logAway()
+		away := k.storageUnreachable()
 		k.gossip.SetCut(away)
-		if wait = cutEvery; !away {
-			wait = max(wait, cutAfter-k.census.sinceBeat()) // Storage cannot count as unreachable any sooner.
+		if wait = storageCheckInterval; !away {
+			wait = max(wait, unreachableAfter-k.monitor.sinceBeat()) // Storage cannot count as unreachable any sooner.
 		}
 	}
 }
@@ -180,8 +180,8 @@ func (k *Keeper) cutLoop(ctx context.Context) {
 // storageUnreachable reports whether heartbeats have been failing for so long that no partition can be acquired or
 // released. It is false before the first heartbeat, while the shard is registering. Time during which no heartbeat
 // was attempted does not count, because the process or machine was suspended.
-func (k *Keeper) logAway() bool {
-	c := k.census
+func (k *Keeper) storageUnreachable() bool {
+	c := k.monitor
 	tried := c.own.triedSince.Load()
-	return c.own.lastBeat.Load() != nil && c.sinceBeat() > cutAfter && tried != nil && c.since(*tried) > cutAfter/2
+	return c.own.lastBeat.Load() != nil && c.sinceBeat() > unreachableAfter && tried != nil && c.since(*tried) > unreachableAfter/2
 }

@@ -187,7 +187,7 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 		b.lose(a) // as the flag makes all others see it
 		b.setTable(b.Self())
 		b.log.CutOff(false)
-		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.census.lastBeatTime()) < freshFor })
+		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.census.lastBeatTime()) < freshnessWindow })
 		for start := time.Now(); time.Since(start) < 700*time.Millisecond; time.Sleep(10 * time.Millisecond) {
 			if h, err := b.keeper.Hold(t.Context(), p); err == nil {
 				t.Fatalf("b took it %s after its log came back: %+v", time.Since(start), h)
@@ -264,7 +264,7 @@ func TestWantsReachAHolderWithoutConnections(t *testing.T) {
 		b.setTable(b.Self())
 		a.uneasy.Store(true) // nobody answers its probes
 		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.census.isBeatingNow(b.self.Boot) })
-		time.Sleep(beatEvery) // until a's next rest
+		time.Sleep(heartbeatInterval) // until a's next rest
 		// The client waits, or is sent to a, which it does not reach, and comes again.
 		took := membershiptest.Within(t, "b holds it", 450*time.Millisecond, func() bool {
 			h, err := b.keeper.Hold(t.Context(), p)
@@ -296,7 +296,7 @@ func TestDrainGivesEverythingToShardsThatTakeIt(t *testing.T) {
 		start := time.Now()
 		moved := func(held int) {
 			counts = append(counts, held)
-			if gap := time.Since(last); len(counts) > 2 && gap < stopEvery {
+			if gap := time.Since(last); len(counts) > 2 && gap < moveInterval {
 				t.Errorf("%d moved %s after the one before: those who take over want the log at once", held, gap)
 			}
 			last = time.Now()
@@ -351,7 +351,7 @@ func TestDrainTellsWhatItCouldNotGiveUp(t *testing.T) {
 		a.log.CutOff(true)
 		start := time.Now()
 		err := a.keeper.Drain(t.Context(), nil)
-		if !errors.Is(err, errLogAway) || !strings.Contains(err.Error(), "held: 3") {
+		if !errors.Is(err, errStorageUnreachable) || !strings.Contains(err.Error(), "held: 3") {
 			t.Errorf("it holds %d and says %v", len(a.keeper.Held()), err)
 		}
 		if took := time.Since(start); took > 9*time.Second {

@@ -298,14 +298,14 @@ func (m *model) canBeat(s *modelState, i int) bool {
 	return s.run[i] == running && !s.hasFlag(i, logCut) && !s.hasFlag(i, beatsLost)
 }
 
-// judge is Census.judge: what o knows of h.
+// judge is Census.classify: what o knows of h.
 func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	silent := !s.hasFlag(h, beating)
 	if m.design.rollPerProcess && h < 2 && m.canBeat(s, 1-h) {
 		silent = false // a and b live in one process, which beats
 	}
 	alive := s.seesAlive(o, h)
-	gone, quiet = judgeHolder(alive, s.hasFlag(h, listed), silent && s.hasFlag(o, beating), silent)
+	gone, quiet = classifyOwner(alive, s.hasFlag(h, listed), silent && s.hasFlag(o, beating), silent)
 	switch d := &m.design; {
 	case d.goneByGossip:
 		gone = !alive
@@ -363,5 +363,5 @@ func (m *model) mayAnswer(s *modelState, i, p int) bool {
 	if s.hasPartFlag(i, p, confirmed) {
 		checked = unbroken + 1e9
 	}
-	return mayAnswer(sinceBeat, unbroken, checked)
+	return mayServe(sinceBeat, unbroken, checked)
 }

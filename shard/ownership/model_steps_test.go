@@ -84,7 +84,7 @@ func (m *model) yield(s *modelState, h, i, p int, empty bool) {
 	switch {
 	case s.heldEpoch[h][p] == 0:
 		m.releaseUnserved(s, h, i, p)
-	case answerYield(m.tableOwner(s, h, p) == h, sessions) == giveNow:
+	case decideYield(m.tableOwner(s, h, p) == h, sessions) == yieldNow:
 		s.underway[h] = operation{kind: releasing, part: uint8(p), epoch: s.heldEpoch[h][p], to: uint8(i), flags: offered}
 	}
 }
@@ -223,10 +223,10 @@ func (m *model) move(s *modelState, i, p int) (changed bool) {
 		return false
 	}
 	drains := s.hasFlag(i, draining)
-	if !drains && !movesAway(s.member(i)) {
+	if !drains && !rebalances(s.member(i)) {
 		return false
 	}
-	agreed := to != noProc && s.canReach(i, to) && takesOffer(s.member(to), drains, m.tableOwner(s, to, p) == to)
+	agreed := to != noProc && s.canReach(i, to) && acceptsOffer(s.member(to), drains, m.tableOwner(s, to, p) == to)
 	if !agreed && !drains && !(m.design.unasked && to != noProc) {
 		return false
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	moveWidth   = 8
-	announceFor = 100 * time.Millisecond // minimum time between announcing a move and pausing the partition
-	stopEvery   = 25 * time.Millisecond  // a shard with all partitions drains in 7 s, within DrainTimeout
+	maxParallelMoves = 8
+	announceDelay    = 100 * time.Millisecond // minimum time between announcing a move and pausing the partition
+	moveInterval     = 25 * time.Millisecond  // a shard with all partitions drains in 7 s, within DrainTimeout
 )
 
 // moveLoop moves the partitions that the table assigns to other shards.
@@ -26,7 +26,7 @@ func (k *Keeper) moveLoop(ctx context.Context) {
 			return
 		case <-k.movesDue:
 		}
-		if movesAway(k.gossip.Self()) {
+		if rebalances(k.gossip.Self()) {
 			k.moveAll(ctx, false, nil)
 		}
 	}
@@ -61,8 +61,8 @@ type plannedMove struct {
 // moveAll moves every owned partition that the table assigns to another shard, maxParallelMoves at a time. It calls
 // moved, which may be nil, after each move.
 func (k *Keeper) moveAll(ctx context.Context, draining bool, moved func()) {
-	forEach(ctx, k.planMoves(), moveWidth, func(m plannedMove) {
-		asking, cancel := context.WithTimeout(ctx, answerWithin)
+	forEach(ctx, k.planMoves(), maxParallelMoves, func(m plannedMove) {
+		asking, cancel := context.WithTimeout(ctx, peerTimeout)
 		ok, err := k.peers.Offer(asking, m.to.Client, m.partition, draining)
 		cancel()
 		if err != nil || !ok {
@@ -104,7 +104,7 @@ func (k *Keeper) move(ctx context.Context, partition int, to membership.Member, 
 	if announce {
 		if sessions, _ := k.rooms.Load(partition); sessions > 0 {
 			k.rooms.Announce(partition, to)
-			if err := pause(ctx, announceFor); err != nil {
+			if err := pause(ctx, announceDelay); err != nil {
 				return err
 			}
 			if err := k.stops.wait(ctx); err != nil {
@@ -161,7 +161,7 @@ func (p *pacer) wait(ctx context.Context) error {
 	p.mu.Lock()
 	now := time.Now()
 	delay := max(0, p.next.Sub(now))
-	p.next = now.Add(delay + stopEvery)
+	p.next = now.Add(delay + moveInterval)
 	p.mu.Unlock()
 	return pause(ctx, delay)
 }
@@ -170,7 +170,7 @@ func (p *pacer) wait(ctx context.Context) error {
 // those partitions are reaching this shard either.
 func (k *Keeper) serveWants(ctx context.Context) {
 	self := k.gossip.Self()
-	for _, e := range k.census.roll.newest() {
+	for _, e := range k.monitor.heartbeats.newest() {
 		if e.Boot == self.Boot {
 			continue
 		}
@@ -180,8 +180,8 @@ func (k *Keeper) serveWants(ctx context.Context) {
 			}
 			s := &k.slots[p]
 			_, heard := k.rooms.Load(p)
-			settled := k.census.monotonic(k.census.now()) < s.settledUntil.Load()
-			if !servesWant(k.census.isBeating(e.Boot), settled, heard) {
+			settled := k.monitor.monotonic(k.monitor.now()) < s.settledUntil.Load()
+			if !servesWant(k.monitor.isBeating(e.Boot), settled, heard) {
 				continue
 			}
 			var err error

@@ -83,12 +83,12 @@ type Holding struct {
 
 // Handover is opaque state that a partition's previous owner left for the next one. It may be large, so it is kept
 // only until Take is called.
-type Handover struct{ left atomic.Pointer[[]byte] }
+type Handover struct{ data atomic.Pointer[[]byte] }
 
 // NewHandover returns a Handover that contains b.
 func NewHandover(b []byte) *Handover {
 	h := &Handover{}
-	h.left.Store(&b)
+	h.data.Store(&b)
 	return h
 }
 
@@ -97,7 +97,7 @@ func (h *Handover) Take() []byte {
 	if h == nil {
 		return nil
 	}
-	if b := h.left.Swap(nil); b != nil {
+	if b := h.data.Swap(nil); b != nil {
 		return *b
 	}
 	return nil

@@ -9,16 +9,16 @@ import (
 )
 
 // maxParallelRechecks is how many owner records are read concurrently after this process was suspended.
-const recheckWidth = 8
+const maxParallelRechecks = 8
 
 // recheckAll rereads the owner records that are due, one at a time. After a suspend, hurry makes it read several at
 // once, so that users of rooms that were taken over are redirected quickly.
 func (k *Keeper) recheckAll(ctx context.Context, hurry bool) {
 	width := 1
 	if hurry {
-		width = recheckWidth
+		width = maxParallelRechecks
 	}
-	due := slices.DeleteFunc(k.Held(), k.rests)
+	due := slices.DeleteFunc(k.Held(), k.canSkipRecheck)
 	forEach(ctx, due, width, func(h Holding) { k.recheck(ctx, h.Partition) })
 }
 
@@ -26,12 +26,12 @@ func (k *Keeper) recheckAll(ctx context.Context, hurry bool) {
 // other shard takes the partition. If a room is open, an unreadable record or one restored from a backup should still
 // be noticed soon. Otherwise, skipping lets the log close the partition's resources. Nothing is skipped during an
 // outage, because a successful read is what ends it.
-func (k *Keeper) rests(h Holding) bool {
+func (k *Keeper) canSkipRecheck(h Holding) bool {
 	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Lasts() {
 		return false
 	}
-	readAgo := time.Duration(k.census.monotonic(k.census.now()) - k.slots[h.Partition].confirmedAt.Load())
-	return readAgo < restFor || !k.rooms.AnyOpen(h.Partition)
+	readAgo := time.Duration(k.monitor.monotonic(k.monitor.now()) - k.slots[h.Partition].confirmedAt.Load())
+	return readAgo < recheckSkipTime || !k.rooms.AnyOpen(h.Partition)
 }
 
 // Recheck rereads a partition's owner record immediately. Call it when a client has seen a later sequence than this
@@ -46,7 +46,7 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 	if h == nil {
 		return false
 	}
-	start := k.census.now()
+	start := k.monitor.now()
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil {
 		k.recordOutage.Note(err, "partition", partition)
@@ -54,10 +54,10 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 	}
 	k.recordOutage.Note(nil)
 	if record.Epoch == h.Epoch && !record.Released {
-		s.confirmedAt.Store(k.census.monotonic(start))
-		return k.census.since(start) < freshFor // Otherwise this process may have been frozen and replaced after the read.
+		s.confirmedAt.Store(k.monitor.monotonic(start))
+		return k.monitor.since(start) < freshnessWindow // Otherwise this process may have been frozen and replaced after the read.
 	}
-	if record.Boot == k.census.self.Boot && s.writing.Load() {
+	if record.Boot == k.monitor.self.Boot && s.writing.Load() {
 		return false // The record shows this shard's own change in progress.
 	}
 	if s.held.CompareAndSwap(h, nil) {
@@ -73,7 +73,7 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 func (k *Keeper) recheckBriefly(ctx context.Context, partition int, cut bool) bool {
 	if cut {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, answerWithin)
+		ctx, cancel = context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
 	}
 	return k.recheck(ctx, partition)

@@ -15,7 +15,7 @@ import (
 //
 // alive is gossip's view. listed means that the owner is in the registry. silent means that its heartbeat did not
 // change while one of this process's succeeded. still means only that it did not change.
-func judgeHolder(alive, listed, silent, still bool) (gone, stalled bool) {
+func classifyOwner(alive, listed, silent, still bool) (gone, stalled bool) {
 	if !listed {
 		return !alive, !alive
 	}
@@ -28,35 +28,35 @@ func judgeHolder(alive, listed, silent, still bool) (gone, stalled bool) {
 // sinceBeat is how long ago its last successful heartbeat began. unbrokenSince is the start of its current series of
 // heartbeats without a gap long enough to look silent. confirmedAt is the start of the last read or write that
 // confirmed it as owner. Both are in monotonic nanoseconds.
-func mayAnswer(sinceBeat time.Duration, unbrokenSince, confirmedAt int64) bool {
-	return sinceBeat < freshFor && confirmedAt >= unbrokenSince
+func mayServe(sinceBeat time.Duration, unbrokenSince, confirmedAt int64) bool {
+	return sinceBeat < freshnessWindow && confirmedAt >= unbrokenSince
 }
 
 // yieldAction is what a shard does when another shard asks for one of its partitions.
-type reply int
+type yieldAction int
 
 const (
-	keepIt    reply = iota // this shard's table assigns the partition to this shard
-	giveNow                // its rooms have no sessions, so release it immediately
-	giveLater              // its rooms have sessions, so announce the move first
+	yieldNever yieldAction = iota // this shard's table assigns the partition to this shard
+	yieldNow                      // its rooms have no sessions, so release it immediately
+	yieldLater                    // its rooms have sessions, so announce the move first
 )
 
 // decideYield decides what to do with an owned partition that another shard asks for. mine means that this shard's
 // table assigns it to this shard. sessions is the number of sessions in its rooms.
-func answerYield(mine bool, sessions int) reply {
+func decideYield(mine bool, sessions int) yieldAction {
 	switch {
 	case mine:
-		return keepIt
+		return yieldNever
 	case sessions == 0:
-		return giveNow
+		return yieldNow
 	}
-	return giveLater
+	return yieldLater
 }
 
 // acceptsOffer reports whether self would accept a partition that its owner offers. Every active shard accepts from a
 // draining owner. Otherwise self's table must also assign the partition to self (mine), or it would bounce between
 // shards whose tables differ.
-func takesOffer(self membership.Member, draining, mine bool) bool {
+func acceptsOffer(self membership.Member, draining, mine bool) bool {
 	return self.State == membership.StateActive && !self.Cut && (draining || mine)
 }
 
@@ -64,7 +64,7 @@ func takesOffer(self membership.Member, draining, mine bool) bool {
 // does not, because Drain does that itself. Nor does a shard that is cut off from storage and missing from the table
 // only for that reason: on a full disk, all shards are cut off in turn, and every partition would bounce between
 // them. If it stays cut off, other shards consider it gone.
-func movesAway(self membership.Member) bool {
+func rebalances(self membership.Member) bool {
 	return self.State == membership.StateActive && !self.Cut
 }
 

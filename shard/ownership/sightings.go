@@ -9,9 +9,9 @@ import (
 
 // heartbeats is this process's view of the heartbeat registry: the latest entries, and when each entry's heartbeat
 // changed.
-type sightings struct {
+type heartbeats struct {
 	mu     sync.Mutex
-	byBoot map[string]sighting // by the boot ID of the entry's process
+	byBoot map[string]heartbeatState // by the boot ID of the entry's process
 
 	entries   []roomlog.Entry // result of the latest read; immutable, so callers can share it
 	entriesAt time.Time       // start of that read
@@ -20,7 +20,7 @@ type sightings struct {
 // heartbeatState records when this process saw one entry's heartbeat change. A read can take long, because the
 // process may freeze during it. Silence is therefore measured from the end of the read that showed a change to the
 // start of the latest read.
-type sighting struct {
+type heartbeatState struct {
 	beat       uint64    // the heartbeat counter
 	changedAt  time.Time // end of the first read that showed beat
 	latestRead time.Time // start of the last read that showed beat
@@ -29,10 +29,10 @@ type sighting struct {
 }
 
 // isLive reports whether the process has written to the registry since this one began reading it.
-func (s sighting) isLive() bool { return s.hasChanged || s.isNew }
+func (s heartbeatState) isLive() bool { return s.hasChanged || s.isNew }
 
 // record stores the result of a registry read that began at start.
-func (s *sightings) note(entries []roomlog.Entry, start time.Time) {
+func (s *heartbeats) record(entries []roomlog.Entry, start time.Time) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +42,7 @@ func (s *sightings) note(entries []roomlog.Entry, start time.Time) {
 			continue // A newer read has already finished.
 		}
 		if !ok || seen.beat != e.Beat {
-			seen = sighting{beat: e.Beat, changedAt: now, hasChanged: ok, isNew: !ok && !s.entriesAt.IsZero()}
+			seen = heartbeatState{beat: e.Beat, changedAt: now, hasChanged: ok, isNew: !ok && !s.entriesAt.IsZero()}
 		}
 		seen.latestRead = start
 		s.byBoot[e.Boot] = seen
@@ -53,7 +53,7 @@ func (s *sightings) note(entries []roomlog.Entry, start time.Time) {
 }
 
 // of returns the observed state of a process's entry.
-func (s *sightings) of(boot string) (seen sighting, ok bool) {
+func (s *heartbeats) of(boot string) (seen heartbeatState, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seen, ok = s.byBoot[boot]
@@ -61,14 +61,14 @@ func (s *sightings) of(boot string) (seen sighting, ok bool) {
 }
 
 // newest returns the entries of the newest read. The caller must not change them.
-func (s *sightings) newest() []roomlog.Entry {
+func (s *heartbeats) newest() []roomlog.Entry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.entries
 }
 
 // readSince reports whether a read that began after t has finished.
-func (s *sightings) readSince(t time.Time) bool {
+func (s *heartbeats) readSince(t time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.entriesAt.After(t)

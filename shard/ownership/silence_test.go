@@ -305,14 +305,14 @@ func TestWhatCameFromOneOutOfReachStays(t *testing.T) {
 func TestFrozenWhileReadingTheRoll(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
-		time.Sleep(beatEvery / 4) // not in step
+		time.Sleep(heartbeatInterval / 4) // not in step
 		b := w.start("b")
 		a.lose(b)
 		membershiptest.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.census.isBeatingNow(b.self.Boot) })
 		// b is late once, so that a's last heartbeat is newer than b's.
 		b.roll.stall.Store(true)
 		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
-			seen, _ := a.census.roll.of(b.self.Boot)
+			seen, _ := a.census.heartbeats.of(b.self.Boot)
 			return a.census.lastBeatTime().After(seen.changedAt)
 		})
 		wake := make(chan struct{})
@@ -338,10 +338,10 @@ func TestNoHeartbeatFollowsTheStrike(t *testing.T) {
 		a := w.start("a")
 		goOn := make(chan struct{})
 		a.roll.slow.Store(&goOn)
-		time.Sleep(2 * beatEvery) // a heartbeat is under way, and stands
+		time.Sleep(2 * heartbeatInterval) // a heartbeat is under way, and stands
 		struck := make(chan error)
 		go func() { struck <- a.census.Strike(t.Context()) }()
-		time.Sleep(beatEvery)
+		time.Sleep(heartbeatInterval)
 		close(goOn)
 		if err := <-struck; err != nil {
 			t.Fatal(err)
@@ -349,7 +349,7 @@ func TestNoHeartbeatFollowsTheStrike(t *testing.T) {
 		select {
 		case <-a.censusEnded:
 			t.Errorf("the census ended with %v after the strike", a.err)
-		case <-time.After(5 * beatEvery):
+		case <-time.After(5 * heartbeatInterval):
 		}
 		if entries, err := a.log.Entries(t.Context()); err != nil || len(entries) != 0 {
 			t.Errorf("on the roll after the strike: %v, %v", entries, err)

@@ -7,7 +7,7 @@ import (
 )
 
 // wantTTL is how long heartbeats advertise a want after the last client request for the partition.
-const stateFor = 2 * time.Second
+const wantTTL = 2 * time.Second
 
 // wantList holds this shard's wants: the partitions that it should own and whose owner it cannot reach. Heartbeats
 // advertise them in the registry, where the owner reads them.
@@ -32,7 +32,7 @@ func (w *wantList) add(partition int) {
 	if isNew {
 		wanted.since = now
 	}
-	wanted.until = now.Add(stateFor)
+	wanted.until = now.Add(wantTTL)
 	w.byPartition[partition] = wanted
 	w.mu.Unlock()
 	if isNew {
@@ -59,7 +59,7 @@ func (w *wantList) remove(partition int) bool {
 }
 
 // advertised returns the partitions for a heartbeat at now in ascending order, and deletes the expired wants.
-func (w *wantList) stated(now time.Time) []int {
+func (w *wantList) advertised(now time.Time) []int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var partitions []int

@@ -9,21 +9,21 @@ import (
 
 // foreignStoreAfter is how long a live process may leave its registry entry unchanged before it is considered to be
 // using a copy of the storage.
-const standsStillFor = 10 * time.Second
+const foreignStoreAfter = 10 * time.Second
 
 // storeCheckMaxAge is the maximum age of a registry read that Uses relies on.
-const readAgainAfter = 250 * time.Millisecond
+const storeCheckMaxAge = 250 * time.Millisecond
 
 // Uses implements membership.Witness. It reports whether a process uses the same storage as this one. A process that
 // uses other storage is missing from this registry, and one that uses a copy never renews its entry here.
 func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
-	if s, ok := c.roll.of(boot); ok && s.isLive() {
+	if s, ok := c.heartbeats.of(boot); ok && s.isLive() {
 		return true, true
 	}
-	if err := c.readForWitness(ctx); err != nil {
+	if err := c.readForStoreCheck(ctx); err != nil {
 		return false, false
 	}
-	for _, e := range c.roll.newest() {
+	for _, e := range c.heartbeats.newest() {
 		if e.Boot != boot {
 			continue
 		}
@@ -31,7 +31,7 @@ func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
 			return true, true // The process was killed, and gossip will soon notice.
 		}
 	}
-	s, ok := c.roll.of(boot)
+	s, ok := c.heartbeats.of(boot)
 	switch {
 	case !ok:
 		return false, true
@@ -39,20 +39,20 @@ func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
 		return true, true
 	}
 	// A stale entry proves nothing while this process cannot renew its own.
-	return false, c.sinceBeat() < freshFor && s.latestRead.Sub(s.changedAt) > standsStillFor
+	return false, c.sinceBeat() < freshnessWindow && s.latestRead.Sub(s.changedAt) > foreignStoreAfter
 }
 
 // readForStoreCheck reads the registry, unless a heartbeat or another check has just done so. A new node checks all
 // other nodes at once, and one read serves them all.
-func (c *Census) readForWitness(ctx context.Context) error {
-	since := time.Now().Add(-readAgainAfter)
-	if err := c.witnessing.lock(ctx); err != nil {
+func (c *Census) readForStoreCheck(ctx context.Context) error {
+	since := time.Now().Add(-storeCheckMaxAge)
+	if err := c.storeCheckLock.lock(ctx); err != nil {
 		return err
 	}
-	defer c.witnessing.unlock()
-	if c.roll.readSince(since) {
+	defer c.storeCheckLock.unlock()
+	if c.heartbeats.readSince(since) {
 		return nil
 	}
-	_, err := c.readRoll(ctx)
+	_, err := c.readRegistry(ctx)
 	return err
 }

@@ -36,7 +36,7 @@ func TestWhoUsesTheSameLog(t *testing.T) {
 		check("at first sight", "renewed", false, false)
 		check("at first sight", "copied", false, false)
 		check("at first sight", "absent", false, true)
-		time.Sleep(2 * standsStillFor)
+		time.Sleep(2 * foreignStoreAfter)
 		check("while this process cannot renew its own entry", "copied", false, false)
 		if err := c.Enroll(t.Context()); err != nil {
 			t.Fatal(err)
@@ -45,7 +45,7 @@ func TestWhoUsesTheSameLog(t *testing.T) {
 		if _, err := log.Beat(t.Context(), "renewed", nil); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * readAgainAfter)
+		time.Sleep(2 * storeCheckMaxAge)
 		check("later", "renewed", true, true)
 		check("later", "copied", false, true)
 		check("later", "new", true, true)
@@ -60,7 +60,7 @@ type slowRoll struct {
 
 func (l *slowRoll) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	l.readings.Add(1)
-	time.Sleep(2 * readAgainAfter)
+	time.Sleep(2 * storeCheckMaxAge)
 	return l.Log.Entries(ctx)
 }
 

@@ -23,12 +23,12 @@ func (k *Keeper) Yield(ctx context.Context, partition int, name, boot string) st
 	}
 	owner, _ := k.gossip.Table().Owner(partition)
 	sessions, _ := k.rooms.Load(partition)
-	answer := answerYield(owner.Boot == self.Boot, sessions)
-	if answer == keepIt {
+	answer := decideYield(owner.Boot == self.Boot, sessions)
+	if answer == yieldNever {
 		return comms.YieldNo
 	}
 	s.askedFor.Store(true)
-	if answer == giveNow {
+	if answer == yieldNow {
 		for _, m := range k.gossip.Members() {
 			if m.Boot == boot && k.move(ctx, partition, m, false) == nil {
 				return comms.YieldReleased
@@ -63,7 +63,7 @@ func (k *Keeper) releaseUnserved(ctx context.Context, partition int, to membersh
 func (k *Keeper) Offered(partition int, draining bool) bool {
 	self := k.gossip.Self()
 	owner, ok := k.gossip.Table().Owner(partition)
-	if !takesOffer(self, draining, ok && owner.Boot == self.Boot) {
+	if !acceptsOffer(self, draining, ok && owner.Boot == self.Boot) {
 		return false
 	}
 	// The result is not used. Reading the record opens the file, or checks the stream's leader, before users arrive

@@ -10,7 +10,7 @@ import (
 
 const (
 	// maxCallDelay is how long a push request may take to arrive from another shard.
-	lateFor = time.Minute
+	maxCallDelay = time.Minute
 	// maxCalls is the most messages that Calls holds. Later ones are dropped.
 	maxCalls = 100
 	// maxAge is how old a message may be when its notification is retried. It outlasts the longest pause of a sender.
@@ -19,7 +19,7 @@ const (
 
 // Calls is one user's queue of messages that may need a push notification.
 type Calls struct {
-	lookedAt time.Time    // when the user was last active in a client
+	activeAt time.Time    // when the user was last active in a client
 	since    time.Time    // when the oldest waiting message arrived
 	waiting  []comms.Call // oldest first
 	retryAt  time.Time    // nothing is due before this time
@@ -29,7 +29,7 @@ type Calls struct {
 // Add queues a message, unless the user has been active in a client since it was stored. The report of that activity
 // may overtake the push request, so the comparison uses the clocks of two shards.
 func (c *Calls) Add(call comms.Call, now time.Time) {
-	if seen := time.UnixMilli(call.Time).Before(c.lookedAt); seen || len(c.waiting) == maxCalls {
+	if seen := time.UnixMilli(call.Time).Before(c.activeAt); seen || len(c.waiting) == maxCalls {
 		return
 	}
 	if len(c.waiting) == 0 {
@@ -39,7 +39,7 @@ func (c *Calls) Add(call comms.Call, now time.Time) {
 }
 
 // Looked records that the user is active in a client, and clears the queue, because the client shows all messages.
-func (c *Calls) Looked(now time.Time) { c.lookedAt, c.waiting = now, nil }
+func (c *Calls) Looked(now time.Time) { c.activeAt, c.waiting = now, nil }
 
 // Due removes and returns all queued messages once the oldest has waited for pause.
 func (c *Calls) Due(now time.Time, pause time.Duration) []comms.Call {
@@ -54,7 +54,7 @@ func (c *Calls) Due(now time.Time, pause time.Duration) []comms.Call {
 func (c *Calls) Retry(calls []comms.Call, at time.Time) {
 	calls = slices.DeleteFunc(slices.Clone(calls), func(call comms.Call) bool {
 		stored := time.UnixMilli(call.Time)
-		return stored.Before(c.lookedAt) || at.Sub(stored) > maxAge
+		return stored.Before(c.activeAt) || at.Sub(stored) > maxAge
 	})
 	if len(calls) > 0 {
 		calls = append(calls, c.waiting...)
@@ -82,7 +82,7 @@ func (c *Calls) Take() []comms.Call {
 
 // IsIdle reports whether the queue holds no useful state and can be discarded.
 func (c *Calls) IsIdle(now time.Time) bool {
-	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.lookedAt) > lateFor
+	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.activeAt) > maxCallDelay
 }
 
 // Wants reports whether a user wants a push notification for a message, given the facts of the user's

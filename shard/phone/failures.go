@@ -83,7 +83,7 @@ type recentFailure struct {
 }
 
 // record stores the result of a post to a topic. A nil failure means success.
-func (f *failures) note(topic *url.URL, failure *Failure, now time.Time) {
+func (f *failures) record(topic *url.URL, failure *Failure, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	host := hostOf(topic)

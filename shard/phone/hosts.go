@@ -61,7 +61,7 @@ func defaultPort(u *url.URL) string {
 func hostOf(u *url.URL) string { return strings.ToLower(strings.TrimSuffix(u.Host, defaultPort(u))) }
 
 // nonPublic lists the non-public networks that package netip does not recognize as such.
-var special = []netip.Prefix{
+var nonPublic = []netip.Prefix{
 	netip.MustParsePrefix("0.0.0.0/8"),     // this network
 	netip.MustParsePrefix("100.64.0.0/10"), // carrier-grade NAT
 	netip.MustParsePrefix("192.0.0.0/24"),  // IETF protocol assignments
@@ -75,10 +75,10 @@ var special = []netip.Prefix{
 }
 
 // allowsAddress reports whether px may connect to an address, regardless of the name that resolved to it.
-func (h Hosts) takes(address netip.Addr) bool {
+func (h Hosts) allowsAddress(address netip.Addr) bool {
 	address = address.Unmap().WithZone("")
 	within := func(network netip.Prefix) bool { return network.Contains(address) }
-	public := address.IsGlobalUnicast() && !address.IsPrivate() && !slices.ContainsFunc(special, within)
+	public := address.IsGlobalUnicast() && !address.IsPrivate() && !slices.ContainsFunc(nonPublic, within)
 	return public || slices.ContainsFunc(h.networks, within)
 }
 
@@ -86,7 +86,7 @@ func (h Hosts) takes(address netip.Addr) bool {
 // rebinding.
 func (h Hosts) control(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
-	if err == nil && !h.takes(at.Addr()) {
+	if err == nil && !h.allowsAddress(at.Addr()) {
 		err = &net.AddrError{Err: "no public address, and none that --phones names", Addr: at.Addr().String()}
 	}
 	return err

@@ -26,7 +26,7 @@ func Notice(calls []comms.Call, withText bool) string {
 	var lines []string
 	times := map[string]int{}
 	for _, call := range calls {
-		line := words(call, withText && call.Text != "")
+		line := describeCall(call, withText && call.Text != "")
 		if times[line]++; times[line] == 1 {
 			lines = append(lines, line)
 		}
@@ -45,7 +45,7 @@ func Notice(calls []comms.Call, withText bool) string {
 }
 
 // describeCall returns the line for one message. Without withText, it also hides the name of a private room.
-func words(call comms.Call, withText bool) string {
+func describeCall(call comms.Call, withText bool) string {
 	isConversation := comms.RoomPeople(call.Room) != nil
 	room := "#" + comms.RoomTitle(call.Room, call.User)
 	switch {

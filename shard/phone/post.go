@@ -13,7 +13,7 @@ import (
 )
 
 // postTimeout limits the request for one notification.
-const postWithin = 10 * time.Second
+const postTimeout = 10 * time.Second
 
 // Poster posts push notifications. The zero value posts nothing.
 type Poster struct {
@@ -26,11 +26,11 @@ type Poster struct {
 // NewPoster returns a Poster for the given hosts. It never uses a proxy, which would prevent it from checking the
 // resolved addresses.
 func NewPoster(hosts Hosts) Poster {
-	dialer := net.Dialer{Timeout: postWithin, Control: hosts.control}
+	dialer := net.Dialer{Timeout: postTimeout, Control: hosts.control}
 	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: &http.Client{
 		Transport:     &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Timeout:       postWithin,
+		Timeout:       postTimeout,
 	}}
 }
 
@@ -44,7 +44,7 @@ func (p Poster) Post(ctx context.Context, topic, notice string) error {
 	}
 	failure := p.send(request)
 	if p.failures != nil {
-		p.failures.note(request.URL, failure, time.Now())
+		p.failures.record(request.URL, failure, time.Now())
 	}
 	if failure != nil {
 		return failure

@@ -48,7 +48,7 @@ func TestAddressesToWhichNamesMayLead(t *testing.T) {
 		{"100.64.0.1 192.0.0.8 198.18.0.1 224.0.0.1 240.0.0.1 255.255.255.255 ff02::1 ::7f00:1 64:ff9b::7f00:1 ::ffff:0:7f00:1 5f00::1 2002:7f00:1:: 2001::1", false},
 	} {
 		for address := range strings.FieldsSeq(c.addresses) {
-			if got := hosts.takes(netip.MustParseAddr(address)); got != c.want {
+			if got := hosts.allowsAddress(netip.MustParseAddr(address)); got != c.want {
 				t.Errorf("%s: %t", address, got)
 			}
 		}

@@ -14,12 +14,12 @@ const invited = "zoe"
 
 // users maps each role to its username. The users in registered have accounts.
 var (
-	users  = map[string]string{"owner": "ada", "member": "meg", "person": "pia", "guest": "gus", "banned": "eve", "operator": "operator", "appointed": "olga", "muted": "max", "delegated": "dan"}
-	owners = []string{"ada", "pia", "eve", "olga", "max", "dan", invited}
+	users      = map[string]string{"owner": "ada", "member": "meg", "person": "pia", "guest": "gus", "banned": "eve", "operator": "operator", "appointed": "olga", "muted": "max", "delegated": "dan"}
+	registered = []string{"ada", "pia", "eve", "olga", "max", "dan", invited}
 )
 
 // grantedRoles maps each test role to the value of comms.FactRole that an operator sets for it.
-var given = map[string]string{"owner": comms.RoleOwner, "member": comms.RoleMember, "banned": comms.RoleBanned, "muted": comms.RoleMuted}
+var grantedRoles = map[string]string{"owner": comms.RoleOwner, "member": comms.RoleMember, "banned": comms.RoleBanned, "muted": comms.RoleMuted}
 
 // People is a set of connected users, one per role, and an operator who assigns the roles.
 type People struct {
@@ -35,8 +35,8 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	t.Helper()
 	p := &People{t: t, keys: keys, byRole: map[string]*person{}}
 	p.operator = p.connect(addr, "operator")
-	for _, user := range owners {
-		p.do(comms.ChangeName{User: user, Do: comms.ClaimName, Key: ownKey(user)})
+	for _, user := range registered {
+		p.do(comms.ChangeName{User: user, Do: comms.ClaimName, Key: accountKey(user)})
 	}
 	p.do(comms.ChangeName{User: users["appointed"], Do: comms.AppointName})
 	for _, role := range roles() {
@@ -53,8 +53,8 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	victim.do(comms.JoinRoom{Room: quiet})
 	for _, by := range p.byRole {
 		by.do(comms.JoinRoom{Room: quiet})
-		by.own = []uint64{by.say(), by.say()}
-		by.others = []uint64{victim.say(), victim.say(), victim.say()}
+		by.own = []uint64{by.post(), by.post()}
+		by.others = []uint64{victim.post(), victim.post(), victim.post()}
 		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(""), Value: comms.RoleMember})
 		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftBan), Value: comms.RoleBanned})
 		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftMute), Value: comms.RoleMuted})
@@ -62,7 +62,7 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	for _, room := range Rooms() {
 		p.give(p.byRole["muted"], room, comms.RoleOwner)
 		for _, by := range p.byRole {
-			p.give(by, room, given[by.role])
+			p.give(by, room, grantedRoles[by.role])
 		}
 		if code := p.byRole["appointed"].do(comms.SetFact{Room: room, Key: comms.FactRole + users["delegated"], Value: comms.RoleOwner}); code != "" {
 			t.Fatalf("the appointed operator makes an owner of #%s: %s", room, code)
@@ -115,17 +115,17 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 				continue
 			}
 			opposite := comms.RoleOwner
-			if ownKey(by.user) == "" {
+			if accountKey(by.user) == "" {
 				opposite = comms.RoleMember // Guests cannot be owners.
 			}
-			if opposite == given[role] {
+			if opposite == grantedRoles[role] {
 				opposite = ""
 			}
 			p.give(by, room, "") // A role does not lift a sanction.
 			p.give(by, room, opposite)
 			by.enter(room)
 			release := hold(room)
-			change := comms.SetFact{Room: room, Key: comms.FactRole + by.user, Value: given[role]}
+			change := comms.SetFact{Room: room, Key: comms.FactRole + by.user, Value: grantedRoles[role]}
 			p.operator.queue(change)
 			by.queue(command)
 			release()
@@ -164,8 +164,8 @@ func (p *People) do(command comms.Command) {
 }
 
 // accountKey returns the public key of a user in registered, and "" for others.
-func ownKey(user string) string {
-	if !slices.Contains(owners, user) {
+func accountKey(user string) string {
+	if !slices.Contains(registered, user) {
 		return ""
 	}
 	return keyOf(user)

@@ -29,7 +29,7 @@ func (p *People) connect(addr, role string) *person {
 	by := &person{t: p.t, conn: comms.NewClientConn(nc), role: role, user: users[role]}
 	by.conn.SetIdle(time.Minute)
 	p.t.Cleanup(func() { by.conn.Close() }) //nolint:errcheck // the test is over
-	hello := comms.Hello{Version: comms.Version, User: by.user, Ticket: p.keys.IssueOwner(by.user, ownKey(by.user), time.Now()).Ticket}
+	hello := comms.Hello{Version: comms.Version, User: by.user, Ticket: p.keys.IssueOwner(by.user, accountKey(by.user), time.Now()).Ticket}
 	if role == "operator" {
 		hello.As = comms.AsOperator
 		hello.Ticket, _ = p.keys.Issue(comms.AsOperator, by.user, time.Now())
@@ -52,7 +52,7 @@ func (by *person) enter(room string) {
 }
 
 // post sends a message to quiet, and returns its sequence.
-func (by *person) say() uint64 {
+func (by *person) post() uint64 {
 	by.t.Helper()
 	if code := by.do(comms.SendMessage{Room: quiet, ID: comms.NewSessionID(), Content: "hi"}); code != "" {
 		by.t.Fatalf("%s says something: %s", by.role, code)

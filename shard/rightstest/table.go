@@ -70,7 +70,7 @@ const (
 )
 
 // roomToClose returns the name of the room that a role tries to close.
-func closes(role string) string { return "closed-by-" + role }
+func roomToClose(role string) string { return "closed-by-" + role }
 
 // roles returns the table's columns.
 func roles() []string {
@@ -82,7 +82,7 @@ func roles() []string {
 func Rooms() []string {
 	rooms := []string{quiet, open, closed}
 	for _, role := range roles() {
-		rooms = append(rooms, closes(role))
+		rooms = append(rooms, roomToClose(role))
 	}
 	return rooms
 }
@@ -164,10 +164,10 @@ func (p *People) commandOf(act string, by *person) comms.Command {
 		"ban without the role":       set(quiet, comms.FactRole+by.target("late"), comms.RoleBanned),
 		"take a role":                role(""),
 		"take a role that is none":   set(quiet, comms.FactRole+"nobody", ""),
-		"silence guests":             set(closes(by.role), comms.FactGuests, "no"),
-		"publish it":                 set(closes(by.role), comms.FactPage, comms.PageFound),
+		"silence guests":             set(roomToClose(by.role), comms.FactGuests, "no"),
+		"publish it":                 set(roomToClose(by.role), comms.FactPage, comms.PageFound),
 		"invite a person":            set(comms.PersonalRoom(invited), comms.FactInvited+"board~k3f9q2x7", by.user),
-		"close":                      set(closes(by.role), comms.FactClosed, "yes"),
+		"close":                      set(roomToClose(by.role), comms.FactClosed, "yes"),
 		"join a closed room":         comms.JoinRoom{Room: closed},
 		"read a closed room":         comms.History{Room: closed, Limit: 1},
 		"search a closed room":       comms.SearchRoom{Room: closed, Text: "hi", Limit: 1},

@@ -25,7 +25,7 @@ func (r *Room) Batch(effects *Effects, records []roomlog.Record, most int, epoch
 				continue
 			}
 		} else if err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind)); err != nil {
-			r.refuse(effects, q, err)
+			r.reject(effects, q, err)
 			continue
 		}
 		records = r.addToBatch(records, q, epoch, now)
@@ -44,7 +44,7 @@ func (r *Room) Batch(effects *Effects, records []roomlog.Record, most int, epoch
 // addToBatch assigns a record its sequence number and appends it to the batch.
 func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now int64) []roomlog.Record {
 	rec := q.message.Record
-	rec.Seq, rec.Epoch, rec.Time, rec.Own = r.order.number(), epoch, now, q.from.Key != ""
+	rec.Seq, rec.Epoch, rec.Time, rec.Own = r.sequencer.assign(), epoch, now, q.from.Key != ""
 	r.batch = append(r.batch, *q)
 	return append(records, rec)
 }
@@ -56,10 +56,10 @@ func (r *Room) Changes() bool { return len(r.batch) > 0 && r.batch[0].change != 
 func (r *Room) decide(effects *Effects, q *queued) (store bool) {
 	changes, err := q.change.Decide(&q.message.Record)
 	if err != nil || !changes {
-		r.refuse(effects, q, err)
+		r.reject(effects, q, err)
 		return false
 	}
-	if former := r.formerVisit(&q.message.Record); former != nil {
+	if former := r.replacedClientState(&q.message.Record); former != nil {
 		q.change.Replaced = former
 	}
 	return true
@@ -69,12 +69,12 @@ func (r *Room) decide(effects *Effects, q *queued) (store bool) {
 // stored marks those that were stored nevertheless; nil means none. End returns how many records were stored and how
 // many were rejected.
 func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
-	r.order.next = 0
+	r.sequencer.next = 0
 	var unstored []queued
 	for i := range r.batch {
 		q := &r.batch[i]
 		if err != nil && (stored == nil || !stored[i]) {
-			r.refuse(effects, q, err)
+			r.reject(effects, q, err)
 			unstored = append(unstored, *q)
 			continue
 		}
@@ -84,7 +84,7 @@ func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, er
 	clear(r.batch)
 	r.batch = r.batch[:0]
 	if len(unstored) > 0 {
-		r.refuseLater(effects, unstored)
+		r.rejectLater(effects, unstored)
 	}
 	return kept, len(unstored)
 }
@@ -92,10 +92,10 @@ func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, er
 // publish makes a stored record the room's newest, updates the facts and the deduplication window, and adds the
 // resulting effects.
 func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
-	told := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec, Accepted: q.accepted}
+	published := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec, Accepted: q.accepted}
 	c := q.change
 	if c != nil && len(c.Replaced) > 0 {
-		r.recent.replace(c.Replaced)
+		r.dedup.replace(c.Replaced)
 		what := Changed
 		if _, reacts := rec.Reaction(); reacts {
 			what = Reacted
@@ -103,12 +103,12 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 		effects.add(Effect{Type: what, Messages: c.Replaced})
 		if _, single := ChangedMessage(rec); single {
 			edited := WithText(rec, &c.Replaced[0])
-			told.Shown = &edited
+			published.Shown = &edited
 		}
 	}
 	q.message.Record = *rec
-	r.recent.add(q.message)
-	r.order.follow(rec)
+	r.dedup.add(q.message)
+	r.sequencer.advance(rec)
 	if c != nil && r.facts.readmits(rec) {
 		effects.add(Effect{Type: Readmitted, Record: rec})
 	}
@@ -118,7 +118,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	if r.facts.Closed() {
 		effects.add(Effect{Type: Changed})
 	}
-	effects.add(told)
+	effects.add(published)
 	if c == nil {
 		return
 	}
@@ -136,7 +136,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 // Abandon rejects all queued and held records, because the room has moved to another shard.
 func (r *Room) Abandon(effects *Effects, why error) {
 	r.deleteQueued(func(q *queued) bool {
-		r.refuse(effects, q, why)
+		r.reject(effects, q, why)
 		return true
 	})
 }

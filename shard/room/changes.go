@@ -16,10 +16,10 @@ const MaxChangesAMinute = 30
 
 // maxWebhookChanges replaces MaxChangesAMinute for webhooks. Many alerts can resolve at once, and each edits its
 // message.
-const maxHookChanges = 3000
+const maxWebhookChanges = 3000
 
 // describeChange returns the readable text of a record that edits or deletes messages.
-func changeWords(fact comms.Fact, messages []roomlog.Record) string {
+func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 	first := &messages[0]
 	switch {
 	case first.Seq == 0:
@@ -39,7 +39,7 @@ func (c *changeCount) count(who *Person, now time.Time) bool {
 	}
 	c.byUser[who.User]++
 	if who.Hook {
-		return c.byUser[who.User] <= maxHookChanges
+		return c.byUser[who.User] <= maxWebhookChanges
 	}
 	return c.byUser[who.User] <= MaxChangesAMinute
 }
@@ -66,15 +66,15 @@ func ChangedMessage(r *roomlog.Record) (seq uint64, ok bool) {
 
 // WithText returns a copy of a change record that includes the message's current text.
 func WithText(change, message *roomlog.Record) roomlog.Record {
-	told := *change
+	filled := *change
 	fact, _ := change.Fact()
 	fact.Value, _ = message.Text()
-	told.Content = roomlog.SetContent(change.Words(), fact)
-	return told
+	filled.Content = roomlog.SetContent(change.Words(), fact)
+	return filled
 }
 
 // canModerate reports whether a user is an operator or an owner of the room.
-func (r *Room) isInCharge(who *Person) bool {
+func (r *Room) canModerate(who *Person) bool {
 	return who.Operator || r.facts.roleOf(who) == comms.RoleOwner
 }
 
@@ -85,19 +85,19 @@ func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Rec
 	if to, reacts := fact.Reaction(); reacts {
 		return r.decideReaction(who, to, &messages[0], now, record)
 	}
-	do := ActSet
+	action := ActSet
 	if fact.Value != "" { // Otherwise a user who may not post could do so by editing old messages.
-		do = actMessage
+		action = actMessage
 	}
-	if err := r.facts.Allowed(who, do); err != nil {
+	if err := r.facts.Allowed(who, action); err != nil {
 		return nil, err
 	}
-	inCharge := r.isInCharge(who)
+	isModerator := r.canModerate(who)
 	named, _ := fact.Messages()
 	var seqs []uint64
 	for _, m := range messages {
 		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) // a copy of a deleted topic; see FormerTopic
-		if err := r.facts.allowedToChange(who, &m, isCopy || inCharge && fact.Value == ""); err != nil {
+		if err := r.facts.allowedToChange(who, &m, isCopy || isModerator && fact.Value == ""); err != nil {
 			return nil, err
 		}
 		changed := m.WithText(fact.Value)
@@ -115,14 +115,14 @@ func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Rec
 	if len(replaced) == 0 {
 		return nil, nil
 	}
-	if !inCharge && !r.edits.count(who, now) {
+	if !isModerator && !r.edits.count(who, now) {
 		return nil, errTooManyChanges("changes", now)
 	}
 	deletion := comms.DeletionOf(seqs...)
 	if len(seqs) == 0 {
 		deletion.Key = comms.FactMade
 	}
-	record.Content = roomlog.SetContent(changeWords(fact, replaced), deletion)
+	record.Content = roomlog.SetContent(describeChange(fact, replaced), deletion)
 	return replaced, nil
 }
 
@@ -142,7 +142,7 @@ func (r *Room) DecideFact(who *Person, fact comms.Fact, claimed bool, now time.T
 	if err := r.facts.allowedToSet(who, fact, claimed); err != nil {
 		return false, err
 	}
-	if !r.maySetFact(who, now) {
+	if !r.allowFact(who, now) {
 		return false, errTooManyFacts
 	}
 	record.Content = content
@@ -161,7 +161,7 @@ func (r *Room) plan(who *Person, fact comms.Fact, now time.Time) (content string
 		return ""
 	}
 	if fact.Key == comms.FactVisit {
-		fact = r.newVisit(who, fact.Value)
+		fact = r.newClientState(who, fact.Value)
 	}
-	return roomlog.SetContent(factWords(who.User, fact), fact)
+	return roomlog.SetContent(describeFact(who.User, fact), fact)
 }

@@ -11,13 +11,13 @@ import (
 
 // canExpire reports whether a user has a ban or a mute, the only roles that can expire. An older shard, which does
 // not support expiry, may have made a user with a timed ban an owner.
-func (f *Facts) canEnd(user string) bool {
+func (f *Facts) canExpire(user string) bool {
 	role := f.role(user)
 	return role == comms.RoleBanned || role == comms.RoleMuted
 }
 
 // expiries returns the users who have a timed sanction, each with the earliest expiry in Unix milliseconds.
-func (f *Facts) ends() (ends map[string]int64) {
+func (f *Facts) expiries() (ends map[string]int64) {
 	for key := range f.Set {
 		user, timed := strings.CutPrefix(key, comms.FactUntil)
 		if !timed {
@@ -46,19 +46,19 @@ func earlier(a, b int64) int64 {
 }
 
 // firstExpiry returns when the next sanction expires, in Unix milliseconds, or 0 if none does.
-func (f *Facts) firstEnd() (first int64) {
-	for _, at := range f.ends() {
+func (f *Facts) firstExpiry() (first int64) {
+	for _, at := range f.expiries() {
 		first = earlier(first, at)
 	}
 	return first
 }
 
 // expiredUsers returns the users who have an expired sanction.
-func (f *Facts) ended(now time.Time) (users []string) {
-	if f.nextEnd == 0 || now.UnixMilli() < f.nextEnd { // This is the common case.
+func (f *Facts) expiredUsers(now time.Time) (users []string) {
+	if f.nextExpiry == 0 || now.UnixMilli() < f.nextExpiry { // This is the common case.
 		return nil
 	}
-	for user, at := range f.ends() {
+	for user, at := range f.expiries() {
 		if now.UnixMilli() >= at {
 			users = append(users, user)
 		}
@@ -69,7 +69,7 @@ func (f *Facts) ended(now time.Time) (users []string) {
 // At returns the facts without the sanctions that have expired by now. The record that lifts a sanction may still be
 // queued, or may not exist yet because the room was not open.
 func (f *Facts) At(now time.Time) *Facts {
-	users := f.ended(now)
+	users := f.expiredUsers(now)
 	if len(users) == 0 {
 		return f
 	}
@@ -87,12 +87,12 @@ func (f *Facts) At(now time.Time) *Facts {
 // EndRoles queues records that lift the expired bans and mutes. Storing expiry as an ordinary record means that
 // clients do not need a clock to know who is banned.
 func (r *Room) EndRoles(now time.Time) {
-	if r.endsRoles {
+	if r.expiryQueued {
 		return
 	}
-	for _, user := range r.facts.ended(now) {
-		r.endsRoles = true
-		r.queue = append(r.queue, r.ownRecord(&r.endsRoles, func() string { return r.facts.planExpiry(user, now) }))
+	for _, user := range r.facts.expiredUsers(now) {
+		r.expiryQueued = true
+		r.queue = append(r.queue, r.systemRecord(&r.expiryQueued, func() string { return r.facts.planExpiry(user, now) }))
 	}
 }
 
@@ -103,19 +103,19 @@ func (f *Facts) planExpiry(user string, now time.Time) (content string) {
 	if after == before {
 		return ""
 	}
-	return after.stored(user).Content(statusWords(comms.NoticeUser, user, before, after, ""))
+	return after.stored(user).Content(describeStatus(comms.NoticeUser, user, before, after, ""))
 }
 
 // systemRecord returns a record authored by the room itself. plan is called when the batch is built, and returns the
 // content, or "" if the record is no longer needed. *pending is set to false once the outcome is known.
-func (r *Room) ownRecord(waits *bool, plan func() string) queued {
+func (r *Room) systemRecord(pending *bool, plan func() string) queued {
 	by := &Person{User: comms.NoticeUser, Operator: true}
-	rec := r.expect(roomlog.Record{Kind: roomlog.KindSet, User: by.User, ID: comms.NewSessionID()})
+	rec := r.trackPending(roomlog.Record{Kind: roomlog.KindSet, User: by.User, ID: comms.NewSessionID()})
 	return queued{from: by, message: rec, change: &Change{
 		Decide: func(record *roomlog.Record) (changes bool, err error) {
 			record.Content = plan()
 			return record.Content != "", nil
 		},
-		Answer: func(error) { *waits = false },
+		Answer: func(error) { *pending = false },
 	}}
 }

@@ -18,7 +18,7 @@ const maxFacts = 1000
 // StoredFacts returns a room's facts from its stored info.
 func StoredFacts(room string, info roomlog.RoomInfo) Facts {
 	f := Facts{Room: room, Topic: info.Description, Set: info.Facts}
-	f.nextEnd = f.firstEnd()
+	f.nextExpiry = f.firstExpiry()
 	return f
 }
 
@@ -30,8 +30,8 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 	}
 	for _, fact := range r.RoomFacts() {
 		f.Set = roomlog.WithFact(f.Set, fact)
-		f.nextEnd = f.firstEnd()
-		f.noteVisit(fact, r)
+		f.nextExpiry = f.firstExpiry()
+		f.trackClientState(fact, r)
 		listed = fact.Key == comms.FactClosed
 	}
 	return listed
@@ -113,7 +113,7 @@ func (f *Facts) Listed(limits Limits) []comms.Fact {
 }
 
 // suggestOwners returns a suffix for an error message that names who could perform an action.
-func (f *Facts) whoCould(do string) string {
+func (f *Facts) suggestOwners(do string) string {
 	owners := f.someOwners()
 	if len(owners) == 0 {
 		return "; an operator could " + do
@@ -122,7 +122,7 @@ func (f *Facts) whoCould(do string) string {
 }
 
 // describeFact returns the readable text of a record in which author sets a fact. For roles, see describeStatus.
-func factWords(author string, fact comms.Fact) string {
+func describeFact(author string, fact comms.Fact) string {
 	ignored, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored)
 	switch {
 	case ignores && fact.Value != "":

@@ -19,22 +19,22 @@ type Past struct {
 // Open returns a Room with the given state.
 func Open(name string, past Past, limits Limits) *Room {
 	r := &Room{
-		limits: limits, facts: StoredFacts(name, past.Info), order: order{first: past.Info.First, head: past.Head},
-		recent:   recent{byID: map[messageID]*Message{}, completeAfter: past.Head.Seq},
-		presence: presence{room: name, away: past.Away, unknownUntil: past.UnknownUntil, users: map[string]attendance{}, changed: map[string]change{}},
+		limits: limits, facts: StoredFacts(name, past.Info), sequencer: sequencer{first: past.Info.First, head: past.Head},
+		dedup:    dedupWindow{byID: map[messageID]*Message{}, completeAfter: past.Head.Seq},
+		presence: presence{room: name, away: past.Away, unknownUntil: past.UnknownUntil, users: map[string]userPresence{}, changed: map[string]presenceChange{}},
 		seats:    map[*Person]*seat{},
 	}
-	r.presence.recent, r.presence.limits = &r.recent, &r.limits
+	r.presence.dedup, r.presence.limits = &r.dedup, &r.limits
 	if past.Visit != nil {
-		r.facts.visit = past.Visit.WithText("")
+		r.facts.clientState = past.Visit.WithText("")
 	}
 	if len(past.Tail) > 0 {
-		r.recent.completeAfter = past.Tail[0].Record.Seq - 1
+		r.dedup.completeAfter = past.Tail[0].Record.Seq - 1
 	}
 	for _, m := range past.Tail {
-		r.order.noteEpoch(m.Record.Seq, m.Record.Epoch)
-		r.recent.byID[m.id()] = m
-		r.recent.add(m)
+		r.sequencer.recordEpoch(m.Record.Seq, m.Record.Epoch)
+		r.dedup.byID[m.id()] = m
+		r.dedup.add(m)
 	}
 	for u := range past.Away {
 		r.presence.setShown(u, true)
@@ -50,8 +50,8 @@ func (r *Room) Facts() *Facts { return &r.facts }
 
 // Trim releases memory that the room does not need. The caller runs it periodically.
 func (r *Room) Trim(now time.Time) {
-	r.forgetVoices(now)
-	r.recent.trim(r.order.head.Seq)
+	r.pruneSenders(now)
+	r.dedup.trim(r.sequencer.head.Seq)
 	if len(r.queue)+len(r.batch) == 0 {
 		r.queue, r.batch = nil, nil
 	}
@@ -60,5 +60,5 @@ func (r *Room) Trim(now time.Time) {
 // IsIdle reports whether the room could be closed and reopened without losing state. That includes rate limit state,
 // whose loss would grant users a new burst.
 func (r *Room) IsIdle() bool {
-	return len(r.queue)+len(r.batch)+len(r.presence.away)+len(r.talk.voices) == 0
+	return len(r.queue)+len(r.batch)+len(r.presence.away)+len(r.limiter.senders) == 0
 }

@@ -23,14 +23,14 @@ func (r *Room) decideReaction(who *Person, to comms.Reaction, message *roomlog.R
 	if message.IsDeleted() {
 		return nil, NotAllowed(fmt.Sprintf("message %d is deleted", message.Seq))
 	}
-	changed, changes := message.WithReaction(to, who.User, who.Key != "", r.order.upcoming())
+	changed, changes := message.WithReaction(to, who.User, who.Key != "", r.sequencer.upcoming())
 	if !changes {
 		return nil, nil
 	}
 	if err := checkReactions(changed.Reactions()); err != nil && !to.Back {
 		return nil, err
 	}
-	if !r.isInCharge(who) && !r.reacts.count(who, now) {
+	if !r.canModerate(who) && !r.reactions.count(who, now) {
 		return nil, errTooManyChanges("reactions", now)
 	}
 	words := "reacted " + to.Emoji + " to what " + message.User + " said"

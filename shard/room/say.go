@@ -33,31 +33,31 @@ func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Rep
 		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errNotJoined})
 		return Settled
 	}
-	inOrder := seat.takes(rec.ID)
-	is, known := r.recent.recognize(&rec)
+	inOrder := seat.accepts(rec.ID)
+	status, known := r.dedup.lookup(&rec)
 	switch {
-	case is == taken:
+	case status == dedupConflict:
 		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errIDConflict})
 		return Settled
-	case is == stored:
-		seat.isStored()
-		effects.add(Effect{Type: Repeated, To: who, Record: known.answerTo(&rec)})
+	case status == dedupStored:
+		seat.markAlreadyStored()
+		effects.add(Effect{Type: Repeated, To: who, Record: known.ackFor(&rec)})
 		return Settled
 	case !inOrder:
 		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errOutOfOrder})
 		return Settled
-	case is == waiting:
+	case status == dedupPending:
 		r.reassign(effects, known, who)
 		return Settled
-	case repeat.Again && repeat.Seen < r.recent.completeAfter:
+	case repeat.Again && repeat.Seen < r.dedup.completeAfter:
 		return Search
 	}
-	if err := r.checkSlow(&rec); err != nil {
+	if err := r.checkSlowMode(&rec); err != nil {
 		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: err})
 		return Settled
 	}
-	seat.behind = nil
-	q := queued{from: who, message: r.expect(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
+	seat.deferred = nil
+	q := queued{from: who, message: r.trackPending(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
 	effects.add(Effect{To: who, Bytes: q.size})
 	if r.hold(&q, seat, now) {
 		return Held
@@ -69,9 +69,9 @@ func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Rep
 // Found responds to a message for which Say returned Search, after the caller has found a record with its ID in the
 // log.
 func (r *Room) Found(effects *Effects, who *Person, rec, found *roomlog.Record) {
-	if isRepeat(found, rec) {
+	if isDuplicate(found, rec) {
 		if seat := r.seats[who]; seat != nil {
-			seat.isStored()
+			seat.markAlreadyStored()
 		}
 		effects.add(Effect{Type: Repeated, To: who, Record: found})
 	} else {
@@ -82,7 +82,7 @@ func (r *Room) Found(effects *Effects, who *Person, rec, found *roomlog.Record) 
 // reassign handles a duplicate of a message that is still queued. If the two came over different connections, the
 // client has abandoned the older one. That seat ends, and the message is attributed to the newer one.
 func (r *Room) reassign(effects *Effects, m *Message, who *Person) {
-	q := r.waiting(m)
+	q := r.findQueued(m)
 	q.again = true
 	from := q.from
 	if from == who {

@@ -82,7 +82,7 @@ func (s *scene) play(steps string) string {
 		s.step(step)
 		s.carryOut()
 	}
-	if !s.room.Waits() && len(s.appending) == 0 && len(s.room.talk.holding) == 0 {
+	if !s.room.Waits() && len(s.appending) == 0 && len(s.room.limiter.holding) == 0 {
 		for name, n := range s.unstored {
 			if n != 0 {
 				s.t.Errorf("%s: %d bytes of %c wait, though no message does", steps, n, name)
@@ -119,7 +119,7 @@ func (s *scene) step(step string) {
 	case "door":
 		s.closed = true
 	case "forget":
-		s.room.recent.forgetOlder(0)
+		s.room.dedup.forgetOlder(0)
 	default:
 		s.act(step[0], step[1:])
 	}

@@ -15,7 +15,7 @@ import (
 // join why its messages are waiting, and could then not report a long storage outage.
 
 // maxRejections limits the size of a seat's rejection list. Clients have far fewer messages in flight.
-const maxRefusals = 1024
+const maxRejections = 1024
 
 // errOutOfOrder rejects a message that was sent after a rejected one.
 var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlier message was refused and must come again first", Retry: 1}
@@ -23,99 +23,99 @@ var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlie
 // accepts reports whether an incoming message is in order, and records it as rejected if not. After a rejection, it
 // accepts only the first rejected message, or a later one that has arrived before and that the client is evidently
 // restarting with.
-func (s *seat) takes(id string) bool {
-	if s.refusals == nil {
+func (s *seat) accepts(id string) bool {
+	if s.rejections == nil {
 		return true
 	}
-	if i := slices.Index(s.refusals.ids, id); i == 0 || s.refusals.stored && 0 < i && i < s.refusals.came {
-		s.behind = s.refusals.after(i)
-		s.refusals = nil
+	if i := slices.Index(s.rejections.ids, id); i == 0 || s.rejections.stored && 0 < i && i < s.rejections.arrived {
+		s.deferred = s.rejections.after(i)
+		s.rejections = nil
 		return true
 	}
-	s.refuse(id, false)
+	s.reject(id, false)
 	return false
 }
 
 // markAlreadyStored is called after accepts if the message turns out to be stored already. The client may then not be
 // restarting, but resending an old message after the rejected ones, which must still come first.
-func (s *seat) isStored() {
-	if s.refusals == nil {
-		s.refusals = s.behind
+func (s *seat) markAlreadyStored() {
+	if s.rejections == nil {
+		s.rejections = s.deferred
 	}
-	s.behind = nil
+	s.deferred = nil
 }
 
 // after returns the rejections that follow index i, or nil if there are none.
-func (r *refusals) after(i int) *refusals {
+func (r *rejections) after(i int) *rejections {
 	if i+1 == len(r.ids) {
 		return nil
 	}
-	return &refusals{ids: r.ids[i+1:], came: max(0, r.came-i-1), stored: true}
+	return &rejections{ids: r.ids[i+1:], arrived: max(0, r.arrived-i-1), stored: true}
 }
 
 // reject records that an incoming message was rejected and must be resent. again tells whether it was already a
 // resend.
-func (s *seat) refuse(id string, again bool) {
-	if s.refusals == nil {
-		s.refusals = &refusals{stored: again}
+func (s *seat) reject(id string, again bool) {
+	if s.rejections == nil {
+		s.rejections = &rejections{stored: again}
 	}
-	r := s.refusals
+	r := s.rejections
 	i := slices.Index(r.ids, id)
-	if i < 0 && len(r.ids) < maxRefusals {
+	if i < 0 && len(r.ids) < maxRejections {
 		i = len(r.ids)
 		r.ids = append(r.ids, strings.Clone(id)) // The ID shares memory with the message's text.
-		if r.came < i {                          // Its position is unknown until the others arrive again.
+		if r.arrived < i {                       // Its position is unknown until the others arrive again.
 			return
 		}
 	}
-	r.came = i + 1
+	r.arrived = i + 1
 }
 
 // rejectLater is called after some or all of a batch was rejected. It also rejects the messages that the same clients
 // have sent since. Changes are exempt from this ordering.
-func (r *Room) refuseLater(effects *Effects, unstored []queued) {
-	refused := map[*Person]*refusals{}
+func (r *Room) rejectLater(effects *Effects, unstored []queued) {
+	refused := map[*Person]*rejections{}
 	for _, q := range unstored {
 		if q.change != nil {
 			continue
 		}
 		if refused[q.from] == nil {
-			refused[q.from] = &refusals{stored: q.again}
+			refused[q.from] = &rejections{stored: q.again}
 		}
 		refused[q.from].add(&q)
 	}
 	r.deleteQueued(func(q *queued) bool {
 		for who, all := range refused {
 			said := q.from == who
-			former := r.seats[q.from] == nil && q.from.isClient(who) // The client will resend it over its current connection.
+			former := r.seats[q.from] == nil && q.from.isSameClient(who) // The client will resend it over its current connection.
 			if q.change != nil || !said && !former {
 				continue
 			}
 			if said {
 				all.add(q)
 			}
-			r.refuse(effects, q, errOutOfOrder)
+			r.reject(effects, q, errOutOfOrder)
 			return true
 		}
 		return false
 	})
 	for who, all := range refused {
 		if seat := r.seats[who]; seat != nil {
-			if seat.refusals != nil { // These arrived later, and were never queued.
-				all.ids = append(all.ids, seat.refusals.ids...)
+			if seat.rejections != nil { // These arrived later, and were never queued.
+				all.ids = append(all.ids, seat.rejections.ids...)
 			}
-			seat.refusals = all
+			seat.rejections = all
 		}
 	}
 }
 
 // add appends the ID of a queued message.
-func (r *refusals) add(q *queued) { r.ids = append(r.ids, strings.Clone(q.message.Record.ID)) }
+func (r *rejections) add(q *queued) { r.ids = append(r.ids, strings.Clone(q.message.Record.ID)) }
 
 // InOrder reports whether a message from a person in the room passes the ordering check. If not, it adds the
 // rejection to effects.
 func (r *Room) InOrder(effects *Effects, who *Person, id string) bool {
-	if r.seats[who].takes(id) {
+	if r.seats[who].accepts(id) {
 		return true
 	}
 	effects.add(Effect{Type: Refused, To: who, ID: id, Err: errOutOfOrder})
@@ -125,7 +125,7 @@ func (r *Room) InOrder(effects *Effects, who *Person, id string) bool {
 // Refuse rejects a message from a person in the room that the caller cannot queue now, and expects it to be resent.
 // again tells whether it was already a resend.
 func (r *Room) Refuse(effects *Effects, who *Person, id string, again bool, why error) {
-	r.seats[who].refuse(id, again)
+	r.seats[who].reject(id, again)
 	effects.add(Effect{Type: Refused, To: who, ID: id, Err: why})
 }
 

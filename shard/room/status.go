@@ -14,7 +14,7 @@ import (
 // It is stored in three facts, which one record sets together. comms.FactRole has the value that is in effect: a ban,
 // else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only
 // these two, so they enforce the sanction. comms.FactStatus has the rest.
-type status struct {
+type userStatus struct {
 	role      string // comms.RoleOwner, comms.RoleMember or ""
 	delegated bool   // the ownership comes from an appointed operator, directly or through other owners
 	ban, mute sanction
@@ -34,7 +34,7 @@ const (
 )
 
 // statusOf returns a user's status.
-func (f *Facts) statusOf(user string) (s status) {
+func (f *Facts) statusOf(user string) (s userStatus) {
 	effective := f.role(user)
 	until, _ := parseMillis(f.Set[comms.FactUntil+user])
 	switch effective {
@@ -83,7 +83,7 @@ func (s sanction) end() string {
 func (s sanction) isOver(now time.Time) bool { return s.until != 0 && s.until <= now.UnixMilli() }
 
 // effective returns the values of comms.FactRole and comms.FactUntil.
-func (s status) effective() (role, until string) {
+func (s userStatus) effective() (role, until string) {
 	switch {
 	case s.ban.on:
 		return comms.RoleBanned, s.ban.end()
@@ -94,7 +94,7 @@ func (s status) effective() (role, until string) {
 }
 
 // stored returns the status as it is stored.
-func (s status) stored(user string) roomlog.RoleChange {
+func (s userStatus) stored(user string) roomlog.RoleChange {
 	c := roomlog.RoleChange{User: user}
 	c.Role, c.Until = s.effective()
 	var words []string
@@ -117,7 +117,7 @@ func (s status) stored(user string) roomlog.RoleChange {
 }
 
 // at returns the status without the sanctions that have expired.
-func (s status) at(now time.Time) status {
+func (s userStatus) at(now time.Time) userStatus {
 	if s.ban.isOver(now) {
 		s.ban, s.muteLast = sanction{}, false
 	}
@@ -128,7 +128,7 @@ func (s status) at(now time.Time) status {
 }
 
 // statusAfter returns a user's status after who has set comms.FactRole to a value. It does not check permissions.
-func (f *Facts) statusAfter(who *Person, user, value string) status {
+func (f *Facts) statusAfter(who *Person, user, value string) userStatus {
 	s := f.statusOf(user)
 	switch value {
 	case comms.RoleBanned:
@@ -143,7 +143,7 @@ func (f *Facts) statusAfter(who *Person, user, value string) status {
 		if who.dropsOwnRole(user, value) {
 			s.role, s.delegated = "", false
 		} else {
-			s = status{}
+			s = userStatus{}
 		}
 	default:
 		keepsFull := s.role == comms.RoleOwner && !s.delegated
@@ -189,7 +189,7 @@ func (f *Facts) planRole(who *Person, user, value string, now time.Time) (conten
 	if after == before && !leftBehind {
 		return ""
 	}
-	return after.at(now).stored(user).Content(statusWords(who.User, user, before, after, value))
+	return after.at(now).stored(user).Content(describeStatus(who.User, user, before, after, value))
 }
 
 // planUntil returns the content of the record that sets the end of a user's latest sanction, or "" if nothing would
@@ -213,13 +213,13 @@ func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
 		words = "removed the time limit for " + user
 	}
 	if s.muteLast { // comms.FactUntil belongs to the ban.
-		return s.stored(user).Content(words + stillWords(user, s))
+		return s.stored(user).Content(words + describeRemaining(user, s))
 	}
 	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.end()})
 }
 
 // describeStatus describes a change of a user's status for the room's history. value is what author has set.
-func statusWords(author, user string, before, after status, value string) string {
+func describeStatus(author, user string, before, after userStatus, value string) string {
 	var words string
 	switch {
 	case value == comms.RoleBanned:
@@ -248,11 +248,11 @@ func statusWords(author, user string, before, after status, value string) string
 	default:
 		words = "removed the former role of " + user
 	}
-	return words + stillWords(user, after)
+	return words + describeRemaining(user, after)
 }
 
 // describeRemaining names the sanction that remains after a change.
-func stillWords(user string, s status) string {
+func describeRemaining(user string, s userStatus) string {
 	if effective, _ := s.effective(); effective != s.role {
 		return "; " + user + " is still " + effective
 	}

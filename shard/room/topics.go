@@ -65,5 +65,5 @@ func (f *FormerTopic) restored(r *Room) *queued {
 		return nil
 	}
 	rec := roomlog.Record{Kind: roomlog.KindTopic, User: comms.NoticeUser, ID: comms.NewSessionID(), Content: f.text}
-	return &queued{from: &Person{User: comms.NoticeUser, Operator: true}, message: r.expect(rec)}
+	return &queued{from: &Person{User: comms.NoticeUser, Operator: true}, message: r.trackPending(rec)}
 }

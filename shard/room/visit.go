@@ -15,40 +15,40 @@ import (
 func VisitAt(info roomlog.RoomInfo) uint64 { return comms.ParseVisit(info.Facts[comms.FactVisit]).Seq }
 
 // trackClientState remembers a stored record if it sets comms.FactVisit.
-func (f *Facts) noteVisit(fact comms.Fact, r *roomlog.Record) {
+func (f *Facts) trackClientState(fact comms.Fact, r *roomlog.Record) {
 	if fact.Key != comms.FactVisit {
 		return
 	}
-	if f.visit = (roomlog.Record{}); fact.Value != "" {
-		f.visit = r.WithText("")
+	if f.clientState = (roomlog.Record{}); fact.Value != "" {
+		f.clientState = r.WithText("")
 	}
 }
 
 // newClientState returns the fact that saves a client's state in the room's next record.
-func (r *Room) newVisit(who *Person, text string) comms.Fact {
+func (r *Room) newClientState(who *Person, text string) comms.Fact {
 	fact := comms.Fact{Key: comms.FactVisit}
 	if text != "" {
-		fact.Value = comms.Visit{Since: who.Standing.Since(comms.RoomPeople(r.Name())[0]), Seq: r.order.upcoming(), Text: text}.String()
+		fact.Value = comms.Visit{Since: who.Standing.Since(comms.RoomPeople(r.Name())[0]), Seq: r.sequencer.upcoming(), Text: text}.String()
 	}
 	return fact
 }
 
 // replacedClientState returns the deleted version of the previous client state record if next replaces it, or nil.
-func (r *Room) formerVisit(next *roomlog.Record) []roomlog.Record {
-	if !comms.IsPersonal(r.Name()) || r.facts.visit.Seq == 0 {
+func (r *Room) replacedClientState(next *roomlog.Record) []roomlog.Record {
+	if !comms.IsPersonal(r.Name()) || r.facts.clientState.Seq == 0 {
 		return nil
 	}
 	if fact, _ := next.Fact(); fact.Key != comms.FactVisit {
 		return nil
 	}
-	return []roomlog.Record{r.facts.visit}
+	return []roomlog.Record{r.facts.clientState}
 }
 
 // errStaleClientState rejects a name's new account until the previous account's client state is deleted.
-var errOthersVisit = &comms.Error{Code: comms.CodeNotReady, Message: "what the former owner of the name has left behind is being deleted; try again", Retry: 200}
+var errStaleClientState = &comms.Error{Code: comms.CodeNotReady, Message: "what the former owner of the name has left behind is being deleted; try again", Retry: 200}
 
 // hasStaleClientState reports whether the room holds client state from an earlier account with the same name.
-func (f *Facts) hasOthersVisit(names Standing) bool {
+func (f *Facts) hasStaleClientState(names Standing) bool {
 	if !comms.IsPersonal(f.Room) {
 		return false
 	}
@@ -58,14 +58,14 @@ func (f *Facts) hasOthersVisit(names Standing) bool {
 
 // EndVisit queues the deletion of any client state from an earlier account with the same name.
 func (r *Room) EndVisit(names Standing) {
-	if !r.endsVisit && r.facts.hasOthersVisit(names) {
-		r.endsVisit = true
-		r.queue = append(r.queue, r.ownRecord(&r.endsVisit, func() string {
-			if !r.facts.hasOthersVisit(names) {
+	if !r.stateDeletionQueued && r.facts.hasStaleClientState(names) {
+		r.stateDeletionQueued = true
+		r.queue = append(r.queue, r.systemRecord(&r.stateDeletionQueued, func() string {
+			if !r.facts.hasStaleClientState(names) {
 				return ""
 			}
 			over := comms.Fact{Key: comms.FactVisit}
-			return roomlog.SetContent(factWords(comms.NoticeUser, over), over)
+			return roomlog.SetContent(describeFact(comms.NoticeUser, over), over)
 		}))
 	}
 }
