@@ -1,11 +1,29 @@
 package shard
 
 import (
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/room"
 )
+
+// actor is a user on one client program, on whose behalf a session sends commands. Rooms track presence and message
+// order per actor.
+//
+// A client's session has one actor, which may have a seat in many rooms. A router's session has one actor per seat,
+// that is, per relayed client and room (see comms.Person).
+type actor struct {
+	session *session
+
+	room.Person // for a session's own actor, set once at the hello under Server.open.mu
+
+	seat uint64 // a relayed client's seat number; 0 for a session's own actor or one without a seat
+
+	accountUsed atomic.Bool // caches that the account is marked as used
+
+	dedup *dedupCache // nil after a new message; only the session's reader uses it
+}
 
 // actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. For a seat
 // that has ended, it returns an actor that is in no room.
@@ -65,15 +83,3 @@ func (who *actor) forgetSeat() {
 // firstSeat returns the number that precedes a shard's first seat number. A shard assigns fewer than a million seats
 // per second, so its numbers stay below those that it assigns after a restart.
 func firstSeat(start time.Time) uint64 { return uint64(start.UnixMicro()) }
-
-// forgetRoom records that the session has left a room that p served. It does nothing if the session has since
-// rejoined the room in a reopened partition.
-func (s *session) forgetRoom(name string, p *partition) {
-	s.mu.Lock()
-	if s.joined[name] == p {
-		delete(s.joined, name)
-	}
-	s.mu.Unlock()
-}
-
-const maxJoined = 1000 // most rooms per session; routers are exempt

@@ -2,18 +2,18 @@ package shard
 
 import (
 	"context"
+	"sync/atomic"
 
 	"positivity-exchange/comms"
 )
 
-const (
-	// maxUncommitted is how many bytes of a session's messages may wait to be stored. Above it the shard stops
-	// reading from the session, so that unresponsive storage cannot make it buffer unlimited input.
-	maxUncommitted = comms.MaxUnstored
-	// maxRouterUncommitted is the limit for a router, which may relay thousands of clients and limits each of them
-	// itself. A hundred of them can be rate limited at once without blocking the others.
-	maxRouterUncommitted = 100 * comms.MaxUnstored
-)
+// uncommitted counts the bytes of a session's messages that are queued but neither stored nor rejected yet. Only the
+// session's reader calls waitBelow.
+type uncommitted struct {
+	bytes   atomic.Int64
+	limit   atomic.Int64  // the reader is waiting for bytes to fall below this; 0 if it is not waiting
+	reached chan struct{} // signals that bytes may be below limit; nil before the first wait
+}
 
 // waitBelow blocks until fewer than limit bytes are uncommitted, or ctx ends. Another
 // goroutine must be committing.
@@ -32,6 +32,25 @@ func (u *uncommitted) waitBelow(ctx context.Context, limit int64) error {
 	}
 	return ctx.Err()
 }
+
+// add adjusts the count by n, which may be negative, and wakes a waiting reader.
+func (u *uncommitted) add(n int64) {
+	if u.bytes.Add(n) < u.limit.Load() {
+		select {
+		case u.reached <- struct{}{}:
+		default:
+		}
+	}
+}
+
+const (
+	// maxUncommitted is how many bytes of a session's messages may wait to be stored. Above it the shard stops
+	// reading from the session, so that unresponsive storage cannot make it buffer unlimited input.
+	maxUncommitted = comms.MaxUnstored
+	// maxRouterUncommitted is the limit for a router, which may relay thousands of clients and limits each of them
+	// itself. A hundred of them can be rate limited at once without blocking the others.
+	maxRouterUncommitted = 100 * comms.MaxUnstored
+)
 
 // awaitCommits waits briefly until all of the session's messages are stored or rejected, and flushes the responses.
 func (s *session) awaitCommits() {

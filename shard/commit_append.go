@@ -3,10 +3,17 @@ package shard
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/shard/roomlog"
 )
+
+// appendState tracks the failures of a partition's appends.
+type appendState struct {
+	rejections  *roomlog.Outage // logs why appends are rejected; users get only a generic error
+	reacquiring atomic.Bool     // the partition is being reacquired after data loss
+}
 
 // append stores records in the partition's log. All appends must go through it, because it tracks storage failures
 // and reacquires the partition after data loss.
@@ -123,11 +130,4 @@ func (p *partition) readOutcome(records []roomlog.Record, epoch uint64) (stored 
 		}
 	}
 	return stored, nil
-}
-
-// hasEnded reports whether the partition has ended. The caller must not hold mu.
-func (p *partition) hasEnded() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.ended
 }

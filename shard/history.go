@@ -2,11 +2,9 @@ package shard
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -87,62 +85,4 @@ func (h *historyPage) event() comms.Event {
 		page.More = h.command.Before != 0 && h.records[0].Seq > max(h.first, 1) || h.command.Before == 0 && h.records[n-1].Seq < h.head
 	}
 	return page
-}
-
-// create stores a new room. The room is opened by the first command that enters it.
-func (q request) create(c comms.CreateRoom) {
-	s := q.session
-	p, _, _, err := q.actor.enterRoom(c.Room, room.ActCreate)
-	if err != nil {
-		q.reject(err, c.Room)
-		return
-	}
-	var epoch uint64
-	if err = q.actor.markAccountUsed(); err == nil {
-		epoch, err = s.createWithQuota(p, c.Room, c.Description, q.actor)
-	}
-	if err != nil && comms.IsPrivate(c.Room) {
-		err = q.actor.hideRoomExists(c.Room, err)
-	}
-	if err != nil {
-		q.reject(err, c.Room)
-		return
-	}
-	if !comms.IsPrivate(c.Room) {
-		s.server.roomsChanged(p.id)
-	}
-	q.reply(comms.RoomCreated{Room: c.Room, Description: c.Description, Epoch: epoch})
-}
-
-// locate confirms that this shard serves the room. It does so even if storage cannot tell whether the room exists,
-// because the command is used to diagnose outages.
-func (q request) locate(c comms.Locate) {
-	s := q.session
-	p, err := s.server.holdPartition(s.ctx, membership.Partition(c.Room))
-	if err != nil {
-		q.reject(err, c.Room)
-		return
-	}
-	p.mu.Lock()
-	epoch, known := p.epoch, p.rooms[c.Room] != nil || comms.IsPrivate(c.Room) // Do not reveal whether a private room exists.
-	p.mu.Unlock()
-	if !known {
-		if _, _, err := s.server.opts.Log.Head(s.ctx, p.id, c.Room); errors.Is(err, roomlog.ErrNoRoom) {
-			q.reject(storageError(err, c.Room), c.Room)
-			return
-		}
-	}
-	q.reply(comms.Located{Room: c.Room, Partition: p.id, Shard: s.server.opts.Name, Addr: s.server.opts.Gossip.Self().Client, Epoch: epoch})
-}
-
-// hideRoomExists returns the error for a failed attempt to create a private room. Only users who may enter the room
-// learn that it exists. Others are only told to choose another name.
-func (who *actor) hideRoomExists(name string, refused error) error {
-	if comms.AsError(refused).Code != comms.CodeRoomExists {
-		return refused
-	}
-	if _, _, _, err := who.enterRoom(name, room.ActHistory); err != nil {
-		return room.NotAllowed("#" + name + " cannot be made; take another name")
-	}
-	return refused
 }

@@ -69,15 +69,3 @@ func updateTexts(page []roomlog.Record, back bool, update func(*roomlog.Record) 
 	}
 	return page
 }
-
-// updatePendingReads passes the new versions of a room's messages to the reads in progress.
-func (p *partition) updatePendingReads(room string, messages []roomlog.Record) {
-	for read := range p.pendingReads {
-		if read.room != room {
-			continue
-		}
-		for _, m := range messages {
-			read.changed[m.Seq] = m
-		}
-	}
-}

@@ -6,6 +6,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
+// pendingRead collects the changes to a room's messages while they are being read from the log. The partition's mu
+// guards it.
+type pendingRead struct {
+	room    string
+	changed map[uint64]roomlog.Record // current versions of the changed messages, by sequence
+}
+
 // logPage is a response that contains records read from the log. Messages may change during the read, and a client
 // must never receive old text after the event that announces the change.
 type logPage interface {
@@ -91,4 +98,16 @@ func (s *session) awaitPageTurn() (queued func()) {
 	s.pageTurn.Lock()
 	s.out.Wait(s.ctx) //nolint:errcheck // on failure the connection is closing
 	return s.pageTurn.Unlock
+}
+
+// updatePendingReads passes the new versions of a room's messages to the reads in progress.
+func (p *partition) updatePendingReads(room string, messages []roomlog.Record) {
+	for read := range p.pendingReads {
+		if read.room != room {
+			continue
+		}
+		for _, m := range messages {
+			read.changed[m.Seq] = m
+		}
+	}
 }

@@ -5,11 +5,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
+
+// loadLock lets one goroutine at a time load a partition's rooms from the log, because concurrent loads would mostly
+// read the same data.
+type loadLock struct {
+	slot          chan struct{} // semaphore; never acquired with the partition's mu held
+	fileRoomsMade atomic.Bool   // createFileRooms has succeeded
+}
+
+// prefetched caches the state of rooms that are not open yet, so that opening them needs fewer reads. The partition's
+// mu guards it.
+type prefetched struct {
+	since time.Time                   // when the partition was opened
+	heads map[string]roomHead         // heads of the rooms from the rooms file, read when the partition was opened
+	tails map[string][]room.RecordEnd // rooms' newest records, from the previous owner's handover
+}
+
+// roomHead holds the results of roomlog.Log.Head.
+type roomHead struct {
+	at   roomlog.Position // sequence and epoch of the newest record
+	info roomlog.RoomInfo // name, topic and facts
+}
 
 const (
 	// prefetchTTL is how long prefetched room heads are kept. It is short because the commands that cause a partition

@@ -2,13 +2,49 @@ package shard
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
+
+// finishBatch publishes the stored records of a batch and rejects the rest. It appends the rings that have new events
+// to rings. If err is not nil, stored marks the records that were stored nevertheless; nil means none. The caller
+// holds mu.
+func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) []*fanout.Ring {
+	now := time.Now()
+	p.commits.endedAt = now.UnixNano()
+	p.server.counts.lastCommit.Store(p.commits.endedAt)
+	p.erase.storedAt = now
+	at := 0
+	for _, part := range p.commits.parts {
+		r, end := part.room, at+part.records
+		var which []bool
+		if stored != nil {
+			which = stored[at:end]
+		}
+		k, n := r.End(&p.effects, p.commits.records[at:end], which, err)
+		p.applyEffects(r)
+		if k > 0 {
+			r.touch(now)
+			rings = append(rings, r.ring)
+		}
+		if n > 0 && !errors.Is(err, roomlog.ErrFenced) { // Fenced records are resent to the new owner.
+			r.countRejected(p.commits.endedAt, n)
+		}
+		at = end
+	}
+	// A replaced owner's append may fail with other errors too, for example if the process was suspended and lost its
+	// storage connection. The exception is a partition that this shard ended itself after data loss.
+	if errors.Is(err, roomlog.ErrFenced) || err != nil && stored == nil && p.ended && !p.appends.reacquiring.Load() {
+		p.reportFenced(p.epoch, at)
+	}
+	clear(p.commits.parts)
+	clear(p.commits.records)
+	return rings
+}
 
 // applyEffects executes and clears the effects that a room method has added to p.effects. The caller holds mu.
 func (p *partition) applyEffects(r *openRoom) {
@@ -45,42 +81,6 @@ func (p *partition) applyEffects(r *openRoom) {
 	p.effects = p.effects[:0]
 }
 
-// scheduleRoom adds a room to the commit queue if it has records to store. The caller holds mu.
-func (p *partition) scheduleRoom(r *openRoom) {
-	if !r.waiting && r.Waits() {
-		r.waiting = true
-		p.commits.waiting = append(p.commits.waiting, r)
-	}
-}
-
-// buildBatch collects the next batch from the waiting rooms, which assign the sequence numbers.
-func (p *partition) buildBatch() []roomlog.Record {
-	c := &p.commits
-	c.parts, c.records = c.parts[:0], c.records[:0]
-	now := time.Now().UnixMilli()
-	served := 0
-	for _, r := range c.waiting {
-		if len(c.records) >= batchSize {
-			break
-		}
-		served++
-		before := len(c.records)
-		c.records = r.Batch(&p.effects, c.records, batchSize-before, p.epoch, now)
-		p.applyEffects(r)
-		if n := len(c.records) - before; n > 0 {
-			c.parts = append(c.parts, batchPart{r, n})
-		}
-		if r.waiting = r.Waits(); r.waiting {
-			c.waiting = append(c.waiting, r) // Requeue at the back, for fairness.
-		}
-		if r.Changes() {
-			break
-		}
-	}
-	c.waiting = slices.Delete(c.waiting, 0, served)
-	return c.records
-}
-
 // reject tells a sender that a message was not stored.
 func (p *partition) reject(t *room.Effect, name string) {
 	who := actorOf(t.To)
@@ -107,22 +107,3 @@ func (p *partition) publish(r *openRoom, t *room.Effect) {
 	r.countStored(p.commits.endedAt, t.Accepted, len(t.Record.Content), len(p.commits.event)*len(r.subscribers))
 	p.notifyRecipients(r, t.Record)
 }
-
-const (
-	// batchSize is the maximum number of records in one commit.
-	batchSize = 256
-	// readerBatches is how many batches a session's reader commits before a goroutine takes
-	// over. Waking a goroutine costs more than a commit, but the reader has to return to
-	// its session.
-	readerBatches = 4
-	// burstPause is the pause between two full batches, which lets other users' messages be read. With one processor,
-	// the scheduler polls the network only when nothing else can run, or every 10 ms.
-	burstPause = time.Millisecond
-	// busyGap is the longest time between a commit and the next message at which the shard
-	// counts as busy.
-	busyGap = 2 * time.Millisecond
-	// stuckAfter is how long a reader may be blocked in a commit before its session gets a new reader.
-	stuckAfter = 100 * time.Millisecond
-	// largeFanout is the number of subscribers from which fan-out takes longer than a commit or two.
-	largeFanout = 32
-)

@@ -1,13 +1,18 @@
 package shard
 
 import (
-	"context"
 	"maps"
 	"slices"
-	"time"
-
-	"positivity-exchange/comms"
+	"sync"
 )
+
+// registry holds a Server's open partitions, sessions and room reporters.
+type registry struct {
+	mu         sync.Mutex                 // lock order: a partition's mu, then this one
+	partitions map[int]*partition         // partitions that this shard owns and has used, by number
+	sessions   map[*session]struct{}      // includes sessions that have not completed the hello
+	reporters  map[*session]*roomReporter // by the session of the subscribing node
+}
 
 // findPartition returns a partition, or nil if the shard has not opened it.
 func (s *Server) findPartition(id int) *partition {
@@ -36,39 +41,5 @@ func (s *Server) roomsChanged(partition int) {
 	defer s.open.mu.Unlock()
 	for _, w := range s.open.reporters {
 		w.change(func() { w.changed[partition] = true })
-	}
-}
-
-// clientTicket issues a fresh ticket for a client. All client tickets from this shard come from here.
-func (s *Server) clientTicket(who *actor) comms.Ticket {
-	return s.opts.Keys.IssueOwner(who.User, who.Key, time.Now())
-}
-
-// cancelSession cancels the searches that a session has started.
-func (s *searches) cancelSession(connection *session) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, search := range s.byUser {
-		if search.session == connection {
-			search.cancel()
-		}
-	}
-}
-
-// begin registers a user's search. The search must stop when ctx ends, and then call done. For fairness, each user
-// may run one search at a time across all connections; ctx is nil if one is already running.
-func (s *searches) begin(who *actor) (ctx context.Context, done func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if _, searches := s.byUser[who.User]; searches {
-		return nil, nil
-	}
-	ctx, cancel := context.WithCancel(who.session.ctx)
-	s.byUser[who.User] = userSearch{who.session, cancel}
-	return ctx, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.byUser, who.User)
-		cancel()
 	}
 }

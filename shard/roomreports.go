@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"positivity-exchange/comms"
@@ -19,6 +20,18 @@ const (
 	reportRetry     = time.Second // delay before retrying partitions that could not be read
 	maxListFailures = 3           // failures after which a partition is reported as unlistable
 )
+
+// roomReporter sends a router the rooms of the partitions that the partition table assigns to this shard. Its
+// goroutine runs until the router's session ends.
+type roomReporter struct {
+	session *session      // the router's session
+	wake    chan struct{} // tells run to check the fields below
+
+	mu      sync.Mutex   // guards the remaining fields
+	command request      // the session's latest watch_rooms command, whose tag the reports carry
+	changed map[int]bool // partitions whose rooms have changed since run last checked
+	owned   map[int]bool // partitions assigned to this shard when run last checked
+}
 
 // watchRooms starts a roomReporter for the session. If one exists, it reports all partitions again.
 func (q request) watchRooms(comms.WatchRooms) {

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"context"
 	"errors"
 	"strings"
 
@@ -192,40 +191,4 @@ func (q request) setTopic(c comms.SetTopic) {
 		return
 	}
 	who.submit(roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: who.User, ID: c.ID, Content: c.Topic}, c.Again, c.Seen)
-}
-
-// errTooOld rejects a resent message whose original may have been stored and has since expired.
-var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "it may have been in the room before, and removed by now; say it anew if you still want to"}
-
-// maxDedupCache is the number of entries above which an actor's dedupCache is discarded.
-const maxDedupCache = 10_000
-
-// searchLog looks for rec's ID among the room's records after seen and up to upTo. It returns nil if there is no such
-// record. Only the reader of the actor's session calls it.
-func (who *actor) searchLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
-	log, known := p.server.opts.Log, who.dedup
-	if known == nil || known.partition != p || known.room != rec.Room || known.after > seen || len(known.seqs) > maxDedupCache {
-		known = &dedupCache{partition: p, room: rec.Room, after: seen, upTo: seen, seqs: map[string]uint64{}}
-		who.dedup = known
-	}
-	for known.upTo < upTo && known.seqs[rec.ID] == 0 {
-		page, err := log.Read(ctx, p.id, rec.Room, known.upTo+1, 1000, 1<<20)
-		if err != nil {
-			return nil, err
-		}
-		if len(page) == 0 {
-			break
-		}
-		for i := range page {
-			if page[i].User == rec.User {
-				known.seqs[page[i].ID] = page[i].Seq
-			}
-		}
-		known.upTo = page[len(page)-1].Seq
-	}
-	seq, found := known.seqs[rec.ID]
-	if !found {
-		return nil, nil
-	}
-	return p.readRecord(ctx, rec.Room, seq)
 }

@@ -18,6 +18,27 @@ const (
 	maxKeptText = 256
 )
 
+// dedupWindow indexes a room's newest messages by ID, so that a resent message is stored only once.
+type dedupWindow struct {
+	byID          map[messageID]*Message // stored and pending messages
+	stored        []*Message             // stored messages, oldest first; dropped entries are nil
+	completeAfter uint64                 // every stored record with a higher sequence is in byID
+	trimmedAt     uint64                 // the room's newest sequence at the last trim
+}
+
+// messageID identifies a message in its room.
+type messageID struct {
+	user string
+	id   string // chosen by the client, and unique per author
+}
+
+// Message is an entry in a room's deduplication window.
+type Message struct {
+	Record      roomlog.Record // its Seq is 0 until it is stored
+	textDropped bool           // Record.Content was replaced by textHash to save memory
+	textHash    uint16
+}
+
 // id returns the key that identifies the message in its room.
 func (m *Message) id() messageID { return messageID{m.Record.User, m.Record.ID} }
 

@@ -18,6 +18,12 @@ const MaxChangesAMinute = 30
 // message.
 const maxWebhookChanges = 3000
 
+// changeCount counts each user's message changes in the current minute.
+type changeCount struct {
+	minute int64 // minutes since the Unix epoch
+	byUser map[string]int
+}
+
 // describeChange returns the readable text of a record that edits or deletes messages.
 func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 	first := &messages[0]

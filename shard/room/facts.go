@@ -11,6 +11,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
+// Facts holds a room's settings, as derived from its records. Each fact is a key-value pair.
+type Facts struct {
+	Room  string
+	Topic string            // newest topic, or the description with which the room was created
+	Set   map[string]string // values from KindSet records, by key; see comms.Fact
+
+	nextExpiry  int64          // when the next sanction expires, in Unix milliseconds; 0 if none does
+	clientState roomlog.Record // in a personal room, the comms.FactVisit record with its text deleted; zero if there is none
+}
+
 // maxFacts limits the number of a room's facts of each kind, such as roles. The limit is per kind so that a user with
 // very many private rooms (see comms.FactRoom) can still ignore other users.
 const maxFacts = 1000

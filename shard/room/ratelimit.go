@@ -15,6 +15,30 @@ import (
 // that arrive faster are held, and queued later in order. They are not rejected, so clients need not resend them. The
 // shard keeps reading the connection, for its other rooms, until its limit on uncommitted bytes is reached.
 
+// rateLimiter holds a room's rate limit state.
+type rateLimiter struct {
+	senders map[string]*senderLimit // recent senders, by username
+	holding []*senderLimit          // senders that have held records
+	botLoop botLoop
+}
+
+// senderLimit is one user's rate limit state in one room, across all connections.
+type senderLimit struct {
+	user     string
+	messages ratelimit.Bucket // limits messages and topics
+	facts    ratelimit.Bucket // limits facts about the room
+	held     []queued         // records delayed by the rate limit, oldest first; they count as uncommitted
+}
+
+// botLoop detects two users who reply only to each other, as two bots may do forever. Both are then throttled until a
+// third user posts, or until neither posts for botLoopTimeout.
+type botLoop struct {
+	last, other *senderLimit // the last two distinct senders
+	at          int64        // time of the last message, in Unix nanoseconds
+	turns       int          // consecutive alternations between the two
+	throttled   bool         // last and other are throttled
+}
+
 const (
 	// botLoopTurns is how many times two users must alternate, each time within botLoopGap, before they are
 	// throttled.
@@ -206,4 +230,23 @@ func (r *Room) reportBotLoop(now int64) {
 	}
 	notice := r.trackPending(roomlog.Record{Kind: roomlog.KindMessage, User: comms.NoticeUser, ID: "duet-" + strconv.FormatInt(now, 36), Content: words})
 	r.queue = append(r.queue, queued{from: &Person{User: comms.NoticeUser, Operator: true}, message: notice}) // No session waits for a response.
+}
+
+// heldOf returns the records that the rate limit is holding for a user.
+func (t *rateLimiter) heldOf(user string) []queued {
+	if v := t.senders[user]; v != nil {
+		return v.held
+	}
+	return nil
+}
+
+// pruneHolding removes the senders that have no held records from the holding list.
+func (t *rateLimiter) pruneHolding() {
+	t.holding = slices.DeleteFunc(t.holding, func(v *senderLimit) bool {
+		if len(v.held) > 0 {
+			return false
+		}
+		v.held = nil // Release the memory, which is unlikely to be needed soon.
+		return true
+	})
 }

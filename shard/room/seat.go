@@ -14,6 +14,22 @@ import (
 // The client keeps its seat during this. Forcing a rejoin would also preserve the order, but a client forgets at each
 // join why its messages are waiting, and could then not report a long storage outage.
 
+// seat is one person's presence in the room over one connection.
+type seat struct {
+	number     uint64       // increases with each new seat in the room
+	rejections *rejections  // messages that the client must resend; nil if there are none
+	deferred   *rejections  // rejections after the message that the client restarted with, until that is queued; may be nil
+	cutAfter   uint64       // after data loss, 1 + the last surviving sequence that the person saw; otherwise 0
+	sender     *senderLimit // the user's rate limit state; nil before the first message
+}
+
+// rejections lists the messages that a client must resend.
+type rejections struct {
+	ids     []string // in the order in which they were sent, as far as that is known
+	arrived int      // number of ids up to the last one that arrived, at a known position, since the rejection; 0 if none has
+	stored  bool     // the first was a resend and may already be stored, so the client may restart with a later one
+}
+
 // maxRejections limits the size of a seat's rejection list. Clients have far fewer messages in flight.
 const maxRejections = 1024
 

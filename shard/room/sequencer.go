@@ -7,6 +7,14 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
+// sequencer tracks the range of a room's stored records and assigns sequence numbers.
+type sequencer struct {
+	first  uint64             // sequence of the oldest remaining record; 0 if none was removed
+	head   roomlog.Position   // sequence and epoch of the newest stored record
+	epochs []roomlog.Position // first record of each epoch, among the records read or stored since the room was opened
+	next   uint64             // last sequence assigned in the current batch; 0 if there is none
+}
+
 // assign returns the sequence number for the next record of the batch.
 func (o *sequencer) assign() uint64 {
 	o.next = o.upcoming()

@@ -1,0 +1,41 @@
+package shard
+
+import (
+	"maps"
+	"time"
+)
+
+const (
+	// moveGrace is how long users count as present after their room has moved or its shard has crashed.
+	moveGrace = 10 * time.Second
+	// reconnectGrace is how long users count as present after their connection was lost.
+	reconnectGrace = 5 * time.Second
+)
+
+// absences tracks the users who may return to rooms that are not open. An open room tracks its own. The partition's
+// mu guards it.
+type absences struct {
+	until        map[string]map[string]time.Time // until when a user counts as present, by room and user
+	unknownUntil time.Time                       // after a crash, unlisted users may return until this time; otherwise zero
+}
+
+// add makes a user count as present in a room until the given time.
+func (a *absences) add(room, user string, until time.Time) {
+	if a.until[room] == nil {
+		a.until[room] = map[string]time.Time{}
+	}
+	a.until[room][user] = until
+}
+
+// expire removes the users who have not returned in time.
+func (a *absences) expire(now time.Time) {
+	for name, users := range a.until {
+		maps.DeleteFunc(users, func(_ string, until time.Time) bool { return !now.Before(until) })
+		if len(users) == 0 {
+			delete(a.until, name)
+		}
+	}
+	if now.After(a.unknownUntil) {
+		a.unknownUntil = time.Time{}
+	}
+}
