@@ -20,36 +20,36 @@ import (
 // changeAccount handles an account change, such as registering, blocking or unregistering a name. Routers send the
 // command on behalf of their clients, and operators send it directly. The change is a record in accounts.Room, so the
 // shard that owns that room validates it.
-func (q request) changeAccount(c comms.ChangeName) {
-	s := q.session
+func (req request) changeAccount(c comms.ChangeName) {
+	s := req.session
 	act, err := s.auditEntry(c)
 	if err != nil {
-		q.reject(err, "")
+		req.reject(err, "")
 		return
 	}
 	if err = s.server.checkVersion(s.ctx); err == nil && c.Do == comms.SetPhone {
 		err = s.server.checkPushURL(c.Value)
 	}
 	if err != nil {
-		q.reject(err, "")
+		req.reject(err, "")
 		return
 	}
 	var former []roomlog.Record
 	if c.Do == comms.DeleteName { // The caller repeats the command if there are more entries.
 		former, err = roomlog.FormerEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
 		if err != nil {
-			q.reject(storageError(err, accounts.Room), accounts.Room)
+			req.reject(storageError(err, accounts.Room), accounts.Room)
 			return
 		}
 	}
 	p, r, err := s.server.enterAccountsRoom(s.ctx)
 	if err != nil {
-		q.reject(err, accounts.Room)
+		req.reject(err, accounts.Room)
 		return
 	}
 	defer p.mu.Unlock()
 	known := s.server.opts.Names
-	p.propose(q.actor, r, roomlog.KindName, &room.Change{
+	p.propose(req.actor, r, roomlog.KindName, &room.Change{
 		Replaced: former,
 		Decide: func(record *roomlog.Record) (bool, error) {
 			if known.UpTo().Seq != r.Head().Seq {
@@ -73,7 +73,7 @@ func (q request) changeAccount(c comms.ChangeName) {
 			if err == nil && c.Do == comms.SetPhone {
 				s.server.sendTestPush(c.User)
 			}
-			q.replyToChange(err, accounts.Room)
+			req.replyToChange(err, accounts.Room)
 		},
 	})
 }
@@ -121,14 +121,14 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 }
 
 // listDevices responds with an account's devices. Clients must ask a router instead.
-func (q request) listDevices(c comms.ListDevices) {
-	s := q.session
+func (req request) listDevices(c comms.ListDevices) {
+	s := req.session
 	if s.role == comms.AsClient {
-		q.reject(room.NotAllowed("a shard tells operators alone who logs in from where; ask a router about your own name"), "")
+		req.reject(room.NotAllowed("a shard tells operators alone who logs in from where; ask a router about your own name"), "")
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
-	q.reply(comms.DeviceList{Devices: s.server.opts.Names.Devices(c.User, "")})
+	req.reply(comms.DeviceList{Devices: s.server.opts.Names.Devices(c.User, "")})
 }
 
 // errAccountsStale rejects an account change while the account directory is out of date. The caller should retry.
@@ -227,8 +227,8 @@ func (s *session) evictUnauthorized() {
 		p.mu.Lock()
 		if r := p.rooms[name]; r != nil {
 			for person := range r.People() {
-				if who := actorOf(person); who.session == s && who != &s.actor && who.checkLogin() != nil {
-					r.evict(who)
+				if a := actorOf(person); a.session == s && a != &s.actor && a.checkLogin() != nil {
+					r.evict(a)
 				}
 			}
 		}

@@ -10,23 +10,23 @@ import (
 // markAccountUsed marks the actor's account as used, after which it can no longer be unregistered. It must be called
 // before anything is stored under the account. It fails if the account was already unregistered. Its errors can be
 // sent to the client.
-func (who *actor) markAccountUsed() error {
-	if who.accountIsUsed() {
+func (a *actor) markAccountUsed() error {
+	if a.accountIsUsed() {
 		return nil
 	}
-	err := who.session.server.markAccountUsed(who.session.ctx, who.User, who.Key)
-	who.accountUsed.Store(err == nil)
+	err := a.session.server.markAccountUsed(a.session.ctx, a.User, a.Key)
+	a.accountUsed.Store(err == nil)
 	return err
 }
 
 // accountIsUsed reports whether markAccountUsed has nothing to do: the account is already marked, or the actor is a
 // guest.
-func (who *actor) accountIsUsed() bool {
-	if who.Key == "" || who.accountUsed.Load() {
+func (a *actor) accountIsUsed() bool {
+	if a.Key == "" || a.accountUsed.Load() {
 		return true
 	}
-	known := who.session.server.opts.Names.InUse(who.User)
-	who.accountUsed.Store(known)
+	known := a.session.server.opts.Names.InUse(a.User)
+	a.accountUsed.Store(known)
 	return known
 }
 
@@ -47,14 +47,14 @@ func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
 
 // markAccountsUsed marks the accounts involved in a fact as used: the actor's, and that of a user who is granted a
 // role. Read marks and saved client state are exempt, because a later holder of the username would not inherit them.
-func (who *actor) markAccountsUsed(in string, fact comms.Fact) error {
+func (a *actor) markAccountsUsed(in string, fact comms.Fact) error {
 	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit) {
 		return nil
 	}
-	if err := who.markAccountUsed(); err != nil {
+	if err := a.markAccountUsed(); err != nil {
 		return err
 	}
-	s := who.session
+	s := a.session
 	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != "" && s.server.isRegistered(s.ctx, user) {
 		return s.server.markAccountUsed(s.ctx, user, "")
 	}

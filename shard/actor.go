@@ -27,57 +27,57 @@ type actor struct {
 
 // actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. For a seat
 // that has ended, it returns an actor that is in no room.
-func (s *session) actorFor(whom comms.Person) *actor {
+func (s *session) actorFor(person comms.Person) *actor {
 	switch {
 	case s.role != comms.AsRouter:
 		return &s.actor
-	case whom.Seat != 0:
+	case person.Seat != 0:
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if who := s.relayed[whom.Seat]; who != nil {
-			return who
+		if a := s.relayed[person.Seat]; a != nil {
+			return a
 		}
-		return newActor(s, comms.Person{Seat: whom.Seat})
-	case whom.User != "":
-		return newActor(s, whom)
+		return newActor(s, comms.Person{Seat: person.Seat})
+	case person.User != "":
+		return newActor(s, person)
 	}
 	return &s.actor
 }
 
 // newActor returns an actor other than the session's own, such as a relayed client.
-func newActor(s *session, whom comms.Person) *actor {
-	who := &actor{session: s, Person: room.Person{User: whom.User, Key: whom.Key, Client: whom.Client, Hook: comms.IsHookKey(whom.Key), Standing: s.server.opts.Names}, seat: whom.Seat}
-	who.Handle = who
-	return who
+func newActor(s *session, person comms.Person) *actor {
+	a := &actor{session: s, Person: room.Person{User: person.User, Key: person.Key, Client: person.Client, Hook: comms.IsHookKey(person.Key), Standing: s.server.opts.Names}, seat: person.Seat}
+	a.Handle = a
+	return a
 }
 
 // actorOf returns the actor for a room's Person, or nil for records that the room itself creates.
-func actorOf(who *room.Person) *actor {
-	s, _ := who.Handle.(*actor)
+func actorOf(person *room.Person) *actor {
+	s, _ := person.Handle.(*actor)
 	return s
 }
 
 // assignSeat gives a relayed client a seat number, by which the router refers to it from now on. Numbering starts
 // from the shard's start time, so that other shards do not assign the same numbers.
-func (who *actor) assignSeat() {
-	s := who.session
-	who.seat = s.server.counts.seats.Add(1)
+func (a *actor) assignSeat() {
+	s := a.session
+	a.seat = s.server.counts.seats.Add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.relayed == nil {
 		s.relayed = map[uint64]*actor{}
 	}
-	s.relayed[who.seat] = who
+	s.relayed[a.seat] = a
 }
 
 // forgetSeat invalidates the actor's seat number, if it has one.
-func (who *actor) forgetSeat() {
-	if who.seat == 0 {
+func (a *actor) forgetSeat() {
+	if a.seat == 0 {
 		return
 	}
-	who.session.mu.Lock()
-	defer who.session.mu.Unlock()
-	delete(who.session.relayed, who.seat)
+	a.session.mu.Lock()
+	defer a.session.mu.Unlock()
+	delete(a.session.relayed, a.seat)
 }
 
 // firstSeat returns the number that precedes a shard's first seat number. A shard assigns fewer than a million seats

@@ -33,33 +33,33 @@ type audit struct {
 
 // beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, the
 // first note is stored on return.
-func (who *actor) beginAudit(c comms.SetFact) (*audit, error) {
-	s := who.session.server
-	mayModerate := !comms.IsPrivate(c.Room) && !who.Hook && !isEditOrReaction(c)
-	if s.opts.ChangeName == nil || c.Live || !who.Operator && c.Key != comms.FactClosed && !mayModerate {
+func (a *actor) beginAudit(c comms.SetFact) (*audit, error) {
+	s := a.session.server
+	mayModerate := !comms.IsPrivate(c.Room) && !a.Hook && !isEditOrReaction(c)
+	if s.opts.ChangeName == nil || c.Live || !a.Operator && c.Key != comms.FactClosed && !mayModerate {
 		return nil, nil
 	}
-	p, r, _, err := who.enterRoom(c.Room, room.ActSet) // A command that is redirected must leave no note here.
+	p, r, _, err := a.enterRoom(c.Room, room.ActSet) // A command that is redirected must leave no note here.
 	if err != nil {
 		return nil, err
 	}
-	a := &audit{actor: who, command: c}
-	a.required = r.Facts().IsAudited(&who.Person, c.Key)
+	tracker := &audit{actor: a, command: c}
+	tracker.required = r.Facts().IsAudited(&a.Person, c.Key)
 	p.mu.Unlock()
-	if a.required && s.deletions.continues(a.series(), a.expectsMore(), time.Now()) {
+	if tracker.required && s.deletions.continues(tracker.series(), tracker.expectsMore(), time.Now()) {
 		return nil, nil
 	}
-	if a.required {
-		if err := a.record(who.session.ctx, roomlog.OutcomePending); err != nil {
+	if tracker.required {
+		if err := tracker.record(a.session.ctx, roomlog.OutcomePending); err != nil {
 			return nil, err
 		}
 	}
-	return a, nil
+	return tracker, nil
 }
 
 // proposeFact queues the record of a SetFact command, and lets its audit see the decision. The caller holds p.mu.
-func (q request) proposeFact(p *partition, r *openRoom, c *room.Change) {
-	if a, decide := q.audit, c.Decide; a != nil {
+func (req request) proposeFact(p *partition, r *openRoom, c *room.Change) {
+	if a, decide := req.audit, c.Decide; a != nil {
 		c.Decide = func(record *roomlog.Record) (changes bool, err error) {
 			// The user may have become an owner while the command was queued.
 			a.required = a.required || r.Facts().IsAudited(&a.actor.Person, a.command.Key)
@@ -67,7 +67,7 @@ func (q request) proposeFact(p *partition, r *openRoom, c *room.Change) {
 			return a.changed, err
 		}
 	}
-	p.propose(q.actor, r, roomlog.KindSet, c)
+	p.propose(req.actor, r, roomlog.KindSet, c)
 }
 
 // finish records the outcome of a command that has ended with err. It does so even if the client has disconnected.
@@ -220,16 +220,16 @@ func describePosters(value string) string {
 }
 
 // listAuditEntries responds with a page of the audit log. It requires the cluster secret or the operator role.
-func (q request) listAuditEntries(c comms.ListActs) {
-	s, who := q.session.server, q.actor
-	if !who.Operator && !s.opts.Names.IsOperator(who.User, who.Key) {
-		q.reply(*accounts.ErrNotOperator)
+func (req request) listAuditEntries(c comms.ListActs) {
+	s, a := req.session.server, req.actor
+	if !a.Operator && !s.opts.Names.IsOperator(a.User, a.Key) {
+		req.reply(*accounts.ErrNotOperator)
 		return
 	}
-	acts, err := roomlog.ReadActs(q.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
+	acts, err := roomlog.ReadActs(req.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
 	if err != nil {
-		q.reject(storageError(err, ""), "")
+		req.reject(storageError(err, ""), "")
 		return
 	}
-	q.reply(comms.ActList{Acts: acts})
+	req.reply(comms.ActList{Acts: acts})
 }

@@ -39,24 +39,24 @@ func (s *Server) checkWithRefresh(ctx context.Context, key string, check func() 
 
 // checkLogin returns nil if the actor may use its username. Nodes and operators are exempt, because they authenticate
 // with the cluster secret.
-func (who *actor) checkLogin() error {
-	s := who.session
-	if s.role != comms.AsClient && who == &s.actor {
+func (a *actor) checkLogin() error {
+	s := a.session
+	if s.role != comms.AsClient && a == &s.actor {
 		return nil
 	}
-	return s.server.opts.Names.CheckLogin(who.User, who.Key)
+	return s.server.opts.Names.CheckLogin(a.User, a.Key)
 }
 
 // checkWebhook returns an error if the actor is a webhook and the action is outside its scope. A webhook is limited
 // to one room, where it either posts and changes its user's messages, or only reads.
-func (who *actor) checkWebhook(name string, action room.Act) error {
-	if !who.Hook || action == room.ActLeave {
+func (a *actor) checkWebhook(name string, action room.Act) error {
+	if !a.Hook || action == room.ActLeave {
 		return nil
 	}
-	h, _ := who.session.server.opts.Names.Hook(who.Key)
+	h, _ := a.session.server.opts.Names.Hook(a.Key)
 	switch {
 	case h.Room != name:
-		return room.NotAllowed("this hook is not for #" + comms.RoomTitle(name, who.User) + "; px hook makes one that is")
+		return room.NotAllowed("this hook is not for #" + comms.RoomTitle(name, a.User) + "; px hook makes one that is")
 	case action == room.ActCreate, h.Reads && action != room.ActJoin && action != room.ActHistory:
 		return room.NotAllowed("this hook may not do that")
 	}
@@ -65,9 +65,9 @@ func (who *actor) checkWebhook(name string, action room.Act) error {
 
 // rejectByName rejects a command for a private room if the names of the room and the user suffice to decide. This
 // stops non-members from making the shard read or open such rooms.
-func (who *actor) rejectByName(name string, action room.Act) error {
+func (a *actor) rejectByName(name string, action room.Act) error {
 	switch {
-	case !comms.IsPrivate(name) || !who.IsStranger(name, nil, action):
+	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):
 		return nil
 	case action == room.ActCreate:
 		return room.NotAllowed("private rooms are for people whose names are their own: claim yours first")

@@ -14,20 +14,20 @@ import (
 
 // changeMessages handles an edit, a deletion or a reaction. It reads the affected messages first, to check their
 // authors and whether they are already deleted. It starts over if the partition moves in the meantime.
-func (q request) changeMessages(c comms.SetFact) {
-	who, fact := q.actor, comms.Fact{Key: c.Key, Value: c.Value}
+func (req request) changeMessages(c comms.SetFact) {
+	a, fact := req.actor, comms.Fact{Key: c.Key, Value: c.Value}
 	for {
-		p, r, _, err := who.enterRoom(c.Room, room.ActSet)
+		p, r, _, err := a.enterRoom(c.Room, room.ActSet)
 		if err != nil {
-			q.replyToChange(err, c.Room)
+			req.replyToChange(err, c.Room)
 			return
 		}
-		since, isOperator := p.beginRead(c.Room), who.Operator
+		since, isOperator := p.beginRead(c.Room), a.Operator
 		p.mu.Unlock()
-		messages, err := p.readMessages(q.session.ctx, c.Room, fact, isOperator)
+		messages, err := p.readMessages(req.session.ctx, c.Room, fact, isOperator)
 		var former *room.FormerTopic
 		if err == nil {
-			messages, former, err = p.findFormerTopic(q.session.ctx, r, who.User, messages)
+			messages, former, err = p.findFormerTopic(req.session.ctx, r, a.User, messages)
 		}
 		p.mu.Lock()
 		moved := p.ended
@@ -35,9 +35,9 @@ func (q request) changeMessages(c comms.SetFact) {
 		case moved:
 		case err != nil:
 			p.endRead(since)
-			q.replyToChange(err, c.Room)
+			req.replyToChange(err, c.Room)
 		default:
-			q.queueMessageChange(p, r, fact, messages, former, since)
+			req.queueMessageChange(p, r, fact, messages, former, since)
 		}
 		p.mu.Unlock()
 		if !moved {
@@ -48,17 +48,17 @@ func (q request) changeMessages(c comms.SetFact) {
 
 // queueMessageChange queues the record that changes messages. since tracks changes to them after they were read from
 // the log. The caller holds p.mu.
-func (q request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
-	change := &room.Change{Former: former, Answer: func(err error) { q.replyToChange(err, r.Name()) }}
+func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
+	change := &room.Change{Former: former, Answer: func(err error) { req.replyToChange(err, r.Name()) }}
 	change.Decide = func(record *roomlog.Record) (changes bool, err error) {
 		p.endRead(since)
 		for i := range messages {
 			since.update(&messages[i])
 		}
-		change.Replaced, err = r.DecideChange(&q.actor.Person, fact, messages, time.Now(), record)
+		change.Replaced, err = r.DecideChange(&req.actor.Person, fact, messages, time.Now(), record)
 		return len(change.Replaced) > 0, err
 	}
-	q.proposeFact(p, r, change)
+	req.proposeFact(p, r, change)
 }
 
 // readMessages reads the messages that a fact changes. Its errors can be sent to the client. To clean up after a

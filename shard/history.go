@@ -10,16 +10,16 @@ import (
 )
 
 // history responds with a page of a room's records. The session need not have joined the room.
-func (q request) history(c comms.History) {
-	s := q.session
-	p, _, head, err := q.actor.enterRoom(c.Room, room.ActHistory)
+func (req request) history(c comms.History) {
+	s := req.session
+	p, _, head, err := req.actor.enterRoom(c.Room, room.ActHistory)
 	if err != nil {
-		q.reject(err, c.Room)
+		req.reject(err, c.Room)
 		return
 	}
 	read := func() (logPage, error) { return p.readHistory(s.ctx, c, head) }
-	if err := q.replyFromLog(p, c.Room, read, func() {}); err != nil {
-		q.reject(err, c.Room)
+	if err := req.replyFromLog(p, c.Room, read, func() {}); err != nil {
+		req.reject(err, c.Room)
 	}
 }
 

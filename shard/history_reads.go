@@ -56,7 +56,7 @@ func (read *pendingRead) update(r *roomlog.Record) (updated bool) {
 
 // replyFromLog calls read and queues the resulting page as the response. It calls ready just before queuing. It fails
 // if the room was closed or the user lost access during the read. Its errors can be sent to the client.
-func (q request) replyFromLog(p *partition, name string, read func() (logPage, error), ready func()) error {
+func (req request) replyFromLog(p *partition, name string, read func() (logPage, error), ready func()) error {
 	p.mu.Lock()
 	since := p.beginRead(name)
 	p.mu.Unlock()
@@ -64,8 +64,8 @@ func (q request) replyFromLog(p *partition, name string, read func() (logPage, e
 	answer := borrowBuffer()
 	defer buffers.Put(answer)
 	if err == nil {
-		*answer = appendReply(*answer, page.event(), q.tag)
-		defer q.session.awaitPageTurn()()
+		*answer = appendReply(*answer, page.event(), req.tag)
+		defer req.session.awaitPageTurn()()
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -73,7 +73,7 @@ func (q request) replyFromLog(p *partition, name string, read func() (logPage, e
 	switch r := p.rooms[name]; {
 	case err != nil:
 	case r != nil:
-		err = r.Facts().Allowed(&q.actor.Person, room.ActHistory)
+		err = r.Facts().Allowed(&req.actor.Person, room.ActHistory)
 	case p.ended: // The next owner may have changed messages.
 		err = storageError(roomlog.ErrFenced, name)
 	}
@@ -82,10 +82,10 @@ func (q request) replyFromLog(p *partition, name string, read func() (logPage, e
 	}
 	if len(since.changed) > 0 {
 		page.update(since)
-		*answer = appendReply((*answer)[:0], page.event(), q.tag)
+		*answer = appendReply((*answer)[:0], page.event(), req.tag)
 	}
 	ready()
-	q.session.out.Queue(*answer)
+	req.session.out.Queue(*answer)
 	return nil
 }
 

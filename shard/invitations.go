@@ -8,12 +8,12 @@ import (
 )
 
 // listInvitations responds with the invitations of all users. It requires the cluster secret.
-func (q request) listInvitations(comms.ListInvitations) {
-	s := q.session
+func (req request) listInvitations(comms.ListInvitations) {
+	s := req.session
 	if s.role != comms.AsOperator {
-		q.reject(room.NotAllowed("a shard lists invitations only for the cluster's secret; ask a router for your own"), "")
+		req.reject(room.NotAllowed("a shard lists invitations only for the cluster's secret; ask a router for your own"), "")
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
-	q.reply(comms.InvitationList{Invitations: s.server.opts.Names.Invitations("", time.Now())})
+	req.reply(comms.InvitationList{Invitations: s.server.opts.Names.Invitations("", time.Now())})
 }

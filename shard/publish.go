@@ -49,32 +49,32 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 // applyEffects executes and clears the effects that a room method has added to p.effects. The caller holds mu.
 func (p *partition) applyEffects(r *openRoom) {
 	for i := range p.effects {
-		t := &p.effects[i]
-		switch t.Type {
+		effect := &p.effects[i]
+		switch effect.Type {
 		case room.Refused:
-			p.reject(t, r.Name())
+			p.reject(effect, r.Name())
 		case room.Repeated: // Only the session's own reader gets here. Holding mu orders the reply before any later edit.
-			actorOf(t.To).session.out.Queue(room.AppendRecord(nil, t.Record, p.server.opts.Names))
+			actorOf(effect.To).session.out.Queue(room.AppendRecord(nil, effect.Record, p.server.opts.Names))
 		case room.Answered:
-			t.Change.Answer(clientError(t.Err, r.Name()))
+			effect.Change.Answer(clientError(effect.Err, r.Name()))
 		case room.Published:
-			p.publish(r, t)
+			p.publish(r, effect)
 		case room.Changed:
-			p.updatePendingReads(r.Name(), t.Messages)
+			p.updatePendingReads(r.Name(), effect.Messages)
 			r.discardDeletedText(time.Now())
 		case room.Reacted: // Readers get the reaction after the message, so the ring stays valid.
-			p.updatePendingReads(r.Name(), t.Messages)
+			p.updatePendingReads(r.Name(), effect.Messages)
 		case room.Listed:
 			p.server.roomsChanged(p.id)
 		case room.Replaced:
-			r.removeWithError(actorOf(t.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room over another connection"})
+			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room over another connection"})
 		case room.Readmitted:
-			p.reinvite(t.Record)
+			p.reinvite(effect.Record)
 		case room.PutOut:
-			r.evict(actorOf(t.To))
+			r.evict(actorOf(effect.To))
 		}
-		if t.Bytes != 0 {
-			actorOf(t.To).session.uncommitted.add(t.Bytes) // Do this last, so that a waiting session finds its response.
+		if effect.Bytes != 0 {
+			actorOf(effect.To).session.uncommitted.add(effect.Bytes) // Do this last, so that a waiting session finds its response.
 		}
 	}
 	clear(p.effects)
@@ -82,28 +82,28 @@ func (p *partition) applyEffects(r *openRoom) {
 }
 
 // reject tells a sender that a message was not stored.
-func (p *partition) reject(t *room.Effect, name string) {
-	who := actorOf(t.To)
+func (p *partition) reject(effect *room.Effect, name string) {
+	a := actorOf(effect.To)
 	switch {
-	case who == nil: // The room itself created the record.
-	case errors.Is(t.Err, roomlog.ErrFenced):
-		who.send(comms.Redirect{Room: name, Partition: p.id, ID: t.ID, Retry: 50})
+	case a == nil: // The room itself created the record.
+	case errors.Is(effect.Err, roomlog.ErrFenced):
+		a.send(comms.Redirect{Room: name, Partition: p.id, ID: effect.ID, Retry: 50})
 	default:
-		who.reject(clientError(t.Err, name), name, t.ID)
+		a.reject(clientError(effect.Err, name), name, effect.ID)
 	}
 }
 
 // publish appends a stored record to the room's ring. Subscribers receive it once the ring is woken.
-func (p *partition) publish(r *openRoom, t *room.Effect) {
-	if t.Record.Kind == roomlog.KindName {
-		entry, ok := t.Record.Name()
-		p.server.opts.Names.Apply(comms.Position{Seq: t.Record.Seq, Epoch: t.Record.Epoch}, entry, ok)
+func (p *partition) publish(r *openRoom, effect *room.Effect) {
+	if effect.Record.Kind == roomlog.KindName {
+		entry, ok := effect.Record.Name()
+		p.server.opts.Names.Apply(comms.Position{Seq: effect.Record.Seq, Epoch: effect.Record.Epoch}, entry, ok)
 	}
-	if fact, _ := t.Record.Fact(); fact.Key == comms.FactKeeps {
+	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
 		p.retention.next = time.Time{}
 	}
-	p.commits.event = room.AppendRecord(p.commits.event[:0], t.Shown, p.server.opts.Names)
-	r.ring.Append(t.Record.Seq, p.commits.event)
-	r.countStored(p.commits.endedAt, t.Accepted, len(t.Record.Content), len(p.commits.event)*len(r.subscribers))
-	p.notifyRecipients(r, t.Record)
+	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Names)
+	r.ring.Append(effect.Record.Seq, p.commits.event)
+	r.countStored(p.commits.endedAt, effect.Accepted, len(effect.Record.Content), len(p.commits.event)*len(r.subscribers))
+	p.notifyRecipients(r, effect.Record)
 }

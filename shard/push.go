@@ -64,8 +64,8 @@ func (s *Server) sendCall(call comms.Call) {
 
 // handleCall records a push request, or the result of a push notification, for a user whose personal room this shard
 // serves.
-func (q request) handleCall(c comms.Call) {
-	s, own := q.session.server, comms.PersonalRoom(c.User)
+func (req request) handleCall(c comms.Call) {
+	s, own := req.session.server, comms.PersonalRoom(c.User)
 	s.wg.Go(func() { // The node's other commands must not wait for storage.
 		p, err := s.holdPartition(s.ctx, membership.Partition(own))
 		var r *openRoom
@@ -73,12 +73,12 @@ func (q request) handleCall(c comms.Call) {
 			r, err = p.openRoom(s.ctx, own)
 		}
 		if errors.Is(err, roomlog.ErrNoRoom) {
-			if err = q.session.createImplicitRoom(p, own); err == nil {
+			if err = req.session.createImplicitRoom(p, own); err == nil {
 				r, err = p.openRoom(s.ctx, own)
 			}
 		}
 		if err != nil {
-			q.reject(clientError(err, own), own)
+			req.reject(clientError(err, own), own)
 			return
 		}
 		if c.Room == "" {
@@ -87,7 +87,7 @@ func (q request) handleCall(c comms.Call) {
 			p.pushQueue(c.User).Add(c, time.Now())
 		}
 		p.mu.Unlock()
-		q.send(comms.Done{})
+		req.send(comms.Done{})
 	})
 }
 

@@ -29,20 +29,20 @@ func (p *partition) reinvite(lifted *roomlog.Record) {
 }
 
 // set handles the command SetFact, which other shards send only to reinvite a user.
-func (q request) set(c comms.SetFact) {
-	if q.session.role == comms.AsMember && comms.IsPersonal(c.Room) && strings.HasPrefix(c.Key, comms.FactInvited) {
-		q.session.server.wg.Go(func() { q.storeReinvitation(c) }) // The shard's other commands must not wait for storage.
+func (req request) set(c comms.SetFact) {
+	if req.session.role == comms.AsMember && comms.IsPersonal(c.Room) && strings.HasPrefix(c.Key, comms.FactInvited) {
+		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The shard's other commands must not wait for storage.
 		return
 	}
-	q.setFact(c)
+	req.setFact(c)
 }
 
 // storeReinvitation stores an invitation that another shard has sent.
-func (q request) storeReinvitation(c comms.SetFact) {
-	s, fact := q.session.server, comms.Fact{Key: c.Key, Value: c.Value}
+func (req request) storeReinvitation(c comms.SetFact) {
+	s, fact := req.session.server, comms.Fact{Key: c.Key, Value: c.Value}
 	p, err := s.holdPartition(s.ctx, membership.Partition(c.Room))
 	if err != nil {
-		q.reject(err, c.Room)
+		req.reject(err, c.Room)
 		return
 	}
 	r, err := p.openRoom(s.ctx, c.Room)
@@ -50,17 +50,17 @@ func (q request) storeReinvitation(c comms.SetFact) {
 		if err = storageError(err, c.Room); comms.AsError(err).Code == comms.CodeNoRoom {
 			err = nil // The user has never used a client that follows invitations.
 		}
-		q.replyToChange(err, c.Room)
+		req.replyToChange(err, c.Room)
 		return
 	}
 	defer p.mu.Unlock()
 	invited := comms.RoomPeople(c.Room)[0]
-	p.propose(newActor(q.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
+	p.propose(newActor(req.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" back to #"+comms.RoomTitle(fact.PrivateRoom(), invited), fact)
 			takes, displaced := r.Facts().TakesInvitation(c.Value, fact.PrivateRoom(), s.opts.Names.Since)
 			return takes && displaced == "" && !r.Facts().Closed(), nil
 		},
-		Answer: func(err error) { q.replyToChange(err, c.Room) },
+		Answer: func(err error) { req.replyToChange(err, c.Room) },
 	})
 }

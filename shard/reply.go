@@ -9,37 +9,37 @@ import (
 
 // reply queues a response without flushing it. Only the session's reader may call it; the reader flushes before it
 // waits for the next command.
-func (q request) reply(e comms.Event) {
+func (req request) reply(e comms.Event) {
 	b := borrowBuffer()
 	defer buffers.Put(b)
-	*b = appendReply(*b, e, q.tag)
-	q.session.out.Queue(*b)
+	*b = appendReply(*b, e, req.tag)
+	req.session.out.Queue(*b)
 }
 
 // send writes a response. Any goroutine may call it.
-func (q request) send(e comms.Event) { q.session.out.Send(appendReply(nil, e, q.tag)) }
+func (req request) send(e comms.Event) { req.session.out.Send(appendReply(nil, e, req.tag)) }
 
 // reject responds to a failed command with an error or a redirect. room is the room that the command refers to.
-func (q request) reject(err error, room string) { q.send(errorEvent(err, room, "")) }
+func (req request) reject(err error, room string) { req.send(errorEvent(err, room, "")) }
 
 // replyToChange responds to a command that sets a fact. A nil err means that the fact is stored. If permission was
 // denied but the user has the operator role, the command is retried with operator permissions. The response to an
 // audited command is sent after its outcome is recorded.
-func (q request) replyToChange(err error, room string) {
+func (req request) replyToChange(err error, room string) {
 	switch {
-	case q.audit != nil && q.audit.required:
-		q.session.server.wg.Go(func() { // The caller may hold the partition's lock.
-			q.audit.finish(err)
-			answer := q
+	case req.audit != nil && req.audit.required:
+		req.session.server.wg.Go(func() { // The caller may hold the partition's lock.
+			req.audit.finish(err)
+			answer := req
 			answer.audit = nil
 			answer.replyToChange(err, room)
 		})
 	case err == nil:
-		q.send(comms.Done{Room: room})
-	case q.retryAsOperator != nil && comms.AsError(err).Code == comms.CodeNotAllowed:
-		q.session.server.wg.Go(q.retryAsOperator)
+		req.send(comms.Done{Room: room})
+	case req.retryAsOperator != nil && comms.AsError(err).Code == comms.CodeNotAllowed:
+		req.session.server.wg.Go(req.retryAsOperator)
 	default:
-		q.reject(err, room)
+		req.reject(err, room)
 	}
 }
 
@@ -52,20 +52,20 @@ func (s *session) send(e comms.Event) { request{session: s}.send(e) }
 
 // send writes an untagged event to the actor. Any goroutine may call it. Errors and redirects carry the seat number,
 // so that a router can tell which relayed client they are for.
-func (who *actor) send(e comms.Event) {
+func (a *actor) send(e comms.Event) {
 	switch refused := e.(type) {
 	case comms.Error:
-		refused.Seat = who.seat
+		refused.Seat = a.seat
 		e = refused
 	case comms.Redirect:
-		refused.Seat = who.seat
+		refused.Seat = a.seat
 		e = refused
 	}
-	request{session: who.session}.send(e)
+	request{session: a.session}.send(e)
 }
 
 // reject tells the actor that the message with the given ID was not stored.
-func (who *actor) reject(err error, room, id string) { who.send(errorEvent(err, room, id)) }
+func (a *actor) reject(err error, room, id string) { a.send(errorEvent(err, room, id)) }
 
 // appendReply appends an event with a command's tag, which may be empty. It differs from comms.AppendAnswer only in
 // that an Error carries the tag in its own Tag field, which keeps its encoding stable.

@@ -22,17 +22,17 @@ const commandTimeout = time.Second
 // On success it returns with p.mu held. For room.ActHistory and room.ActCreate it only looks the room up in the log,
 // and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
 // records are unreadable. For room.ActCreate the room need not exist.
-func (who *actor) enterRoom(name string, action room.Act) (p *partition, r *openRoom, head roomHead, err error) {
-	s := who.session
+func (a *actor) enterRoom(name string, action room.Act) (p *partition, r *openRoom, head roomHead, err error) {
+	s := a.session
 	if action != room.ActLeave && action != room.ActSend {
-		if err := s.server.checkWithRefresh(s.ctx, who.Key, who.checkLogin); err != nil {
+		if err := s.server.checkWithRefresh(s.ctx, a.Key, a.checkLogin); err != nil {
 			return nil, nil, head, err
 		}
 	}
-	if err := s.server.checkWithRefresh(s.ctx, who.Key, func() error { return who.checkWebhook(name, action) }); err != nil {
+	if err := s.server.checkWithRefresh(s.ctx, a.Key, func() error { return a.checkWebhook(name, action) }); err != nil {
 		return nil, nil, head, err
 	}
-	if err := who.rejectByName(name, action); err != nil {
+	if err := a.rejectByName(name, action); err != nil {
 		return nil, nil, head, err
 	}
 	if !s.server.isOpen(name) { // Loading may block. Otherwise, batch the responses to many joins.
@@ -52,8 +52,8 @@ func (who *actor) enterRoom(name string, action room.Act) (p *partition, r *open
 		switch {
 		case err == nil, action == room.ActCreate && errors.Is(err, roomlog.ErrNoRoom):
 			err = nil
-			if !who.Router {
-				err = known.At(time.Now()).Allowed(&who.Person, action)
+			if !a.Router {
+				err = known.At(time.Now()).Allowed(&a.Person, action)
 			}
 			if err != nil && r != nil {
 				p.mu.Unlock()

@@ -34,15 +34,15 @@ type roomReporter struct {
 }
 
 // watchRooms starts a roomReporter for the session. If one exists, it reports all partitions again.
-func (q request) watchRooms(comms.WatchRooms) {
-	s, sess := q.session.server, q.session
+func (req request) watchRooms(comms.WatchRooms) {
+	s, sess := req.session.server, req.session
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
 	if w := s.open.reporters[sess]; w != nil {
-		w.change(func() { w.command, w.owned = q, map[int]bool{} })
+		w.change(func() { w.command, w.owned = req, map[int]bool{} })
 		return
 	}
-	w := &roomReporter{session: sess, wake: make(chan struct{}, 1), command: q, changed: map[int]bool{}, owned: map[int]bool{}}
+	w := &roomReporter{session: sess, wake: make(chan struct{}, 1), command: req, changed: map[int]bool{}, owned: map[int]bool{}}
 	s.open.reporters[sess] = w
 	s.wg.Go(func() {
 		w.run(s)
@@ -115,9 +115,9 @@ func (w *roomReporter) collectDue(gossip ownership.Gossip, due map[int]dueReport
 // reportDue reports the due partitions. Those that cannot be read stay due, and last is the last such error. A router
 // waits until it has a report for every partition. A partition is therefore reported as failed, once, if it is
 // damaged or keeps failing while heartbeats succeed.
-func (s *Server) reportDue(q request, due map[int]dueReport) (last error) {
+func (s *Server) reportDue(req request, due map[int]dueReport) (last error) {
 	for p, d := range due {
-		err := s.report(q, p)
+		err := s.report(req, p)
 		if err == nil {
 			delete(due, p)
 			continue
@@ -126,7 +126,7 @@ func (s *Server) reportDue(q request, due map[int]dueReport) (last error) {
 		d.failures++
 		if !d.reported && (errors.Is(err, roomlog.ErrDamaged) || d.failures >= maxListFailures && !s.opts.Gossip.Self().Cut) {
 			d.reported = true
-			q.send(comms.RoomReport{Partition: p, First: true, Failed: comms.HidePrivateRooms(err.Error())})
+			req.send(comms.RoomReport{Partition: p, First: true, Failed: comms.HidePrivateRooms(err.Error())})
 		}
 		due[p] = d
 	}
@@ -135,17 +135,17 @@ func (s *Server) reportDue(q request, due map[int]dueReport) (last error) {
 
 // report sends the rooms of one partition, which another shard may own. It sends all rooms or none, because the
 // receiver forgets the rooms that are missing.
-func (s *Server) report(q request, partition int) error {
-	list, err := s.listRooms(q.session, partition)
+func (s *Server) report(req request, partition int) error {
+	list, err := s.listRooms(req.session, partition)
 	if err != nil {
 		return fmt.Errorf("list the rooms of partition %d: %w", partition, err)
 	}
 	for first := true; first || len(list) > 0; first = false {
 		n := min(reportSize, len(list))
-		if err := q.session.out.Wait(q.session.ctx); err != nil {
+		if err := req.session.out.Wait(req.session.ctx); err != nil {
 			return err
 		}
-		q.send(comms.RoomReport{Partition: partition, Rooms: list[:n], First: first, More: n < len(list)})
+		req.send(comms.RoomReport{Partition: partition, Rooms: list[:n], First: first, More: n < len(list)})
 		list = list[n:]
 	}
 	return nil

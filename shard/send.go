@@ -19,78 +19,78 @@ func (s *session) submitView(v comms.SendView) {
 	copied.Write(v.ID)
 	copied.Write(v.Content)
 	room, text := copied.String()[:len(v.Room)], copied.String()[len(v.Room):]
-	who := s.actorFor(comms.Person{Seat: v.Seat})
-	rec := roomlog.Record{Room: room, Kind: roomlog.KindMessage, User: who.User, ID: text[:len(v.ID)], Content: text[len(v.ID):]}
-	who.submit(rec, v.Again, v.Seen)
+	a := s.actorFor(comms.Person{Seat: v.Seat})
+	rec := roomlog.Record{Room: room, Kind: roomlog.KindMessage, User: a.User, ID: text[:len(v.ID)], Content: text[len(v.ID):]}
+	a.submit(rec, v.Again, v.Seen)
 }
 
 // submit queues a message or topic from an actor. Only the session's reader calls it, which keeps an actor's records
 // in order. In the common case of a joined, open room, it does no I/O and waits only for locks.
 //
 // again and seen are as in comms.SendMessage.
-func (who *actor) submit(rec roomlog.Record, again bool, seen uint64) {
-	s := who.session
+func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
+	s := a.session
 	if !again {
-		who.dedup = nil
+		a.dedup = nil
 	}
-	p, r := who.lockOpenRoom(rec.Room)
+	p, r := a.lockOpenRoom(rec.Room)
 	for {
 		if r == nil {
-			if !who.isInOrder(rec) {
+			if !a.isInOrder(rec) {
 				return
 			}
 			s.delegateCommits() // The next steps may block, and must not delay commits.
-			err := who.markAccountUsed()
+			err := a.markAccountUsed()
 			if err == nil {
-				p, r, _, err = who.enterRoom(rec.Room, room.ActSend)
+				p, r, _, err = a.enterRoom(rec.Room, room.ActSend)
 			}
 			if err != nil {
-				who.rejectUnqueued(err, rec, again)
+				a.rejectUnqueued(err, rec, again)
 				return
 			}
 		}
-		seen = r.SeenBy(&who.Person, seen)
+		seen = r.SeenBy(&a.Person, seen)
 		upTo := r.KnowsAfter()
-		search := p.enqueue(who, r, rec, room.Repeat{Again: again, Seen: seen})
+		search := p.enqueue(a, r, rec, room.Repeat{Again: again, Seen: seen})
 		if search == nil {
 			return
 		}
 		s.flushAndDelegate()
-		found, err := who.searchLog(s.ctx, p, rec, seen, upTo)
+		found, err := a.searchLog(s.ctx, p, rec, seen, upTo)
 		p.mu.Lock()
 		p.endRead(search)
 		switch {
 		case p.ended: // The next owner may have changed the message, so start over.
 		case err != nil:
 			p.mu.Unlock()
-			who.rejectUnqueued(storageError(err, rec.Room), rec, again)
+			a.rejectUnqueued(storageError(err, rec.Room), rec, again)
 			return
 		case found != nil:
 			search.update(found)
-			r.Found(&p.effects, &who.Person, &rec, found)
+			r.Found(&p.effects, &a.Person, &rec, found)
 			p.applyEffects(r)
 			p.mu.Unlock()
 			return
 		case seen+1 < r.First(): // The original may be among the expired records.
 			p.mu.Unlock()
-			who.reject(errTooOld, rec.Room, rec.ID)
+			a.reject(errTooOld, rec.Room, rec.ID)
 			return
 		default:
 			seen = upTo
 		}
 		p.mu.Unlock()
-		p, r = who.lockOpenRoom(rec.Room)
+		p, r = a.lockOpenRoom(rec.Room)
 	}
 }
 
 // lockOpenRoom returns a room that the actor has joined, with p.mu held. It returns nil if that would require I/O or
 // waiting; the caller must then use enterRoom.
-func (who *actor) lockOpenRoom(name string) (*partition, *openRoom) {
-	if !who.accountIsUsed() {
+func (a *actor) lockOpenRoom(name string) (*partition, *openRoom) {
+	if !a.accountIsUsed() {
 		return nil, nil
 	}
-	p, r := who.lockJoinedRoom(name)
-	if r != nil && (p.paused != nil || !who.session.server.manager.Fresh(p.id, p.epoch)) {
+	p, r := a.lockJoinedRoom(name)
+	if r != nil && (p.paused != nil || !a.session.server.manager.Fresh(p.id, p.epoch)) {
 		p.mu.Unlock()
 		return nil, nil
 	}
@@ -99,8 +99,8 @@ func (who *actor) lockOpenRoom(name string) (*partition, *openRoom) {
 
 // lockJoinedRoom returns a room in which the actor has a seat, with p.mu held. It returns nil if the actor has no
 // seat in that room on this shard.
-func (who *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
-	s := who.session
+func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
+	s := a.session
 	s.mu.Lock()
 	p := s.joined[name]
 	s.mu.Unlock()
@@ -108,7 +108,7 @@ func (who *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 		return nil, nil
 	}
 	p.mu.Lock()
-	if r := p.rooms[name]; r != nil && r.Has(&who.Person) {
+	if r := p.rooms[name]; r != nil && r.Has(&a.Person) {
 		return p, r
 	}
 	p.mu.Unlock()
@@ -118,9 +118,9 @@ func (who *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 // enqueue passes a record to the room, which queues it, rejects it, or acknowledges it as a duplicate. If the log
 // must first be searched for a duplicate, enqueue begins a read and returns it. The caller holds p.mu, and enqueue
 // releases it.
-func (p *partition) enqueue(who *actor, r *openRoom, rec roomlog.Record, repeat room.Repeat) (search *pendingRead) {
+func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat room.Repeat) (search *pendingRead) {
 	defer p.mu.Unlock()
-	verdict := r.Say(&p.effects, &who.Person, rec, repeat, who.session.idle.lastCommand.Load())
+	verdict := r.Say(&p.effects, &a.Person, rec, repeat, a.session.idle.lastCommand.Load())
 	p.applyEffects(r)
 	switch verdict {
 	case room.Search:
@@ -133,7 +133,7 @@ func (p *partition) enqueue(who *actor, r *openRoom, rec roomlog.Record, repeat 
 		p.scheduleRoom(r)
 		if !p.commits.scheduled && p.paused == nil {
 			p.commits.scheduled = true
-			who.session.toCommit = append(who.session.toCommit, p)
+			a.session.toCommit = append(a.session.toCommit, p)
 		}
 	}
 	return nil
@@ -141,54 +141,54 @@ func (p *partition) enqueue(who *actor, r *openRoom, rec roomlog.Record, repeat 
 
 // isInOrder reports whether a message passes the room's ordering check. If not, it rejects the message immediately,
 // so that a series of such messages does not wait for the partition one by one.
-func (who *actor) isInOrder(rec roomlog.Record) bool {
-	p, r := who.lockJoinedRoom(rec.Room)
+func (a *actor) isInOrder(rec roomlog.Record) bool {
+	p, r := a.lockJoinedRoom(rec.Room)
 	if r == nil {
 		return true
 	}
 	defer p.mu.Unlock()
 	defer p.applyEffects(r)
-	return r.InOrder(&p.effects, &who.Person, rec.ID)
+	return r.InOrder(&p.effects, &a.Person, rec.ID)
 }
 
 // rejectUnqueued rejects a message that could not be queued. If the client is expected to retry, the room also
 // rejects the actor's later messages until this one is resent.
-func (who *actor) rejectUnqueued(err error, rec roomlog.Record, again bool) {
+func (a *actor) rejectUnqueued(err error, rec roomlog.Record, again bool) {
 	if code := comms.AsError(err).Code; (code == comms.CodeStorage || code == comms.CodeUnknownFate) && !comms.IsPrivate(rec.Room) {
-		who.session.server.totals.rejected.Add(1)
+		a.session.server.totals.rejected.Add(1)
 	}
 	var to *ownership.RedirectError
 	if errors.As(err, &to) || comms.Retryable(comms.AsError(err).Code) {
-		if p, r := who.lockJoinedRoom(rec.Room); r != nil {
-			r.Refuse(&p.effects, &who.Person, rec.ID, again, err)
+		if p, r := a.lockJoinedRoom(rec.Room); r != nil {
+			r.Refuse(&p.effects, &a.Person, rec.ID, again, err)
 			p.applyEffects(r)
 			p.mu.Unlock()
 			return
 		}
 	}
-	who.reject(err, rec.Room, rec.ID)
+	a.reject(err, rec.Room, rec.ID)
 }
 
 // sendMessage stores a message, unless its ID is a duplicate.
-func (q request) sendMessage(c comms.SendMessage) {
-	who := q.actor
+func (req request) sendMessage(c comms.SendMessage) {
+	a := req.actor
 	if c.ID == "" {
-		who.reject(&comms.Error{Code: comms.CodeBadID, Message: "a message to a shard needs an id"}, c.Room, "")
+		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "a message to a shard needs an id"}, c.Room, "")
 		return
 	}
-	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindMessage, User: who.User, ID: c.ID, Content: c.Content}
-	if c.Answers != 0 && who.session.server.opts.Names.Given() { // Storage may contain kinds that the first release does not support.
+	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindMessage, User: a.User, ID: c.ID, Content: c.Content}
+	if c.Answers != 0 && a.session.server.opts.Names.Given() { // Storage may contain kinds that the first release does not support.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, comms.Answer{Seq: c.Answers}.Fields())
 	}
-	who.submit(rec, c.Again, c.Seen)
+	a.submit(rec, c.Again, c.Seen)
 }
 
 // setTopic stores a room's new topic. The record is handled like a message.
-func (q request) setTopic(c comms.SetTopic) {
-	who := q.actor
+func (req request) setTopic(c comms.SetTopic) {
+	a := req.actor
 	if c.ID == "" {
-		who.reject(&comms.Error{Code: comms.CodeBadID, Message: "a topic needs an id"}, c.Room, "")
+		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "a topic needs an id"}, c.Room, "")
 		return
 	}
-	who.submit(roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: who.User, ID: c.ID, Content: c.Topic}, c.Again, c.Seen)
+	a.submit(roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: a.User, ID: c.ID, Content: c.Topic}, c.Again, c.Seen)
 }

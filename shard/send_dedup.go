@@ -26,11 +26,11 @@ var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "it may have bee
 
 // searchLog looks for rec's ID among the room's records after seen and up to upTo. It returns nil if there is no such
 // record. Only the reader of the actor's session calls it.
-func (who *actor) searchLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
-	log, known := p.server.opts.Log, who.dedup
+func (a *actor) searchLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
+	log, known := p.server.opts.Log, a.dedup
 	if known == nil || known.partition != p || known.room != rec.Room || known.after > seen || len(known.seqs) > maxDedupCache {
 		known = &dedupCache{partition: p, room: rec.Room, after: seen, upTo: seen, seqs: map[string]uint64{}}
-		who.dedup = known
+		a.dedup = known
 	}
 	for known.upTo < upTo && known.seqs[rec.ID] == 0 {
 		page, err := log.Read(ctx, p.id, rec.Room, known.upTo+1, 1000, 1<<20)

@@ -126,9 +126,9 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	if len(c.Replaced) > 0 {
 		return // Edits and reactions do not change permissions.
 	}
-	for who := range r.seats {
-		if r.facts.Allowed(who, ActJoin) != nil {
-			effects.add(Effect{Type: PutOut, To: who})
+	for person := range r.seats {
+		if r.facts.Allowed(person, ActJoin) != nil {
+			effects.add(Effect{Type: PutOut, To: person})
 		}
 	}
 }

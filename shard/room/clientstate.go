@@ -25,10 +25,10 @@ func (f *Facts) trackClientState(fact comms.Fact, r *roomlog.Record) {
 }
 
 // newClientState returns the fact that saves a client's state in the room's next record.
-func (r *Room) newClientState(who *Person, text string) comms.Fact {
+func (r *Room) newClientState(person *Person, text string) comms.Fact {
 	fact := comms.Fact{Key: comms.FactVisit}
 	if text != "" {
-		fact.Value = comms.Visit{Since: who.Standing.Since(comms.RoomPeople(r.Name())[0]), Seq: r.sequencer.upcoming(), Text: text}.String()
+		fact.Value = comms.Visit{Since: person.Standing.Since(comms.RoomPeople(r.Name())[0]), Seq: r.sequencer.upcoming(), Text: text}.String()
 	}
 	return fact
 }

@@ -39,15 +39,15 @@ func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 }
 
 // count counts one change. It returns false if the user has exceeded the limit for the current minute.
-func (c *changeCount) count(who *Person, now time.Time) bool {
+func (c *changeCount) count(person *Person, now time.Time) bool {
 	if minute := now.Unix() / 60; c.minute != minute {
 		c.minute, c.byUser = minute, map[string]int{}
 	}
-	c.byUser[who.User]++
-	if who.Hook {
-		return c.byUser[who.User] <= maxWebhookChanges
+	c.byUser[person.User]++
+	if person.Hook {
+		return c.byUser[person.User] <= maxWebhookChanges
 	}
-	return c.byUser[who.User] <= MaxChangesAMinute
+	return c.byUser[person.User] <= MaxChangesAMinute
 }
 
 // errTooManyChanges returns the error for exceeding MaxChangesAMinute.
@@ -80,30 +80,30 @@ func WithText(change, message *roomlog.Record) roomlog.Record {
 }
 
 // canModerate reports whether a user is an operator or an owner of the room.
-func (r *Room) canModerate(who *Person) bool {
-	return who.Operator || r.facts.roleOf(who) == comms.RoleOwner
+func (r *Room) canModerate(person *Person) bool {
+	return person.Operator || r.facts.roleOf(person) == comms.RoleOwner
 }
 
 // DecideChange validates an edit, a deletion or a reaction, and fills in its record. The record never contains the
 // new text, which is stored only in the message. DecideChange returns the new versions of the messages, or none if
 // nothing changes.
-func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Record, now time.Time, record *roomlog.Record) (replaced []roomlog.Record, err error) {
+func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.Record, now time.Time, record *roomlog.Record) (replaced []roomlog.Record, err error) {
 	if to, reacts := fact.Reaction(); reacts {
-		return r.decideReaction(who, to, &messages[0], now, record)
+		return r.decideReaction(person, to, &messages[0], now, record)
 	}
 	action := ActSet
 	if fact.Value != "" { // Otherwise a user who may not post could do so by editing old messages.
 		action = actMessage
 	}
-	if err := r.facts.Allowed(who, action); err != nil {
+	if err := r.facts.Allowed(person, action); err != nil {
 		return nil, err
 	}
-	isModerator := r.canModerate(who)
+	isModerator := r.canModerate(person)
 	named, _ := fact.Messages()
 	var seqs []uint64
 	for _, m := range messages {
 		isCopy := m.Seq > 0 && !slices.Contains(named, m.Seq) // a copy of a deleted topic; see FormerTopic
-		if err := r.facts.allowedToChange(who, &m, isCopy || isModerator && fact.Value == ""); err != nil {
+		if err := r.facts.allowedToChange(person, &m, isCopy || isModerator && fact.Value == ""); err != nil {
 			return nil, err
 		}
 		changed := m.WithText(fact.Value)
@@ -121,7 +121,7 @@ func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Rec
 	if len(replaced) == 0 {
 		return nil, nil
 	}
-	if !isModerator && !r.edits.count(who, now) {
+	if !isModerator && !r.edits.count(person, now) {
 		return nil, errTooManyChanges("changes", now)
 	}
 	deletion := comms.DeletionOf(seqs...)
@@ -134,21 +134,21 @@ func (r *Room) DecideChange(who *Person, fact comms.Fact, messages []roomlog.Rec
 
 // DecideFact checks whether a user may set a fact, and fills in the content of its record. It returns false if the
 // room already has that value. claimed is as in allowedToSet.
-func (r *Room) DecideFact(who *Person, fact comms.Fact, claimed bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
-	if err := r.facts.Allowed(who, ActSet); err != nil {
+func (r *Room) DecideFact(person *Person, fact comms.Fact, claimed bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
+	if err := r.facts.Allowed(person, ActSet); err != nil {
 		return false, err
 	}
-	if err := r.facts.checkOwnMute(who, fact); err != nil {
+	if err := r.facts.checkOwnMute(person, fact); err != nil {
 		return false, err
 	}
-	content := r.plan(who, fact, now)
+	content := r.plan(person, fact, now)
 	if content == "" {
 		return false, nil
 	}
-	if err := r.facts.allowedToSet(who, fact, claimed); err != nil {
+	if err := r.facts.allowedToSet(person, fact, claimed); err != nil {
 		return false, err
 	}
-	if !r.allowFact(who, now) {
+	if !r.allowFact(person, now) {
 		return false, errTooManyFacts
 	}
 	record.Content = content
@@ -156,9 +156,9 @@ func (r *Room) DecideFact(who *Person, fact comms.Fact, claimed bool, now time.T
 }
 
 // plan returns the content of the record that sets a fact, or "" if nothing would change.
-func (r *Room) plan(who *Person, fact comms.Fact, now time.Time) (content string) {
+func (r *Room) plan(person *Person, fact comms.Fact, now time.Time) (content string) {
 	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
-		return r.facts.planRole(who, user, fact.Value, now)
+		return r.facts.planRole(person, user, fact.Value, now)
 	}
 	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {
 		return r.facts.planUntil(user, fact.Value, now)
@@ -167,7 +167,7 @@ func (r *Room) plan(who *Person, fact comms.Fact, now time.Time) (content string
 		return ""
 	}
 	if fact.Key == comms.FactVisit {
-		fact = r.newClientState(who, fact.Value)
+		fact = r.newClientState(person, fact.Value)
 	}
-	return roomlog.SetContent(describeFact(who.User, fact), fact)
+	return roomlog.SetContent(describeFact(person.User, fact), fact)
 }

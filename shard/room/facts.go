@@ -64,9 +64,9 @@ func (f *Facts) role(user string) string { return f.Set[comms.FactRole+user] }
 
 // roleOf returns a person's effective role in the room, or "" for none. A guest is never an owner, because anyone can
 // use a guest's name.
-func (f *Facts) roleOf(who *Person) string {
-	role := f.role(who.User)
-	if role == comms.RoleOwner && who.Key == "" {
+func (f *Facts) roleOf(person *Person) string {
+	role := f.role(person.User)
+	if role == comms.RoleOwner && person.Key == "" {
 		return ""
 	}
 	return role

@@ -33,39 +33,39 @@ const (
 // Retry, because the same command would fail again.
 //
 // Allowed runs for every command, and again for every record in a batch, so it must be fast.
-func (f *Facts) Allowed(who *Person, action Act) error {
+func (f *Facts) Allowed(person *Person, action Act) error {
 	room := f.Room
-	if comms.IsPrivate(room) && who.IsStranger(room, f, action) {
+	if comms.IsPrivate(room) && person.IsStranger(room, f, action) {
 		return comms.NoRoom(room)
 	}
-	if err := f.checkRegistration(who, action); err != nil {
+	if err := f.checkRegistration(person, action); err != nil {
 		return err
 	}
-	if who.Standing != nil && action != ActInvite && action != ActLeave && f.hasStaleClientState(who.Standing) {
+	if person.Standing != nil && action != ActInvite && action != ActLeave && f.hasStaleClientState(person.Standing) {
 		return errStaleClientState
 	}
 	if len(f.Set) == 0 || action == ActLeave || action == ActSend || action == ActCreate && comms.IsPrivate(room) { // Do not reveal a private room's owners to non-members.
 		return nil
 	}
-	role := f.roleOf(who)
+	role := f.roleOf(person)
 	switch {
 	case f.Closed():
 		return NotAllowed("#" + room + " is closed for ever")
-	case who.Operator, who.Router: // A router's relayed clients are checked individually.
+	case person.Operator, person.Router: // A router's relayed clients are checked individually.
 		return nil
 	case role == comms.RoleBanned:
 		return NotAllowed("you are banned from #" + room + f.suggestOwners("lift the ban"))
 	case action.posts() && role != comms.RoleOwner:
-		return f.allowedToPost(who, role, action)
+		return f.allowedToPost(person, role, action)
 	}
 	return nil
 }
 
 // allowedToPost checks whether a person who is not an owner may post in the room.
-func (f *Facts) allowedToPost(who *Person, role string, action Act) error {
+func (f *Facts) allowedToPost(person *Person, role string, action Act) error {
 	speaks := f.Set[comms.FactGuests]
 	age, known := comms.SpeaksFrom(speaks)
-	room := "#" + comms.RoomTitle(f.Room, who.User)
+	room := "#" + comms.RoomTitle(f.Room, person.User)
 	switch {
 	case role == comms.RoleMuted:
 		return NotAllowed("you may only read in " + room + f.suggestOwners("let you speak"))
@@ -75,9 +75,9 @@ func (f *Facts) allowedToPost(who *Person, role string, action Act) error {
 		return nil
 	case speaks == comms.SpeakMembers:
 		return NotAllowed("only members speak in " + room + f.suggestOwners("make you one"))
-	case who.Key == "":
+	case person.Key == "":
 		return NotAllowed("guests may not speak in " + room + ": claim a name of your own" + f.suggestOwners("make you a member"))
-	case known && who.Standing != nil && who.Standing.Age(who.User) < age:
+	case known && person.Standing != nil && person.Standing.Age(person.User) < age:
 		return NotAllowed("your name is too new to speak in " + room + ", and only reads" + f.suggestOwners("make you a member"))
 	}
 	return nil
@@ -90,12 +90,12 @@ func (action Act) posts() bool {
 
 // checkRegistration applies the cluster's registration policy, which may stop new users from posting, creating rooms
 // and inviting. Operators, and the room's owners and members, are exempt.
-func (f *Facts) checkRegistration(who *Person, action Act) error {
-	if who.Standing == nil || who.Operator || who.Router || !action.posts() && action != ActCreate && action != ActInvite {
+func (f *Facts) checkRegistration(person *Person, action Act) error {
+	if person.Standing == nil || person.Operator || person.Router || !action.posts() && action != ActCreate && action != ActInvite {
 		return nil
 	}
-	err := who.Standing.CheckDoor(who.User, who.Key)
-	if role := f.roleOf(who); err != nil && (role == comms.RoleOwner || role == comms.RoleMember) {
+	err := person.Standing.CheckDoor(person.User, person.Key)
+	if role := f.roleOf(person); err != nil && (role == comms.RoleOwner || role == comms.RoleMember) {
 		return nil
 	}
 	return err
@@ -103,18 +103,18 @@ func (f *Facts) checkRegistration(who *Person, action Act) error {
 
 // allowedToSet checks whether a person may set a fact. Allowed must have passed already. claimed tells whether the
 // user whose role the fact sets has an account.
-func (f *Facts) allowedToSet(who *Person, fact comms.Fact, claimed bool) error {
+func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) error {
 	room := f.Room
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	_, known := f.Set[fact.Key]
-	isOwner := f.roleOf(who) == comms.RoleOwner
+	isOwner := f.roleOf(person) == comms.RoleOwner
 	// An owner who is banned or muted cannot moderate, and so does not count as another one.
-	lastOwner := isRole && user == who.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
+	lastOwner := isRole && user == person.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
 		!slices.ContainsFunc(f.owners(), func(owner string) bool { return owner != user })
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
-	givesUp := isRole && who.dropsOwnRole(user, fact.Value)
+	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
 	switch {
-	case isRole && user == who.User && who.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
+	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
 		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own name, and you would shut yourself out"}
 	case !known && fact.Value != "" && f.isFull(fact.Key):
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room keeps %d roles and bans; take some away first", maxFacts)}
@@ -126,26 +126,26 @@ func (f *Facts) allowedToSet(who *Person, fact comms.Fact, claimed bool) error {
 		return NotClaimed(user)
 	case TakesOwnName(room, fact) && !claimed:
 		return NotAllowed("any guest can use the name " + user + ", which nobody has claimed: whoever is to own the room has to claim it first, with /claim or px people claim " + user)
-	case who.Operator, comms.IsPersonal(room): // Allowed admits only its owner to a personal room.
+	case person.Operator, comms.IsPersonal(room): // Allowed admits only its owner to a personal room.
 		return nil
 	case !isOwner && !givesUp && len(f.owners()) == 0:
-		return NotAllowed("#" + room + " has no owner yet; an operator can make you one: px room " + room + " owner " + who.User)
+		return NotAllowed("#" + room + " has no owner yet; an operator can make you one: px room " + room + " owner " + person.User)
 	case !isOwner && !givesUp:
-		return NotAllowed("only owners of #" + comms.RoomTitle(room, who.User) + " may do that" + f.suggestOwners("do it"))
+		return NotAllowed("only owners of #" + comms.RoomTitle(room, person.User) + " may do that" + f.suggestOwners("do it"))
 	case lastOwner:
 		return NotAllowed("a room's last owner stays one; make somebody else an owner first")
-	case fact.Key == comms.FactClosed && !f.hasFullOwnership(who):
+	case fact.Key == comms.FactClosed && !f.hasFullOwnership(person):
 		return NotAllowed("you cannot close #" + room + ": your ownership comes from an appointed operator; closing requires the cluster secret or another owner")
 	}
 	return nil
 }
 
 // checkOwnMute rejects a muted user's attempt to lift her own mute. She may still give up a role, which leaves the mute.
-func (f *Facts) checkOwnMute(who *Person, fact comms.Fact) error {
-	if who.Operator || fact.Key != comms.FactRole+who.User || f.role(who.User) != comms.RoleMuted {
+func (f *Facts) checkOwnMute(person *Person, fact comms.Fact) error {
+	if person.Operator || fact.Key != comms.FactRole+person.User || f.role(person.User) != comms.RoleMuted {
 		return nil
 	}
-	if fact.Value == comms.LiftMute || fact.Value == "" && f.statusOf(who.User).role == "" {
+	if fact.Value == comms.LiftMute || fact.Value == "" && f.statusOf(person.User).role == "" {
 		return NotAllowed("you cannot lift your own mute in #" + f.Room + f.suggestOwners("do it"))
 	}
 	return nil
@@ -161,13 +161,13 @@ func NotAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllow
 
 // allowedToChange checks whether a person may edit or delete a message. If anyAuthor is true, the message's author
 // does not matter.
-func (f *Facts) allowedToChange(who *Person, m *roomlog.Record, anyAuthor bool) error {
+func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor bool) error {
 	switch {
-	case anyAuthor, m.User == who.User && m.Own && who.Key != "":
+	case anyAuthor, m.User == person.User && m.Own && person.Key != "":
 		return nil
-	case m.User == comms.NoticeUser && m.Kind == roomlog.KindTopic && who.Key != "" && f.Allowed(who, actTopic) == nil: // The user could replace the topic anyway.
+	case m.User == comms.NoticeUser && m.Kind == roomlog.KindTopic && person.Key != "" && f.Allowed(person, actTopic) == nil: // The user could replace the topic anyway.
 		return nil
-	case m.User == who.User:
+	case m.User == person.User:
 		return NotAllowed("what a guest has said stays, since others may use the name" + f.suggestOwners("delete it"))
 	}
 	return NotAllowed("only " + m.User + " may change what " + m.User + " has said" + f.suggestOwners("delete it"))
@@ -176,21 +176,21 @@ func (f *Facts) allowedToChange(who *Person, m *roomlog.Record, anyAuthor bool) 
 // IsStranger reports whether a private room is hidden from the person. If so, every command must get the same
 // response as for a room that does not exist. f holds the room's facts; if it is nil, only the names of the room and
 // the person are considered.
-func (who *Person) IsStranger(room string, f *Facts, action Act) bool {
+func (person *Person) IsStranger(room string, f *Facts, action Act) bool {
 	people := comms.RoomPeople(room)
 	switch {
-	case who.Operator, who.Router:
+	case person.Operator, person.Router:
 		return false
-	case who.Key == "":
+	case person.Key == "":
 		return true
 	case action == ActInvite, action == ActCreate:
 		return false
 	case people != nil:
-		return !slices.Contains(people, who.User)
+		return !slices.Contains(people, person.User)
 	case f == nil:
 		return false
 	}
-	role := f.role(who.User)
+	role := f.role(person.User)
 	return role != comms.RoleOwner && role != comms.RoleMember
 }
 

@@ -59,26 +59,28 @@ var factRate = ratelimit.Limit{Burst: 1000, Every: time.Second}
 var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "you have changed a thousand things about this room; go on with one a second", Retry: factRate.Every.Milliseconds()}
 
 // throttles reports whether a sender is part of a detected bot loop.
-func (d *botLoop) throttles(v *senderLimit) bool { return d.throttled && (v == d.last || v == d.other) }
+func (d *botLoop) throttles(sender *senderLimit) bool {
+	return d.throttled && (sender == d.last || sender == d.other)
+}
 
 // observe records a message from a sender, and reports whether it starts the throttling of last and other.
-func (d *botLoop) observe(v *senderLimit, now int64) (begins bool) {
+func (d *botLoop) observe(sender *senderLimit, now int64) (begins bool) {
 	silence := time.Duration(now - d.at)
 	d.at = now
 	switch {
-	case v != d.last && v != d.other: // A third user ends the loop.
-		*d = botLoop{last: v, other: d.last, at: now}
+	case sender != d.last && sender != d.other: // A third user ends the loop.
+		*d = botLoop{last: sender, other: d.last, at: now}
 	case silence > botLoopTimeout:
 		d.turns, d.throttled = 0, false
 	case d.throttled:
-	case v == d.last || silence > botLoopGap:
+	case sender == d.last || silence > botLoopGap:
 		d.turns = 0
 	default:
 		d.turns++
 		begins = d.turns == botLoopTurns
 		d.throttled = begins
 	}
-	if v == d.other {
+	if sender == d.other {
 		d.last, d.other = d.other, d.last
 	}
 	return begins
@@ -90,25 +92,25 @@ func (r *Room) hold(q *queued, seat *seat, now int64) (held bool) {
 	if r.limits.Talk.Every == 0 && len(r.limiter.holding) == 0 && r.slowModeRate(q.from.User).Every == 0 {
 		return false
 	}
-	v := seat.sender
-	if v == nil {
-		v = r.limiter.senderOf(q.from.User)
-		seat.sender = v
+	sender := seat.sender
+	if sender == nil {
+		sender = r.limiter.senderOf(q.from.User)
+		seat.sender = sender
 	}
-	if len(v.held) == 0 {
-		if r.allowMessage(v, &q.message.Record, now) {
+	if len(sender.held) == 0 {
+		if r.allowMessage(sender, &q.message.Record, now) {
 			return false
 		}
-		r.limiter.holding = append(r.limiter.holding, v)
+		r.limiter.holding = append(r.limiter.holding, sender)
 	}
-	v.held = append(v.held, *q)
+	sender.held = append(sender.held, *q)
 	return true
 }
 
 // Slowed returns up to most users who are being rate limited, longest-waiting first.
 func (r *Room) Slowed(most int) (users []string) {
-	for _, v := range r.limiter.holding[:min(most, len(r.limiter.holding))] {
-		users = append(users, v.user)
+	for _, sender := range r.limiter.holding[:min(most, len(r.limiter.holding))] {
+		users = append(users, sender.user)
 	}
 	return users
 }
@@ -146,44 +148,44 @@ func (r *Room) isContinuation(rec *roomlog.Record) bool {
 
 // senderOf returns a user's rate limit state, creating it if necessary.
 func (t *rateLimiter) senderOf(user string) *senderLimit {
-	v := t.senders[user]
-	if v == nil {
-		v = &senderLimit{user: user}
+	sender := t.senders[user]
+	if sender == nil {
+		sender = &senderLimit{user: user}
 		if t.senders == nil {
 			t.senders = map[string]*senderLimit{}
 		}
-		t.senders[user] = v
+		t.senders[user] = sender
 	}
-	return v
+	return sender
 }
 
 // allowMessage reports whether the sender's next record may be queued now, and if so counts it against the limit.
-func (r *Room) allowMessage(v *senderLimit, next *roomlog.Record, now int64) bool {
+func (r *Room) allowMessage(sender *senderLimit, next *roomlog.Record, now int64) bool {
 	limit := &r.limits.Talk
-	if r.limiter.botLoop.throttles(v) {
+	if r.limiter.botLoop.throttles(sender) {
 		limit = &botLoopRate
 	}
-	if slow := r.slowModeRate(v.user); slow.Every != 0 {
+	if slow := r.slowModeRate(sender.user); slow.Every != 0 {
 		if r.isContinuation(next) {
 			return true
 		}
 		limit = &slow
 	}
-	if !v.messages.Take(limit, now) {
+	if !sender.messages.Take(limit, now) {
 		return false
 	}
-	if r.limiter.botLoop.observe(v, now) {
+	if r.limiter.botLoop.observe(sender, now) {
 		r.reportBotLoop(now)
 	}
 	return true
 }
 
 // allowFact reports whether a person may set another fact now, and if so counts it against the limit.
-func (r *Room) allowFact(who *Person, now time.Time) bool {
-	if r.limits.Talk.Every == 0 || who.Operator {
+func (r *Room) allowFact(person *Person, now time.Time) bool {
+	if r.limits.Talk.Every == 0 || person.Operator {
 		return true
 	}
-	return r.limiter.senderOf(who.User).facts.Take(&factRate, now.UnixNano())
+	return r.limiter.senderOf(person.User).facts.Take(&factRate, now.UnixNano())
 }
 
 // Release queues the held records that the rate limit now allows, or all of them if all is true. It rejects those
@@ -192,12 +194,12 @@ func (r *Room) Release(effects *Effects, now time.Time, all bool, forbidden func
 	if len(r.limiter.holding) == 0 {
 		return
 	}
-	for _, v := range r.limiter.holding {
+	for _, sender := range r.limiter.holding {
 		n := 0
-		for n < len(v.held) && (all || r.allowMessage(v, &v.held[n].message.Record, now.UnixNano())) {
+		for n < len(sender.held) && (all || r.allowMessage(sender, &sender.held[n].message.Record, now.UnixNano())) {
 			n++
 		}
-		for _, q := range v.held[:n] {
+		for _, q := range sender.held[:n] {
 			if err := forbidden(q.from); err != nil {
 				r.reject(effects, &q, err)
 				continue
@@ -205,15 +207,15 @@ func (r *Room) Release(effects *Effects, now time.Time, all bool, forbidden func
 			q.accepted = now.UnixNano()
 			r.queue = append(r.queue, q)
 		}
-		v.held = slices.Delete(v.held, 0, n)
+		sender.held = slices.Delete(sender.held, 0, n)
 	}
 	r.limiter.pruneHolding()
 }
 
 // pruneSenders deletes the rate limit state of users who have left the room, once their limits have recovered.
 func (r *Room) pruneSenders(now time.Time) {
-	for user, v := range r.limiter.senders {
-		if len(v.held) == 0 && v.messages.Idle(now.UnixNano()) && v.facts.Idle(now.UnixNano()) && r.presence.users[user].seats == 0 {
+	for user, sender := range r.limiter.senders {
+		if len(sender.held) == 0 && sender.messages.Idle(now.UnixNano()) && sender.facts.Idle(now.UnixNano()) && r.presence.users[user].seats == 0 {
 			delete(r.limiter.senders, user)
 		}
 	}
@@ -234,19 +236,19 @@ func (r *Room) reportBotLoop(now int64) {
 
 // heldOf returns the records that the rate limit is holding for a user.
 func (t *rateLimiter) heldOf(user string) []queued {
-	if v := t.senders[user]; v != nil {
-		return v.held
+	if sender := t.senders[user]; sender != nil {
+		return sender.held
 	}
 	return nil
 }
 
 // pruneHolding removes the senders that have no held records from the holding list.
 func (t *rateLimiter) pruneHolding() {
-	t.holding = slices.DeleteFunc(t.holding, func(v *senderLimit) bool {
-		if len(v.held) > 0 {
+	t.holding = slices.DeleteFunc(t.holding, func(sender *senderLimit) bool {
+		if len(sender.held) > 0 {
 			return false
 		}
-		v.held = nil // Release the memory, which is unlikely to be needed soon.
+		sender.held = nil // Release the memory, which is unlikely to be needed soon.
 		return true
 	})
 }

@@ -10,11 +10,11 @@ import (
 
 // decideReaction validates a reaction and fills in its record. It returns the new version of the message, or none if
 // the reaction changes nothing, which makes reactions idempotent.
-func (r *Room) decideReaction(who *Person, to comms.Reaction, message *roomlog.Record, now time.Time, record *roomlog.Record) (replaced []roomlog.Record, err error) {
-	if err := r.facts.Allowed(who, actReact); err != nil {
+func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlog.Record, now time.Time, record *roomlog.Record) (replaced []roomlog.Record, err error) {
+	if err := r.facts.Allowed(person, actReact); err != nil {
 		return nil, err
 	}
-	if to.Of != "" && !who.Operator {
+	if to.Of != "" && !person.Operator {
 		return nil, NotAllowed("people take back their own reactions alone")
 	}
 	if message.IsDeleted() && to.Back {
@@ -23,14 +23,14 @@ func (r *Room) decideReaction(who *Person, to comms.Reaction, message *roomlog.R
 	if message.IsDeleted() {
 		return nil, NotAllowed(fmt.Sprintf("message %d is deleted", message.Seq))
 	}
-	changed, changes := message.WithReaction(to, who.User, who.Key != "", r.sequencer.upcoming())
+	changed, changes := message.WithReaction(to, person.User, person.Key != "", r.sequencer.upcoming())
 	if !changes {
 		return nil, nil
 	}
 	if err := checkReactions(changed.Reactions()); err != nil && !to.Back {
 		return nil, err
 	}
-	if !r.canModerate(who) && !r.reactions.count(who, now) {
+	if !r.canModerate(person) && !r.reactions.count(person, now) {
 		return nil, errTooManyChanges("reactions", now)
 	}
 	words := "reacted " + to.Emoji + " to what " + message.User + " said"

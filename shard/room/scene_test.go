@@ -226,7 +226,7 @@ func (s *scene) say(who *Person, rec roomlog.Record, repeat Repeat, full bool) {
 	}
 }
 
-// carryOut does what partition.carryOut does.
+// carryOut does what partition.applyEffects does.
 func (s *scene) carryOut() {
 	for _, e := range s.effects {
 		name := byte('?')

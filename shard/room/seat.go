@@ -101,9 +101,9 @@ func (r *Room) rejectLater(effects *Effects, unstored []queued) {
 		refused[q.from].add(&q)
 	}
 	r.deleteQueued(func(q *queued) bool {
-		for who, all := range refused {
-			said := q.from == who
-			former := r.seats[q.from] == nil && q.from.isSameClient(who) // The client will resend it over its current connection.
+		for person, all := range refused {
+			said := q.from == person
+			former := r.seats[q.from] == nil && q.from.isSameClient(person) // The client will resend it over its current connection.
 			if q.change != nil || !said && !former {
 				continue
 			}
@@ -115,8 +115,8 @@ func (r *Room) rejectLater(effects *Effects, unstored []queued) {
 		}
 		return false
 	})
-	for who, all := range refused {
-		if seat := r.seats[who]; seat != nil {
+	for person, all := range refused {
+		if seat := r.seats[person]; seat != nil {
 			if seat.rejections != nil { // These arrived later, and were never queued.
 				all.ids = append(all.ids, seat.rejections.ids...)
 			}
@@ -130,25 +130,25 @@ func (r *rejections) add(q *queued) { r.ids = append(r.ids, strings.Clone(q.mess
 
 // InOrder reports whether a message from a person in the room passes the ordering check. If not, it adds the
 // rejection to effects.
-func (r *Room) InOrder(effects *Effects, who *Person, id string) bool {
-	if r.seats[who].accepts(id) {
+func (r *Room) InOrder(effects *Effects, person *Person, id string) bool {
+	if r.seats[person].accepts(id) {
 		return true
 	}
-	effects.add(Effect{Type: Refused, To: who, ID: id, Err: errOutOfOrder})
+	effects.add(Effect{Type: Refused, To: person, ID: id, Err: errOutOfOrder})
 	return false
 }
 
 // Refuse rejects a message from a person in the room that the caller cannot queue now, and expects it to be resent.
 // again tells whether it was already a resend.
-func (r *Room) Refuse(effects *Effects, who *Person, id string, again bool, why error) {
-	r.seats[who].reject(id, again)
-	effects.add(Effect{Type: Refused, To: who, ID: id, Err: why})
+func (r *Room) Refuse(effects *Effects, person *Person, id string, again bool, why error) {
+	r.seats[person].reject(id, again)
+	effects.add(Effect{Type: Refused, To: person, ID: id, Err: why})
 }
 
 // SeenBy corrects the sequence that a client claims to have seen. The claim is too high if the log has lost records
 // and the client has not read the HistoryCut yet, because other records now have those sequence numbers.
-func (r *Room) SeenBy(who *Person, seen uint64) uint64 {
-	if seat := r.seats[who]; seat != nil && seat.cutAfter > 0 {
+func (r *Room) SeenBy(person *Person, seen uint64) uint64 {
+	if seat := r.seats[person]; seat != nil && seat.cutAfter > 0 {
 		return min(seen, seat.cutAfter-1)
 	}
 	return seen

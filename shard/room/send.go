@@ -27,38 +27,38 @@ var (
 )
 
 // Say submits a message or topic from a person in the room. now is in Unix nanoseconds.
-func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Repeat, now int64) Verdict {
-	seat := r.seats[who]
+func (r *Room) Say(effects *Effects, person *Person, rec roomlog.Record, repeat Repeat, now int64) Verdict {
+	seat := r.seats[person]
 	if seat == nil {
-		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errNotJoined})
+		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errNotJoined})
 		return Settled
 	}
 	inOrder := seat.accepts(rec.ID)
 	status, known := r.dedup.lookup(&rec)
 	switch {
 	case status == dedupConflict:
-		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errIDConflict})
+		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errIDConflict})
 		return Settled
 	case status == dedupStored:
 		seat.markAlreadyStored()
-		effects.add(Effect{Type: Repeated, To: who, Record: known.ackFor(&rec)})
+		effects.add(Effect{Type: Repeated, To: person, Record: known.ackFor(&rec)})
 		return Settled
 	case !inOrder:
-		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errOutOfOrder})
+		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errOutOfOrder})
 		return Settled
 	case status == dedupPending:
-		r.reassign(effects, known, who)
+		r.reassign(effects, known, person)
 		return Settled
 	case repeat.Again && repeat.Seen < r.dedup.completeAfter:
 		return Search
 	}
 	if err := r.checkSlowMode(&rec); err != nil {
-		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: err})
+		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}
 	seat.deferred = nil
-	q := queued{from: who, message: r.trackPending(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
-	effects.add(Effect{To: who, Bytes: q.size})
+	q := queued{from: person, message: r.trackPending(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
+	effects.add(Effect{To: person, Bytes: q.size})
 	if r.hold(&q, seat, now) {
 		return Held
 	}
@@ -68,29 +68,29 @@ func (r *Room) Say(effects *Effects, who *Person, rec roomlog.Record, repeat Rep
 
 // Found responds to a message for which Say returned Search, after the caller has found a record with its ID in the
 // log.
-func (r *Room) Found(effects *Effects, who *Person, rec, found *roomlog.Record) {
+func (r *Room) Found(effects *Effects, person *Person, rec, found *roomlog.Record) {
 	if isDuplicate(found, rec) {
-		if seat := r.seats[who]; seat != nil {
+		if seat := r.seats[person]; seat != nil {
 			seat.markAlreadyStored()
 		}
-		effects.add(Effect{Type: Repeated, To: who, Record: found})
+		effects.add(Effect{Type: Repeated, To: person, Record: found})
 	} else {
-		effects.add(Effect{Type: Refused, To: who, ID: rec.ID, Err: errIDConflict})
+		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errIDConflict})
 	}
 }
 
 // reassign handles a duplicate of a message that is still queued. If the two came over different connections, the
 // client has abandoned the older one. That seat ends, and the message is attributed to the newer one.
-func (r *Room) reassign(effects *Effects, m *Message, who *Person) {
+func (r *Room) reassign(effects *Effects, m *Message, person *Person) {
 	q := r.findQueued(m)
 	q.again = true
 	from := q.from
-	if from == who {
+	if from == person {
 		return
 	}
-	former, next := from, who
-	if f := r.seats[from]; f != nil && f.number > r.seats[who].number {
-		former, next = who, from
+	former, next := from, person
+	if f := r.seats[from]; f != nil && f.number > r.seats[person].number {
+		former, next = person, from
 	}
 	if former == from {
 		effects.add(Effect{To: former, Bytes: -q.size})

@@ -127,8 +127,8 @@ func (s userStatus) at(now time.Time) userStatus {
 	return s
 }
 
-// statusAfter returns a user's status after who has set comms.FactRole to a value. It does not check permissions.
-func (f *Facts) statusAfter(who *Person, user, value string) userStatus {
+// statusAfter returns a user's status after person has set comms.FactRole to a value. It does not check permissions.
+func (f *Facts) statusAfter(person *Person, user, value string) userStatus {
 	s := f.statusOf(user)
 	switch value {
 	case comms.RoleBanned:
@@ -140,14 +140,14 @@ func (f *Facts) statusAfter(who *Person, user, value string) userStatus {
 	case comms.LiftMute:
 		s.mute, s.muteLast = sanction{}, false
 	case "":
-		if who.dropsOwnRole(user, value) {
+		if person.dropsOwnRole(user, value) {
 			s.role, s.delegated = "", false
 		} else {
 			s = userStatus{}
 		}
 	default:
 		keepsFull := s.role == comms.RoleOwner && !s.delegated
-		s.role, s.delegated = value, value == comms.RoleOwner && !keepsFull && !f.hasFullOwnership(who)
+		s.role, s.delegated = value, value == comms.RoleOwner && !keepsFull && !f.hasFullOwnership(person)
 		if comms.IsPrivate(f.Room) { // A ban is how a member is removed there, and a new invitation undoes it.
 			s.ban = sanction{}
 		}
@@ -156,20 +156,20 @@ func (f *Facts) statusAfter(who *Person, user, value string) userStatus {
 }
 
 // dropsOwnRole reports whether setting a user's comms.FactRole to a value gives up the person's own role.
-func (who *Person) dropsOwnRole(user, value string) bool {
-	return user == who.User && value == "" && who.Key != "" && !who.Operator
+func (person *Person) dropsOwnRole(user, value string) bool {
+	return user == person.User && value == "" && person.Key != "" && !person.Operator
 }
 
-// hasFullOwnership reports whether who may close the room: with the cluster secret, or as an owner whose role does not
+// hasFullOwnership reports whether person may close the room: with the cluster secret, or as an owner whose role does not
 // come from an appointed operator.
-func (f *Facts) hasFullOwnership(who *Person) bool {
-	return who.Operator && who.Key == "" || f.roleOf(who) == comms.RoleOwner && !f.statusOf(who.User).delegated
+func (f *Facts) hasFullOwnership(person *Person) bool {
+	return person.Operator && person.Key == "" || f.roleOf(person) == comms.RoleOwner && !f.statusOf(person.User).delegated
 }
 
 // IsAudited reports whether the audit log must record it when the person sets a fact with this key. It records the
 // actions of operators, those of owners whose role comes from an appointed operator, and every closing of a room.
-func (f *Facts) IsAudited(who *Person, key string) bool {
-	return who.Operator || f.roleOf(who) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(who.User).delegated)
+func (f *Facts) IsAudited(person *Person, key string) bool {
+	return person.Operator || f.roleOf(person) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
 }
 
 // readmits reports whether a record lets a banned user back into a private room.
@@ -183,13 +183,13 @@ func (f *Facts) readmits(r *roomlog.Record) bool {
 }
 
 // planRole returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.
-func (f *Facts) planRole(who *Person, user, value string, now time.Time) (content string) {
-	before, after := f.statusOf(user), f.statusAfter(who, user, value)
+func (f *Facts) planRole(person *Person, user, value string, now time.Time) (content string) {
+	before, after := f.statusOf(user), f.statusAfter(person, user, value)
 	leftBehind := value == "" && f.Set[comms.FactStatus+user] != before.stored(user).Status
 	if after == before && !leftBehind {
 		return ""
 	}
-	return after.at(now).stored(user).Content(describeStatus(who.User, user, before, after, value))
+	return after.at(now).stored(user).Content(describeStatus(person.User, user, before, after, value))
 }
 
 // planUntil returns the content of the record that sets the end of a user's latest sanction, or "" if nothing would
