@@ -10,8 +10,9 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// NameContent returns the Content of a KindName record: that of SetContent, and who has done it as an operator, if
-// somebody has. entry is empty if no name has changed. Without a computer, by is somebody with a key of that name.
+// NameContent returns the Content of a KindName record: the changed account entry, if any, and the audit entry act,
+// if an operator made the change. If act.Device is empty, act.By is a user who authenticated with a key of that
+// account.
 func NameContent(entry comms.Fact, act comms.Act) string {
 	var fields comms.Fields
 	if entry.Key != "" {
@@ -30,21 +31,21 @@ func actContent(fields comms.Fields, act comms.Act) string {
 	return comms.JoinContent(act.Did, fields)
 }
 
-// Act returns what an operator has done, as a KindName record has it. It is not ok for all other records.
+// Act returns the audit entry stored in a record of accounts.Room. ok is false if the record has none.
 func (r *Record) Act() (act comms.Act, ok bool) {
 	words, fields, _ := comms.SplitContent(r.Content)
 	act = comms.Act{Seq: r.Seq, Time: r.Time, By: fields.Text("by"), Device: fields.Text("device"), Did: words, Why: fields.Text("why")}
-	if act.By == "" && r.User == comms.OperatorUser { // by an earlier version
+	if act.By == "" && r.User == comms.OperatorUser { // written by an older version
 		act.By = r.User
 	}
 	return act, (r.Kind == KindName || r.Kind == KindChanged) && act.By != ""
 }
 
-// TookOff says that a computer was taken off a name.
+// TookOff returns the audit text for the removal of a device from an account.
 func TookOff(device, name string) string { return "took " + device + " off the name " + name }
 
-// WithoutEntry returns a KindName record without the entry that it sets, whose owner was deleted. What an operator has done
-// to the name stays.
+// WithoutEntry returns a KindName record without its account entry, for use when that user is deleted. The audit
+// entry is kept, except for the name of a removed device.
 func (r Record) WithoutEntry() Record {
 	act, isAct := r.Act()
 	if !isAct {
@@ -57,8 +58,8 @@ func (r Record) WithoutEntry() Record {
 	return r
 }
 
-// FormerEntries returns records of accounts.Room that have an entry of somebody who is deleted, up to so many, as they are
-// without it.
+// FormerEntries returns replacements, made by WithoutEntry, for up to most records of accounts.Room that still
+// contain an account entry of the deleted user name.
 func FormerEntries(ctx context.Context, log Log, partition int, name string, most int) (former []Record, err error) {
 	for r, err := range EachRecord(ctx, log, partition, accounts.Room, 1) {
 		if err != nil || len(former) == most {
@@ -71,8 +72,8 @@ func FormerEntries(ctx context.Context, log Log, partition int, name string, mos
 	return former, nil
 }
 
-// ReadActs returns the newest acts of operators below a sequence of accounts.Room, which lies in that partition, oldest
-// first. With before 0 it begins at the end. An action in a room appears once if it was done or its outcome is unknown.
+// ReadActs returns the newest audit entries with a sequence below before, oldest first; before 0 means no bound.
+// partition must be that of accounts.Room. An action in a room appears once if it was done or its outcome is unknown.
 func ReadActs(ctx context.Context, log Log, partition int, before uint64, limit int) (acts []comms.Act, err error) {
 	if before == 0 {
 		before = comms.MaxSeq

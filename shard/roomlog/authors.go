@@ -8,13 +8,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A room's description can outlive the record that names its author. Deleting or exporting a user has to find it all the same.
+// A room's topic can outlive the record that names its author. Deleting or exporting a user must still find it.
 
 // FactTopicAuthor is the key of a stored fact that describes the topic record which retention has removed: its sequence,
 // author and time, and a checksum of its text. Clients neither see nor set it.
 const FactTopicAuthor = "topic-author"
 
-// topicChecksum tells topics apart. It is too short to reveal a deleted text.
+// topicChecksum distinguishes topics. It is too short to reveal a deleted text.
 func topicChecksum(text string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(text))) }
 
 // TopicAuthorNote returns the record to append before a cut removes the record of a room's current topic.
@@ -31,9 +31,9 @@ func (i *RoomInfo) RemovedTopic() (topic Record, ok bool) {
 	return topic, err == nil && topic.Seq < i.First && topic.Content != "" && checksum == topicChecksum(topic.Content)
 }
 
-// creationOf returns a room's creation. Earlier versions exported no creator, and imported the newest topic as the first
-// description. For such a room, User and Time are those of the topic with that text, or else those of the first record if
-// that made the creator the owner. isCreation is false in the former case.
+// creationOf returns a room's creation record. Older versions exported no creator, and imported the newest topic as
+// the initial one. For such a room, User and Time come from the topic record with that text, and isCreation is false.
+// Failing that, they come from the first record if it made the creator the room owner.
 func creationOf(ctx context.Context, log Log, partition int, room string) (made Record, isCreation bool, err error) {
 	made, err = log.Creation(ctx, partition, room)
 	if err != nil || made.User != "" || made.Time != 0 || comms.RoomPeople(room) != nil {

@@ -6,25 +6,26 @@ import (
 	"positivity-exchange/comms"
 )
 
-// An edited or deleted message is a KindChanged record, in the place of the former one, and so is one that people
-// have reacted to. So pages, searches and exports have what is there at present without any code for changes.
+// When a message is edited, deleted or reacted to, a KindChanged record replaces it in storage. History pages,
+// searches and exports therefore return the current state without any special handling.
 
 // deletedContent is the Content of a deleted message.
 var deletedContent = comms.JoinContent(comms.DeletedWords, comms.Fields("").WithChange(comms.ChangeDeleted))
 
-// WithText returns the message r with another text; "" deletes it.
+// WithText returns a copy of the message with its text replaced. An empty text deletes the message.
 func (r Record) WithText(text string) Record { return r.changed(r.message().WithText(text)) }
 
-// WithReaction returns the message r after a reaction, whose record has the sequence seq: see comms.Record.WithReaction.
+// WithReaction returns a copy of the message with a reaction applied. seq is the sequence of the reaction's record.
+// See comms.Record.WithReaction.
 func (r Record) WithReaction(to comms.Reaction, user string, own bool, seq uint64) (_ Record, changes bool) {
 	message, changes := r.message().WithReaction(to, user, own, seq)
 	return r.changed(message), changes
 }
 
-// Reactions returns what people have given the message.
+// Reactions returns the reactions to the message.
 func (r *Record) Reactions() []comms.Reactions { return r.message().Fields.Reactions() }
 
-// message returns the content of the record as clients get it.
+// message returns the record's content in the form that clients receive.
 func (r *Record) message() (message comms.Record) {
 	message.Content = r.Content
 	if r.Kind > KindTopic {
@@ -33,13 +34,13 @@ func (r *Record) message() (message comms.Record) {
 	return message
 }
 
-// changed returns the record with the content of a message.
+// withMessage returns a KindChanged copy of the record with the content of message.
 func (r Record) changed(message comms.Record) Record {
 	r.Kind, r.Content = KindChanged, comms.JoinContent(message.Content, message.Fields)
 	return r
 }
 
-// Text returns the text of a message or a description, "" if it was deleted. It is not ok for other records.
+// Text returns the text of a message or topic, or "" if it was deleted. ok is false for other records.
 func (r *Record) Text() (text string, ok bool) {
 	if r.IsDeleted() {
 		return "", true
@@ -47,7 +48,7 @@ func (r *Record) Text() (text string, ok bool) {
 	return r.Words(), r.IsMessage() || r.Kind == KindTopic
 }
 
-// IsMessage reports whether the record is something that a person has said.
+// IsMessage reports whether the record is a chat message, including replies and changed messages.
 func (r *Record) IsMessage() bool {
 	return r.Kind == KindMessage || r.Kind == KindAnswer || r.Kind == KindChanged
 }
@@ -61,14 +62,14 @@ func (r *Record) changesMessages() bool {
 	return strings.HasPrefix(fact.Key, comms.FactMessage)
 }
 
-// Reaction returns the reaction that a KindSet record is. It is not ok for other records.
+// Reaction returns the reaction stored in a KindSet record. ok is false for other records.
 func (r *Record) Reaction() (to comms.Reaction, ok bool) {
 	fact, _ := r.Fact()
 	return fact.Reaction()
 }
 
-// OnlyReact reports whether the records of one append are a reaction, and the message that it is about. That
-// says the same as before: nothing is to be erased, and a power cut may take the reaction back.
+// OnlyReact reports whether an append consists only of a reaction and the updated message. The message's text is
+// unchanged, so nothing needs erasing, and losing the append in a power failure is acceptable.
 func OnlyReact(records []Record) bool {
 	if len(records) != 2 || records[0].Kind != KindSet {
 		return false
@@ -77,20 +78,20 @@ func OnlyReact(records []Record) bool {
 	return reacts && records[1].Seq == to.Seq
 }
 
-// ClosedErased is the value of comms.FactClosed once the text of a closed room is erased. The
-// record that closes a room sets another one.
+// ClosedErased is the value of comms.FactClosed once the text of a closed room has been erased. The record that
+// closes a room sets a different value.
 const ClosedErased = "erased"
 
 // IsClosed reports whether the room is closed.
 func (i *RoomInfo) IsClosed() bool { return i.Facts[comms.FactClosed] != "" }
 
-// HasTextToErase reports whether the room is closed, and its text may still be there.
+// HasTextToErase reports whether the room is closed but not yet erased.
 func (i *RoomInfo) HasTextToErase() bool {
 	return i.IsClosed() && i.Facts[comms.FactClosed] != ClosedErased
 }
 
-// WithoutText returns the record as it is once its room is closed and erased: facts stay, and all
-// else that people have said is a deleted message. Of a personal room, no fact stays but that it is closed.
+// WithoutText returns the record as it is stored after its room is closed and erased: facts are kept, and everything
+// else that users wrote becomes a deleted message. A personal room keeps only comms.FactClosed.
 func (r Record) WithoutText() Record {
 	fact, _ := r.Fact()
 	if r.Kind == KindCreated || r.Kind == KindName || r.Kind == KindSet && (!comms.IsPersonal(r.Room) || fact.Key == comms.FactClosed) {
@@ -99,7 +100,8 @@ func (r Record) WithoutText() Record {
 	return r.WithText("")
 }
 
-// LastingFacts returns those facts of a closed room that stay when it is erased, where comms.FactClosed gets another value.
+// LastingFacts returns the facts of a closed room that survive erasure. The caller then sets comms.FactClosed to
+// ClosedErased.
 func LastingFacts(room string, facts map[string]string) map[string]string {
 	if !comms.IsPersonal(room) {
 		return facts

@@ -13,15 +13,15 @@ import (
 	"positivity-exchange/comms/timeline"
 )
 
-// Deeds are what some people have done in a room since some time.
+// Deeds is the activity of a set of users in one room since a given time.
 type Deeds struct {
 	Room        string
-	Said        []uint64         // sequences of messages and descriptions that are not deleted
-	Made        bool             // they have made the room, and it has their first description
-	Reactions   []comms.Reaction // to messages, as somebody else takes them back
-	Invitations []comms.Fact     // that they have left in somebody's personal room, as they are taken away
-	Roles       []comms.Fact     // that they have there, and bans, as they are taken away
-	Alone       bool             // they have made the room, and nobody else has spoken there
+	Said        []uint64         // sequences of their undeleted messages and topics
+	Made        bool             // they created the room, and its initial topic is still stored
+	Reactions   []comms.Reaction // their reactions, as removals on their behalf
+	Invitations []comms.Fact     // facts that remove their invitations from a personal room
+	Roles       []comms.Fact     // facts that remove their roles and bans
+	Alone       bool             // they created the room, and nobody else has posted in it
 	Reports     []uint64         // sequences of other users' reports that quote their messages
 
 	// ReactionRecords are the sequences of the records that give or remove their reactions. They name the emoji. Delete them
@@ -29,7 +29,7 @@ type Deeds struct {
 	ReactionRecords []uint64
 }
 
-// Undoing returns the facts that undo the deeds, except Roles, Alone and ReactionRecords.
+// Undoing returns the facts that undo the activity, except for Roles, Alone and ReactionRecords.
 func (d *Deeds) Undoing() []comms.Fact {
 	facts := slices.Clone(d.Invitations)
 	for _, reaction := range d.Reactions {
@@ -50,8 +50,8 @@ func Deletions(seqs []uint64) (facts []comms.Fact) {
 	return facts
 }
 
-// FindDeeds calls found for each room of a partition in which those people have done something, or have a role. by reports
-// whether a name is one of theirs. It reads the rooms from their ends back to since, as timeline.Recent does.
+// FindDeeds calls found for each room of a partition in which the users selected by the function by were active or
+// have a role. It reads each room backwards until since, as timeline.Recent does.
 func FindDeeds(ctx context.Context, log Log, partition int, by func(user string) bool, since time.Time, found func(Deeds)) error {
 	for room, err := range EachRoom(ctx, log, partition, "") {
 		if err != nil {
@@ -75,7 +75,7 @@ func FindDeeds(ctx context.Context, log Log, partition int, by func(user string)
 	return nil
 }
 
-// findFacts finds what facts of the room say about the people.
+// findFacts collects the users' invitations and roles from the room's facts.
 func (d *Deeds) findFacts(facts map[string]string, by func(user string) bool) {
 	for key, value := range facts {
 		user, isRole := strings.CutPrefix(key, comms.FactRole)
@@ -91,7 +91,7 @@ func (d *Deeds) findFacts(facts map[string]string, by func(user string) bool) {
 	}
 }
 
-// reportPrefix matches the beginning of a message that client.Session.Report has made. The reported user's text follows.
+// reportPrefix matches the beginning of a message sent by client.Session.Report. The reported user's text follows.
 var reportPrefix = regexp.MustCompile(`^report: #\S+ \d+, (\S+): `)
 
 // quotes reports whether a record is a report with a copy of a text by one of the users, or a report of such a report.
@@ -108,7 +108,7 @@ func (r *Record) quotes(by func(user string) bool) bool {
 	}
 }
 
-// findRecords finds what the people have said in the room, how they have reacted, and the reports that quote them.
+// findRecords collects the users' messages and reactions in the room, and the reports that quote them.
 func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *RoomInfo, by func(user string) bool, since time.Time) error {
 	recent := timeline.Recent[deed]{Since: since.UnixMilli()}
 	others, topicHasRecord, readAll := false, false, true
@@ -148,7 +148,7 @@ func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *R
 		case found.hasText:
 			d.Said = append(d.Said, found.seq)
 		default:
-			if !reacted[back] && !found.reaction.Back { // else a later one, which came first, has taken it back
+			if !reacted[back] && !found.reaction.Back { // otherwise the reaction was already removed
 				d.Reactions = append(d.Reactions, back)
 			}
 			reacted[back], d.ReactionRecords = true, append(d.ReactionRecords, found.seq)
@@ -157,15 +157,15 @@ func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *R
 	return nil
 }
 
-// deed is a record that is to be undone if it is recent.
+// activityItem is a record to undo if it is recent.
 type deed struct {
 	seq      uint64
-	hasText  bool           // the record is a message or description of the users
-	isReport bool           // it quotes one
-	reaction comms.Reaction // otherwise; Of is always set
+	hasText  bool           // a message or topic by one of the users
+	isReport bool           // a report that quotes one of the users
+	reaction comms.Reaction // set if neither flag is; Of is never empty
 }
 
-// deedsIn returns the record as a deed if it is by or about one of the users, and otherwise nothing.
+// activityIn returns one item if the record is by or about one of the users, and nil otherwise.
 func deedsIn(r *Record, by func(user string) bool) []deed {
 	if to, reacts := r.Reaction(); reacts {
 		if to.Of = cmp.Or(to.Of, r.User); by(to.Of) {

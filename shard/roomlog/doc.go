@@ -1,16 +1,13 @@
-// Package roomlog is the contract of the room log: the durable records of all
-// rooms, the owner record of every partition, and the roll, a list of the living
-// processes with their heartbeats. The owner record decides which shard owns a
-// partition; gossip only says which one should.
+// Package roomlog defines the storage contract. A log stores the records of all rooms, the owner record of every
+// partition, and the heartbeat registry, which lists the running nodes. The owner record decides which shard owns a
+// partition; gossip only decides which one should. Start with the Log interface in roomlog.go.
 //
-// An append walked through: a shard has acquired a partition (Log.Acquire), which
-// began a new epoch. It numbers the messages that came for the partition's rooms and
-// passes them to Log.Append with that epoch, all or none. If the owner record has
-// another epoch by now the answer is ErrFenced, and the shard knows that it was
-// deposed. After nil it acknowledges the messages to their senders.
+// A shard acquires a partition with Log.Acquire, which begins a new epoch. It assigns sequences to incoming messages
+// and passes them to Log.Append with that epoch, which stores all or none of them. If the owner record has a
+// different epoch by then, Append returns ErrFenced and the shard has lost the partition. If Append succeeds, the
+// shard acknowledges the messages to their senders.
 //
-// Each implementation has a folder of its own: sqlitelog stores in files of one
-// machine, jetstreamlog in NATS streams, memlog in memory for tests. roomlogtest is
-// the suite that all of them must pass, transfer copies one log to another. The
-// package itself starts no goroutine, and knows nothing of sessions.
+// The implementations are in subpackages: sqlitelog uses files on one host, jetstreamlog uses NATS streams, and
+// memlog keeps everything in memory for tests. All must pass the suite in roomlogtest. Package transfer exports and
+// imports logs. This package starts no goroutines and does not deal with sessions or permissions.
 package roomlog

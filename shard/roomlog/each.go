@@ -8,10 +8,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// eachPage is how many rooms or records are read at once.
+// iterPageSize is the number of rooms or records that the iterators read at once.
 const eachPage = 1000
 
-// EachRoom returns the rooms of a partition by name, beginning after the name `after`. An error comes last.
+// EachRoom iterates over a partition's rooms in name order, starting after the given name. An error ends the
+// iteration.
 func EachRoom(ctx context.Context, log Log, partition int, after string) iter.Seq2[RoomInfo, error] {
 	return func(yield func(RoomInfo, error) bool) {
 		for {
@@ -33,7 +34,8 @@ func EachRoom(ctx context.Context, log Log, partition int, after string) iter.Se
 	}
 }
 
-// EachRecord returns the records of a room in their order, from a sequence on. An error comes last.
+// EachRecord iterates over a room's records in ascending order, starting at sequence from. An error ends the
+// iteration.
 func EachRecord(ctx context.Context, log Log, partition int, room string, from uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for {
@@ -55,7 +57,7 @@ func EachRecord(ctx context.Context, log Log, partition int, room string, from u
 	}
 }
 
-// EachBack returns the records of a room below a sequence, the newest first. An error comes last.
+// EachBack iterates over a room's records below sequence before, newest first. An error ends the iteration.
 func EachBack(ctx context.Context, log Log, partition int, room string, before uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for before = min(before, comms.MaxSeq); before > 1; {

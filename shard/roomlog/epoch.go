@@ -3,21 +3,19 @@ package roomlog
 import "time"
 
 const (
-	// clockSlack is how far clocks may differ without an era between their epochs.
+	// clockSlack is the clock skew, in milliseconds, that NewEpoch tolerates without adding an era.
 	clockSlack = uint64(time.Hour / time.Millisecond)
-	// era is some 35 years in milliseconds.
+	// era is about 35 years in milliseconds.
 	era = 1 << 40
 )
 
-// NewEpoch returns the epoch of an ownership that begins now, after one under the epoch last; 0
-// stands for none.
+// NewEpoch returns the epoch for an ownership that begins now. last is the previous epoch, or 0 if there is none.
 //
-// It is the time in Unix milliseconds. So when a log has been put back to an earlier state, new
-// epochs are above those that it has lost, and whoever has seen lost records can tell them from
-// those that get their sequences.
+// The epoch is the time in Unix milliseconds. After a log is restored to an earlier state, new epochs are therefore
+// higher than the lost ones, and readers can distinguish lost records from new records with the same sequences.
 //
-// If the clock was ahead once, last lies in the future. Then whole eras are added to the time: epochs
-// that only counted on from last would repeat those that a log has lost.
+// If a clock once ran ahead, last is in the future, and whole eras are added to the time. Simply incrementing last
+// would repeat epochs that a restored log has lost.
 func NewEpoch(last uint64, now time.Time) uint64 {
 	epoch := uint64(max(now.UnixMilli(), 0))
 	if last > epoch+clockSlack {

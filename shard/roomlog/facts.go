@@ -8,11 +8,11 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// SetContent returns the Content of a KindSet record: words that tell people what happened,
-// and the fact that it sets.
+// SetContent returns the Content of a KindSet record: a text that describes the change to users, and the fact (a
+// key-value room setting) that it sets.
 func SetContent(words string, fact comms.Fact) string { return comms.JoinContent(words, fact.Fields()) }
 
-// Fact returns the fact that a KindSet record sets. It is not ok for records of other kinds.
+// Fact returns the fact that a KindSet record sets. ok is false for other kinds.
 func (r *Record) Fact() (fact comms.Fact, ok bool) {
 	if r.Kind != KindSet {
 		return fact, false
@@ -20,8 +20,8 @@ func (r *Record) Fact() (fact comms.Fact, ok bool) {
 	return r.content()
 }
 
-// Name returns the entry of a name that a KindName record sets, as accounts.Directory takes it.
-// It is not ok for records of other kinds.
+// Name returns the account entry that a KindName record sets, in the form that accounts.Directory expects. ok is
+// false for other kinds.
 func (r *Record) Name() (fact comms.Fact, ok bool) {
 	if r.Kind != KindName {
 		return fact, false
@@ -29,17 +29,17 @@ func (r *Record) Name() (fact comms.Fact, ok bool) {
 	return r.content()
 }
 
-// content returns what SetContent has put into the record.
+// parseFact returns the fact encoded by SetContent.
 func (r *Record) content() (fact comms.Fact, ok bool) { return comms.FactIn(r.Content) }
 
-// Lasting reports whether the record must be synced to disk with its transaction: rooms,
-// rights, names and deletions outlast a power cut.
+// Lasting reports whether the record's transaction must be synced to disk. Rooms, permissions, accounts and deletions
+// must survive a power failure.
 func (r *Record) Lasting() bool {
 	return r.Kind == KindCreated || r.Kind == KindSet || r.Kind == KindName || r.Kind == KindChanged
 }
 
-// ReadNames takes into account what the log has of accounts.Room, which lies in that partition,
-// beyond what the directory knows. A log of the first release has none.
+// ReadNames applies to d the records of accounts.Room that it has not seen yet. partition must be that of
+// accounts.Room. A log of VersionFirst has no accounts.
 func ReadNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
 	err := readNames(ctx, log, partition, d)
 	if err == nil {
@@ -48,7 +48,7 @@ func ReadNames(ctx context.Context, log Log, partition int, d *accounts.Director
 	return err
 }
 
-// readNames is ReadNames, but for noting that the names were read.
+// readNames implements ReadNames without marking the directory as read.
 func readNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
 	if !d.Given() {
 		version, err := log.Version(ctx)
@@ -59,14 +59,13 @@ func readNames(ctx context.Context, log Log, partition int, d *accounts.Director
 	}
 	for {
 		known := d.UpTo()
-		// The newest known record is read again: if the log has lost its end, it has gone, or
-		// another one stands in its place.
+		// Read the newest known record again. If it is missing or different, the log has lost its tail.
 		page, err := log.Read(ctx, partition, accounts.Room, known.Seq, 1000, 1<<20)
 		if err != nil && !errors.Is(err, ErrNoRoom) {
 			return err
 		}
 		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
-		case lost: // nobody may take a name meanwhile
+		case lost: // rebuild separately, so that no account looks unregistered meanwhile
 			anew := accounts.New()
 			err := readNames(ctx, log, partition, anew)
 			if err == nil {
@@ -86,8 +85,7 @@ func readNames(ctx context.Context, log Log, partition int, d *accounts.Director
 	}
 }
 
-// WithFact returns facts after a record of their room has set one. facts may be nil, and may
-// be changed.
+// WithFact applies set to a room's facts and returns the result. facts may be nil, and may be modified.
 func WithFact(facts map[string]string, set comms.Fact) map[string]string {
 	for _, key := range ResetBy(set) {
 		delete(facts, key)

@@ -2,16 +2,15 @@ package roomlog
 
 import "errors"
 
-// Importing is added to the version of a log from the beginning of an import to its end. Until
-// then the log may have a part of the rooms, and no program opens it to serve them: those that do
-// not know of this take it for the log of a newer program.
+// Importing is added to a log's version while an import is in progress. The log may be missing rooms until the import
+// ends, so no server opens it. Programs that predate this marker reject the log as too new.
 const Importing = 1000
 
-// ErrImporting refuses a log with an import that has not ended.
+// ErrImporting is returned when opening a log whose import has not finished.
 var ErrImporting = errors.New("an import into it has not ended, so that rooms may be missing: repeat the import, or go on without the rest by px import --without-rest")
 
-// OpenVersion returns the version of a log without Importing. If that was added, only a program that
-// imports may open the log.
+// OpenVersion returns a stored version without the Importing marker. If the marker is present and the caller is not
+// importing, it returns ErrImporting.
 func OpenVersion(version int, imports bool) (int, error) {
 	if version < Importing {
 		return version, nil
@@ -22,7 +21,7 @@ func OpenVersion(version int, imports bool) (int, error) {
 	return version - Importing, nil
 }
 
-// NewVersion returns the version of a log that a program makes.
+// NewVersion returns the version for a newly created log.
 func NewVersion(imports bool) int {
 	if imports {
 		return VersionFacts + Importing

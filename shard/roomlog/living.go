@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// beatsWithin is longer than the time between two heartbeats of any process.
+// heartbeatWait is longer than the heartbeat interval of any node.
 const beatsWithin = 1500 * time.Millisecond
 
-// Living returns the processes on the roll that live: they exist on this machine, or their
-// heartbeat changes while Living waits for it.
+// Living returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
+// changes while Living waits.
 func Living(ctx context.Context, log Log) (living []Entry, err error) {
 	before, err := log.Entries(ctx)
 	if err != nil {
@@ -27,7 +27,7 @@ func Living(ctx context.Context, log Log) (living []Entry, err error) {
 	if len(beats) == 0 {
 		return living, nil
 	}
-	select { // these run on other machines, or in other containers: their heartbeats tell
+	select { // the rest run on other hosts or in other containers, so wait for their heartbeats
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-time.After(beatsWithin):

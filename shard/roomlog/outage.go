@@ -10,36 +10,35 @@ import (
 )
 
 const (
-	endsAfter      = 3 * time.Second  // after the last failure; one success among failures ends no outage
-	forgottenAfter = time.Minute      // after the last failure; another one then begins a new outage
-	showsFor       = 10 * time.Second // after the last failure: if nobody asks the log, it may have been mended
-	remindEvery    = time.Minute      // an outage that lasts so long does not heal by itself
+	endsAfter      = 3 * time.Second  // time without failures before a success ends an outage
+	forgottenAfter = time.Minute      // time without failures after which a failure begins a new outage
+	showsFor       = 10 * time.Second // how long Ongoing reports a failure; an idle log may have recovered
+	remindEvery    = time.Minute      // an outage this long is unlikely to end by itself
 )
 
-// Outage logs that a room log fails: a warning when that begins, an error for each
-// minute that it lasts, since a person has to look into it then, and a line when it is
-// over. Many callers ask the log meanwhile; each failure in between is logged at Debug.
+// Outage limits logging about storage failures. It logs a warning when an outage begins, an error for each minute
+// that it lasts, because an operator must then intervene, and a line when it ends. All other failures are logged at
+// Debug.
 type Outage struct {
 	logger     *slog.Logger
-	beginsText string // logged for failures; empty: nothing is
-	endsText   string // logged when the outage is over; empty: nothing is
+	beginsText string // message for failures; empty disables it
+	endsText   string // message for the end of an outage; empty disables it
 
-	failing atomic.Bool // an outage lasts; while false, Note of a success takes no lock
+	failing atomic.Bool // while false, Note(nil) takes no lock
 
 	mu                        sync.Mutex
-	firstFailure, lastFailure time.Time // of the outage
-	lastReminder              time.Time // last line above Debug
-	firstErr                  error     // of firstFailure
+	firstFailure, lastFailure time.Time // of the current outage
+	lastReminder              time.Time // time of the last line above Debug
+	firstErr                  error     // the error at firstFailure
 }
 
-// NewOutage makes an Outage that logs these texts for its beginning and its end; an empty
-// text is not logged.
+// NewOutage returns an Outage that logs begun for failures and over on recovery. An empty message is not logged.
 func NewOutage(logger *slog.Logger, begun, over string) *Outage {
 	return &Outage{logger: logger, beginsText: begun, endsText: over}
 }
 
-// Note follows each answer of the log; err is nil if it succeeded. A cancelled call says
-// nothing about the log and is ignored. about is logged with it, as keys and values.
+// Note records the result of a storage call; err is nil on success. Cancelled calls are ignored. about holds
+// key-value pairs for the log line.
 func (o *Outage) Note(err error, about ...any) {
 	if err == nil && !o.failing.Load() || errors.Is(err, context.Canceled) {
 		return
@@ -67,11 +66,11 @@ func (o *Outage) Note(err error, about ...any) {
 	o.log(level, o.beginsText, about)
 }
 
-// Lasts reports whether an outage has begun whose end is not noted yet.
+// Lasts reports whether an outage has begun and Note has not yet seen it end.
 func (o *Outage) Lasts() bool { return o.failing.Load() }
 
-// Ongoing returns when the outage began, and with which error; nil if none lasts, or if nothing has
-// failed since the log's store was found well.
+// Ongoing returns the start time and first error of the current outage. The error is nil if there is no outage, or if
+// nothing has failed recently or since wellSince, when the store was last found healthy.
 func (o *Outage) Ongoing(wellSince time.Time) (since time.Time, err error) {
 	if !o.failing.Load() {
 		return since, nil

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// Outcome says what has become of an audited action in a room. The action has two notes in accounts.Room with the same
-// ID: one with OutcomePending, and a later one with the result.
+// Outcome is the result of an audited action in a room. The action has two notes in accounts.Room with the same ID:
+// one with OutcomePending, and a later one with the result.
 type Outcome string
 
 // The values are stored.

@@ -2,8 +2,8 @@ package roomlog
 
 import "golang.org/x/sys/unix"
 
-// ThisProcess identifies the machine alone: there is no process table to read, so
-// ProcessGone knows nothing and could not use the rest.
+// ThisProcess identifies only the host. ProcessGone has no process table to read on macOS, so it could not use the
+// other fields.
 func ThisProcess() OSProcess {
 	boot, err := unix.Sysctl("kern.bootsessionuuid")
 	if err != nil {

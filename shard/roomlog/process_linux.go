@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// ThisProcess identifies the operating system process that calls.
+// ThisProcess identifies the calling operating system process.
 func ThisProcess() OSProcess {
 	kernel, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
@@ -33,7 +33,7 @@ func ProcessStat(pid int) (state byte, start uint64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	// The command, in parentheses, may hold anything: count from its end.
+	// The command name, in parentheses, may contain any character, so count fields from its end.
 	fields := bytes.Fields(b[bytes.LastIndexByte(b, ')')+1:])
 	if len(fields) < 20 {
 		return 0, 0, errors.New("short /proc stat line")
@@ -42,12 +42,11 @@ func ProcessStat(pid int) (state byte, start uint64, err error) {
 	return fields[0][0], start, err
 }
 
-// ProcessGone reports whether p does not exist any more, or only as a zombie in the
-// process table. known is false where that cannot be told from here: p runs on another
-// machine or in another PID namespace.
+// ProcessGone reports whether p has exited or is a zombie. known is false if that cannot be determined, for example
+// because p runs on another host or in another PID namespace.
 func ProcessGone(p OSProcess) (known, gone bool) {
 	if p.PID == 0 {
-		return false, false // without reading files: this is called for each redirect
+		return false, false // fast path: this is called for every redirect
 	}
 	me := ThisProcess()
 	if me.PID == 0 || p.Kernel != me.Kernel || p.PIDNS != me.PIDNS {

@@ -4,7 +4,7 @@ package roomlog
 
 import "errors"
 
-// ProcessGone knows nothing on this system; silence on the roll decides alone.
+// ProcessGone always reports unknown on this system, so only missing heartbeats reveal a dead process.
 func ProcessGone(OSProcess) (known, gone bool) { return false, false }
 
 // ProcessStat always fails on this system.

@@ -11,20 +11,20 @@ import (
 )
 
 const (
-	saidFor   = 500 * time.Millisecond // how long FindSaid looks
-	saidBytes = 128 << 10              // about so much content has what it returns
+	saidFor   = 500 * time.Millisecond // time limit for one call of FindSaid
+	saidBytes = 128 << 10              // approximate limit on the content that one call returns
 )
 
-// Said is what a room has of a person.
+// Said is one page of the data that a room stores about a user.
 type Said struct {
-	Room    string       // accounts.Room stands for the entry of the person's name, which it leaves out
-	Facts   []comms.Fact // about the person
-	Records []Record     // of the person, oldest first
-	Next    comms.Place  // where the search goes on
+	Room    string       // accounts.Room tells the caller to add the user's account entry
+	Facts   []comms.Fact // facts about the user
+	Records []Record     // the user's records, oldest first
+	Next    comms.Place  // where the next call continues
 }
 
-// FindSaid searches the rooms from a place on for what is stored of a person, until one of them has something or some time
-// has passed. At the end, Next is behind the last of the partitions.
+// FindSaid scans rooms for a user's data, starting at from, until a room has some or the time limit expires. The scan
+// is complete when Next.Partition equals partitions.
 func FindSaid(ctx context.Context, log Log, partitions int, user string, from comms.Place) (found Said, err error) {
 	found.Next = from
 	until := time.Now().Add(saidFor)
@@ -37,7 +37,7 @@ func FindSaid(ctx context.Context, log Log, partitions int, user string, from co
 	return found, err
 }
 
-// look searches the rest of the partition at Next, up to a room that has something.
+// scanPartition scans the rest of the partition at Next, and stops at the first room with data.
 func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) error {
 	for room, err := range EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
 		if err != nil {
@@ -47,7 +47,7 @@ func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) 
 		if s.Facts = room.factsOf(user); len(s.Facts) > 0 || room.Name == accounts.Room {
 			s.Room = room.Name
 		}
-		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // the former has facts alone, the latter's text is deleted
+		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms have only facts, closed rooms no text
 			s.Next.Seq = 1
 			if err = s.readDescriptions(ctx, log, &room, user); err == nil {
 				err = s.read(ctx, log, user, until)
@@ -61,8 +61,8 @@ func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) 
 	return nil
 }
 
-// readDescriptions reads the user's descriptions that are not among the room's records: the one with which the user has made
-// the room, and the current topic if retention has removed its record.
+// readTopics reads the user's topics that are not among the room's records: the initial topic if the user created the
+// room, and the current topic if retention has removed its record.
 func (s *Said) readDescriptions(ctx context.Context, log Log, room *RoomInfo, user string) error {
 	made, isCreation, err := creationOf(ctx, log, s.Next.Partition, room.Name)
 	if err == nil && isCreation && made.User == user && made.Kind == KindCreated && made.Content != "" {
@@ -75,7 +75,7 @@ func (s *Said) readDescriptions(ctx context.Context, log Log, room *RoomInfo, us
 	return err
 }
 
-// read reads what the person has said in the room at Next, and goes on from there.
+// readRecords collects the user's records in the room at Next, and advances Next.
 func (s *Said) read(ctx context.Context, log Log, user string, until time.Time) error {
 	size := 0
 	for r, err := range EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {
@@ -94,8 +94,8 @@ func (s *Said) read(ctx context.Context, log Log, user string, until time.Time) 
 	return nil
 }
 
-// factsOf returns what the facts of a room say about a person, sorted by key: all in the person's own room, elsewhere a role
-// or a ban. What other people's own rooms have stays theirs, such as whom they ignore.
+// factsOf returns a room's facts about a user, sorted by key: all facts of the user's personal room, and elsewhere
+// the user's role or ban. Facts in other users' personal rooms, such as whom they ignore, belong to those users.
 func (i *RoomInfo) factsOf(user string) (facts []comms.Fact) {
 	for _, key := range slices.Sorted(maps.Keys(i.Facts)) {
 		if i.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactStatus+user || key == comms.FactUntil+user {

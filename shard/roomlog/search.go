@@ -9,27 +9,27 @@ import (
 	"positivity-exchange/comms/timeline"
 )
 
-// Search says which records Log.Search is to find, and when it is to stop.
+// Search is a query for Log.Search. The search stops when it reaches any of the limits.
 type Search struct {
-	Text   string // not empty; comms.Finder says which records have it
+	Text   string // not empty; matched by comms.Finder
 	Before uint64 // only records below this sequence
 
-	Limit    int           // stop after so many records found
-	Since    int64         // or at the first one that was written before this time
-	MaxBytes int           // or after about so much of their content
-	Look     int           // or after so many records looked at
-	For      time.Duration // or after about so long
+	Limit    int           // maximum number of matches
+	Since    int64         // stop at the first record older than this, in Unix milliseconds
+	MaxBytes int           // approximate maximum content size of the matches
+	Look     int           // maximum number of records to examine
+	For      time.Duration // approximate time limit
 }
 
-// Found is the answer to a Search.
+// Found is the result of a Search.
 type Found struct {
 	Records []Record // newest first
-	From    uint64   // lowest sequence that was looked at; 1: there are no older records
-	Time    int64    // of the record From; 0: the room has none below Search.Before
+	From    uint64   // lowest sequence examined; 1 if there are no older records
+	Time    int64    // time of the record at From; 0 if the room has none below Search.Before
 }
 
-// Words returns what a record says to people. That is its content, unless the record is of a
-// newer kind, whose content has more: see comms.JoinContent.
+// Words returns the human-readable text of a record. For kinds after KindTopic, Content also contains fields: see
+// comms.JoinContent.
 func (r *Record) Words() string {
 	if r.Kind > KindTopic {
 		words, _, _ := comms.SplitContent(r.Content)
@@ -38,14 +38,14 @@ func (r *Record) Words() string {
 	return r.Content
 }
 
-// Searching is a search under way, for those who implement Log.Search. They give it the
-// records to look at, from the newest back, until it has enough.
+// Searching is the state of a search, for implementations of Log.Search. They pass records to Look, newest first,
+// until HasEnough returns true.
 type Searching struct {
 	Found    Found
 	search   Search
 	finder   *comms.Finder
 	began    time.Time
-	looked   int // records
+	looked   int // number of records examined
 	size     int // bytes of content in Found
 	timeIsUp bool
 }
@@ -55,23 +55,23 @@ func (s Search) Begin() *Searching {
 	return &Searching{Found: Found{From: 1}, search: s, finder: comms.NewFinder(s.Text), began: time.Now()}
 }
 
-// Look reports whether a record is found: it has the text, and neither is a deleted message nor
-// changes one, since nobody has said those words. Only its Seq, Kind, Time and Content need be set.
+// Look reports whether a record matches. Deleted messages and records that change messages never match, because no
+// user wrote their text. Only Seq, Kind, Time and Content need to be set.
 func (s *Searching) Look(r *Record) bool {
 	s.Found.From, s.Found.Time = r.Seq, r.Time
-	if s.looked++; s.looked%64 == 0 { // a look at the clock costs as much as one at a short message
+	if s.looked++; s.looked%64 == 0 { // reading the clock costs as much as matching a short message
 		s.timeIsUp = time.Since(s.began) >= s.search.For
 	}
 	return s.finder.In(r.Words()) && !r.IsDeleted() && !r.changesMessages()
 }
 
-// Add adds a record that has the text.
+// Add adds a matching record to the result.
 func (s *Searching) Add(r Record) {
 	s.Found.Records = append(s.Found.Records, r)
 	s.size += len(r.Content)
 }
 
-// HasEnough reports whether the search is to stop here.
+// HasEnough reports whether the search has reached one of its limits.
 func (s *Searching) HasEnough() bool {
 	isOld := s.Found.Time < s.search.Since && !timeline.IsUnset(s.Found.Time, s.search.Since)
 	return s.timeIsUp || isOld || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.looked >= s.search.Look
@@ -80,7 +80,7 @@ func (s *Searching) HasEnough() bool {
 // searchPage is how many records SearchBack reads at once.
 const searchPage = 2000
 
-// SearchBack carries out a search for logs that have no faster way than ReadBack.
+// SearchBack implements Log.Search with ReadBack, for logs that have no faster way.
 func SearchBack(ctx context.Context, log Log, partition int, room string, q Search) (Found, error) {
 	s := q.Begin()
 	for before := q.Before; ; before = s.Found.From {
@@ -97,7 +97,7 @@ func SearchBack(ctx context.Context, log Log, partition int, room string, q Sear
 			}
 		}
 		if len(page) == 0 {
-			s.Found.From = 1 // the room was cut
+			s.Found.From = 1 // the room was truncated
 		}
 		if s.Found.From == 1 {
 			return s.Found, nil

@@ -7,13 +7,13 @@ import (
 	"syscall"
 )
 
-// What an append survives.
+// Durability modes for appends.
 const (
-	SyncNormal = "normal" // the death of its process
-	SyncFull   = "full"   // a power cut too
+	SyncNormal = "normal" // survives a process crash
+	SyncFull   = "full"   // also survives a power failure
 )
 
-// ParseSync reads a --sync flag; "" is SyncNormal.
+// ParseSync parses the value of the --sync flag; "" means SyncNormal.
 func ParseSync(s string) (string, error) {
 	switch s {
 	case "", SyncNormal:
@@ -24,8 +24,7 @@ func ParseSync(s string) (string, error) {
 	return "", fmt.Errorf("use %s or %s", SyncNormal, SyncFull)
 }
 
-// SyncDir makes the names in a directory survive a power cut, where the file system can
-// do that.
+// SyncDir flushes a directory's entries to disk, if the file system supports that.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// CheckMembers returns an error if a living member does not know a version of what is stored.
+// CheckMembers returns an error if any live node does not support the given storage format version.
 func CheckMembers(ctx context.Context, log Log, version int) error {
 	living, err := Living(ctx, log)
 	for _, e := range living {
@@ -18,10 +18,10 @@ func CheckMembers(ctx context.Context, log Log, version int) error {
 	return err
 }
 
-// AllowCuts gives the log VersionCuts, so that no program opens it any more that takes the next record for one that
-// was removed: asked to delete a removed message, it would delete somebody else's. The log must have names and
-// roles, and no living member may be such a program. The room with the names of people must stay whole: they are
-// what its records say.
+// AllowCuts upgrades the log to VersionCuts, so that programs unaware of truncation can no longer open it. They would
+// mistake the next record for a removed one, and so could delete the wrong message. The log must have at least
+// VersionFacts, and all live nodes must support VersionCuts. accounts.Room can never be truncated, because accounts
+// are rebuilt from its records.
 func AllowCuts(ctx context.Context, log Log, room string) error {
 	if room == accounts.Room {
 		return fmt.Errorf("%w: %s keeps all records", ErrRefused, room)
