@@ -9,34 +9,33 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Store holds the data that the processes share. Make it with NewStore.
+// Store holds the data that the simulated processes share. Create it with NewStore.
 type Store struct {
 	mu         sync.Mutex
-	version    int // of what is stored
+	version    int // storage format version
 	partitions map[int]*partitionData
-	roll       map[string]roomlog.Entry // by boot
+	roll       map[string]roomlog.Entry // heartbeat registry, by boot ID
 }
 
 // partitionData is one partition's owner record and rooms.
 type partitionData struct {
 	owner    roomlog.Owner
-	acquired int // how often it was acquired
+	acquired int // number of acquisitions
 	rooms    map[string]*room
-	wasCut   bool // a room was cut since the last Erase
+	wasCut   bool // a room was truncated since the last Erase
 }
 
-// room is one room with its records.
 type room struct {
 	info     roomlog.RoomInfo
 	creation roomlog.Record
-	removed  uint64           // sequence before that of the oldest record
+	removed  uint64           // highest truncated sequence; 0 if none
 	records  []roomlog.Record // record i has sequence removed+i+1
 }
 
 // head is the sequence of the room's newest record.
 func (r *room) head() uint64 { return r.removed + uint64(len(r.records)) }
 
-// copyInfo returns what is known of the room. The caller may change it.
+// copyInfo returns a copy of the room's RoomInfo that the caller may modify.
 func (r *room) copyInfo() roomlog.RoomInfo {
 	info := r.info
 	info.Facts = maps.Clone(info.Facts)
@@ -46,7 +45,7 @@ func (r *room) copyInfo() roomlog.RoomInfo {
 	return info
 }
 
-// NewStore makes an empty store.
+// NewStore returns an empty store.
 func NewStore() *Store {
 	return &Store{version: roomlog.NewVersion(false), partitions: map[int]*partitionData{}, roll: map[string]roomlog.Entry{}}
 }
@@ -61,37 +60,35 @@ func (s *Store) Acquisitions(partition int) int {
 	return 0
 }
 
-// Open returns one process's access.
+// Open returns a Log for one simulated process.
 func (s *Store) Open() *Log { return &Log{store: s} }
 
-// Log is one process's access to a Store.
+// Log is one process's handle to a Store.
 type Log struct {
 	store *Store
 
 	// Guarded by the store's mu.
 	cutOff        bool // every call fails
-	answersToLose int  // the next writes answer ErrUnknown
+	answersToLose int  // number of upcoming writes that return ErrUnknown
 }
 
 var _ roomlog.Log = (*Log)(nil)
 
-// CutOff cuts this process off the store: every call fails, certainly without effect.
+// CutOff disconnects or reconnects this Log. While it is disconnected, every call fails without effect.
 func (l *Log) CutOff(cutOff bool) {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()
 	l.cutOff = cutOff
 }
 
-// LoseAnswers makes the next n acquires, releases and appends take effect and
-// answer ErrUnknown.
+// LoseAnswers makes the next n calls of Acquire, Release and Append take effect but return ErrUnknown.
 func (l *Log) LoseAnswers(n int) {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()
 	l.answersToLose = n
 }
 
-// lock locks the store, unless l is cut off or ctx has ended: then it returns an error
-// and the store is not locked.
+// lock locks the store. If l is disconnected or ctx is done, it returns an error and leaves the store unlocked.
 func (l *Log) lock(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
@@ -104,8 +101,7 @@ func (l *Log) lock(ctx context.Context) error {
 	return nil
 }
 
-// writeAnswer is the answer to a write that has taken effect: nil, or ErrUnknown if the
-// test wants it lost.
+// writeResult returns the result of a write that took effect: nil, or ErrUnknown after LoseAnswers.
 func (l *Log) writeAnswer() error {
 	if l.answersToLose > 0 {
 		l.answersToLose--
@@ -114,10 +110,10 @@ func (l *Log) writeAnswer() error {
 	return nil
 }
 
-// Identity names the log.
+// Identity returns a constant ID.
 func (l *Log) Identity() string { return "memory" }
 
-// Version returns the version of what is stored.
+// Version returns the storage format version.
 func (l *Log) Version(ctx context.Context) (int, error) {
 	if err := l.lock(ctx); err != nil {
 		return 0, err
@@ -126,7 +122,7 @@ func (l *Log) Version(ctx context.Context) (int, error) {
 	return l.store.version, nil
 }
 
-// SetVersion changes the version of what is stored.
+// SetVersion changes the storage format version.
 func (l *Log) SetVersion(ctx context.Context, version int) error {
 	if err := l.lock(ctx); err != nil {
 		return err
@@ -136,8 +132,8 @@ func (l *Log) SetVersion(ctx context.Context, version int) error {
 	return nil
 }
 
-// CloseIdle has nothing to close.
+// CloseIdle does nothing.
 func (l *Log) CloseIdle(int) {}
 
-// Close has nothing to close.
+// Close does nothing.
 func (l *Log) Close() error { return nil }

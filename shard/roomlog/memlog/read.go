@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// findRoom returns a room; the caller has locked the store.
+// findRoom returns a room. The caller must hold the store's lock.
 func (l *Log) findRoom(partition int, name string) (*room, error) {
 	if p := l.store.partitions[partition]; p != nil && p.rooms[name] != nil {
 		return p.rooms[name], nil
@@ -17,7 +17,7 @@ func (l *Log) findRoom(partition int, name string) (*room, error) {
 	return nil, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, name)
 }
 
-// Head returns the newest position of a room, its description and its facts.
+// Head returns a room's newest position, topic and facts.
 func (l *Log) Head(ctx context.Context, partition int, name string) (roomlog.Position, roomlog.RoomInfo, error) {
 	if err := l.lock(ctx); err != nil {
 		return roomlog.Position{}, roomlog.RoomInfo{}, err
@@ -34,7 +34,7 @@ func (l *Log) Head(ctx context.Context, partition int, name string) (roomlog.Pos
 	return at, r.copyInfo(), nil
 }
 
-// Creation returns the record that made a room.
+// Creation returns the record that created a room.
 func (l *Log) Creation(ctx context.Context, partition int, name string) (roomlog.Record, error) {
 	if err := l.lock(ctx); err != nil {
 		return roomlog.Record{}, err
@@ -47,7 +47,7 @@ func (l *Log) Creation(ctx context.Context, partition int, name string) (roomlog
 	return r.creation, nil
 }
 
-// Read returns records from from on, ascending.
+// Read returns records with Seq >= from in ascending order.
 func (l *Log) Read(ctx context.Context, partition int, name string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if err := l.lock(ctx); err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (l *Log) Read(ctx context.Context, partition int, name string, from uint64,
 	return records, nil
 }
 
-// ReadBack returns the newest records below before, ascending.
+// ReadBack returns the newest records with Seq < before in ascending order.
 func (l *Log) ReadBack(ctx context.Context, partition int, name string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if err := l.lock(ctx); err != nil {
 		return nil, err

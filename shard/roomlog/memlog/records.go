@@ -20,7 +20,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 		return roomlog.ErrFenced
 	}
 	// Looked at first, changed second: all or none.
-	next := map[string]uint64{} // by room; 0: the room is made, and its first record may have any number
+	next := map[string]uint64{} // next sequence by room; 0 for a new room, which may start anywhere
 	for _, r := range records {
 		known := p.rooms[r.Room]
 		if _, made := next[r.Room]; !made && known != nil {
@@ -73,7 +73,8 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	return l.writeAnswer()
 }
 
-// Cut removes the oldest records of a room. All processes that use the store know of that.
+// Cut removes the oldest records of a room. It skips roomlog.AllowCuts, because all users of the store support
+// truncation.
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string, before uint64) error {
 	if err := l.lock(ctx); err != nil {
 		return err
@@ -95,7 +96,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string,
 	return nil
 }
 
-// Erase takes the text of closed rooms away. There are no files with more.
+// Erase removes the text of closed rooms. Replaced records leave no copies in memory.
 func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	if err := l.lock(ctx); err != nil {
 		return err
@@ -122,7 +123,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	return nil
 }
 
-// HasUnerased reports whether a closed room still has its text, or a room was cut.
+// HasUnerased reports whether a closed room still has its text, or a room was truncated since the last Erase.
 func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	if err := l.lock(ctx); err != nil {
 		return false, err
@@ -131,7 +132,7 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	return l.store.partitions[partition].hasUnerased(), nil
 }
 
-// hasUnerased is Log.HasUnerased of a partition; nil: it was never used.
+// hasUnerased implements Log.HasUnerased. p is nil for an unused partition.
 func (p *partitionData) hasUnerased() bool {
 	if p == nil || p.wasCut {
 		return p != nil

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Register puts p on the roll.
+// Register adds p to the heartbeat registry.
 func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	if err := l.lock(ctx); err != nil {
 		return err
@@ -19,7 +19,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	return nil
 }
 
-// Beat renews the entry of boot.
+// Beat records a heartbeat for boot.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	if err := l.lock(ctx); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, nil
 }
 
-// Strike removes the entry of boot.
+// Strike removes the entry of boot from the heartbeat registry.
 func (l *Log) Strike(ctx context.Context, boot string) error {
 	if err := l.lock(ctx); err != nil {
 		return err
@@ -51,7 +51,7 @@ func (l *Log) Strike(ctx context.Context, boot string) error {
 	return nil
 }
 
-// Entries reads the whole roll.
+// Entries reads the whole heartbeat registry.
 func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	if err := l.lock(ctx); err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return l.entries(), nil
 }
 
-// entries lists the roll by boot id; the caller has locked the store.
+// entries returns the registry sorted by boot ID. The caller must hold the store's lock.
 func (l *Log) entries() (entries []roomlog.Entry) {
 	for _, e := range l.store.roll {
 		entries = append(entries, e)

@@ -6,7 +6,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Search finds the newest records that have a text.
+// Search finds the newest records that contain a text.
 func (l *Log) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
 	return roomlog.SearchBack(ctx, l, partition, room, q)
 }

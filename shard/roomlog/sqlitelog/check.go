@@ -23,14 +23,14 @@ import (
 
 var _ roomlog.Checker = (*Log)(nil)
 
-// partitionFiles matches the names of what SQLite keeps for a partition.
+// partitionFilePattern matches the names of a partition's SQLite files.
 var partitionFiles = regexp.MustCompile(`^(\d+)\.db(-wal|-shm)?$`)
 
-// probePrefix begins the names of files on which SQLite is tried.
+// probePrefix is the name prefix of the temporary files used to test SQLite.
 const probePrefix = "probe-"
 
-// CheckWritable tries SQLite on a file of its own beside those of the partitions, and looks
-// whether this process may write to all of those.
+// CheckWritable tests SQLite on a temporary file in the partitions directory, and checks that this process may write
+// to all partition files.
 func (l *Log) CheckWritable(ctx context.Context) error {
 	fault, full := l.tryNewFile(ctx, l.sync)
 	if full {
@@ -49,11 +49,11 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	return nil
 }
 
-// roomsDir has the partitions' files.
+// partitionsDir returns the directory that holds the partition files.
 func (l *Log) roomsDir() string { return filepath.Join(l.dir, "partitions") }
 
-// tryNewFile uses SQLite on a new file as shards do on a partition's, and removes the file.
-// It returns what prevents that, nil if nothing does. full: only space is lacking.
+// probe tests SQLite on a temporary file in the way that shards use it. fault is nil on success. full is true if the
+// only problem is lack of space.
 func (l *Log) tryNewFile(ctx context.Context, sync string) (fault *comms.Fault, full bool) {
 	dir := l.roomsDir()
 	path := filepath.Join(dir, probePrefix+rand.Text()+".db")
@@ -78,18 +78,18 @@ func (l *Log) tryNewFile(ctx context.Context, sync string) (fault *comms.Fault, 
 	return &comms.Fault{What: fmt.Sprintf("SQLite does not work in %s: %s", dir, err), Remedy: "copy the data directory to a local disk and name that with --data"}, false
 }
 
-// lacksSpace reports whether a disk or a quota that is full explains err. SQLite has another
-// code for its shared memory, the last of its files to be made.
+// lacksSpace reports whether err was caused by a full disk or an exhausted quota. SQLite uses a separate code for its
+// shared memory file, which it creates last.
 func lacksSpace(err error) bool {
 	var e interface{ Code() int }
 	return isFull(err) || isUnwritten(err) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
 		errors.As(err, &e) && e.Code() == sqlite3.SQLITE_IOERR_SHMSIZE
 }
 
-// trySQLite makes a file at path and uses it as shards use a partition's: with locks, with
-// the shared memory through which connections see each other's writes, and synced.
+// probeSQLite creates a database at path and exercises what shards depend on: locks, syncing, and the shared memory
+// through which connections see each other's writes.
 func trySQLite(ctx context.Context, path, sync string) error {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600) // its errors are plainer than SQLite's
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600) // os errors are clearer than SQLite's
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func tryConnections(ctx context.Context, db *sql.DB) error {
 
 var errNoSharedMemory = errors.New("the file system has no shared memory, as some network and user file systems have none")
 
-// explainFault adds what SQLite's plain "disk I/O error" is about.
+// explainFault adds the likely cause to SQLite's generic "disk I/O error".
 func explainFault(err error) error {
 	var e interface{ Code() int }
 	if !errors.As(err, &e) {
@@ -141,7 +141,7 @@ func explainFault(err error) error {
 	}
 	switch e.Code() {
 	case sqlite3.SQLITE_IOERR_SHMOPEN, sqlite3.SQLITE_IOERR_SHMMAP, sqlite3.SQLITE_IOERR_SHMLOCK,
-		sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_PROTOCOL: // not of the file itself, which was made just now
+		sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_READONLY, sqlite3.SQLITE_PROTOCOL: // the file itself was just created, so it is not the cause
 		return fmt.Errorf("%w (%w)", errNoSharedMemory, err)
 	case sqlite3.SQLITE_IOERR_LOCK, sqlite3.SQLITE_IOERR_RDLOCK, sqlite3.SQLITE_IOERR_UNLOCK, sqlite3.SQLITE_IOERR_CHECKRESERVEDLOCK:
 		return fmt.Errorf("the file system has no locks (%w)", err)
@@ -151,16 +151,16 @@ func explainFault(err error) error {
 	return err
 }
 
-// roomFiles is what was found out about the partitions' files without opening them. Closing
-// one would drop the locks of a partition in use.
+// fileListing describes the partition files. It is gathered without opening them, because closing a descriptor would
+// drop the locks of a partition in use.
 type roomFiles struct {
-	partitions []int        // that have files
-	denied     map[int]bool // those with a file that this process may not write to
-	first      error        // says why the first of these files cannot be written to
+	partitions []int        // partitions that have a database file
+	denied     map[int]bool // partitions with a file that this process may not write
+	first      error        // the error for the first unwritable file
 }
 
-// listRoomFiles looks whether this process may write to the partitions' files, which it may
-// not after a backup was restored by another user.
+// listPartitionFiles lists the partition files and checks that this process may write to them. That fails, for
+// example, after another user has restored a backup.
 func listRoomFiles(dir string) (found roomFiles, err error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
@@ -169,7 +169,7 @@ func listRoomFiles(dir string) (found roomFiles, err error) {
 	found.denied = map[int]bool{}
 	for _, f := range files {
 		if strings.HasPrefix(f.Name(), probePrefix) {
-			// A process that was killed while it tried SQLite has left its file.
+			// Remove files left by a process that was killed during a probe.
 			if info, err := f.Info(); err == nil && time.Since(info.ModTime()) > time.Hour {
 				os.Remove(filepath.Join(dir, f.Name())) //nolint:errcheck // it does no harm
 			}
@@ -187,7 +187,7 @@ func listRoomFiles(dir string) (found roomFiles, err error) {
 			found.partitions = append(found.partitions, partition)
 		}
 		path := filepath.Join(dir, f.Name())
-		if err := mayWrite(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may close it just now
+		if err := mayWrite(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may have just closed it
 			found.denied[partition] = true
 			if found.first == nil {
 				found.first = fmt.Errorf("%s: %w", path, err)
@@ -197,7 +197,7 @@ func listRoomFiles(dir string) (found roomFiles, err error) {
 	return found, nil
 }
 
-// fault says which files cannot be written to, nil if all can.
+// fault returns the fault for unwritable files, or nil if there are none.
 func (r roomFiles) fault(dir string) *comms.Fault {
 	if r.first == nil {
 		return nil

@@ -15,23 +15,23 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A copy of a directory is not the original. With the same identity, its members would join
-// the original's by gossip, get some of their rooms, and store in the copy what is said there.
-// So cluster.json also names the place for which the identity was made. In another place, the
-// first member that opens the directory makes a new one.
+// A copy of a data directory must not share the original's identity. Otherwise its nodes would join the original
+// cluster by gossip, take over some rooms, and store their messages in the copy. cluster.json therefore also records
+// a fingerprint of the directory for which the identity was generated. If the fingerprint differs, the first node to
+// open the directory generates a new identity.
 
-// beatsHere is how long isInUse waits for a heartbeat.
+// inUseWait is how long isInUse waits for a heartbeat.
 const beatsHere = 3 * time.Second
 
-// bindIdentity notes for which place the directory's identity was made. A copy, which has that of the original,
-// gets a new one before.
+// bindIdentity records the directory's fingerprint in cluster.json. If the directory is a copy, it first gets a new
+// identity.
 func (l *Log) bindIdentity() error {
 	here, born, err := placeOf(filepath.Join(l.dir, "roll"))
 	if err != nil || here == "" {
 		return err
 	}
-	// Several members may start at the same moment. Each writes the file before it has an entry on
-	// the roll. So what is there before the file is read is the original's, or the file names this place.
+	// Several nodes may start at once. Each writes cluster.json before it registers, so either the entries listed
+	// before reading the file belong to the original, or the file already has this fingerprint.
 	entries := l.entriesOfProcesses()
 	f, err := l.readBound(here)
 	if err != nil || f.Place == here {
@@ -61,20 +61,20 @@ func (l *Log) bindIdentity() error {
 	return nil
 }
 
-// leaveOriginal makes a new identity for a copy, and removes the files about the original's processes.
+// detachFromOriginal generates a new identity for a copy, and removes the files that describe the original's nodes.
 func (l *Log) leaveOriginal(f *clusterFile, here string, entries []string) error {
 	for _, path := range entries {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("data directory: %w", err)
 		}
 	}
-	made := sha256.Sum256([]byte(f.Identity + " " + here)) // the same for all that start now
+	made := sha256.Sum256([]byte(f.Identity + " " + here)) // deterministic, so that concurrent starts agree
 	f.Identity = hex.EncodeToString(made[:12])
 	l.logger.Info("this data directory is a copy: it has a cluster of its own, beside that of the original", "dir", l.dir)
 	return nil
 }
 
-// readBound reads cluster.json, and takes its identity if that was made for this place.
+// reloadIdentity reads cluster.json, and adopts its identity if its fingerprint equals here.
 func (l *Log) readBound(here string) (clusterFile, error) {
 	f, err := readCluster(l.clusterPath())
 	if err != nil {
@@ -86,13 +86,13 @@ func (l *Log) readBound(here string) (clusterFile, error) {
 	return f, nil
 }
 
-// entriesOfProcesses lists the files that are about running processes: the roll, and the
-// addresses by which package membership finds other members.
+// nodeFiles lists the files that describe running nodes: the heartbeat registry, and the addresses that package
+// membership uses for discovery.
 func (l *Log) entriesOfProcesses() (paths []string) {
 	for _, sub := range []string{"roll", "members"} {
 		files, _ := os.ReadDir(filepath.Join(l.dir, sub)) //nolint:errcheck // members may not be there yet
 		for _, f := range files {
-			if !strings.HasPrefix(f.Name(), "probe-") { // somebody who starts just now tries the directory
+			if !strings.HasPrefix(f.Name(), "probe-") { // probe files belong to a node that is starting
 				paths = append(paths, filepath.Join(l.dir, sub, f.Name()))
 			}
 		}
@@ -100,8 +100,9 @@ func (l *Log) entriesOfProcesses() (paths []string) {
 	return paths
 }
 
-// isOlder reports whether what the directory holds is older than the directory itself. The
-// first release did not note the place, and some ways to copy give all files a new time.
+// contentPredates reports whether the directory's content is older than born, the directory's creation time. This
+// detects copies made from the first release, which stored no fingerprint. It also checks an owner record, because
+// some copy tools reset modification times.
 func (l *Log) isOlder(born time.Time) bool {
 	if info, err := os.Stat(l.clusterPath()); err == nil && info.ModTime().Before(born) {
 		return true
@@ -118,16 +119,16 @@ func (l *Log) isOlder(born time.Time) bool {
 	return false
 }
 
-// startedBefore reports whether the process with a boot id started before t.
+// startedBefore reports whether the node with the given boot ID started before t.
 func startedBefore(boot string, t time.Time) bool {
 	started, known := startOf(boot)
 	return known && started.UnixMilli() < t.UnixMilli()
 }
 
-// isInUse reports whether a process renews its entry on this roll. Those that are older than
-// the roll do so in the original.
+// isInUse reports whether any node is sending heartbeats to this directory's registry. It ignores nodes that started
+// before born, because those use the original.
 func (l *Log) isInUse(born time.Time) (bool, error) {
-	first := map[string]uint64{} // heartbeats
+	first := map[string]uint64{} // heartbeat by boot ID
 	for deadline := time.Now().Add(beatsHere); ; time.Sleep(50 * time.Millisecond) {
 		entries, err := l.Entries(context.Background())
 		if err != nil {

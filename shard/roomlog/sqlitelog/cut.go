@@ -10,15 +10,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// firstLeft is, in a query of the table rooms, the sequence of a room's oldest record if the room was
-// cut, else 0. Nothing more is stored about that.
+// firstSeqSQL is an expression, for a query on the rooms table, that yields the sequence of a truncated room's oldest
+// record, and otherwise 0. Truncation is not recorded anywhere else.
 const firstLeft = `coalesce((SELECT nullif(key & 0xFFFFFFFFFF, 1) FROM records WHERE key > rooms.id << 40 AND key < (rooms.id + 1) << 40 ORDER BY key LIMIT 1), 0)`
 
-// Bounds of the transactions in which Cut removes records.
+// Limits for each of the transactions in which Cut removes records.
 const (
-	cutRows      = 2000                  // at most
-	cutRowsFirst = 50                    // in the first one: they may be long
-	cutFor       = 10 * time.Millisecond // appends wait meanwhile; the next transaction has fewer rows if one took longer
+	cutRows      = 2000                  // maximum number of rows
+	cutRowsFirst = 50                    // rows in the first transaction; few, since they may be large
+	cutFor       = 10 * time.Millisecond // appends are blocked meanwhile; if exceeded, the next batch is smaller
 )
 
 // Cut removes the oldest records of a room.
@@ -40,7 +40,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 		if rows = min(2*rows, cutRows); time.Since(began) > cutFor {
 			rows = max(rows/4, 1)
 		}
-		if err == nil && p.sizeOfWAL() > maxWAL { // else an append would move it into the file once it is large
+		if err == nil && p.sizeOfWAL() > maxWAL { // otherwise an append would have to checkpoint a large WAL
 			err = p.checkpoint(ctx)
 		}
 		if err != nil {
@@ -50,8 +50,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	return nil
 }
 
-// cut removes up to rows records of a room, the oldest first, from those below before. It reports
-// whether more of them are left.
+// truncate removes up to rows of a room's oldest records with sequences below before. It reports whether more remain.
 func (w *writer) cut(epoch uint64, room string, before uint64, rows int64) (more bool, err error) {
 	if err := w.checkOwner(epoch); err != nil {
 		return false, err
@@ -76,7 +75,7 @@ func (w *writer) cut(epoch uint64, room string, before uint64, rows int64) (more
 	return to < end, nil
 }
 
-// ends returns the keys of a room's oldest and newest records; both are 0 if it has none.
+// keyRange returns the keys of a room's oldest and newest records, or zeros if it has none.
 func (w *writer) ends(room int64) (oldest, newest int64, err error) {
 	s, err := w.conn.Prepare(`SELECT
 		(SELECT key FROM records WHERE key > ?1 AND key <= ?2 ORDER BY key LIMIT 1),

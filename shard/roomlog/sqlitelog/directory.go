@@ -16,25 +16,24 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Schema is the newest version of a directory that this program uses, and the one of new
-// directories.
+// Schema is the newest storage format version that this program can open.
 const Schema = roomlog.NewestVersion
 
-// clusterFile is what cluster.json holds. Files of earlier versions have only the first
-// two fields; the first member that opens such a directory adds the others.
+// clusterFile is the content of cluster.json. Older versions wrote only the first two fields; the first node to open
+// such a directory adds the others.
 type clusterFile struct {
-	Identity   string `json:"identity"` // random; see roomlog.Log
+	Identity   string `json:"identity"` // random; see roomlog.Log.Identity
 	Schema     int    `json:"schema"`
 	Cluster    string `json:"cluster,omitempty"`    // name of the cluster
-	Partitions int    `json:"partitions,omitempty"` // how many the cluster has
-	Place      string `json:"place,omitempty"`      // for which Identity was made; see placeOf
+	Partitions int    `json:"partitions,omitempty"` // number of partitions
+	Place      string `json:"place,omitempty"`      // dirFingerprint of the directory that Identity belongs to
 }
 
-// clusterPath is where the directory's clusterFile lies.
+// clusterPath returns the path of cluster.json.
 func (l *Log) clusterPath() string { return filepath.Join(l.dir, "cluster.json") }
 
-// identify reads the directory's identity, making one if there is none. It refuses a
-// directory that this process cannot use, or that is another cluster's.
+// identify reads the directory's identity, generating one if necessary. It rejects a directory that this process
+// cannot use or that belongs to another cluster.
 func identify(dir string, opts Options) (string, error) {
 	path := filepath.Join(dir, "cluster.json")
 	f, err := readCluster(path)
@@ -45,7 +44,7 @@ func identify(dir string, opts Options) (string, error) {
 		if f.Place, _, err = placeOf(filepath.Join(dir, "roll")); err != nil {
 			return "", err
 		}
-		// Several processes may start at once: the first link counts for all.
+		// Several processes may start at once. The first to link the file wins.
 		if err = f.write(path, os.Link); err != nil && !errors.Is(err, fs.ErrExist) {
 			return "", firstFileError(dir, err)
 		}
@@ -72,11 +71,11 @@ func identify(dir string, opts Options) (string, error) {
 	return f.Identity, f.checkCluster(dir, path, opts)
 }
 
-// checkPartitionsAreThere refuses a directory that was in use and has lost its rooms, as one
-// that was restored in part, or whose disk is not mounted. Its cluster would start empty.
+// checkPartitionsDir rejects a previously used directory whose partitions directory is missing, for example after a
+// partial restore or with an unmounted disk. The cluster would otherwise start empty.
 func checkPartitionsAreThere(dir string) error {
-	// In this order: another process may be making them, cluster.json last. A directory that
-	// has no roll either was never in use.
+	// Check cluster.json first, because a concurrently starting process creates it last. A directory without a
+	// heartbeat registry was never used.
 	for _, made := range []string{"cluster.json", "roll"} {
 		if _, err := os.Stat(filepath.Join(dir, made)); err != nil {
 			return nil
@@ -88,9 +87,8 @@ func checkPartitionsAreThere(dir string) error {
 	return nil
 }
 
-// checkMounted refuses a directory if its rooms have a disk of their own that is not mounted now.
-// An empty directory is in its place, where the cluster would start empty. A file beside it marks
-// that there was a disk.
+// checkMounted rejects a directory whose partitions are on a separate disk that is not mounted. The cluster would
+// otherwise start empty in the bare mount point. A marker file records that a disk was mounted there.
 func checkMounted(dir string) error {
 	rooms := filepath.Join(dir, "partitions")
 	mark := rooms + ".mounted"
@@ -99,7 +97,7 @@ func checkMounted(dir string) error {
 	switch {
 	case isMountPoint(rooms):
 		if !wasMounted {
-			writeFile(mark, nil, false) //nolint:errcheck // without it, this check alone is lacking
+			writeFile(mark, nil, false) //nolint:errcheck // a missing marker only disables this check
 		}
 		return nil
 	case !wasMounted:
@@ -109,7 +107,7 @@ func checkMounted(dir string) error {
 	if err != nil {
 		return err
 	}
-	if len(files.partitions) > 0 { // the rooms were moved here
+	if len(files.partitions) > 0 { // the files were moved off the separate disk
 		if err := os.Remove(mark); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may be faster
 			return err
 		}
@@ -118,17 +116,16 @@ func checkMounted(dir string) error {
 	return fmt.Errorf("data directory %s was in use, but the disk at %s, which has its rooms, is not mounted: mount it; to begin without the old rooms, remove %s", dir, rooms, mark)
 }
 
-// hideFromOthers takes away the right of other users to look into a directory, which mkdir gives them.
+// hideFromOthers removes other users' permissions on a directory, which mkdir grants by default.
 func hideFromOthers(dir string) error {
 	info, err := os.Stat(dir)
-	if err != nil || info.Mode().Perm()&0o007 == 0 || runtime.GOOS == "windows" { // there, modes do not show who can read a file
+	if err != nil || info.Mode().Perm()&0o007 == 0 || runtime.GOOS == "windows" { // on Windows, modes do not control access
 		return err
 	}
 	return os.Chmod(dir, info.Mode()&^0o007)
 }
 
-// missingRooms is the fault that there is no directory with the partitions' files; nil if it
-// is there.
+// missingDirFault returns a fault if the partitions directory does not exist, and nil otherwise.
 func missingRooms(dir string) *comms.Fault {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -139,19 +136,18 @@ func missingRooms(dir string) *comms.Fault {
 	}
 }
 
-// firstFileError says why cluster.json could not be made. That takes a hard link, the one
-// way to give a whole file its name only if no other process has been faster.
+// explainCreateError explains why cluster.json could not be created. Creation requires a hard link, the only way to
+// publish a complete file without replacing another process's.
 func firstFileError(dir string, err error) error {
 	var link *os.LinkError
-	if errors.As(err, &link) && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)) { // the file itself could be written
+	if errors.As(err, &link) && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)) { // the write succeeded, only the link failed
 		return fmt.Errorf("data directory %s lies on a file system without hard links, as FAT and exFAT are, or the system denies them, as Android does: name one on another file system with --data (%w)", dir, link.Err)
 	}
 	return fmt.Errorf("data directory %s is not writable: %w (name another with --data)", dir, err)
 }
 
-// checkCluster refuses another cluster's directory: both clusters would serve the
-// rooms of both, without knowing each other's members. It writes down what the
-// directory's file did not say yet.
+// checkCluster rejects a directory that belongs to another cluster: both clusters would serve all rooms without
+// knowing each other's nodes. It fills in the cluster name and partition count if the file lacks them.
 func (f clusterFile) checkCluster(dir, path string, opts Options) error {
 	switch {
 	case opts.Cluster != "" && f.Cluster != "" && f.Cluster != opts.Cluster:
@@ -170,7 +166,7 @@ func (f clusterFile) checkCluster(dir, path string, opts Options) error {
 	return nil
 }
 
-// Version returns the version of the directory.
+// Version returns the directory's storage format version.
 func (l *Log) Version(context.Context) (int, error) {
 	f, err := readCluster(l.clusterPath())
 	if err != nil {
@@ -179,7 +175,7 @@ func (l *Log) Version(context.Context) (int, error) {
 	return f.Schema, nil
 }
 
-// SetVersion changes the version of the directory.
+// SetVersion changes the directory's storage format version.
 func (l *Log) SetVersion(_ context.Context, version int) error {
 	f, err := readCluster(l.clusterPath())
 	if err == nil {
@@ -195,7 +191,7 @@ func (l *Log) SetVersion(_ context.Context, version int) error {
 	return nil
 }
 
-// readCluster reads cluster.json; an error if it is damaged.
+// readCluster reads and validates cluster.json.
 func readCluster(path string) (f clusterFile, err error) {
 	b, err := os.ReadFile(path)
 	if err == nil && (json.Unmarshal(b, &f) != nil || f.Identity == "") {
@@ -204,8 +200,8 @@ func readCluster(path string) (f clusterFile, err error) {
 	return f, err
 }
 
-// write writes the file under a temporary name, then moves it to path by place
-// (os.Link or os.Rename). So it is whole even after a power cut.
+// write writes the file under a temporary name, then calls place (os.Link or os.Rename) to publish it at path, so
+// that it is complete even after a power failure.
 func (f clusterFile) write(path string, place func(from, to string) error) error {
 	b, err := json.Marshal(f)
 	if err != nil {
@@ -219,12 +215,11 @@ func (f clusterFile) write(path string, place func(from, to string) error) error
 	return place(tmp, path)
 }
 
-// syncDirs makes the names of the directory and of what is in it survive a power cut.
-// Every process does it: the one that made them may not have got there yet, and nothing
-// may be acknowledged in a file whose name can be lost.
+// syncDirs syncs the directory and its parent. Every process does this, because the one that created them may not
+// have synced yet, and nothing may be acknowledged in a file whose directory entry could be lost.
 func syncDirs(dir string) error {
 	for _, path := range []string{filepath.Dir(dir), dir} {
-		// Without permission the directory is not ours, and we made nothing in it.
+		// A directory that this process may not open is not one in which it created anything.
 		if err := roomlog.SyncDir(path); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
@@ -232,9 +227,8 @@ func syncDirs(dir string) error {
 	return nil
 }
 
-// writeFile writes a file under a temporary name, before it gets its final one. With
-// synced, its content is on the disk first: the final name must never stand for half
-// of it, even after a power cut.
+// writeFile writes a file that the caller may then rename. If synced is true, the content is flushed to disk first,
+// so that the final name never refers to a partial file, even after a power failure.
 func writeFile(path string, b []byte, synced bool) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {

@@ -1,43 +1,50 @@
-// Package sqlitelog is the embedded room log: one SQLite file per partition,
-// shared by the shard processes of one machine through one directory.
+// Package sqlitelog implements roomlog.Log with one SQLite file per partition,
+// in a directory shared by the shards of a single host. For several hosts, use
+// jetstreamlog. Start with log.go, then records.go.
 //
-//	cluster.json          identity, place and schema of the directory, and its cluster
-//	partitions/017.db     owner record, rooms and records of partition 17
-//	partitions.mounted    is there if partitions/ is a disk of its own
-//	roll/<boot>.json      one entry per living process, renewed by it alone
+//	cluster.json         the directory's identity, fingerprint, version and cluster
+//	partitions/017.db    owner record, rooms and records of partition 17
+//	partitions.mounted   exists if partitions/ is a separate disk
+//	roll/<boot>.json     heartbeat registry: one entry per node, written only by that node
 //
-// Other programs may read the files: sqlite3 -readonly partitions/017.db 'SELECT r.name,
-// key & 0xFFFFFFFFFF AS seq, user, content FROM records JOIN rooms r ON r.id =
-// key >> 40'.
+// Other programs may read the files:
 //
-// An append walked through: Log.Append finds the partition's file, takes its write
-// lock, checks the owner record's epoch, inserts the records and commits, all in one
-// short transaction. No lock is held between appends, since a stopped process keeps
-// its locks. If a process is stopped inside a transaction, or while it closes a file
-// as its last user, BlockedError names it where Linux shows which one it is, and End
-// can end it.
+//	sqlite3 -readonly partitions/017.db 'SELECT r.name, key & 0xFFFFFFFFFF AS seq,
+//	    user, content FROM records JOIN rooms r ON r.id = key >> 40'
 //
-// Goroutines: one, which checkpoints changed files and closes idle ones. It ends with
-// Close.
+// Never open them by other means inside a process that runs a shard: closing
+// any descriptor of the -shm file drops the process's POSIX locks.
 //
-// What a power cut leaves: with Sync "full" all that was acknowledged. Without it,
-// each partition keeps all up to its last checkpoint (one a second) or synced write,
-// and maybe more. What came after that is lost whole, never a record before one that
-// is kept. Always synced are the identity of the directory, each epoch issued and
-// each room made. The roll is not: no process on it lives after a power cut.
+// # Appends and locks
 //
-// Deleted text: SQLite overwrites what a changed record said (secure_delete), but for copies
-// that it has left where it moved records to other pages. Erase removes these (VACUUM), after it
-// has deleted what was said in closed rooms. What Cut removes is overwritten, too, and its space is used again; if most of a
-// file is unused then, Erase shrinks it.
+// Log.Append takes the partition file's write lock, checks the epoch in the owner
+// record, inserts the records and commits, all in one short transaction. No lock is
+// held between appends, because a suspended process keeps its locks. If a process is
+// suspended inside a transaction, or while closing a file as its last user, then on
+// Linux BlockedError identifies it and End can kill it.
 //
-// One machine alone may use a directory: the shared memory in which SQLite says where the
-// newest records are does not reach others, whatever the file system. Open refuses network
-// file systems that it knows, and a roll on which a process of another machine lives.
-// Containers of one host are one machine.
+// One goroutine checkpoints changed files and closes idle ones until Close.
 //
-// A copy of the directory is a cluster of its own: copied.go gives it another identity.
+// # Durability
 //
-// Never open these files by other means inside a process that runs a shard:
-// closing any descriptor of the -shm file drops the process's POSIX locks.
+// With Sync "full", everything that was acknowledged survives a power failure.
+// Otherwise each partition keeps at least everything up to its last checkpoint (one
+// per second) or synced write. Only the newest transactions are lost, so there are no
+// gaps. The directory's identity, new epochs and new rooms are always synced. The
+// heartbeat registry is not, because no node survives a power failure.
+//
+// # Erasure
+//
+// SQLite overwrites the old text of changed and truncated records (secure_delete),
+// except for copies left behind when it moved records between pages. Erase deletes the
+// text of closed rooms and then removes those copies with VACUUM. Space freed by Cut
+// is reused; if most of a file is free, Erase shrinks it.
+//
+// # Hosts and copies
+//
+// Only one host may use a directory, whatever the file system, because SQLite indexes
+// the newest records in shared memory. Open rejects known network file systems, and a
+// registry with a live node on another host. Containers on one host count as one host.
+//
+// A copy of the directory is a separate cluster: copydetect.go gives it a new identity.
 package sqlitelog

@@ -12,17 +12,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// createUnerased makes the table that says whether the file may still have texts that were
-// replaced: it has a row for each replaced record. A partition's file gets it with its first
-// one, so files of the first version need no change.
+// createUnerased creates the table that tracks pending erasure, with one row per replaced record. It is created on
+// first use, so that older files need no migration.
 const createUnerased = "CREATE TABLE IF NOT EXISTS unerased (change INTEGER PRIMARY KEY)"
 
-// noteUnerased adds a row to it.
+// insertUnerased marks the file as needing erasure.
 const noteUnerased = "INSERT INTO unerased DEFAULT VALUES"
 
-// replaceRecord puts a changed message in the place of the one with the same sequence. An
-// import has such messages where there is none yet. That is rare, so it prepares its
-// statements each time. With erase, the former text is to be erased.
+// replaceRecord stores a changed message in place of the record with the same sequence. During an import, that record
+// may not exist yet. If erase is true, the old text is marked for erasure. Changes are rare, so the statements are
+// prepared on each call.
 func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, erase bool) error {
 	if erase {
 		for _, query := range []string{createUnerased, noteUnerased} {
@@ -31,7 +30,7 @@ func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, eras
 			}
 		}
 	}
-	// If the room was cut, others may follow a record that is not there.
+	// Do not bring back a truncated record: one that is missing although later ones exist.
 	replace, err := w.conn.Prepare(`REPLACE INTO records SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7
 		WHERE EXISTS (SELECT 1 FROM records WHERE key = ?1) OR NOT EXISTS (SELECT 1 FROM records WHERE key BETWEEN ?1 AND ?1 | 0xFFFFFFFFFF)`)
 	if err != nil {
@@ -43,9 +42,8 @@ func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, eras
 	return errors.Join(runWithRecord(replace, room, epoch, r), replace.Close())
 }
 
-// Erase overwrites in the partition's files what replaced records said, and what closed rooms
-// have. When SQLite moves records to another page, it leaves copies behind, which only VACUUM
-// removes.
+// Erase overwrites the text of replaced records and closed rooms in the partition's files. This requires VACUUM,
+// because SQLite leaves copies behind when it moves records between pages.
 func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	p := l.fileOf(partition)
 	err := p.withDB(func(db *sql.DB) error {
@@ -61,7 +59,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	return l.asAnswer("erase deleted text of", partition, true, err)
 }
 
-// HasUnerased reports whether the partition's files may have text that is to be erased.
+// HasUnerased reports whether the partition's files may contain text that should be erased.
 func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err error) {
 	defer l.closeAfterLook(partition)()
 	err = l.withDB(partition, func(db *sql.DB) error {
@@ -75,17 +73,16 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err err
 	return has, err
 }
 
-// unerased is what a partition's file has to erase.
+// unerased is the erasure work pending in a partition file.
 type unerased struct {
-	newestChange int64 // in the table unerased; 0: it has none. Later ones are for the next time
-	closedRoom   int64 // id of a closed room that has its text; 0: there is none
-	mostlyFree   bool  // Cut has removed more than is left: VACUUM shrinks the file
+	newestChange int64 // highest row of the unerased table, or 0; later rows wait for the next Erase
+	closedRoom   int64 // ID of a closed room that still has its text, or 0
+	mostlyFree   bool  // most pages are free, so VACUUM would shrink the file
 }
 
 func (u unerased) any() bool { return u != unerased{} }
 
-// findUnerased reads what there is to erase. Files of partitions where nothing was ever changed
-// lack the tables.
+// findUnerased reads the pending erasure work. The tables that it queries may not exist yet.
 func findUnerased(ctx context.Context, q rowQuerier) (found unerased, err error) {
 	if err := q.QueryRowContext(ctx, "SELECT 2 * freelist_count > page_count FROM pragma_freelist_count, pragma_page_count").Scan(&found.mostlyFree); err != nil {
 		return found, err
@@ -111,7 +108,7 @@ func findUnerased(ctx context.Context, q rowQuerier) (found unerased, err error)
 	return found, nil
 }
 
-// erase is Log.Erase over a connection to the file.
+// erase implements Log.Erase on conn.
 func (p *partitionFile) erase(ctx context.Context, conn *sql.Conn, epoch uint64) error {
 	found, err := findUnerased(ctx, conn)
 	if err != nil || !found.any() {
@@ -144,8 +141,8 @@ func (p *partitionFile) erase(ctx context.Context, conn *sql.Conn, epoch uint64)
 	return err
 }
 
-// deleteText deletes what was said in a closed room, as Record.WithoutText does, and its
-// description. In the same transaction it notes that the file is to be erased.
+// deleteText deletes a closed room's topic and messages, as Record.WithoutText does. The same transaction marks the
+// file for erasure.
 func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 	tx, err := conn.BeginTx(ctx, nil)
 	if err != nil {
@@ -162,7 +159,7 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 		query string
 		args  []any
 	}{
-		{"UPDATE records SET content = '' WHERE key = ?", []any{first}}, // the creation
+		{"UPDATE records SET content = '' WHERE key = ?", []any{first}}, // the creation record
 		{
 			"UPDATE records SET kind = kind & ? | ?, content = ? WHERE key BETWEEN ? AND ? AND (kind & ? NOT IN (?, ?) OR ? AND instr(content, ?) = 0)",
 			[]any{ownBit, deleted.Kind, deleted.Content, first + 1, last, ownBit - 1, roomlog.KindSet, roomlog.KindName, comms.IsPersonal(name), `"key":"` + comms.FactClosed + `"`},
@@ -180,16 +177,16 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 	return tx.Commit()
 }
 
-// maxCopy is how many bytes a file may have to be copied in memory.
+// maxInMemoryVacuum is the size in bytes of the largest database that VACUUM copies in memory.
 const maxCopy = 64 << 20
 
-// vacuum has SQLite write the whole file anew. It makes a copy first: of a large file beside the rooms, since the
-// system's temporary directory may be small. Where the disk has no space for that it does nothing: other partitions
-// could store no messages meanwhile.
+// vacuum rewrites the whole database. SQLite first makes a temporary copy, which for a large file goes in the
+// partitions directory, because the system's temporary directory may be small. vacuum fails if the disk lacks space
+// for that, since filling the disk would block writes to other partitions.
 func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 	l.copying.Lock()
 	defer l.copying.Unlock()
-	var size int64 // of what is in use
+	var size int64 // bytes in use
 	if err := conn.QueryRowContext(ctx, "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size").Scan(&size); err != nil {
 		return err
 	}
@@ -197,7 +194,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 		return fmt.Errorf("%w: erasing takes %d MiB for a moment, and the disk has %d", roomlog.ErrRefused, 2*size>>20+1, free>>20)
 	}
 	if size > maxCopy {
-		// The directory is a setting of the whole process. Only such copies use it.
+		// The directory setting is process-wide, but only these copies use it.
 		set := fmt.Sprintf("PRAGMA temp_store=1; PRAGMA temp_store_directory='%s'", strings.ReplaceAll(l.roomsDir(), "'", "''"))
 		if _, err := conn.ExecContext(ctx, set); err != nil {
 			return err
@@ -208,16 +205,15 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 	return err
 }
 
-// errInUse means that a read from the write-ahead log is under way.
+// errWALInUse means that a reader is still using the write-ahead log.
 var errInUse = fmt.Errorf("%w: it is being read", roomlog.ErrRefused)
 
-// emptyWAL moves all that the write-ahead log has into the file, and cuts it to nothing. It
-// waits for readers as long as for a lock.
+// emptyWAL checkpoints the whole write-ahead log and truncates it. It waits up to lockWait for readers.
 func (p *partitionFile) emptyWAL(ctx context.Context, conn *sql.Conn) error {
 	p.checkpointing.Lock()
 	defer p.checkpointing.Unlock()
 	for deadline := time.Now().Add(lockWait); ; time.Sleep(lockPoll) {
-		isLast := time.Now().After(deadline) // judged before the attempt, which may take long by itself
+		isLast := time.Now().After(deadline) // checked before the attempt, which may itself be slow
 		var busy, frames, moved int
 		err := conn.QueryRowContext(ctx, "PRAGMA wal_checkpoint(TRUNCATE)").Scan(&busy, &frames, &moved)
 		if err != nil || busy == 0 {

@@ -9,12 +9,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// createFacts makes the table of facts. A partition's file gets it with its first one, so
-// files of the first version need no change.
+// createFacts creates the facts table. It is created on first use, so that older files need no migration.
 const createFacts = "CREATE TABLE IF NOT EXISTS facts (room INTEGER NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (room, key)) WITHOUT ROWID"
 
-// setFact stores what a record has set about the room with that id, as roomlog.WithFact does it. That is
-// rare, so it prepares its statements each time.
+// setFact applies a fact to the room with the given ID, as roomlog.WithFact does. This is rare, so the statements are
+// prepared on each call.
 func (w *writer) setFact(room int64, fact comms.Fact) error {
 	if err := w.conn.Exec(createFacts); err != nil {
 		return err
@@ -39,7 +38,7 @@ func (w *writer) setFact(room int64, fact comms.Fact) error {
 	return errors.Join(runBound(set, bound...), set.Close())
 }
 
-// hasFacts reports whether the partition's file has the table of facts.
+// hasFacts reports whether the partition's file has the facts table.
 func (p *partitionFile) hasFacts(ctx context.Context, db *sql.DB) (has bool, err error) {
 	if p.factsSeen.Load() {
 		return true, nil
@@ -51,7 +50,7 @@ func (p *partitionFile) hasFacts(ctx context.Context, db *sql.DB) (has bool, err
 	return has, err
 }
 
-// addFacts adds their facts to rooms of the partition, which are sorted by name.
+// addFacts fills in the Facts of rooms, which must be sorted by name.
 func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlog.RoomInfo) error {
 	if len(rooms) == 0 {
 		return nil
@@ -73,7 +72,7 @@ func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlo
 		for i < len(rooms) && rooms[i].Name < room {
 			i++
 		}
-		if i < len(rooms) && rooms[i].Name == room { // else it was made since rooms were read
+		if i < len(rooms) && rooms[i].Name == room { // otherwise the room was created after the list was read
 			rooms[i].Facts = roomlog.WithFact(rooms[i].Facts, fact)
 		}
 	}

@@ -20,26 +20,25 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// lockWait bounds how long a write waits for another process's transaction. Those take
-// well under a millisecond unless their process is stopped.
+// lockWait limits how long a write waits for another process's transaction. Transactions take well under a
+// millisecond unless their process is suspended.
 const lockWait = 250 * time.Millisecond
 
-// lockPoll is the time between two attempts to get the lock.
+// lockPoll is the interval between attempts to take the lock.
 const lockPoll = 500 * time.Microsecond
 
-// roomShift makes a record's key of room id and sequence: clustered by room,
-// so that a history page is one range scan without a second index.
+// A record's key is room ID << roomShift | sequence. This clusters records by room, so that a history page is one
+// range scan without a second index.
 const (
 	roomShift = 40
 	maxInRoom = 1<<roomShift - 1
 )
 
-// fileSchema is the version of a partition's file, which the file names itself. It is not
-// that of the directory, which cluster.json has.
+// fileSchema is the schema version stored in each partition file. It is independent of the directory's version in
+// cluster.json.
 const fileSchema = 1
 
-// createSchema makes the tables of a new file; %d is fileSchema. See also createFacts and
-// createUnerased.
+// createSchema creates the tables of a new file; %d is fileSchema. See also createFacts and createUnerased.
 const createSchema = `
 CREATE TABLE owner (
 	id INTEGER PRIMARY KEY CHECK (id = 1), epoch INTEGER NOT NULL, name TEXT NOT NULL, boot TEXT NOT NULL, addr TEXT NOT NULL,
@@ -52,24 +51,21 @@ INSERT INTO owner VALUES (1, 0, '', '', '', 1, '', '', NULL);
 PRAGMA user_version = %d;
 `
 
-// maxWAL is the size in bytes to which the file of the write-ahead log is cut. That happens
-// with the first commit after a checkpoint has moved all that is in it, however large the
-// file has grown.
+// maxWAL is the size in bytes to which SQLite truncates the write-ahead log on the first commit after a complete
+// checkpoint. It does not limit growth before that.
 const maxWAL = 4 << 20
 
-// pragmas lists the settings of every connection to a partition's file. Without fullfsync,
-// macOS leaves what was synced in the disk's own memory, which a power cut empties; on
-// other systems it changes nothing. With secure_delete, what is deleted is overwritten.
+// pragmas returns the settings for every connection to a partition file. Without fullfsync, macOS leaves synced data
+// in the drive's volatile cache; other systems ignore it. secure_delete overwrites deleted content.
 func pragmas(sync string) []string {
 	return []string{"busy_timeout=0", "synchronous=" + sync, "fullfsync=1", "secure_delete=1", "cache_size=-512", "temp_store=2", "wal_autocheckpoint=16000", fmt.Sprintf("journal_size_limit=%d", maxWAL)}
 }
 
-// address is what sql.Open takes for the file at path. SQLite reads it as an address, so
-// '?', '#' and '%' are escaped. Only the path is made by url.URL: it would turn the first
-// part of a relative path into a host. A new file gets the rights of its directory, as does what
-// SQLite puts beside it; otherwise all users could read them.
+// dataSourceName returns the sql.Open argument for the file at path. SQLite parses it as a URI, so '?', '#' and '%'
+// are escaped. url.URL is used only for the path, because it would turn the first element of a relative path into a
+// host. modeof gives new files the permissions of their directory; otherwise all users could read them.
 func address(path, sync string) string {
-	dir := strings.ReplaceAll(url.QueryEscape(filepath.Dir(path)), "+", "%20") // SQLite takes a plus for itself
+	dir := strings.ReplaceAll(url.QueryEscape(filepath.Dir(path)), "+", "%20") // SQLite does not decode "+" as a space
 	return "file:" + (&url.URL{Path: path}).EscapedPath() + "?modeof=" + dir + "&_pragma=" + strings.Join(append(pragmas(sync), "journal_mode=WAL"), "&_pragma=")
 }
 
@@ -79,37 +75,37 @@ type partitionFile struct {
 	partition int
 	path      string
 
-	commits         atomic.Int64 // since the last checkpoint
-	firstCommitSeen time.Time    // when the checkpointer saw the first of them; only it uses this
-	used            atomic.Bool  // since the checkpointer last looked for idle files
-	existed         atomic.Bool  // it was there once: if it is missing, it was taken away, and no new one is made
-	hasMessages     atomic.Bool  // a message was found in it; Inspect looks for one where that matters
-	factsSeen       atomic.Bool  // the file has the table of facts; false: it may have got it since
-	lostEnd         atomic.Bool  // it was replaced since the partition was acquired, whose owner may know records that it lacks
+	commits         atomic.Int64 // commits since the last checkpoint
+	firstCommitSeen time.Time    // when the checkpointer noticed the first commit; checkpointer only
+	used            atomic.Bool  // used since the checkpointer's last sweep for idle files
+	existed         atomic.Bool  // the file was seen once, so it must not be recreated if it disappears
+	hasMessages     atomic.Bool  // cached result of anyHasMessages
+	factsSeen       atomic.Bool  // the facts table exists; false means unknown
+	lostEnd         atomic.Bool  // the file was replaced since Acquire, so it may lack acknowledged records
 
-	mu sync.RWMutex // held for writing to open or close the file, for reading while it is used
+	mu sync.RWMutex // write-locked to open or close the file, read-locked while it is in use
 	db *sql.DB      // for reads, checkpoints and the owner record; nil while closed
-	id os.FileInfo  // of the file that db has open; path may name another by now
+	id os.FileInfo  // identity of the open file; path may refer to another by now
 
 	writeMu sync.Mutex       // held for each transaction; guards writer and roomIDs; mu is locked before it
-	writer  *writer          // for appends; nil before the first one to the open file
-	roomIDs map[string]int64 // of rooms that appends have looked up or made
+	writer  *writer          // nil until the first append after opening
+	roomIDs map[string]int64 // cache of room IDs, filled by appends
 
-	// checkpointing is held while this process moves the write-ahead log into the file. For
-	// SQLite a checkpoint that is under way is a lock, and a disk may take long to sync.
+	// checkpointing is held during this process's checkpoints. SQLite treats a running checkpoint as a lock, and
+	// syncing can be slow.
 	checkpointing sync.Mutex
 
-	writeBlocker, readBlocker blocker // the process that keeps us from writing, or even from reading
+	writeBlocker, readBlocker blocker // the processes that block writes and reads
 }
 
-// blocker is the process that holds a lock that we need, and since when.
+// blocker tracks which process holds a needed lock, and since when.
 type blocker struct {
 	mu        sync.Mutex
-	holder    roomlog.OSProcess // zero if it is not known
-	heldSince time.Time         // zero if nothing is in the way
+	holder    roomlog.OSProcess // zero if unknown
+	heldSince time.Time         // zero if not blocked
 }
 
-// clear follows success: no process is in the way.
+// clear resets the blocker after a successful operation.
 func (b *blocker) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -123,7 +119,7 @@ func (p *partitionFile) isOpen() bool {
 	return p.db != nil
 }
 
-// sizeOfWAL is the size of the write-ahead log's file; 0 if there is none.
+// walSize returns the size of the write-ahead log file, or 0 if there is none.
 func (p *partitionFile) sizeOfWAL() int64 {
 	info, err := os.Stat(p.path + "-wal")
 	if err != nil {
@@ -132,13 +128,12 @@ func (p *partitionFile) sizeOfWAL() int64 {
 	return info.Size()
 }
 
-// hasEmptyWAL reports whether the file has nothing in its write-ahead log, as after its
-// last user has closed it.
+// hasEmptyWAL reports whether the write-ahead log is empty or missing, as it is after the last user has closed the
+// file.
 func (p *partitionFile) hasEmptyWAL() bool { return p.sizeOfWAL() == 0 }
 
-// open opens the file if it is closed, and makes it if create is true. It returns false
-// if there is no file. One that was taken away while px runs is an error: its rooms must not
-// begin anew.
+// open opens the file if necessary. If there is no file, it creates one if create is true, and otherwise returns
+// false. A file that disappears while px runs is an error, because its rooms must not restart empty.
 func (p *partitionFile) open(create bool) (bool, error) {
 	if p.isOpen() {
 		return true, nil
@@ -165,11 +160,11 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	if err := p.ensureSchema(db); err != nil {
 		p.log.doubtStore()
 		if isBusy(err) {
-			err = p.blockedError(&p.readBlocker) // a process that recovers the file after its last owner's death
+			err = p.blockedError(&p.readBlocker) // another process is recovering the file after a crash
 		}
 		return false, errors.Join(fmt.Errorf("%w: partition %d: %w", roomlog.ErrRefused, p.partition, err), db.Close())
 	}
-	if p.id, err = os.Stat(p.path); err != nil { // removed just now
+	if p.id, err = os.Stat(p.path); err != nil { // the file was just removed
 		return false, errors.Join(fmt.Errorf("%w: partition %d: %w", roomlog.ErrRefused, p.partition, err), db.Close())
 	}
 	p.db = db
@@ -180,8 +175,8 @@ func (p *partitionFile) open(create bool) (bool, error) {
 	return true, nil
 }
 
-// ensureSchema checks the file's schema, and creates it in a new file. It writes only
-// then: opening must not need the write lock, which a stopped owner may hold.
+// ensureSchema checks the file's schema, and creates it in a new file. It never writes to an existing file: opening
+// must not need the write lock, which a suspended owner may hold.
 func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
 	ctx := context.Background()
 	var conn *sql.Conn
@@ -203,7 +198,7 @@ func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
 	if err := retryBusy(t.begin); err != nil {
 		return err
 	}
-	// Another process may have been first.
+	// Another process may have created the schema meanwhile.
 	if err = conn.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err == nil && version == 0 {
 		_, err = conn.ExecContext(ctx, fmt.Sprintf(createSchema, fileSchema))
 	}
@@ -216,9 +211,8 @@ func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
 	return err
 }
 
-// openedWriter returns the file's connection for appends, opening it at the first. Only
-// an owner needs one, so other processes keep fewer files open. The caller holds
-// p.writeMu.
+// ensureWriter returns the connection for appends, opening it on first use. Only owners need one, which saves file
+// descriptors in other processes. The caller holds p.writeMu.
 func (p *partitionFile) openedWriter() (w *writer, err error) {
 	if p.writer != nil {
 		return p.writer, nil
@@ -234,11 +228,11 @@ func (p *partitionFile) openedWriter() (w *writer, err error) {
 	return w, nil
 }
 
-// retryBusy calls f again while another process holds the lock, for lockWait at most.
+// retryBusy retries f for up to lockWait while another process holds the lock.
 func retryBusy(f func() error) error {
 	err := f()
 	if !hasCode(err, sqlite3.SQLITE_BUSY) {
-		return err // nearly always; before SQLITE_PROTOCOL, SQLite has tried for 10 s itself
+		return err // the usual case; SQLite returns SQLITE_PROTOCOL only after retrying for 10 s
 	}
 	for deadline := time.Now().Add(lockWait); isBusy(err) && time.Now().Before(deadline); err = f() {
 		time.Sleep(lockPoll)
@@ -246,16 +240,15 @@ func retryBusy(f func() error) error {
 	return err
 }
 
-// close closes the file after calls that use it.
+// close waits for calls in progress and closes the file.
 func (p *partitionFile) close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.closeLocked()
 }
 
-// closeUnwritten closes the file if no process has it open for writing and nothing was
-// written since it was opened. Otherwise an owner that has just come would wait for the
-// close.
+// closeUnwritten closes the file if it has no writer and its write-ahead log is empty. Closing it in other cases
+// could make a new owner wait.
 func (p *partitionFile) closeUnwritten() error {
 	if !p.hasEmptyWAL() || !p.mu.TryLock() {
 		return nil
@@ -294,16 +287,15 @@ func (p *partitionFile) closeLocked() error {
 	return err
 }
 
-// errClosed means that the file was idle, and closed, after the caller had opened it.
+// errClosed means that the file was closed as idle after the caller had opened it.
 var errClosed = fmt.Errorf("%w: the partition is closed", roomlog.ErrRefused)
 
-// withDB calls f with the file open, and keeps it open meanwhile. A file that was closed
-// since the caller opened it is opened again. That is safe for an append, which checks
-// the epoch in its transaction.
+// withDB calls f and keeps the file open meanwhile. It reopens the file if necessary, which is safe for appends
+// because they check the epoch inside their transaction.
 func (p *partitionFile) withDB(f func(db *sql.DB) error) error {
 	for {
 		err := p.withOpenDB(f)
-		if err != errClosed { //nolint:errorlint // withOpenDB's own, not one of f's
+		if err != errClosed { //nolint:errorlint // only withOpenDB's own error, not one wrapped by f
 			return err
 		}
 		if _, err := p.open(true); err != nil {
@@ -312,29 +304,29 @@ func (p *partitionFile) withDB(f func(db *sql.DB) error) error {
 	}
 }
 
-// withOpenDB is withDB, but returns errClosed if the file is closed.
+// withOpenDB is like withDB, but returns errClosed if the file is closed.
 func (p *partitionFile) withOpenDB(f func(db *sql.DB) error) error {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	if p.db == nil {
 		return errClosed
 	}
-	if !p.used.Load() { // nearly always true: a store would cost other processors their cached copy
+	if !p.used.Load() { // usually set already; a redundant store would invalidate other CPUs' caches
 		p.used.Store(true)
 	}
 	return f(p.db)
 }
 
-// countCommit counts a commit, and wakes the checkpointer at the first since the last
-// checkpoint and when there are many.
+// countCommit counts a commit. It wakes the checkpointer on the first commit after a checkpoint, and again at
+// checkpointCommits.
 func (p *partitionFile) countCommit() {
 	if n := p.commits.Add(1); n == 1 || n == checkpointCommits {
 		p.log.wakeCheckpointer()
 	}
 }
 
-// checkpointDue reports whether the file needs a checkpoint now, and if so starts to
-// count anew. If not, at is when it will need one; zero if nothing was committed.
+// checkpointDue reports whether the file needs a checkpoint now, and if so resets the commit count. Otherwise at is
+// when one will be due, or zero if nothing was committed.
 func (p *partitionFile) checkpointDue(now time.Time) (due bool, at time.Time) {
 	n := p.commits.Load()
 	if n > 0 && p.firstCommitSeen.IsZero() {
@@ -351,8 +343,7 @@ func (p *partitionFile) checkpointDue(now time.Time) (due bool, at time.Time) {
 	return true, at
 }
 
-// checkpoint moves what the write-ahead log holds into the file, as far as no reader
-// needs it.
+// checkpoint copies as much of the write-ahead log into the database as it can without waiting for readers.
 func (p *partitionFile) checkpoint(ctx context.Context) error {
 	return p.withOpenDB(func(db *sql.DB) error {
 		p.checkpointing.Lock()
@@ -362,16 +353,15 @@ func (p *partitionFile) checkpoint(ctx context.Context) error {
 	})
 }
 
-// blockedError looks up which process holds the lock that b is about, and says for how
-// long it has been seen there.
+// blockedError looks up the lock's holder, updates b, and returns a *roomlog.BlockedError with the time for which
+// that process has held the lock.
 func (p *partitionFile) blockedError(b *blocker) error {
 	holder := lockHolder(p.path)
 	now := time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if holder.PID == 0 && b.holder.PID != 0 {
-		// The kernel's list is read in pieces while it changes, so an entry can be
-		// missed. The process seen before counts as still there.
+		// The kernel's lock list is not read atomically, so an entry can be missed. Keep the previous holder in b.
 		return &roomlog.BlockedError{Partition: p.partition, OS: holder, For: 0}
 	}
 	if holder != b.holder || b.heldSince.IsZero() {

@@ -13,8 +13,8 @@ import (
 // blockSize returns the size of the blocks that statfs counts.
 func blockSize(st *unix.Statfs_t) uint64 { return uint64(st.Bsize) }
 
-// checkFileSystem refuses network file systems. The kernel marks those whose files are on
-// this machine, but not with FUSE: there the program's name tells, or a source host:directory.
+// checkFileSystem rejects network file systems. The kernel flags local ones, except for FUSE, where the program name
+// or a host:directory source indicates a network mount.
 func checkFileSystem(dir string) error {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {

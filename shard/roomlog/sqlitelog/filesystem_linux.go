@@ -10,8 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// networkTypes are the network file systems that the kernel's drivers serve, by the type
-// that statfs gives.
+// networkTypes names the kernel's network file systems, by statfs type.
 var networkTypes = map[uint32]string{
 	unix.NFS_SUPER_MAGIC: "NFS", unix.SMB_SUPER_MAGIC: "SMB", unix.SMB2_SUPER_MAGIC: "SMB", unix.CIFS_SUPER_MAGIC: "SMB",
 	unix.CEPH_SUPER_MAGIC: "CephFS", unix.V9FS_MAGIC: "9p", unix.AFS_SUPER_MAGIC: "AFS", unix.AFS_FS_MAGIC: "AFS",
@@ -19,8 +18,8 @@ var networkTypes = map[uint32]string{
 	0x0bd00bd0: "Lustre", 0x47504653: "GPFS", 0x19830326: "BeeGFS", 0x20030528: "OrangeFS", 0xaad7aaea: "PanFS", 0x786f4256: "VirtualBox shared folder",
 }
 
-// blockSize returns the size of the blocks that statfs counts. Bsize is the best size of a read: on virtiofs, by
-// which containers on a Mac see its disk, that is 256 times as much.
+// blockSize returns the size of the blocks that statfs counts. Bsize is only the preferred I/O size, which is 256
+// times larger on virtiofs, as used by containers on macOS.
 func blockSize(st *unix.Statfs_t) uint64 {
 	if st.Frsize > 0 {
 		return uint64(st.Frsize)
@@ -28,7 +27,7 @@ func blockSize(st *unix.Statfs_t) uint64 {
 	return uint64(st.Bsize)
 }
 
-// checkFileSystem refuses network file systems.
+// checkFileSystem rejects network file systems.
 func checkFileSystem(dir string) error {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
@@ -44,8 +43,8 @@ func checkFileSystem(dir string) error {
 	return nil
 }
 
-// networkFUSE names the program that serves a directory through FUSE, if that one's files
-// are on other machines; "" if not, or if it is not known.
+// networkFUSE returns the name of the FUSE program that serves dir if it is a network file system, and "" if it is
+// local or unknown.
 func networkFUSE(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -59,7 +58,7 @@ func networkFUSE(dir string) string {
 	return networkMount(string(mounts), fmt.Sprintf("%d:%d", unix.Major(device), unix.Minor(device)))
 }
 
-// networkMount is networkFUSE for the file system on a device, as mountinfo lists it.
+// networkMount implements networkFUSE for a device, given the content of /proc/self/mountinfo.
 func networkMount(mountinfo, device string) string {
 	for line := range strings.Lines(mountinfo) {
 		before, after, _ := strings.Cut(line, " - ")
@@ -68,7 +67,7 @@ func networkMount(mountinfo, device string) string {
 			continue
 		}
 		program := strings.TrimPrefix(served[0], "fuse.")
-		if program == "fuse" { // older programs name themselves before the source: "sshfs#ada@host:/dir"
+		if program == "fuse" { // older programs prefix the source: "sshfs#ada@host:/dir"
 			program, _, _ = strings.Cut(served[1], "#")
 		}
 		if slices.Contains(networkPrograms, strings.ToLower(program)) || strings.Contains(served[1], "://") {

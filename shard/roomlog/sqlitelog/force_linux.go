@@ -31,15 +31,15 @@ func hasSpace(dir string) bool {
 	return unix.Statfs(dir, &st) == nil && st.Bavail > 256
 }
 
-// uptime is the time since the kernel's start; known is false if it cannot be read.
+// uptime returns the time since the kernel booted. known is false if it cannot be read.
 func uptime() (up time.Duration, known bool) {
 	var ts unix.Timespec
 	err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts)
 	return time.Duration(ts.Nano()), err == nil
 }
 
-// lockHolder finds the process that keeps others from writing to the database at
-// path, or from opening it; zero if unknown.
+// lockHolder returns the process that prevents others from writing to or opening the database at path, or the zero
+// value if it is unknown.
 func lockHolder(path string) roomlog.OSProcess {
 	if holder := holderOf(path+"-shm", walWriteLock); holder.PID != 0 {
 		return holder
@@ -47,7 +47,7 @@ func lockHolder(path string) roomlog.OSProcess {
 	return holderOf(path, dbSharedLock)
 }
 
-// holderOf finds in /proc/locks the process with a write lock on byte `lock` of a file.
+// holderOf searches /proc/locks for the process that holds a write lock on the given byte of a file.
 func holderOf(path string, lock int64) roomlog.OSProcess {
 	file, err := os.Stat(path)
 	if err != nil {
@@ -71,8 +71,8 @@ func holderOf(path string, lock int64) roomlog.OSProcess {
 		if !same || err != nil || err2 != nil || err3 != nil || from > lock || to < lock {
 			continue
 		}
-		// The kernel names the file system's device. That of the file may differ: on
-		// btrfs it is the subvolume's, on overlayfs a layer's.
+		// /proc/locks reports the file system's device, which may differ from the file's: stat returns the
+		// subvolume's device on btrfs, and a layer's on overlayfs.
 		if on != device && !hasOpen(pid, file) {
 			continue
 		}
@@ -84,7 +84,7 @@ func holderOf(path string, lock int64) roomlog.OSProcess {
 	return roomlog.OSProcess{}
 }
 
-// hasOpen reports whether a process has that very file open.
+// hasOpen reports whether a process has the given file open.
 func hasOpen(pid int, file os.FileInfo) bool {
 	dir := fmt.Sprintf("/proc/%d/fd/", pid)
 	open, err := os.ReadDir(dir)
@@ -99,8 +99,8 @@ func hasOpen(pid int, file os.FileInfo) bool {
 
 var _ roomlog.Forcer = (*Log)(nil)
 
-// End ends the process that b names, if it still is that process and still
-// holds the lock, and returns once the lock is free.
+// End kills the process identified by b, if it is still the same process and still holds the lock. It returns once
+// the lock is free.
 func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 	if b.OS.PID == 0 || b.OS.PID == os.Getpid() {
 		return errors.New("the process in the way is not known")
@@ -111,7 +111,7 @@ func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 		return fmt.Errorf("process %d: %w", b.OS.PID, err)
 	}
 	defer unix.Close(fd)
-	// Checked after PidfdOpen: from then on the number cannot mean another process.
+	// Check after PidfdOpen, so that a reused PID cannot receive the signal.
 	if lockHolder(path) != b.OS {
 		return errors.New("the process has released the lock")
 	}

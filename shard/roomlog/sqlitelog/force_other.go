@@ -8,10 +8,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// hasSpace is not known on this system, so each heartbeat replaces its file.
+// hasSpace always returns false on this system, so each heartbeat replaces its file.
 func hasSpace(string) bool { return false }
 
-// lockHolder is not known on this system, so a stopped writer is waited for.
+// lockHolder cannot identify the holder on this system, so a suspended writer is never killed.
 func lockHolder(string) roomlog.OSProcess { return roomlog.OSProcess{} }
 
 // uptime is not known on this system.

@@ -15,7 +15,7 @@ import (
 
 var _ roomlog.Inspector = (*Log)(nil)
 
-// Inspect does what CheckWritable does, without waiting for the disk to sync.
+// Inspect runs the checks of CheckWritable without syncing to disk, and also detects missing files.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	dir := l.roomsDir()
 	for _, p := range l.allFiles() {
@@ -32,13 +32,13 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	files, err := listRoomFiles(dir)
 	if err != nil {
-		h.Stuck = true // tryNewFile has said why
+		h.Stuck = true // the probe has already reported the cause
 		return h
 	}
 	if denied := files.fault(dir); denied != nil {
 		h.Faults = append(h.Faults, *denied)
 	}
-	others := l.missingFiles(files.partitions) // partitions that cannot be written to
+	others := l.missingFiles(files.partitions) // unwritable partitions
 	if len(others) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("%d of the room files are missing, the first is %s", len(others), l.fileOf(others[0]).path),
@@ -63,8 +63,8 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	return h
 }
 
-// missingFiles lists the partitions whose files were there once, and are not now. there are
-// those that have files.
+// missingFiles lists the partitions whose files have disappeared. there lists the partitions that currently have
+// files.
 func (l *Log) missingFiles(there []int) (missing []int) {
 	for _, partition := range there {
 		l.fileOf(partition).existed.Store(true)
@@ -73,7 +73,7 @@ func (l *Log) missingFiles(there []int) (missing []int) {
 		if !p.existed.Load() || slices.Contains(there, p.partition) {
 			continue
 		}
-		if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) { // else it was made just now
+		if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) { // otherwise it was just created
 			missing = append(missing, p.partition)
 		}
 	}
@@ -81,8 +81,8 @@ func (l *Log) missingFiles(there []int) (missing []int) {
 	return missing
 }
 
-// isWriting reports whether the partition's file is open for appends. Those go on even if the
-// file has become read-only meanwhile.
+// isWriting reports whether the partition's file is open for appends, which continue to work even if the file has
+// since become read-only.
 func (l *Log) isWriting(partition int) bool {
 	p := l.fileOf(partition)
 	if !p.mu.TryRLock() { // it is being opened or closed
@@ -96,8 +96,7 @@ func (l *Log) isWriting(partition int) bool {
 	return p.writer != nil
 }
 
-// anyHasMessages reports whether one of the partitions has a message. One that cannot be read
-// counts as if it had.
+// anyHasMessages reports whether any of the partitions has a message. Unreadable partitions count as having one.
 func (l *Log) anyHasMessages(ctx context.Context, partitions []int) bool {
 	for _, partition := range partitions {
 		p := l.fileOf(partition)
@@ -116,8 +115,8 @@ func (l *Log) anyHasMessages(ctx context.Context, partitions []int) bool {
 	return false
 }
 
-// closeIfLost closes the file if it was removed or replaced while it was open. What was appended
-// to it would be acknowledged and lost, and readers would not see what others write to the new one.
+// closeIfLost closes the file if it was removed or replaced while open. Otherwise appends would be acknowledged and
+// lost, and readers would miss what other processes write to the new file.
 func (p *partitionFile) closeIfLost() {
 	if !p.isLost() {
 		return
@@ -129,7 +128,7 @@ func (p *partitionFile) closeIfLost() {
 	p.log.logClose(p, p.close())
 }
 
-// isLost reports whether the file is open and not at its path any more.
+// isLost reports whether the file is open but no longer at its path.
 func (p *partitionFile) isLost() bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()

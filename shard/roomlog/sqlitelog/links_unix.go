@@ -9,9 +9,8 @@ import (
 	"syscall"
 )
 
-// checkLinks refuses a copy whose room files are hard links, as cp -l makes them. They are the
-// files of the original. But each directory has a write-ahead log of its own for them, and SQLite
-// would overwrite in one what was stored through the other.
+// checkLinks rejects a copy whose partition files are hard links to the original's, as made by cp -l. Each directory
+// would have its own write-ahead log for the same database, so each would overwrite the other's data.
 func checkLinks(rooms string) error {
 	files, err := listRoomFiles(rooms)
 	if err != nil {

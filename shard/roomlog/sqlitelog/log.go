@@ -15,32 +15,31 @@ import (
 )
 
 const (
-	checkpointEvery   = time.Second            // a changed file is checkpointed so often
-	checkpointCommits = 1000                   // or after so many commits
-	checkpointPause   = 100 * time.Millisecond // at least, between rounds: files due soon are done together
+	checkpointEvery   = time.Second            // checkpoint a changed file after this long
+	checkpointCommits = 1000                   // checkpoint early after this many commits
+	checkpointPause   = 100 * time.Millisecond // minimum timer delay, to batch files that are due soon
 )
 
-// idleFor is how long a file that is not used stays open; it may be up to twice as
-// long. An owner reads the owner records of partitions with open rooms every 4 seconds, so those stay open.
+// idleTimeout is how long an unused file stays open; it may take up to twice as long to close. Owners read the owner
+// record of each partition with loaded rooms every 4 seconds, which keeps those files open.
 const idleFor = 5 * time.Second
 
-// filesOfPartition is how many descriptors a partition in use takes: two for each SQLite
-// connection (the file and its write-ahead log) and one that they share. Mostly there are
-// the writer and one or two for reads, at most four for reads. All partitions together
-// never need the most at once.
+// filesOfPartition estimates the descriptors per open partition: two for each SQLite connection (database and
+// write-ahead log) and one shared. There is usually one writer and one or two readers. The maximum of four readers is
+// never reached by all partitions at once.
 const filesOfPartition = 8
 
 // Options configures a Log.
 type Options struct {
-	Cluster    string // the cluster that the directory must be for; empty: any
-	Partitions int    // how many partitions the cluster must have; 0: any
-	Sync       string // empty: roomlog.SyncNormal
-	LocalDisk  bool   // the directory is on a disk of this machine, whatever its file system is called
-	Imports    bool   // the program opens the directory to import rooms; see roomlog.Importing
+	Cluster    string // required cluster name; empty accepts any
+	Partitions int    // required number of partitions; 0 accepts any
+	Sync       string // empty means roomlog.SyncNormal
+	LocalDisk  bool   // treat the directory as local, whatever its file system type
+	Imports    bool   // open the directory for an import; see roomlog.Importing
 	Logger     *slog.Logger
 }
 
-// Log is the embedded room log in one directory.
+// Log implements roomlog.Log with SQLite files in one directory.
 type Log struct {
 	dir      string
 	identity string
@@ -48,22 +47,22 @@ type Log struct {
 	logger   *slog.Logger
 
 	files     sync.Map     // *partitionFile by partition, open or not
-	openFiles atomic.Int64 // how many of them are open
+	openFiles atomic.Int64 // number of open files
 
-	copying sync.Mutex // held while a large file is written anew, which takes space on the disk
+	copying sync.Mutex // held during VACUUM, which needs temporary disk space
 
 	foreign foreignBeats
 	trial   trial
 
-	checkpointSignal chan struct{} // holds one value: wakes the checkpointer
-	stop             chan struct{} // closed to end the checkpointer
+	checkpointSignal chan struct{} // capacity 1; wakes the checkpointer
+	stop             chan struct{} // closed to stop the checkpointer
 	checkpointer     sync.WaitGroup
 }
 
 var _ roomlog.Log = (*Log)(nil)
 
-// Open opens the log in dir, making it if there is none. A process opens a
-// directory once and shares the Log among its members.
+// Open opens the log in dir, creating it if necessary. A process must open a directory only once and share the Log
+// among its nodes.
 func Open(dir string, opts Options) (*Log, error) {
 	synced, err := roomlog.ParseSync(opts.Sync)
 	if err != nil {
@@ -110,7 +109,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	return l, nil
 }
 
-// Identity names this log for ever. A copy of the directory has another one.
+// Identity returns the log's permanent ID. A copy of the directory gets a different one.
 func (l *Log) Identity() string { return l.identity }
 
 // FilesOfPartition implements roomlog.FileUser.
@@ -125,8 +124,7 @@ func (l *Log) fileOf(partition int) *partitionFile {
 	return p.(*partitionFile)
 }
 
-// openFile returns the partition's file, opened; nil if it does not exist and create
-// is false.
+// openFile opens and returns the partition's file. It returns nil if the file does not exist and create is false.
 func (l *Log) openFile(partition int, create bool) (*partitionFile, error) {
 	p := l.fileOf(partition)
 	open, err := p.open(create)
@@ -136,7 +134,7 @@ func (l *Log) openFile(partition int, create bool) (*partitionFile, error) {
 	return p, nil
 }
 
-// allFiles lists the files of the partitions that were asked for so far.
+// allFiles lists the files of all partitions accessed so far.
 func (l *Log) allFiles() (parts []*partitionFile) {
 	l.files.Range(func(_, p any) bool {
 		parts = append(parts, p.(*partitionFile))
@@ -158,7 +156,7 @@ func (l *Log) logClose(p *partitionFile, err error) {
 	}
 }
 
-// Close closes all files, after calls under way.
+// Close waits for calls in progress and closes all files.
 func (l *Log) Close() error {
 	close(l.stop)
 	l.checkpointer.Wait()
@@ -169,7 +167,7 @@ func (l *Log) Close() error {
 	return errors.Join(errs...)
 }
 
-// wakeCheckpointer has the checkpointer look at all files soon.
+// wakeCheckpointer makes the checkpointer examine all files soon.
 func (l *Log) wakeCheckpointer() {
 	select {
 	case l.checkpointSignal <- struct{}{}:
@@ -177,13 +175,12 @@ func (l *Log) wakeCheckpointer() {
 	}
 }
 
-// runCheckpointer checkpoints changed files and closes idle ones, until Close. A
-// checkpoint syncs the file. Inside COMMIT, where SQLite does it by default, an append
-// now and then would wait for that.
+// runCheckpointer checkpoints changed files and closes idle ones until Close. By default SQLite checkpoints inside
+// COMMIT, which would occasionally make an append wait for a sync.
 func (l *Log) runCheckpointer() {
 	next := time.NewTimer(0)
 	defer next.Stop()
-	var sweep time.Time // when idle files are closed next; zero while no file is open
+	var sweep time.Time // next sweep for idle files; zero while no file is open
 	for {
 		select {
 		case <-l.stop:
@@ -215,7 +212,7 @@ func (l *Log) runCheckpointer() {
 		}
 		switch {
 		case l.openFiles.Load() == 0:
-			sweep = time.Time{} // the next file that is opened wakes us
+			sweep = time.Time{} // opening a file wakes the checkpointer
 		case soonest.IsZero() || sweep.Before(soonest):
 			soonest = sweep
 		}

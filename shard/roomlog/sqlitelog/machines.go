@@ -13,25 +13,24 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Processes of two machines must not use one directory, even if the file system takes it
-// to both: SQLite's shared memory, which says where the newest records are, stays on its
-// machine. Each would overwrite what the other has acknowledged.
+// Two hosts must not use the same directory, even on a shared file system. SQLite's shared memory, which indexes the
+// newest records, is local to each host, so each would overwrite records that the other has acknowledged.
 
 const (
-	machineWatch  = 1500 * time.Millisecond // three heartbeats: a process that lives is seen by then
-	machineStale  = 2 * time.Minute         // an entry that nobody has written for so long is of a dead process
-	bootTolerance = 10 * time.Second        // between a process's start and its boot id, and for a clock that was set
+	machineWatch  = 1500 * time.Millisecond // three heartbeat intervals, enough to notice a live node
+	machineStale  = 2 * time.Minute         // an entry this old belongs to a dead node
+	bootTolerance = 10 * time.Second        // allows for clock changes and the delay from process start to boot ID
 )
 
-// foreignBeats are the heartbeats that were first seen of processes on other machines. A
-// machine that has just restarted finds its own entries of before there, too.
+// foreignBeats holds the first heartbeat seen from each node that appears to run on another host. After a reboot,
+// this includes the host's own old entries.
 type foreignBeats struct {
 	mu     sync.Mutex
 	byBoot map[string]uint64
 }
 
-// checkMachines returns an error if a process of another machine lives on the roll. It
-// returns at once unless there is an entry, new to this process, that may be of one.
+// checkOtherHosts returns an error if a node on another host is sending heartbeats to the registry. It waits only if
+// it finds a recent entry, not seen before, that may belong to such a node.
 func (l *Log) checkMachines(ctx context.Context) error {
 	l.foreign.mu.Lock()
 	defer l.foreign.mu.Unlock()
@@ -62,8 +61,8 @@ func (l *Log) checkMachines(ctx context.Context) error {
 	}
 }
 
-// writtenLately reports whether an entry is so young that its process may live. The age is
-// that by the file system's clock, which may be another machine's.
+// recentlyWritten reports whether an entry is recent enough for its node to be alive. It uses the file system's
+// clock, which may be another host's.
 func (l *Log) writtenLately(boot string) bool {
 	info, err := os.Stat(entryPath(l.dir, boot))
 	if err != nil {
@@ -80,27 +79,27 @@ func (l *Log) writtenLately(boot string) bool {
 	return now.Sub(info.ModTime()) < machineStale
 }
 
-// sameMachine reports whether the process of e runs on the machine of the process me, or
-// may do so for all that is known. Processes of one kernel share its boot id, those in
-// Docker's containers too. But systemd-nspawn and LXC give each container a boot id of its
-// own; there the time at which the kernel started tells.
+// sameHost reports whether the node of e runs on the same host as me, assuming so if either kernel is unknown.
+// Processes on one kernel share its boot ID, even in Docker containers. systemd-nspawn and LXC give each container
+// its own boot ID, so the kernels' start times are compared instead.
 func sameMachine(me roomlog.OSProcess, e roomlog.Entry, now time.Time) bool {
 	if me.Kernel == "" || e.OS.Kernel == "" || me.Kernel == e.OS.Kernel {
 		return true
 	}
 	if me.PIDNS == "" || e.OS.PIDNS == "" || me.PIDNS == e.OS.PIDNS {
-		return false // two containers would have two PID namespaces
+		return false // two containers would have different PID namespaces
 	}
 	started, known := startOf(e.Boot)
 	up, upKnown := uptime()
 	if !known || !upKnown || e.OS.Start == 0 {
 		return false
 	}
-	theirs := started.Add(-time.Duration(e.OS.Start) * 10 * time.Millisecond) // clock ticks are 100 a second
+	theirs := started.Add(-time.Duration(e.OS.Start) * 10 * time.Millisecond) // 100 clock ticks per second
 	return theirs.Sub(now.Add(-up)).Abs() < bootTolerance
 }
 
-// startOf returns when the process with a boot id started, by that id. known is false if it does not begin with a time.
+// bootStartTime returns the start time encoded in a node's boot ID. known is false if the ID does not begin with a
+// time.
 func startOf(boot string) (started time.Time, known bool) {
 	millis, _, _ := strings.Cut(boot, "-")
 	ms, err := strconv.ParseInt(millis, 10, 64)

@@ -17,7 +17,6 @@ type rowQuerier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// readOwner reads the owner record over one connection.
 func readOwner(ctx context.Context, q rowQuerier) (o roomlog.Owner, err error) {
 	err = q.QueryRowContext(ctx, selectOwner).Scan(&o.Epoch, &o.Name, &o.Boot, &o.Addr, &o.Released, &o.NextName, &o.NextAddr, &o.Handover)
 	return o, err
@@ -42,8 +41,8 @@ func (l *Log) Owner(ctx context.Context, partition int) (o roomlog.Owner, err er
 	return o, fmt.Errorf("read owner of partition %d: %w", partition, err)
 }
 
-// Acquire makes `to` the holder under a new epoch. The write is synced: an epoch must
-// never be issued twice, not even after a power cut.
+// Acquire makes to the partition's owner under a new epoch. The write is synced, because an epoch must never be
+// issued twice, even after a power failure.
 func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p := l.fileOf(partition)
 	to.Epoch, to.Released, to.NextName, to.NextAddr, to.Handover = max(from.Epoch+1, to.Epoch), false, "", "", nil
@@ -52,7 +51,7 @@ func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) 
 		if err != nil {
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
-		// An unused partition reads as released by nobody.
+		// An unused partition is stored as released, unlike the zero Owner.
 		if now.Epoch != from.Epoch || now.Boot != from.Boot || now.Epoch != 0 && now.Released != from.Released {
 			return fmt.Errorf("%w: epoch %d of %s", roomlog.ErrConflict, now.Epoch, now.Name)
 		}
@@ -95,8 +94,8 @@ func (l *Log) Release(_ context.Context, partition int, epoch uint64, r roomlog.
 	return l.asAnswer("release", partition, known, err)
 }
 
-// asAnswer wraps err so that it is one of the four answers to a write, or ErrConflict.
-// what and partition say what failed; known is the result of the transaction.
+// writeError wraps err so that it matches one of the errors of the roomlog contract. what and partition describe the
+// operation. known is false if the transaction's outcome is unknown.
 func (l *Log) asAnswer(what string, partition int, known bool, err error) error {
 	switch {
 	case err == nil:
@@ -112,7 +111,7 @@ func (l *Log) asAnswer(what string, partition int, known bool, err error) error 
 	return fmt.Errorf("%s partition %d: %w", what, partition, err)
 }
 
-// isAnswer reports whether err already wraps one of the contract's answers.
+// isContractError reports whether err already wraps one of the errors of the roomlog contract.
 func isAnswer(err error) bool {
 	for _, answer := range []error{roomlog.ErrFenced, roomlog.ErrRefused, roomlog.ErrUnknown, roomlog.ErrConflict, roomlog.ErrRoomExists, roomlog.ErrNoRoom} {
 		if errors.Is(err, answer) {

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// placeOf names a directory in a way that fits no copy of its files. A snapshot of the whole disk has the same
-// name. The device's number would tell it apart, but changes when a machine or a container starts again. born is
-// when the directory was made.
+// dirFingerprint identifies a directory by inode and creation time, which differ for any file-level copy. A disk
+// snapshot has the same fingerprint: the device number would distinguish it, but changes when a host or container
+// restarts. born is the creation time.
 func placeOf(dir string) (place string, born time.Time, err error) {
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {

@@ -4,5 +4,5 @@ package sqlitelog
 
 import "time"
 
-// placeOf cannot tell a directory from its copies on this system.
+// dirFingerprint returns "" on this system, so copies are not detected.
 func placeOf(string) (place string, born time.Time, err error) { return "", time.Time{}, nil }

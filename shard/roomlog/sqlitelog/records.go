@@ -17,7 +17,7 @@ import (
 // Append stores all records in one transaction, or none.
 func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	p := l.fileOf(partition)
-	var found map[string]int64 // ids of rooms that this append looked up or made; they count once it is committed
+	var found map[string]int64 // room IDs looked up or created here; cached only after the commit
 	failpoint.Hit("roomlog.append.beforeBegin")
 	if failpoint.Fails("roomlog.append.refuse") {
 		return fmt.Errorf("%w: a failpoint", roomlog.ErrRefused)
@@ -25,8 +25,8 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	if p.lostEnd.Load() {
 		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostEnd)
 	}
-	// A new room must survive a power cut: otherwise clients that were in it could
-	// not be told where its history ends. So must what rights depend on.
+	// A new room must survive a power failure, or its clients could not be told where its history ends. The same
+	// applies to records that affect permissions.
 	onlyReact := roomlog.OnlyReact(records)
 	synced := !onlyReact && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.Lasting() })
 	known, err := p.appendTx(synced, func(w *writer) error {
@@ -88,8 +88,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	return nil
 }
 
-// findOrCreateRoom returns the id of r's room and adds it to found. If r is a creation,
-// it makes the room.
+// findOrCreateRoom returns the ID of r's room and adds it to found. If r is a creation record, it creates the room.
 func (w *writer) findOrCreateRoom(found map[string]int64, r *roomlog.Record) (id int64, err error) {
 	if id, ok := found[r.Room]; ok && r.Kind != roomlog.KindCreated {
 		return id, nil
@@ -108,7 +107,7 @@ func (w *writer) findOrCreateRoom(found map[string]int64, r *roomlog.Record) (id
 	return id, err
 }
 
-// findRoom reads a room's id and description; ErrNoRoom if there is no such room.
+// findRoom returns a room's ID and topic, or ErrNoRoom.
 func findRoom(ctx context.Context, q rowQuerier, name string) (id int64, description string, err error) {
 	err = q.QueryRowContext(ctx, "SELECT id, description FROM rooms WHERE name = ?", name).Scan(&id, &description)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -117,8 +116,8 @@ func findRoom(ctx context.Context, q rowQuerier, name string) (id int64, descrip
 	return id, description, err
 }
 
-// withDB opens the partition's file for reading and calls f, again while the file is
-// locked. ErrNoRoom: the partition was never used.
+// withDB opens the partition's file for reading and calls f, retrying while the file is locked. It returns ErrNoRoom
+// if the partition was never used.
 func (l *Log) withDB(partition int, f func(db *sql.DB) error) error {
 	p, err := l.openFile(partition, false)
 	if err != nil {
@@ -133,7 +132,7 @@ func (l *Log) withDB(partition int, f func(db *sql.DB) error) error {
 	return nil
 }
 
-// markDamaged wraps err in ErrDamaged if SQLite says that the file is damaged.
+// markDamaged wraps err in ErrDamaged if SQLite reports a corrupt file.
 func markDamaged(err error) error {
 	if hasCode(err, sqlite3.SQLITE_CORRUPT) || hasCode(err, sqlite3.SQLITE_NOTADB) {
 		return fmt.Errorf("%w: %w", roomlog.ErrDamaged, err)
@@ -141,7 +140,7 @@ func markDamaged(err error) error {
 	return err
 }
 
-// Head returns the newest position of a room, its description and its facts.
+// Head returns a room's newest position, topic and facts.
 func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	err = l.withDB(partition, func(db *sql.DB) error {
 		id, description, err := findRoom(ctx, db, room)
@@ -164,7 +163,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	return at, info, err
 }
 
-// Creation returns the record that made a room.
+// Creation returns the record that created a room.
 func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog.Record, error) {
 	records, err := l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? LIMIT ?", 0, 0, 1, 1)
 	if err != nil || len(records) == 0 {
@@ -173,13 +172,13 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 	return records[0], nil
 }
 
-// Read returns records from from on, ascending.
+// Read returns records with Seq >= from in ascending order.
 func (l *Log) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
-	from = max(from, 1) // the creation is no record of the conversation
+	from = max(from, 1) // skip the creation record
 	return l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?", from, maxInRoom, limit, maxBytes)
 }
 
-// ReadBack returns the newest records below before, ascending.
+// ReadBack returns the newest records with Seq < before in ascending order.
 func (l *Log) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if before <= 1 {
 		_, _, err := l.Head(ctx, partition, room)
@@ -190,8 +189,8 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 	return records, err
 }
 
-// readPage runs query, which selects records whose keys lie in a range, for the sequences
-// `from` to `to` of a room. It stops after maxBytes of content.
+// readPage runs query, which must select a key range of records, for a room's sequences between from and to. It stops
+// after maxBytes of content.
 func (l *Log) readPage(ctx context.Context, partition int, room, query string, from, to uint64, limit, maxBytes int) (records []roomlog.Record, err error) {
 	err = l.withDB(partition, func(db *sql.DB) error {
 		records = nil
@@ -221,10 +220,9 @@ func (l *Log) readPage(ctx context.Context, partition int, room, query string, f
 	return records, err
 }
 
-// closeAfterLook returns a function that closes the partition's file if it is closed now. Callers
-// that look into each partition would have every file open at once otherwise. If the file was not
-// closed in order before, the checkpointer closes it later, since closing then writes a
-// checkpoint: after a crash the caller would wait for the syncs of each file.
+// closeAfterRead returns a function that closes the partition's file again if it is closed now, so that callers that
+// scan all partitions do not keep every file open. A file that was not closed cleanly is left to the checkpointer:
+// closing it writes a checkpoint, so after a crash the caller would wait for every file to sync.
 func (l *Log) closeAfterLook(partition int) func() {
 	p := l.fileOf(partition)
 	if p.isOpen() || !p.hasEmptyWAL() {

@@ -17,23 +17,21 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The roll is one file per boot. Only that boot's process writes it, whole and by
-// rename, so a process stopped in the middle blocks no other. It is not synced: after
-// a power cut none of its processes lives, and half-written files are skipped.
+// The heartbeat registry has one file per boot ID. Only that node writes the file, replacing it by rename, so a node
+// that is suspended while writing blocks no other. The files are not synced: no node survives a power failure, and
+// partial files are skipped.
 //
-// A heartbeat that changes only digits overwrites the file in place. File systems
-// write a renamed file to the disk at once, which would be much for two heartbeats a
-// second of each process. But overwriting needs no free space, and all processes must
-// find out together that the disk is full, or the user's quota used up: those that did not
-// know yet would take partitions from those that did. So the file grows for a moment with
-// each tenth heartbeat, and is written by rename while there is little space.
+// A heartbeat that changes only digits overwrites the file in place, because file systems flush a renamed file
+// immediately, which is costly at two heartbeats per second and node. However, overwriting needs no free space, and
+// all nodes must notice a full disk or quota at about the same time, or those that have not noticed would take
+// partitions from those that have. Every tenth heartbeat therefore grows the file briefly, and rename is used while
+// space is low.
 
-// entryPath is the file of one process's entry.
+// entryPath returns the path of a node's registry entry.
 func entryPath(dir, boot string) string { return filepath.Join(dir, "roll", boot+".json") }
 
-// writeEntry writes e. With sameLength, the file differs from it only in the digits
-// of the heartbeat and may be overwritten in place: others may read some of the old digits
-// then, which is a change, too.
+// writeEntry writes e. sameLength means that only the heartbeat's digits have changed, so the file may be overwritten
+// in place. Readers may then see a mix of old and new digits, which still counts as a change.
 func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 	b, err := json.Marshal(e)
 	if err != nil {
@@ -55,8 +53,8 @@ func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 	return nil
 }
 
-// overwrite replaces the content of a file by b, which has the same length. With grows, it fails if there is no
-// space for more: file systems set that aside as the file grows, and need not write it.
+// overwrite replaces a file's content with b, which has the same length. If grows is true, it also checks for free
+// space by extending the file briefly; file systems reserve the space without having to write it.
 func overwrite(path string, b []byte, grows bool) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -64,7 +62,7 @@ func overwrite(path string, b []byte, grows bool) error {
 	}
 	failpoint.Hit("roomlog.beat.inWrite")
 	if grows {
-		_, err = f.WriteAt(blanks, int64(len(b))) // which JSON allows
+		_, err = f.WriteAt(blanks, int64(len(b))) // trailing spaces are valid JSON
 		err = errors.Join(err, f.Truncate(int64(len(b))))
 	}
 	if err == nil {
@@ -73,12 +71,12 @@ func overwrite(path string, b []byte, grows bool) error {
 	return errors.Join(err, f.Close())
 }
 
-// blanks need another block of the disk, whatever is in the file before them.
+// padding is long enough to require another disk block, whatever precedes it.
 var blanks = bytes.Repeat([]byte{' '}, 4096)
 
-// Register puts p on the roll, unless a process of another machine lives there. That is
-// looked at again after Open, since two machines may have opened the directory at once: the
-// later one to register sees the other.
+// Register adds p to the heartbeat registry, unless a node on another host is using the directory. It repeats the
+// check made by Open, because two hosts may have opened the directory at once; the later one to register sees the
+// other.
 func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	if err := l.writeEntry(roomlog.Entry{Process: p, Beat: 1}, false); err != nil {
 		return err
@@ -89,7 +87,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	return nil
 }
 
-// Beat renews the entry of boot.
+// Beat records a heartbeat for boot.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	entries, err := l.Entries(ctx)
 	if err != nil {
@@ -103,7 +101,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	}
 	if own == nil {
 		if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
-			return nil, fmt.Errorf("roll: %w", err) // the entry is there, though Entries skips it
+			return nil, fmt.Errorf("roll: %w", err) // the entry exists, but Entries skips it
 		}
 		return nil, fmt.Errorf("%w: no entry of %s on the roll", roomlog.ErrNameTaken, boot)
 	}
@@ -119,7 +117,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, l.writeEntry(next, sameLength)
 }
 
-// Strike removes the entry of boot.
+// Strike removes the entry of boot from the heartbeat registry.
 func (l *Log) Strike(_ context.Context, boot string) error {
 	if err := os.Remove(entryPath(l.dir, boot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("roll: %w", err)
@@ -127,11 +125,11 @@ func (l *Log) Strike(_ context.Context, boot string) error {
 	return nil
 }
 
-// Entries reads the whole roll.
+// Entries reads the whole heartbeat registry.
 func (l *Log) Entries(context.Context) ([]roomlog.Entry, error) { return ReadRoll(l.dir) }
 
-// ReadRoll reads the whole roll of a data directory. It skips damaged entries, and those that this
-// user may not read: their processes belong to another user and serve nothing here.
+// ReadRoll reads the heartbeat registry of a data directory. It skips damaged entries, and unreadable ones, whose
+// nodes run as another system user and cannot serve this directory.
 func ReadRoll(dir string) ([]roomlog.Entry, error) {
 	files, err := os.ReadDir(filepath.Join(dir, "roll"))
 	if err != nil {

@@ -11,18 +11,18 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog/direct"
 )
 
-// A search works for about half a millisecond, then rests for twice as long: the room's talk needs both
-// processors of a small machine meanwhile.
+// A search works for about half a millisecond, then sleeps for twice as long, because live traffic needs both CPUs of
+// a small host.
 const (
-	searchBurst = 400_000 // bytes of text that are looked through in one go
+	searchBurst = 400_000 // bytes of text scanned between pauses
 	searchPause = time.Millisecond
-	recordCost  = 200 // reading a record takes as long as so many bytes of text
+	recordCost  = 200 // cost of reading one record, in equivalent bytes of text
 
-	maxOpening = 5 * time.Millisecond // of work to open a file; more than that was waiting
+	maxOpening = 5 * time.Millisecond // most work that opening a file takes; any excess was waiting
 )
 
-// Search finds the newest records that have a text. It looks at each record: an index would
-// make every message cost more.
+// Search finds the newest records that contain a text. It scans every record, because an index would make every
+// append more expensive.
 func (l *Log) Search(ctx context.Context, partition int, room string, q roomlog.Search) (found roomlog.Found, err error) {
 	p := l.fileOf(partition)
 	err = l.withDB(partition, func(db *sql.DB) error {
@@ -35,7 +35,7 @@ func (l *Log) Search(ctx context.Context, partition int, room string, q roomlog.
 		if err != nil {
 			return err
 		}
-		time.Sleep(2 * min(time.Since(began), maxOpening)) // whoever searches many small rooms opens as many files
+		time.Sleep(2 * min(time.Since(began), maxOpening)) // throttle searches across many small rooms too
 		found, err = s.search(ctx, id, q)
 		return errors.Join(err, s.close())
 	})
@@ -45,11 +45,11 @@ func (l *Log) Search(ctx context.Context, partition int, room string, q roomlog.
 	return found, err
 }
 
-// searcher is a connection for one search. No other call waits for it.
+// searcher is a dedicated connection for one search, so that no other call waits for it.
 type searcher struct {
 	conn      *direct.Conn
-	scanStmt  *direct.Stmt // what a search needs of every record, the newest first
-	fetchStmt *direct.Stmt // the rest of a record that was found
+	scanStmt  *direct.Stmt // selects the columns needed for matching, newest first
+	fetchStmt *direct.Stmt // selects the remaining columns of a match
 }
 
 // openSearcher opens a searcher on the file at path, which must have its schema.
@@ -78,7 +78,7 @@ func (s *searcher) close() error {
 	return errors.Join(append(errs, s.conn.Close())...)
 }
 
-// search finds records of the room with that id.
+// search runs q on the room with the given ID.
 func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (roomlog.Found, error) {
 	searching := q.Begin()
 	if q.Before <= 1 {
@@ -95,7 +95,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 			return searching.Found, err
 		}
 		if !row {
-			searching.Found.From = 1 // the room may have been cut
+			searching.Found.From = 1 // the room may have been truncated
 			return searching.Found, nil
 		}
 		r := roomlog.Record{Seq: uint64(s.scanStmt.Int(0) & maxInRoom), Time: s.scanStmt.Int(2), Content: s.scanStmt.Text(3)}
@@ -117,7 +117,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 	return searching.Found, ctx.Err()
 }
 
-// fetch completes a record that scanStmt is at. Both statements see the same state of the file.
+// fetch fills in the remaining fields of scanStmt's current record. Both statements see the same snapshot.
 func (s *searcher) fetch(r *roomlog.Record, key int64) error {
 	defer s.fetchStmt.Reset()
 	if err := s.fetchStmt.BindInt(1, key); err != nil {

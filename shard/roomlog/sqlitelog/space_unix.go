@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// diskSpace returns how many bytes px's user may still write to the disk of dir, and the
-// disk's size; zeros if they cannot be read.
+// diskSpace returns the bytes available to px's system user on the disk of dir, and the disk's size. Both are zero if
+// unknown.
 func diskSpace(dir string) (free, size uint64) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {

@@ -11,17 +11,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// transaction is a change to a partition's file, on one connection: on the file's
-// writer for records, on a pooled connection for the owner record.
+// transaction is a write transaction on one connection: the file's writer for records, or a pooled connection for the
+// owner record.
 type transaction interface {
-	setSync(mode string) error // what its commits survive: roomlog.SyncNormal or SyncFull
+	setSync(mode string) error // mode is roomlog.SyncNormal or SyncFull
 	begin() error              // takes the write lock, or fails at once
 	commit() error
-	rollback() bool // false: there was nothing to undo, or the outcome is unknown
+	rollback() bool // false if there was nothing to undo or the outcome is unknown
 }
 
-// pooledTx is a transaction on a connection lent by database/sql. It uses no ctx:
-// cancelling it half way would leave its state unknown.
+// pooledTx is a transaction on a database/sql connection. It takes no context, because cancelling it midway would
+// leave its state unknown.
 type pooledTx struct{ *sql.Conn }
 
 func (c pooledTx) exec(query string) error {
@@ -35,9 +35,8 @@ func (c pooledTx) begin() error   { return c.exec("BEGIN IMMEDIATE") }
 func (c pooledTx) commit() error  { return c.exec("COMMIT") }
 func (c pooledTx) rollback() bool { return c.exec("ROLLBACK") == nil }
 
-// appendTx runs f in a transaction on the partition's writer. With synced, the commit
-// and all before it are on the disk when appendTx returns. If it returns an error,
-// known reports whether it is certain that nothing was committed.
+// appendTx runs f in a transaction on the partition's writer. If synced is true, this commit and all earlier ones are
+// on disk when it returns. On error, known reports whether it is certain that nothing was committed.
 func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (known bool, err error) {
 	known = true
 	err = p.withDB(func(*sql.DB) error {
@@ -54,7 +53,7 @@ func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (known bo
 	return known, err
 }
 
-// ownerTx is appendTx for a transaction that changes the owner record.
+// ownerTx is like appendTx, for a transaction that changes the owner record.
 func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.Conn) error) (known bool, err error) {
 	known = true
 	err = p.withDB(func(db *sql.DB) error {
@@ -77,20 +76,19 @@ func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.
 	return known, err
 }
 
-// closeAfterFault closes the partition's files if SQLite has failed; the next use
-// opens them again. A connection that was opened read-only stays so after permissions
-// are mended, and so do those opened beside it.
+// closeAfterFault closes the partition's files after an SQLite failure, so that the next use reopens them. A
+// connection that was opened read-only stays read-only after the permissions are fixed, as do others opened while it
+// exists.
 func (p *partitionFile) closeAfterFault(err error) {
 	if isFault(err) {
 		p.log.CloseIdle(p.partition)
 	}
 }
 
-// runTx begins t, runs f and commits. Results are those of appendTx. The caller holds
-// p.writeMu.
+// runTx begins t, runs f and commits. Its results are those of appendTx. The caller holds p.writeMu.
 func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (known bool, err error) {
 	if synced && p.log.sync != roomlog.SyncFull {
-		// The same connection must sync and commit: a new one would not sync.
+		// The sync mode is per connection, so set it on the one that commits.
 		if err := t.setSync(roomlog.SyncFull); err != nil {
 			return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
@@ -108,18 +106,17 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (known
 		return true, err
 	}
 	if err := t.commit(); err != nil {
-		// If the transaction was still open, it is rolled back now: nothing is stored.
-		// If its frames could not be written, SQLite has rolled it back, and a
-		// transaction without its whole last frame does not count. After other errors,
-		// such as a failed sync, the outcome is unknown.
+		// Nothing was stored if the transaction was still open and is rolled back now, or if its frames could not be
+		// written: SQLite has then rolled it back, and ignores a transaction whose last frame is incomplete. After
+		// other errors, such as a failed sync, the outcome is unknown.
 		return t.rollback() || isUnwritten(err), fmt.Errorf("commit: %w", err)
 	}
 	p.countCommit()
 	return true, nil
 }
 
-// isBusy reports whether another process holds the lock. If that one stands still as it writes the
-// header of the write-ahead log's index, SQLite calls it an error of the locking protocol.
+// isBusy reports whether another process holds the lock. SQLite returns SQLITE_PROTOCOL if that process is suspended
+// while writing the header of the WAL index.
 func isBusy(err error) bool {
 	return hasCode(err, sqlite3.SQLITE_BUSY) || hasCode(err, sqlite3.SQLITE_PROTOCOL)
 }
@@ -127,21 +124,20 @@ func isBusy(err error) bool {
 // isFull reports whether the disk has no space.
 func isFull(err error) bool { return hasCode(err, sqlite3.SQLITE_FULL) }
 
-// isUnwritten reports whether a write has failed: the disk has no space, the user's
-// quota is used up (which SQLite calls an error of writing), or the disk takes no writes.
+// isWriteFailure reports whether a write failed because the disk is full, the quota is exhausted (which SQLite
+// reports as a write error), or the disk rejects writes.
 func isUnwritten(err error) bool {
 	var e interface{ Code() int }
 	return isFull(err) || errors.As(err, &e) && e.Code() == sqlite3.SQLITE_IOERR_WRITE
 }
 
-// isFault reports whether SQLite has failed for another reason than a held lock or a
-// full disk.
+// isFault reports whether err is an SQLite error other than a held lock or a full disk.
 func isFault(err error) bool {
 	var e interface{ Code() int }
 	return errors.As(err, &e) && !isBusy(err) && !isFull(err)
 }
 
-// hasCode reports whether err is SQLite's, with that primary result code.
+// hasCode reports whether err is an SQLite error with the given primary result code.
 func hasCode(err error, code int) bool {
 	var e interface{ Code() int }
 	return errors.As(err, &e) && e.Code()&0xff == code

@@ -11,27 +11,27 @@ import (
 )
 
 const (
-	// trialEvery is the time between two trials of SQLite in a directory where nothing has failed.
-	// Each writes three new files: more than all else that idle shards write.
+	// probeInterval is the time between SQLite probes while nothing fails. Each probe writes three new files, which
+	// is more than everything else that an idle shard writes.
 	trialEvery = 10 * time.Minute
-	// ampleSpace is how many free bytes leave no doubt that a new file would fit.
+	// ampleSpace is the number of free bytes above which a new file certainly fits.
 	ampleSpace = 16 << 20
 )
 
-// trial is the last trial of SQLite in a log's directory. All members of a process share it.
+// probeCache remembers the last SQLite probe of a log's directory. All nodes in a process share it.
 type trial struct {
-	outdated atomic.Bool // something in the store has failed since
+	outdated atomic.Bool // a storage operation has failed since the probe
 
 	mu     sync.Mutex
-	wellAt time.Time   // when SQLite worked; zero: it did not
-	dir    os.FileInfo // the directory in which it worked
+	wellAt time.Time   // time of the last probe; zero if it failed
+	dir    os.FileInfo // the directory that was probed
 }
 
-// doubtStore has the next look at the store try SQLite, since something has failed there.
+// invalidateProbe makes the next Inspect probe SQLite again. It is called after storage failures.
 func (l *Log) doubtStore() { l.trial.outdated.Store(true) }
 
-// tryNewFileIfDue is tryNewFile, but goes by the last trial if that went well, was made a short while
-// ago, and nothing speaks against it: the directory is the same, may be written to and has space.
+// probeIfDue is like probe, but reuses a recent successful result if the directory is the same, is writable and has
+// ample space.
 func (l *Log) tryNewFileIfDue(ctx context.Context, free uint64) (fault *comms.Fault, full bool) {
 	t, path := &l.trial, l.roomsDir()
 	t.mu.Lock()

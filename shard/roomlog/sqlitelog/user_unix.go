@@ -10,11 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sameUser refuses a directory in which the files that we make belong to another user
-// than those that are there: root may write everywhere, but the processes that serve
-// there could not read its files. there and made name a file of each kind. The owner
-// of the directory, and the user of this process, do not count: a volume may have been
-// given away, or show all files as one user's.
+// sameUser rejects a directory in which new files would belong to a different system user than the existing ones. For
+// example, root can write anywhere, but the other nodes could not read its files. there is an existing file, and made
+// is one just created. The directory's owner and the process's user are not compared, because a volume may have been
+// reassigned, or may show all files as belonging to one user.
 func sameUser(dir, there, made string) error {
 	var theirs, ours syscall.Stat_t
 	if err := errors.Join(syscall.Stat(there, &theirs), syscall.Stat(made, &ours)); err != nil {

@@ -12,7 +12,7 @@ import (
 // each step of an append.
 type writer struct {
 	conn  *direct.Conn
-	stmts []*direct.Stmt // all of those below, to be closed
+	stmts []*direct.Stmt // all statements below, for closing
 
 	beginStmt, commitStmt, rollbackStmt        *direct.Stmt
 	ownerStmt, insertStmt                      *direct.Stmt
@@ -61,8 +61,8 @@ func (w *writer) begin() error   { return w.beginStmt.Run() }
 func (w *writer) commit() error  { return w.commitStmt.Run() }
 func (w *writer) rollback() bool { return w.rollbackStmt.Run() == nil }
 
-// checkOwner returns ErrFenced if the owner record has another epoch within the transaction, or that
-// epoch was released.
+// checkOwner returns ErrFenced if, within the current transaction, the owner record has a different epoch or is
+// released.
 func (w *writer) checkOwner(epoch uint64) error {
 	defer w.ownerStmt.Reset()
 	row, err := w.ownerStmt.Step()
@@ -78,7 +78,7 @@ func (w *writer) checkOwner(epoch uint64) error {
 	return nil
 }
 
-// insertRecord inserts one record of the room with that id.
+// insertRecord inserts a record into the room with the given ID.
 func (w *writer) insertRecord(room int64, epoch uint64, r *roomlog.Record) error {
 	return runWithRecord(w.insertStmt, room, epoch, r)
 }
@@ -91,11 +91,11 @@ func runWithRecord(s *direct.Stmt, room int64, epoch uint64, r *roomlog.Record) 
 		s.BindText(4, r.User), s.BindText(5, r.ID), s.BindInt(6, r.Time), s.BindText(7, r.Content))
 }
 
-// ownBit stands in the column kind beside a record's Kind if the record is Own. A column of its
-// own would have to be added to the files of the first release.
+// ownBit is set in the kind column if Record.Own is true. A separate column would require migrating the files of the
+// first release.
 const ownBit = 1 << 8
 
-// kindColumn returns what the column kind has of a record.
+// kindColumn encodes a record's Kind and Own for the kind column.
 func kindColumn(r *roomlog.Record) int64 {
 	if r.Own {
 		return int64(r.Kind) | ownBit
@@ -103,12 +103,12 @@ func kindColumn(r *roomlog.Record) int64 {
 	return int64(r.Kind)
 }
 
-// parseKind undoes kindColumn.
+// parseKind is the inverse of kindColumn.
 func parseKind(column int64) (kind roomlog.Kind, own bool) {
 	return roomlog.Kind(column &^ ownBit), column&ownBit != 0
 }
 
-// roomID finds a room's id; 0 if there is no such room.
+// roomID returns a room's ID, or 0 if the room does not exist.
 func (w *writer) roomID(name string) (id int64, err error) {
 	defer w.findRoomStmt.Reset()
 	err = w.findRoomStmt.Reserve(len(name))
@@ -131,13 +131,13 @@ func (w *writer) createRoom(name, description string) (id int64, err error) {
 	return w.conn.LastInsertID(), nil
 }
 
-// setDescription changes a room's description to its new topic.
+// setDescription stores a room's new topic.
 func (w *writer) setDescription(room int64, topic string) error {
 	err := w.describeStmt.Reserve(len(topic))
 	return runBound(w.describeStmt, err, w.describeStmt.BindText(1, topic), w.describeStmt.BindInt(2, room))
 }
 
-// runBound runs s, unless one of the errors of binding its parameters is not nil.
+// runBound runs s, unless binding its parameters produced an error.
 func runBound(s *direct.Stmt, before ...error) error {
 	for _, err := range before {
 		if err != nil {
