@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// CheckURL returns an error that says why a list cannot name NATS servers; nil if it can.
+// CheckURL returns an error if list is not a valid list of NATS server URLs.
 func CheckURL(list string) error {
 	_, err := serverURLs(list)
 	return err
 }
 
-// serverURLs splits "nats://a,b:4223" into one URL each. The first one's scheme and user
-// hold for those that have none; so does its path, which only addresses of WebSockets have.
+// serverURLs splits a list such as "nats://a,b:4223" into one URL per server. The first URL's scheme, user and path
+// (WebSockets only) are the defaults for the others.
 func serverURLs(list string) ([]string, error) {
 	var urls []string
 	var first *url.URL
@@ -56,12 +56,12 @@ func serverURLs(list string) ([]string, error) {
 	return urls, nil
 }
 
-// isWebSocket reports whether a server's URL is that of a WebSocket.
+// isWebSocket reports whether a server URL uses WebSockets.
 func isWebSocket(server string) bool {
 	return strings.HasPrefix(server, "ws://") || strings.HasPrefix(server, "wss://")
 }
 
-// commonPath is the path that all servers' URLs have; "" if they differ.
+// commonPath returns the path shared by all URLs, or "" if they differ.
 func commonPath(urls []string) string {
 	var path string
 	for i, server := range urls {
@@ -88,7 +88,7 @@ func Redacted(list string) string {
 		if _, password := u.User.Password(); u.User != nil && !password {
 			u.User = url.User("xxxxx") // a token
 		}
-		u.RawQuery = "" // may hold one, too
+		u.RawQuery = "" // may also contain a token
 		urls[i] = u.Redacted()
 	}
 	return strings.Join(urls, ",")

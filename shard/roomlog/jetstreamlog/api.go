@@ -15,57 +15,56 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Error codes of JetStream that decide what to do next.
+// JetStream error codes that need specific handling.
 const (
-	codeStale        jetstream.ErrorCode = 10071 // the expectation does not hold; nothing entered
-	codeInFlight     jetstream.ErrorCode = 10164 // another write with the same expectation is under way
-	codeIncomplete   jetstream.ErrorCode = 10176 // a batch that the leader saw in part
-	codeTooManyOpen  jetstream.ErrorCode = 10210 // batches open on the stream or server
-	codeStoreFailed  jetstream.ErrorCode = 10077 // the description says why
+	codeStale        jetstream.ErrorCode = 10071 // the expected sequence is wrong; nothing was stored
+	codeInFlight     jetstream.ErrorCode = 10164 // another write with the same expectation is in progress
+	codeIncomplete   jetstream.ErrorCode = 10176 // the leader received only part of a batch
+	codeTooManyOpen  jetstream.ErrorCode = 10210 // too many open batches on the stream or server
+	codeStoreFailed  jetstream.ErrorCode = 10077 // the description gives the cause
 	codeServerFull   jetstream.ErrorCode = 10023 // max_file_store is reached
 	codeAccountFull  jetstream.ErrorCode = 10002
-	codeUnavailable  jetstream.ErrorCode = 10008 // no leader now
-	codeNoPeers      jetstream.ErrorCode = 10005 // a cluster that is still gathering
-	codeNotClustered jetstream.ErrorCode = 10074 // replicas asked of a server alone
+	codeUnavailable  jetstream.ErrorCode = 10008 // there is currently no leader
+	codeNoPeers      jetstream.ErrorCode = 10005 // the NATS cluster is still forming
+	codeNotClustered jetstream.ErrorCode = 10074 // replicas were requested from a standalone server
 	codeNotFound     jetstream.ErrorCode = 10037
-	codeNoStorage    jetstream.ErrorCode = 10047 // for a stream of that size
-	codeRollup       jetstream.ErrorCode = 10111 // nats-server 2.12.0 refuses each take-over with it
+	codeNoStorage    jetstream.ErrorCode = 10047 // not enough storage for a stream of that size
+	codeRollup       jetstream.ErrorCode = 10111 // nats-server 2.12.0 returns this for every takeover
 	codeNeedsSize    jetstream.ErrorCode = 10113 // max_bytes_required
 	codeSizeTooLarge jetstream.ErrorCode = 10122 // more than the account's max_stream_bytes
 )
 
 // message is one message of a stream.
 type message struct {
-	subject   string // see the package's page
+	subject   string // see the package documentation
 	streamSeq uint64
 	header    nats.Header
 	data      []byte
 }
 
-// request asks a stream for messages. Its fields are those of JetStream's requests.
+// request is a JetStream request for messages of a stream.
 type request struct {
 	Seq       uint64   `json:"seq,omitempty"`          // stream sequence to begin at
 	LastFor   string   `json:"last_by_subj,omitempty"` // the newest message of this subject
-	NextFor   string   `json:"next_by_subj,omitempty"` // the first of this subject from Seq on
-	Batch     int      `json:"batch,omitempty"`        // up to so many messages
-	MaxBytes  int      `json:"max_bytes,omitempty"`    // and so many bytes
+	NextFor   string   `json:"next_by_subj,omitempty"` // the first message of this subject from Seq on
+	Batch     int      `json:"batch,omitempty"`        // maximum number of messages
+	MaxBytes  int      `json:"max_bytes,omitempty"`    // maximum total size
 	MultiLast []string `json:"multi_last,omitempty"`   // the newest message of each of these subjects
 }
 
 // errNoMessage means that the stream has no message that matches the request.
 var errNoMessage = errors.New("no such message")
 
-// errTooMany: servers answer MultiLast for 1,024 subjects at most.
+// errTooManySubjects means that a MultiLast request matched more than the server's limit of 1,024 subjects.
 var errTooMany = errors.New("more subjects than one answer may have")
 
-// unreachable wraps the last error of a read that was tried until its time was over.
+// unreachable wraps the last error of a request that was retried until its deadline.
 func unreachable(stream string, err error) error {
 	return fmt.Errorf("%w: %w: stream %s: %w", roomlog.ErrRefused, roomlog.ErrNoAnswer, stream, err)
 }
 
-// askLeader asks the stream's leader for one message, until it answers or ctx ends;
-// errNoMessage if there is none. Only leaders answer, and a new leader has applied all
-// that was acknowledged.
+// getFromLeader fetches one message from the stream's leader, retrying until ctx is done. It returns errNoMessage if
+// nothing matches. Only a leader replies, and a new leader has applied all acknowledged writes.
 func (l *Log) askLeader(ctx context.Context, stream string, r request) (message, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
@@ -82,7 +81,7 @@ func (l *Log) askLeader(ctx context.Context, stream string, r request) (message,
 	}
 }
 
-// askLeaderOnce sends one request to the stream's leader.
+// getFromLeaderOnce sends one request to the stream's leader.
 func (l *Log) askLeaderOnce(ctx context.Context, stream string, body []byte) (message, error) {
 	ctx, cancel := l.attempts.begin(ctx)
 	defer cancel()
@@ -123,8 +122,8 @@ func (l *Log) askLeaderOnce(ctx context.Context, stream string, body []byte) (me
 	return m, err
 }
 
-// askReplica asks any replica for messages, once. Finding none is no error. For
-// MultiLast, upTo is the newest stream sequence that the replica had.
+// getFromReplica fetches messages from any replica, without retrying. An empty result is not an error. For MultiLast,
+// upTo is the newest stream sequence that the replica had.
 func (l *Log) askReplica(ctx context.Context, stream string, r request) (found []message, upTo uint64, err error) {
 	ctx, cancel := l.attempts.begin(ctx)
 	defer cancel()
@@ -168,13 +167,13 @@ func (l *Log) askReplica(ctx context.Context, stream string, r request) (found [
 	}
 }
 
-// streamInfo is the part of a stream's information that is read here.
+// streamInfo is the subset of JetStream's stream information that px uses.
 type streamInfo struct {
 	Error  *jetstream.APIError `json:"error"`
-	Total  int                 `json:"total"` // of subjects; a page of them is in State
+	Total  int                 `json:"total"` // number of matching subjects; State has one page of them
 	Config struct {
 		Replicas int   `json:"num_replicas"`
-		MaxBytes int64 `json:"max_bytes"` // -1 or 0: no limit
+		MaxBytes int64 `json:"max_bytes"` // -1 or 0 means no limit
 	} `json:"config"`
 	State struct {
 		LastSeq  uint64            `json:"last_seq"`
@@ -183,20 +182,20 @@ type streamInfo struct {
 		Subjects map[string]uint64 `json:"subjects"`
 	} `json:"state"`
 	Cluster struct {
-		Replicas []replica `json:"replicas"` // without the leader
+		Replicas []replica `json:"replicas"` // excludes the leader
 	} `json:"cluster"`
 }
 
-// replica is a server that has a copy of a stream and does not lead it.
+// replica is a follower of a stream.
 type replica struct {
 	Name    string        `json:"name"`
 	Offline bool          `json:"offline"`
-	Active  time.Duration `json:"active"` // since it was heard
-	Lag     uint64        `json:"lag"`    // what the leader has and it has not: operations, or messages if it gets the stream anew
+	Active  time.Duration `json:"active"` // time since the leader last heard from it
+	Lag     uint64        `json:"lag"`    // operations behind the leader, or messages during a full resync
 }
 
-// fetchInfo asks the stream's leader for information on the stream, and for a page of
-// its subjects that match filter, from offset on.
+// fetchInfo requests the stream's information from its leader, including one page of the subjects that match filter,
+// starting at offset.
 func (l *Log) fetchInfo(ctx context.Context, stream, filter string, offset int) (info streamInfo, err error) {
 	ctx, cancel := l.attempts.begin(ctx)
 	defer cancel()

@@ -13,12 +13,12 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// roomSubject is where a room's records are; topicSubject has its description.
+// roomSubject and topicSubject return the NATS subjects of a room's records and of its topic.
 func roomSubject(p *partitionState, room string) string  { return p.filter[:len(p.filter)-1] + room }
 func topicSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".topic" }
 
-// validRoom reports whether a room's name can be one token of a subject, and is none that px
-// uses itself. Private rooms have a sign in their names: see comms.IsPrivate.
+// validRoom reports whether a room name is a valid subject token and not reserved for px. The names of private rooms
+// contain a special character: see comms.IsPrivate.
 func validRoom(name string) bool {
 	inRoom := func(c rune) bool { return inToken(c) || strings.ContainsRune("@+~", c) }
 	return name != "" && name[0] != '_' && !strings.ContainsFunc(name, func(c rune) bool { return !inRoom(c) })
@@ -44,7 +44,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	for {
 		err := l.tryAppend(ctx, p, epoch, records)
 		if errors.Is(err, errStale) {
-			p.forget() // deposed, or an earlier write of ours came late
+			p.forget() // ownership was lost, or an earlier write arrived late
 			continue
 		}
 		if errors.Is(err, roomlog.ErrUnknown) {
@@ -62,8 +62,8 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	}
 }
 
-// tryAppend appends once; errStale if the partition has a newer message than expected.
-// The caller holds p.mu.
+// tryAppend makes one attempt to append. It returns errStale if the partition has a newer message than expected. The
+// caller holds p.mu.
 func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, records []roomlog.Record) error {
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
@@ -85,16 +85,16 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		}
 	}
 	for room, text := range topics {
-		// The former one stays (there is no headerRollup), for eraseFormer: servers forget what is
-		// replaced, but leave the text in their files.
+		// Omit headerRollup, so that eraseOldVersions can find the previous topic. A rollup would hide that message
+		// but leave its text in the servers' files.
 		m := nats.NewMsg(topicSubject(p, room))
 		m.Data = []byte(text)
 		msgs = append(msgs, m)
 	}
-	aside, hasChanges := slices.Clone(replaced), len(replaced) > 0 // aside: records that are not stored with others
+	aside, hasChanges := slices.Clone(replaced), len(replaced) > 0 // unpacked: records not stored in a pack
 	for _, r := range records {
 		switch {
-		case r.OnlySets(): // the room's facts or its topic have it
+		case r.OnlySets(): // stored only in the room's facts or topic message
 			aside = append(aside, r)
 		case r.Kind == roomlog.KindCreated && begins[r.Room] > 1:
 			aside, hasChanges = append(aside, r), true
@@ -116,7 +116,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if len(aside) > 0 {
 		records = slices.DeleteFunc(slices.Clone(records), func(r roomlog.Record) bool { return slices.Contains(aside, r) })
 	}
-	var newest *roomlog.Record // the last one of the last message
+	var newest *roomlog.Record // last record of the last message
 	for _, records := range packByRoom(records) {
 		m, err := encodeRecords(p, epoch, records)
 		if err != nil {
@@ -146,14 +146,14 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	return nil
 }
 
-// publishNext publishes messages, expecting that the partition has nothing newer than p knows; see
-// publish. The caller holds p.mu and has called prepareWrite.
+// publishNext calls publish, expecting that the partition has no message newer than p.newestSeq. The caller holds
+// p.mu and has called prepareWrite.
 func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, place string, findOurs outcomeFinder) (uint64, error) {
 	expectNewest(msgs[0], p.filter, p.newestSeq)
 	expectNewest(msgs[len(msgs)-1], p.filter, p.newestSeq)
 	at, err := l.publish(ctx, msgs, place, findOurs)
 	if errors.Is(err, errStale) && 0 < at && at < p.newestSeq {
-		// p.forget is not called: each further write must fail, until the owner acquires anew.
+		// Do not call p.forget: every further write must fail until the owner acquires the partition again.
 		return 0, fmt.Errorf("%w: %w: the partition ends at %d of stream %s, not at %d", roomlog.ErrRefused, roomlog.ErrLostEnd, at, p.stream, p.newestSeq)
 	}
 	if err == nil && at > 0 {
@@ -163,9 +163,9 @@ func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.M
 	return at, err
 }
 
-// findStored looks whether r is stored under epoch, and returns the stream sequence of
-// its message, or 0 if that is not the partition's newest. It asks a replica that has
-// the message in the way, which may be r's own; if inTheWay is 0 it asks the leader.
+// findStored is an outcomeFinder that checks whether r was stored under epoch. at is the stream sequence of its
+// message, or 0 if that is not the partition's newest. It reads from a replica that has the message at conflictSeq,
+// which may be r's own, or from the leader if conflictSeq is 0.
 func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, inTheWay uint64) (at uint64, in bool, err error) {
 	p.mustReach.Store(inTheWay)
 	head, headAt, err := l.roomHead(ctx, p, r.Room)
@@ -200,7 +200,7 @@ func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r
 	return 0, false, err
 }
 
-// firstRecords returns the sequences of the first records of the rooms that are made by records, by room.
+// firstRecords returns, for each room that records creates, the sequence of its first record after the creation.
 func firstRecords(records []roomlog.Record) map[string]uint64 {
 	first := map[string]uint64{}
 	for _, r := range records {
@@ -211,8 +211,8 @@ func firstRecords(records []roomlog.Record) map[string]uint64 {
 	return first
 }
 
-// checkSequences checks that records follow their rooms' heads, and returns the heads
-// that the rooms will have, and the records that replace others. begins is what firstRecords returns.
+// checkSequences checks that records continue from their rooms' heads. It returns the new heads, and the records that
+// replace existing ones. begins is the result of firstRecords.
 func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []roomlog.Record, begins map[string]uint64) (heads map[string]uint64, replaced []roomlog.Record, err error) {
 	heads = map[string]uint64{}
 	for i := range records {
@@ -250,8 +250,7 @@ func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []r
 	return heads, replaced, nil
 }
 
-// headForWrite is a room's newest sequence as of p.newestSeq. known is false if there is
-// no such room.
+// headForWrite returns a room's newest sequence as of p.newestSeq. known is false if the room does not exist.
 func (l *Log) headForWrite(ctx context.Context, p *partitionState, room string) (seq uint64, known bool, err error) {
 	if seq, known = p.heads[room]; known {
 		return seq, true, nil

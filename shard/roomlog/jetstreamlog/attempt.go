@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// attemptFor is how long the answer to one request is waited for.
+// attemptTimeout limits the wait for the reply to one request.
 const attemptFor = time.Second
 
-// attempts cancels requests under way when the connection to the server is lost: their
-// answers will not come, and the caller asks the next server at once.
+// attempts cancels pending requests when the connection is lost. Their replies will never arrive, so callers can
+// retry on the next server immediately.
 type attempts struct {
 	mu        sync.Mutex
-	ctx       context.Context // of requests sent over the present connection
+	ctx       context.Context // cancelled when the current connection is lost
 	cancelAll context.CancelFunc
 }
 
@@ -31,8 +31,7 @@ func (a *attempts) connectionLost() {
 	a.ctx, a.cancelAll = context.WithCancel(context.Background())
 }
 
-// begin returns the ctx of one request. It ends after attemptFor, or when the
-// connection is lost.
+// begin returns the context for one request. It is cancelled after attemptTimeout, or when the connection is lost.
 func (a *attempts) begin(ctx context.Context) (context.Context, context.CancelFunc) {
 	a.mu.Lock()
 	connected := a.ctx
@@ -42,7 +41,7 @@ func (a *attempts) begin(ctx context.Context) (context.Context, context.CancelFu
 	return ctx, func() { stop(); cancel() }
 }
 
-// pause returns after d, or earlier with an error if ctx ends.
+// pause sleeps for d, or returns an error if ctx is done first.
 func pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():

@@ -11,16 +11,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A changed message cannot be put in the place of the old one, which is in a message with
-// others. So it is stored singly, and readers take it in place of what its pack says. Once the
-// pack is erased, all others that were in it are stored singly, too.
+// A changed record cannot be replaced in place, because it shares a NATS message (a pack) with other records. It is
+// therefore stored as a single record, under its own subject, which readers prefer to the copy in the pack. Before a
+// pack is erased, its other records are stored as single records too.
 
-// blockRecords is how many records of a room have subjects that begin alike. Servers answer a
-// question about 1,024 subjects at most, and singleRecords asks for two blocks.
+// blockRecords is the number of consecutive records whose single-record subjects share a prefix. singleRecords
+// requests two such blocks, and servers allow at most 1,024 subjects per request.
 const blockRecords = 500
 
-// singleSubject is where the record with sequence seq is if it is stored singly. singlesSubject
-// matches all those of its block.
+// singleSubject returns the subject of the single record with sequence seq. singlesSubject returns a filter for a
+// whole block.
 func singleSubject(p *partitionState, room string, seq uint64) string {
 	return fmt.Sprintf("%s.m.%d.%d", roomSubject(p, room), seq/blockRecords, seq)
 }
@@ -29,7 +29,7 @@ func singlesSubject(p *partitionState, room string, block uint64) string {
 	return fmt.Sprintf("%s.m.%d.*", roomSubject(p, room), block)
 }
 
-// encodeSingle makes the message of a record that is stored singly.
+// encodeSingle encodes r as a single record.
 func encodeSingle(p *partitionState, r *roomlog.Record) (*nats.Msg, error) {
 	m, err := encodeRecords(p, r.Epoch, []*roomlog.Record{r})
 	if err == nil {
@@ -38,20 +38,19 @@ func encodeSingle(p *partitionState, r *roomlog.Record) (*nats.Msg, error) {
 	return m, err
 }
 
-// singleRecords are the singly stored records of two neighbouring blocks of a room, which are
-// read when one is needed, and where the room begins.
+// singleRecords lazily loads two adjacent blocks of a room's single records, and the room's first sequence.
 type singleRecords struct {
 	log       *Log
 	partition *partitionState
 	room      string
-	upTo      uint64 // stream sequence that a replica must have reached for its answer to count
+	upTo      uint64 // minimum stream sequence that a replica must have reached
 
 	firstBlock uint64
-	bySeq      map[uint64]roomlog.Record // nil: they are not read yet
-	begins     uint64                    // the sequence of the room's oldest record if the room was cut
+	bySeq      map[uint64]roomlog.Record // nil until loaded
+	begins     uint64                    // sequence of the room's oldest record; 0 if never truncated
 }
 
-// find returns the record with that sequence, if it is stored singly.
+// find returns the single record with the given sequence, if there is one.
 func (s *singleRecords) find(ctx context.Context, seq uint64) (r roomlog.Record, there bool, err error) {
 	if err := s.load(ctx, seq); err != nil {
 		return r, false, err
@@ -60,14 +59,14 @@ func (s *singleRecords) find(ctx context.Context, seq uint64) (r roomlog.Record,
 	return r, there, nil
 }
 
-// skipRemoved returns from, or where the room begins if that is later.
+// skipRemoved returns from, or the room's first sequence if that is higher.
 func (s *singleRecords) skipRemoved(ctx context.Context, from uint64) (uint64, error) {
 	err := s.load(ctx, from)
 	return max(from, s.begins), err
 }
 
-// load reads the block of a sequence, unless it is there. Partitions in which nothing was ever changed or cut
-// have none.
+// load reads the block that contains seq, unless it is cached or nothing in the partition was ever changed or
+// truncated.
 func (s *singleRecords) load(ctx context.Context, seq uint64) error {
 	block := seq / blockRecords
 	if s.partition.unchanged.Load() || s.bySeq != nil && s.firstBlock <= block && block <= s.firstBlock+1 {
@@ -76,7 +75,7 @@ func (s *singleRecords) load(ctx context.Context, seq uint64) error {
 	return s.read(ctx, block)
 }
 
-// forget has the records read again when the next one is needed.
+// forget drops the cached blocks.
 func (s *singleRecords) forget() { s.bySeq = nil }
 
 func (s *singleRecords) read(ctx context.Context, block uint64) error {
@@ -102,10 +101,9 @@ func (s *singleRecords) read(ctx context.Context, block uint64) error {
 	return nil
 }
 
-// unerased lists changed messages by room. Their former texts may still be in the servers' files. A room that was cut
-// is there, too, perhaps without any. The
-// list is stored as one message, which each change replaces. That stays when the list is empty: it
-// tells that records of the partition were changed.
+// unerased lists, by room, the changed records whose old text may still be in the servers' files. Truncated rooms are
+// listed too, possibly without records. The list is stored as one message that each change replaces. The message is
+// kept even when the list is empty, to show that the partition has changed records.
 type unerased map[string][]uint64
 
 func unerasedSubject(p *partitionState) string { return p.filter[:len(p.filter)-1] + "_unerased" }
@@ -119,7 +117,7 @@ func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list unerase
 	return decodeUnerased(newest[unerasedSubject(p)])
 }
 
-// decodeUnerased reads the message with the list; zero: the list is empty.
+// decodeUnerased decodes the list. The zero message yields an empty list.
 func decodeUnerased(m message) (list unerased, err error) {
 	if len(m.data) == 0 {
 		return unerased{}, nil
@@ -130,7 +128,7 @@ func decodeUnerased(m message) (list unerased, err error) {
 	return list, nil
 }
 
-// message makes the message that replaces the partition's list.
+// message returns the message that replaces the partition's list.
 func (list unerased) message(p *partitionState) (*nats.Msg, error) {
 	b, err := json.Marshal(list)
 	m := nats.NewMsg(unerasedSubject(p))
@@ -139,9 +137,9 @@ func (list unerased) message(p *partitionState) (*nats.Msg, error) {
 	return m, err
 }
 
-// changeMessages makes the messages that store changed records singly and, with erase, list what is to be
-// erased. It passes over records that are removed since. The caller holds p.mu and has called prepareWrite: if anybody writes after the list
-// was read here, the append is stale.
+// changeMessages returns the messages that store changed records as single records and, if erase is true, list them
+// for erasure. It skips truncated records. The caller holds p.mu and has called prepareWrite, so any write after the
+// list is read here makes the append stale.
 func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []roomlog.Record, erase bool) (msgs []*nats.Msg, err error) {
 	p.unchanged.Store(false)
 	subjects := []string{unerasedSubject(p)}
@@ -172,7 +170,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 		}
 		var m *nats.Msg
 		if r.Seq == 0 && begins > 0 {
-			m, err = beginningMessage(p, r, begins) // which has the creation
+			m, err = beginningMessage(p, r, begins) // the truncation marker holds the creation record
 		} else {
 			m, err = encodeSingle(p, r)
 		}

@@ -17,13 +17,13 @@ import (
 
 var _ roomlog.Checker = (*Log)(nil)
 
-// checkFor is how long CheckWritable takes at most.
+// checkTimeout limits CheckWritable and Inspect.
 const checkFor = 2 * time.Second
 
-// CheckWritable tries each kind of request that shards make. The server refuses its writes, which
-// expect what cannot be, its erasing, which names no message, and its purge, which contradicts itself,
-// after it has looked whether the user may do that. While no server answers, nothing is known, and shards wait for them.
-// Earlier versions did not purge: where the user may not, shards serve all the same.
+// CheckWritable tries each kind of request that shards make. The requests are deliberately invalid (an impossible
+// expected sequence, an erase without a message, a contradictory purge), so the server checks the NATS user's
+// permissions and then rejects them. If no server responds, the check passes and shards wait for one. A missing purge
+// permission only causes a warning, because older versions did not need it.
 func (l *Log) CheckWritable(ctx context.Context) error {
 	ctx, done, err := l.calls.begin(ctx, checkFor)
 	if err != nil {
@@ -33,7 +33,7 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	ctx, stop := l.denials.watch(ctx, "")
 	defer stop()
 	p := l.partitions[0]
-	_, _, err = l.readOwner(ctx, p) // asks the leader
+	_, _, err = l.readOwner(ctx, p) // tests reading from the leader
 	if err == nil {
 		_, _, err = l.askReplica(ctx, p.stream, request{MultiLast: []string{p.ownerSubject}})
 	}
@@ -52,15 +52,16 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 		l.logger.Warn("whether the room log can be written to is not known yet", "err", err)
 		return nil
 	}
-	purge := fmt.Appendf(nil, `{"filter":%q,"seq":1,"keep":1}`, topicSubject(p, "probe")) // servers would take an empty request for all messages
-	l.nc.RequestWithContext(ctx, l.purgeSubject(p.stream), purge)                         //nolint:errcheck // a denial ends ctx
+	purge := fmt.Appendf(nil, `{"filter":%q,"seq":1,"keep":1}`, topicSubject(p, "probe")) // an empty request would purge all messages
+	l.nc.RequestWithContext(ctx, l.purgeSubject(p.stream), purge)                         //nolint:errcheck // a permission error cancels ctx
 	if denied := explainDenial(ctx, nil); denied != nil {
 		l.logger.Warn("messages that rooms remove will stay in the servers' files", "err", denied)
 	}
 	return nil
 }
 
-// tryWrite sends a message that cannot enter, and returns an error if there is no answer.
+// tryWrite publishes a message that the server must reject as stale. It returns an error if there is no reply or a
+// different failure.
 func (l *Log) tryWrite(ctx context.Context, subject string) error {
 	m := nats.NewMsg(subject)
 	expectNewest(m, subject, math.MaxInt64)
@@ -78,21 +79,21 @@ func (l *Log) tryWrite(ctx context.Context, subject string) error {
 	return nil
 }
 
-// denials ends a context once the server says that the user lacks a permission. Requests
-// without one have no answer, so they would be waited for.
+// denials cancels contexts when the server reports a permission violation. Denied requests get no reply, so callers
+// would otherwise wait for their timeout.
 type denials struct {
 	mu       sync.Mutex
 	watchers map[*watcher]bool
 }
 
-// watcher waits for a denial.
+// denialWatcher waits for a permission violation.
 type watcher struct {
-	subject string // "": any
+	subject string // empty matches any subject
 	end     context.CancelCauseFunc
 }
 
-// watch returns a context that ends with the next denial of a subject as its cause, until stop is called. An empty
-// subject stands for all.
+// watch returns a context that is cancelled by the next permission violation for subject, with that error as its
+// cause. An empty subject matches all. The caller must call stop.
 func (d *denials) watch(ctx context.Context, subject string) (_ context.Context, stop func()) {
 	ctx, end := context.WithCancelCause(ctx)
 	w := &watcher{subject, end}
@@ -107,7 +108,7 @@ func (d *denials) watch(ctx context.Context, subject string) (_ context.Context,
 	}
 }
 
-// note follows each denial. The server names the subject only in the error's text.
+// notify cancels the watchers that match a permission violation. The server names the subject only in the error text.
 func (d *denials) note(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -118,7 +119,8 @@ func (d *denials) note(err error) {
 	}
 }
 
-// explainDenial returns what to do if a denial has ended ctx, a context of watch; else err.
+// explainDenial returns an error with advice if a permission violation cancelled ctx, which must come from watch.
+// Otherwise it returns err.
 func explainDenial(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
 	if !errors.Is(cause, nats.ErrPermissionViolation) {

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// deletedAtOnce is how many records of a closed room are deleted before their text is erased. With
-// the list of what is to be erased, they make one batch: see maxBatch.
+// deleteBatchSize is the number of a closed room's records that are deleted before each round of erasure. Together
+// with the unerased list, they must fit in maxBatch.
 const deletedAtOnce = 900
 
 // closedRooms returns the partition's closed rooms that still have their text.
@@ -34,8 +34,8 @@ func (l *Log) closedRooms(ctx context.Context, p *partitionState) (closed []room
 	}
 }
 
-// eraseRoom deletes what was said in a closed room, as if its owners had deleted each message, and
-// erases it. The room's facts say so last: after an interruption the next call begins anew.
+// eraseRoom deletes every message of a closed room, as a user would, and erases the text. It marks the room as erased
+// last, so that the next call starts over after an interruption.
 func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, cuts *purges) error {
 	room := info.Name
 	if !p.keepsAll {
@@ -55,8 +55,8 @@ func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, in
 	return l.clearDescription(ctx, p, epoch, room, info.First)
 }
 
-// clearNewest replaces the room's newest message if that has text. It cannot be erased like the
-// others, since it tells where the room ends.
+// clearNewest replaces the room's newest pack if it contains text. That pack cannot simply be erased, because it
+// marks the end of the room.
 func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, room string) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -76,14 +76,14 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 	changes, factsAlone := false, true
 	for _, r := range records {
 		without := r.WithoutText()
-		if r.Kind == roomlog.KindCreated { // after an import it may stand beside the newest record
+		if r.Kind == roomlog.KindCreated { // after an import, the creation may share the newest pack
 			without.Content = ""
 		}
 		changes, factsAlone = changes || without != r, factsAlone && r.Kind == roomlog.KindSet && without == r
 		cleared = append(cleared, &without)
 	}
 	if factsAlone {
-		return nil // nearly always: the record that closed the room
+		return nil // the usual case: the record that closed the room
 	}
 	at := newest.streamSeq
 	if changes {
@@ -99,8 +99,8 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 	return l.eraseCopies(ctx, p, room, records[0].Seq, at)
 }
 
-// eraseCopies erases the messages before the one at a stream sequence that have its records, too.
-// first is the first of these. An earlier call of clearNewest may have been interrupted before that.
+// eraseCopies erases older copies of the pack at stream sequence at, whose first record is first. An interrupted
+// clearNewest may have left some behind.
 func (l *Log) eraseCopies(ctx context.Context, p *partitionState, room string, first, at uint64) error {
 	for from := uint64(1); ; {
 		m, err := l.askLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)})
@@ -118,8 +118,8 @@ func (l *Log) eraseCopies(ctx context.Context, p *partitionState, room string, f
 	}
 }
 
-// deleteSome deletes what was said in a closed room from a sequence on, and returns the sequence to
-// go on with; 0 at the end of the room.
+// deleteBatch deletes a batch of a closed room's messages, starting at from. It returns the next sequence, or 0 at
+// the end of the room.
 func (l *Log) deleteSome(ctx context.Context, p *partitionState, epoch uint64, room string, from uint64) (next uint64, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -156,8 +156,8 @@ func (l *Log) deleteSome(ctx context.Context, p *partitionState, epoch uint64, r
 	return to + 1, nil
 }
 
-// clearDescription takes a closed room's description away, and notes in its facts that the room has
-// no text any more. first is where the room begins if it was cut.
+// clearTopic removes a closed room's topic and marks the room as erased in its facts. first is the room's first
+// sequence if it was truncated, and otherwise 0.
 func (l *Log) clearDescription(ctx context.Context, p *partitionState, epoch uint64, room string, first uint64) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -177,9 +177,9 @@ func (l *Log) clearDescription(ctx context.Context, p *partitionState, epoch uin
 	if err != nil {
 		return err
 	}
-	lasting.Header.Del(headerRollup) // the former ones stay, for eraseFormer
+	lasting.Header.Del(headerRollup) // keep old versions for eraseOldVersions
 	cleared := []*nats.Msg{nats.NewMsg(topicSubject(p, room)), lasting}
-	if first > 0 { // the message that says so has the creation
+	if first > 0 { // the truncation marker holds the creation record
 		creation, err := l.readCreation(ctx, p, room)
 		if err != nil {
 			return err
@@ -195,13 +195,13 @@ func (l *Log) clearDescription(ctx context.Context, p *partitionState, epoch uin
 		return err
 	}
 	if !p.keepsAll {
-		end := time.Now().Add(eraseStepFor) // of ctx: there are few descriptions
+		end := time.Now().Add(eraseStepFor) // use all the time that ctx allows; there are few topics
 		for _, m := range cleared {
 			if _, err := l.eraseFormer(ctx, p, m.Subject, end); err != nil {
 				return err
 			}
 		}
-		if _, err := l.eraseRecord(ctx, p, room, 0, end); err != nil { // the creation has it, too
+		if _, err := l.eraseRecord(ctx, p, room, 0, end); err != nil { // the creation record contains a topic too
 			return err
 		}
 	}

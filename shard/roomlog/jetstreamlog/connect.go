@@ -17,36 +17,36 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Options configures a Log. URL, Cluster and Partitions are needed.
+// Options configures a Log. URL, Cluster and Partitions are required.
 type Options struct {
-	URL        string   // nats://host[:port][,host...], the nearest first; tls://, ws:// (with a path) and user:password@ as NATS has them
-	Cluster    string   // begins the names of streams and subjects; letters, digits, '-' and '_'
-	Partitions int      // a constant of the cluster
-	Replicas   int      // of each stream; 0: 3 if URL names three hosts or more, else 1, and more where there are more
-	Existing   bool     // fail if there is no log of the cluster, rather than make one; Replicas is then whatever it has
-	Imports    bool     // the program opens the log to import rooms; see roomlog.Importing
-	Sync       string   // empty: roomlog.SyncNormal; roomlog.SyncFull: refuse servers that do not sync always
+	URL        string   // nats://host[:port][,host...], nearest first; also tls://, ws:// (with a path) and user:password@
+	Cluster    string   // prefix of stream names and subjects; letters, digits, '-' and '_'
+	Partitions int      // fixed for the lifetime of the cluster
+	Replicas   int      // per stream; 0 means 3 if URL has three or more hosts, else 1, or more if existing streams have more
+	Existing   bool     // fail instead of creating the log, and accept any number of replicas
+	Imports    bool     // open the log for an import; see roomlog.Importing
+	Sync       string   // empty means roomlog.SyncNormal; SyncFull rejects servers that do not sync every write
 	Monitor    []string // monitoring URLs of all servers (http://host:8222), for roomlog.SyncFull
 
 	Creds string // credentials file (JWT and key)
 	NKey  string // seed file of an nkey
-	CA    string // file of authorities that servers' certificates are checked against
+	CA    string // CA certificates for verifying the servers
 	Cert  string // client certificate file, with Key
 	Key   string
 
 	TLSFirst    bool   // begin with the TLS handshake, for servers with handshake_first
-	InboxPrefix string // begins the subjects of replies; empty: _INBOX
-	Domain      string // JetStream domain that has the streams; empty: that of the servers
-	StreamSize  string // limit of each stream that is made, as ParseSize takes it; empty: none
+	InboxPrefix string // prefix of reply subjects; empty means _INBOX
+	Domain      string // JetStream domain of the streams; empty means the servers' own
+	StreamSize  string // size limit for each new stream (see ParseSize); empty means none
 
 	Logger  *slog.Logger
-	Opening context.Context // its end ends Open, which may wait for the servers; nil: nothing does
+	Opening context.Context // cancels Open, which may wait for the servers; may be nil
 
-	replicasNotGiven bool  // Replicas was 0; set by fillIn
-	streamBytes      int64 // StreamSize; 0: no limit; set by fillIn
+	replicasNotGiven bool  // Replicas was 0; set by applyDefaults
+	streamBytes      int64 // parsed StreamSize, or 0 for no limit; set by applyDefaults
 }
 
-// fillIn checks the options, sets defaults, and returns the servers' URLs.
+// applyDefaults validates the options, sets defaults, and returns the server URLs.
 func (o *Options) fillIn() ([]string, error) {
 	urls, err := serverURLs(o.URL)
 	if err != nil {
@@ -90,18 +90,18 @@ func (o *Options) fillIn() ([]string, error) {
 	return urls, nil
 }
 
-// acceptsReplicas reports whether existing streams may have so many replicas although
-// opts.Replicas differs. A person who did not choose a number takes a larger one.
+// acceptsReplicas reports whether existing streams may have a number of replicas other than o.Replicas. If the
+// operator chose no number, a larger one is accepted.
 func (o Options) acceptsReplicas(replicas int) bool {
 	return o.Existing || o.replicasNotGiven && replicas > o.Replicas
 }
 
-// validToken reports whether s can be one token of a subject and a stream's name.
+// validToken reports whether s is valid both as a subject token and as a stream name.
 func validToken(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(c rune) bool { return !inToken(c) })
 }
 
-// inToken reports whether a character may be in what validToken takes.
+// isTokenChar reports whether validToken accepts a character.
 func inToken(c rune) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_'
 }
@@ -111,7 +111,7 @@ func validSubject(s string) bool {
 	return s == "" || !strings.ContainsAny(s, "*> \t\r\n") && !slices.Contains(strings.Split(s, "."), "")
 }
 
-// apiPrefix begins the subjects of JetStream's API.
+// apiPrefix returns the subject prefix of the JetStream API.
 func (o Options) apiPrefix() string {
 	if o.Domain == "" {
 		return "$JS.API."
@@ -119,7 +119,7 @@ func (o Options) apiPrefix() string {
 	return "$JS." + o.Domain + ".API."
 }
 
-// credentials are the options that every connection to a server needs.
+// credentials returns the options that every server connection needs.
 func (o Options) credentials(urls []string) ([]nats.Option, error) {
 	var opts []nats.Option
 	if o.Creds != "" {
@@ -141,34 +141,33 @@ func (o Options) credentials(urls []string) ([]nats.Option, error) {
 	if o.InboxPrefix != "" {
 		opts = append(opts, nats.CustomInboxPrefix(o.InboxPrefix))
 	}
-	if path := commonPath(urls); path != "" { // for the addresses that servers tell of each other, too
+	if path := commonPath(urls); path != "" { // also applies to discovered servers
 		opts = append(opts, nats.ProxyPath(path))
 	}
 	return opts, nil
 }
 
-// connect connects to one of the servers, and to any of them again whenever the
-// connection ends. lost is called each time that it has ended, denied when the user may
-// not use a subject.
+// connect connects to one of the servers, and reconnects indefinitely. It calls lost on each disconnection, and
+// denied on each permission violation.
 func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.Conn, error) {
 	opts, err := o.credentials(urls)
 	if err != nil {
 		return nil, err
 	}
-	var lastError string // logged since the connection was made; handlers are called one at a time
+	var lastError string // last error logged on this connection; handlers run serially
 	opts = append(opts,
 		nats.Name("px room log of "+o.Cluster),
 		nats.Timeout(2*time.Second),
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(100*time.Millisecond), nats.ReconnectJitter(100*time.Millisecond, 100*time.Millisecond),
-		// Go on after credentials were refused: an operator may correct the server.
+		// Keep retrying after an authentication error, since an operator may fix the server.
 		nats.IgnoreAuthErrorAbort(),
-		// Keep nothing to send later: a message that was not sent has certainly not entered.
+		// Buffer nothing while reconnecting, so that a failed publish was certainly not stored.
 		nats.ReconnectBufSize(-1),
-		// Leave a server that falls silent, and connect to another.
+		// Switch servers if the current one stops responding.
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
-		// Try the servers in the order given. The first may run on our own machine, whose
-		// loss ends us anyway.
+		// Try the servers in the given order. The first may run on this host, whose failure would stop this process
+		// anyway.
 		nats.DontRandomize(),
 		nats.DisconnectErrHandler(func(c *nats.Conn, err error) {
 			lost()
@@ -179,7 +178,7 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 		nats.ReconnectHandler(func(c *nats.Conn) {
 			lastError = ""
 			o.Logger.Info("connected to a NATS server again", "addr", Redacted(c.ConnectedUrl()))
-			if err := checkConnected(c); err != nil { // replaced meanwhile
+			if err := checkConnected(c); err != nil { // the server may have been replaced
 				o.Logger.Error("rooms of killed shards may not come back", "err", err)
 			}
 		}),
@@ -187,18 +186,18 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 			if errors.Is(err, nats.ErrPermissionViolation) {
 				denied(err)
 			}
-			if err.Error() != lastError { // credentials are refused several times a second
+			if err.Error() != lastError { // authentication errors repeat several times a second
 				lastError = err.Error()
 				o.Logger.Warn("NATS", "err", err)
 			}
 		}),
-		// Log nothing about our own Close.
+		// Do not log a deliberate Close.
 		nats.NoCallbacksAfterClientClose(),
 		nats.ClosedHandler(func(c *nats.Conn) {
 			o.Logger.Error("the connection to NATS was ended for good; start this process again", "err", c.LastError())
 		}),
 	)
-	// When machines boot together, the servers may be ready later than px, or be busy.
+	// When hosts boot together, the servers may be busy or start later than px.
 	deadline := time.Now().Add(openFor)
 	waiting := roomlog.NewOutage(o.Logger, "waiting for a NATS server", "")
 	for {
@@ -220,14 +219,14 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 	}
 }
 
-// isTimeout reports whether an error says that a server did not answer in time.
+// isTimeout reports whether err is a network timeout.
 func isTimeout(err error) bool {
 	var timeout net.Error
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// adviceOnConnect says what to do about an error of the first connection that comes of
-// who begins with TLS; "" for others.
+// adviceOnConnect returns a hint if the first connection may have failed because of a mismatched TLSFirst setting,
+// and "" otherwise.
 func (o Options) adviceOnConnect(err error) string {
 	var noTLS tls.RecordHeaderError
 	switch {

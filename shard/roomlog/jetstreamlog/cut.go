@@ -11,16 +11,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A room that was cut has a message of its own that says where it begins. It also has the room's
-// creation, which goes with the oldest records. Readers heed it from then on, and Erase has the
-// servers remove what is below.
+// A truncated room has a marker message that gives its first sequence. The marker also holds the room's creation
+// record, which would otherwise be purged with the oldest records. Readers respect the marker immediately, and Erase
+// later purges the older records.
 
-// headerBegins is the sequence of the room's oldest record in such a message.
+// headerBegins is the truncation marker's header for the sequence of the room's oldest record.
 const headerBegins = "Px-Begins"
 
 func beginningSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".begins" }
 
-// beginningMessage makes the message that says where a room begins. The former one stays, for eraseFormer.
+// markerMessage returns a room's truncation marker. It does not roll up the previous marker, so that eraseOldVersions
+// can find it.
 func beginningMessage(p *partitionState, creation *roomlog.Record, first uint64) (*nats.Msg, error) {
 	m, err := encodeRecords(p, creation.Epoch, []*roomlog.Record{creation})
 	if err == nil {
@@ -30,7 +31,7 @@ func beginningMessage(p *partitionState, creation *roomlog.Record, first uint64)
 	return m, err
 }
 
-// decodeBeginning returns where a room begins; 0: it was not cut, and m is zero.
+// decodeMarker returns the first sequence stored in a truncation marker, or 0 for the zero message.
 func decodeBeginning(m message) (first uint64, err error) {
 	if m.streamSeq == 0 {
 		return 0, nil
@@ -41,7 +42,7 @@ func decodeBeginning(m message) (first uint64, err error) {
 	return first, nil
 }
 
-// readBeginning returns where a room begins; 0 if it was not cut.
+// readFirstSeq returns a truncated room's first sequence, or 0 if the room was never truncated.
 func (l *Log) readBeginning(ctx context.Context, p *partitionState, room string) (uint64, error) {
 	newest, err := l.newestMessages(ctx, p, beginningSubject(p, room))
 	if err != nil {
@@ -50,7 +51,8 @@ func (l *Log) readBeginning(ctx context.Context, p *partitionState, room string)
 	return decodeBeginning(newest[beginningSubject(p, room)])
 }
 
-// Cut stores where the room begins from now on. If the stream is full or nearly so, it also purges the removed records.
+// Cut stores a truncation marker for the room. If the stream is full or nearly so, it also purges the removed
+// records.
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error {
 	p, err := l.stateOf(partition)
 	if err == nil {
@@ -77,7 +79,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	return nil
 }
 
-// markCut stores where the room begins, and lists the room for Erase.
+// markCut stores the truncation marker and lists the room for Erase.
 func (l *Log) markCut(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
 	ctx, done, err := l.calls.begin(ctx, appendFor)
 	if err != nil {
@@ -87,14 +89,14 @@ func (l *Log) markCut(ctx context.Context, p *partitionState, epoch uint64, room
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err = errStale
-	for errors.Is(err, errStale) { // deposed, or an earlier write of ours came late
+	for errors.Is(err, errStale) { // ownership was lost, or an earlier write arrived late
 		err = l.tryCut(ctx, p, epoch, room, before)
 	}
 	return err
 }
 
-// tryCut cuts once; errStale if the partition has a newer message than expected. The caller holds
-// p.mu.
+// tryCut makes one attempt to store the marker. It returns errStale if the partition has a newer message than
+// expected. The caller holds p.mu.
 func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
@@ -130,16 +132,16 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 	if err != nil {
 		return err
 	}
-	list[room] = append([]uint64{}, list[room]...) // its records need not be changed for Erase to look at it
+	list[room] = append([]uint64{}, list[room]...) // list the room even if it has no changed records
 	listed, err := list.message(p)
 	if err != nil {
 		return err
 	}
 	p.unchanged.Store(false)
-	return l.publishAside(ctx, p, listed, beginning) // a full server may store only the first, and readers need the list to heed the second
+	return l.publishAside(ctx, p, listed, beginning) // a full server may store only the list, and readers ignore a marker without it
 }
 
-// findBeginning returns a stream sequence below which the room's subject has only records below first.
+// findPurgeBound returns a stream sequence below which the room's subject has only records below first.
 func (l *Log) findBeginning(ctx context.Context, p *partitionState, room string, first uint64) (at uint64, err error) {
 	head, headAt, err := l.roomHead(ctx, p, room)
 	if err != nil {
@@ -151,7 +153,7 @@ func (l *Log) findBeginning(ctx context.Context, p *partitionState, room string,
 			return 0, err
 		}
 		found, err := decodeSpan(m)
-		if err != nil || found.first > first { // the message that had it was erased
+		if err != nil || found.first > first { // the pack that contained first was erased
 			return at, err
 		}
 		if at = m.streamSeq; found.last >= first {

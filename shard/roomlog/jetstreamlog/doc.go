@@ -1,83 +1,82 @@
-// Package jetstreamlog is the room log on NATS JetStream, for shards on many
-// machines: what SQLite files in a shared directory are to one machine, streams
-// replicated by Raft are to several.
+// Package jetstreamlog implements roomlog.Log on NATS JetStream, for shards on
+// several hosts. It does not run NATS servers; a single host can use sqlitelog
+// instead. Start with log.go, then append.go and read.go.
 //
-// For a cluster named px there are a stream for the roll and a few for the
-// records, to which the partitions are dealt out:
+// A cluster named px has one stream for the heartbeat registry, and a few record
+// streams over which the partitions are distributed:
 //
-//	stream px-roll      subjects px-roll.<boot>: one entry per living process
-//	stream px-records-K subjects px.<partition>.> of partitions K, K+8, K+16 ...
+//	stream px-roll         subjects px-roll.<boot>: one entry per node
+//	stream px-records-K    subjects px.<partition>.> of partitions K, K+8, K+16 ...
 //
-//	px.17._owner        the owner record, JSON; the newest alone is kept
-//	px.17._taken        changes with an acquire from a holder that wrote; the newest alone is kept
-//	px.17.<room>        the room's records, the creation first
-//	px.17.<room>.topic  its description; the newest counts
-//	px.17.<room>.facts  the facts about it, JSON; the newest counts
-//	px.17.<room>.m.2.1234  record 1234, which was changed after it was stored, or stood in
-//	                    one message with such a record; 2 is 1234/500
-//	px.17.<room>.begins where the room begins since it was cut, in a header, and its creation
-//	px.17._unerased     which changed records' former texts are still in the servers' files, and which rooms were cut
+//	px.17._owner           the owner record, as JSON; only the newest is kept
+//	px.17._taken           written by a takeover from an owner that has appended; only the newest is kept
+//	px.17.<room>           the room's records in packs, starting with the creation
+//	px.17.<room>.topic     the topic; the newest message is current
+//	px.17.<room>.facts     the facts, as JSON; the newest message is current
+//	px.17.<room>.m.2.1234  record 1234 as a single record, because it or another
+//	                       record of its pack was changed; 2 is 1234/500
+//	px.17.<room>.begins    truncation marker: the first sequence, in a header, and the creation record
+//	px.17._unerased        changed records whose old text is still on disk, and truncated rooms
 //
-// Other programs may read the streams: nats stream view px-records-1. A message holds
-// the records of one append and room, a line of JSON each; the headers Px-Seq and
-// Px-Last have the first's and last's sequence, Px-Epoch the epoch.
+// Other programs may read the streams: nats stream view px-records-1. A pack is a
+// message with the records of one append for one room, one JSON line each. The
+// headers Px-Seq and Px-Last give the first and last sequence, and Px-Epoch the epoch.
 //
-// Only px may write: a room whose subject has a message without these headers cannot
-// be read any more. Where others use the same NATS account, let px alone publish to
-// px.> and px-roll.>.
+// Only px may write: a message without these headers makes its room unreadable. If
+// the NATS account is shared, allow only px to publish to px.> and px-roll.>.
 //
-// # An append
+// # Appending
 //
-// Log.Append locks the partition's state, in which prepareWrite finds the stream
-// sequence of the partition's newest message. It packs the records by room into
-// messages, puts that sequence on them as their expectation, and publishes them. The
-// answer has the stream sequence that the next write expects.
+// Log.Append locks the partition's state, and prepareWrite finds the stream sequence
+// of the partition's newest message. Append groups the records into packs and
+// publishes them with that sequence as their expectation: the server stores them only
+// if it is still the newest. The reply has the sequence for the next write to expect.
 //
-// # One writer
+// # Fencing
 //
-// Every write of a partition, the owner record's included, carries the stream
-// sequence of the partition's newest message (Nats-Expected-Last-Subject-Sequence
-// for the filter px.17.>, always that one string: while one write is in flight
-// the leader refuses the next of the same string). A take-over is such a write,
-// so it makes whatever the deposed owner sends afterwards stale, a copy that
-// arrives late included. More than one message is an atomic batch (ADR-50), a
-// single one a plain publish. NATS has such batches since 2.12.0, and since 2.12.1
-// it accepts that of a take-over.
+// Every write to a partition, including the owner record, carries such an expectation
+// (Nats-Expected-Last-Subject-Sequence for the filter px.17.>). The filter is always
+// the same string, because the leader rejects a write while another with the same
+// filter is in flight. A takeover is such a write too, so it makes everything that the
+// former owner sends afterwards stale, including delayed copies. A write of several
+// messages is an atomic batch (ADR-50), and a single message is a plain publish. NATS
+// has supported batches since 2.12.0, and the batch used for takeovers since 2.12.1.
 //
-// A write without an answer is sent again under the same expectation: it enters
-// once or not at all. If the partition then has a newer message that is not our own,
-// the outcome cannot be known: ErrUnknown.
+// A write that gets no reply is resent with the same expectation, so it is stored at
+// most once. If the partition then has a newer message, the writer looks for its own.
+// If that cannot be determined, the result is ErrUnknown.
 //
 // # Reading
 //
-// Owner records, heads and the roll's end are read from a stream's leader, pages
-// of a room from any replica: a page counts only if it is gap-free and reaches
-// as far as the head that the leader named, otherwise another replica is asked.
-// There is no index by sequence: a record is found by interpolation over
-// next-by-subject, from the places where earlier pages ended. What a leader says of
-// owner records counts only while it hears from a majority.
+// Owner records, heads and the registry's last sequence are read from a stream's
+// leader. History pages are read from any replica, and accepted only if they have no
+// gaps and reach as far as the head that the leader reported; otherwise the read is
+// retried. There is no index by record sequence, so a record is found by interpolation
+// search with next-by-subject requests, starting from where earlier pages ended. Owner
+// records are trusted only while the leader hears from a majority.
 //
 // # Erasing
 //
-// A changed record is stored a second time, under a subject of its own, and readers take
-// that one. Erase then stores all records singly that stood in one message with it, and has
-// the servers overwrite that message. Servers that replicate may also have it in their Raft
-// log, which they shorten every few minutes. Streams of px's first release refuse it (DenyDelete).
-// Of a closed room, Erase changes all records first.
+// A changed record is stored again as a single record, under its own subject, which
+// readers prefer. Erase then stores the other records of its pack as single records
+// too, and makes the servers overwrite the pack. Replicated servers may also have the
+// pack in their Raft log, which they compact every few minutes. Streams created by
+// px's first release forbid erasure (DenyDelete). For a closed room, Erase first
+// deletes every message.
 //
-// Cut only stores where a room begins. Erase then has the servers purge the older messages, one subject at a time. In a
-// full stream Cut purges them itself, before it stores anything.
+// Cut only stores a truncation marker. Erase then purges the older messages, one
+// subject at a time. In a full stream, Cut purges them itself before storing anything.
 //
 // # Goroutines
 //
-// The package starts none. Those of the NATS client run until Close.
+// The package starts no long-lived goroutines. Those of the NATS client run until Close.
 //
-// # What is lost when
+// # Durability
 //
-// What is acknowledged is on a majority of the stream's replicas. NATS servers
-// write it through to the disk every 2 minutes unless their configuration says
-// sync_interval: always, so a power cut of a majority at once can lose an end
-// that was acknowledged. The owner notices with its next append (ErrLostEnd), and
-// readers are told (history_cut). Options.Sync "full" demands that every server syncs
-// always, and looks at their monitoring ports.
+// An acknowledged write is on a majority of the stream's replicas. NATS servers sync
+// to disk every 2 minutes unless configured with sync_interval: always, so a
+// simultaneous power failure of a majority can lose the newest acknowledged writes.
+// The owner detects that on its next append (ErrLostEnd), and clients receive
+// history_cut. Options.Sync "full" requires every server to sync every write, and
+// verifies that on their monitoring ports.
 package jetstreamlog

@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	// eraseBurst is how long changed messages are erased while appends wait. One takes a server some
-	// 5 ms, since it writes the whole file anew that has it, with up to 8 MiB of others.
+	// eraseBurst is how long erasure may block appends at a time. Erasing one message takes a server about 5 ms,
+	// because it rewrites the whole block file of up to 8 MiB.
 	eraseBurst   = 40 * time.Millisecond
-	eraseStepFor = 5 * time.Second        // appends wait no longer for servers that do not answer
-	eraseAgain   = 100 * time.Millisecond // between two attempts to erase a message
-	eraseLook    = 10 * time.Millisecond  // between two looks at the replicas
-	eraseLag     = 100                    // operations that a replica may lag before: others store something, too
+	eraseStepFor = 5 * time.Second        // longest that appends are blocked if servers do not respond
+	eraseAgain   = 100 * time.Millisecond // delay between attempts to erase a message
+	eraseLook    = 10 * time.Millisecond  // interval for polling the replicas
+	eraseLag     = 100                    // tolerated replica lag in operations; other partitions keep writing
 )
 
-// Erase has the servers overwrite what replaced records said, and what was said in closed rooms.
-// Streams of the first release do not let them: there the old texts are hidden, until an export
-// and an import into new streams.
+// Erase makes the servers overwrite the old text of replaced records and the text of closed rooms. Streams created by
+// the first release forbid that. In those, old text is only hidden, until it is exported and imported into new
+// streams.
 func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -38,7 +38,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	}
 	defer done()
 	err = errStale
-	for errors.Is(err, errStale) { // an earlier write of ours came late: begin anew
+	for errors.Is(err, errStale) { // an earlier write arrived late, so start over
 		err = l.eraseAll(ctx, p, epoch)
 	}
 	if isFull(err) {
@@ -52,7 +52,8 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	return nil
 }
 
-// eraseAll erases once; errStale if the partition has a newer message than expected.
+// eraseAll makes one attempt to erase everything. It returns errStale if the partition has a newer message than
+// expected.
 func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) error {
 	closed, err := l.closedRooms(ctx, p)
 	if err != nil {
@@ -71,12 +72,12 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	if err := l.purgeDue(ctx, p, cuts); err != nil {
 		return err
 	}
-	return l.eraseListed(ctx, p, epoch, cuts) // takes the purged rooms off the list
+	return l.eraseListed(ctx, p, epoch, cuts) // removes the purged rooms from the list
 }
 
-// beginErasing has appends to the partition wait until done is called, and prepares writes, if all
-// replicas are there. What is read after it is as new as what the writes expect. The returned ctx
-// ends after eraseStepFor.
+// beginErasing blocks appends to the partition until done is called, checks that all replicas are up to date, and
+// calls prepareWrite. Later reads are therefore as new as the writes expect. The returned context expires after
+// eraseStepTimeout.
 func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64) (_ context.Context, done func(), err error) {
 	p.mu.Lock()
 	ctx, cancel := context.WithTimeout(ctx, eraseStepFor)
@@ -97,22 +98,22 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 	return ctx, done, nil
 }
 
-// awaitCopies waits until all replicas have got what was erased. One that has gone away meanwhile may miss it: then
-// the caller keeps its list, so that the log of the shard tells of it.
+// awaitReplicas waits until all replicas have applied the erasures. A replica that has gone offline may miss them, so
+// that is an error: the caller keeps its list, and the shard logs the failure.
 func (l *Log) awaitCopies(ctx context.Context, stream string) error {
 	for {
 		info, err := l.fetchInfo(ctx, stream, "", 0)
 		if err != nil {
 			return unreachable(stream, err)
 		}
-		isAway := info.checkComplete(math.MaxUint64) != nil // appends do not wait for such a one
+		isAway := info.checkComplete(math.MaxUint64) != nil // do not block appends for an offline replica
 		if err = info.checkComplete(0); err == nil || isAway || pause(ctx, eraseLook) != nil {
 			return err
 		}
 	}
 }
 
-// HasUnerased reports whether the servers' files may have text that is to be erased.
+// HasUnerased reports whether the servers' files may contain text that should be erased.
 func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -130,7 +131,7 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	return len(closed) > 0, err
 }
 
-// eraseListed erases all that the partition's list names. It adds the rooms that need a purge to cuts.
+// eraseListed erases everything on the partition's unerased list. It adds rooms that need a purge to cuts.
 func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, cuts *purges) error {
 	for {
 		if more, err := l.eraseSome(ctx, p, epoch, cuts); err != nil || !more {
@@ -139,7 +140,7 @@ func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, 
 	}
 }
 
-// eraseSome erases the first ones of the partition's list, and reports whether more are left.
+// eraseBatch erases entries of the unerased list for about eraseBurst, and reports whether more remain.
 func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cuts *purges) (more bool, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -179,7 +180,7 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cu
 		switch first, err := l.readBeginning(ctx, p, room); {
 		case err != nil:
 			return false, err
-		case first == cuts.done[room]: // both are 0 if the room was never cut
+		case first == cuts.done[room]: // both are 0 if the room was never truncated
 			delete(list, room)
 		default:
 			cuts.due[room] = true
@@ -195,10 +196,11 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cu
 	return len(list) > len(cuts.due), l.publishAside(ctx, p, m)
 }
 
-// eraseRest erases what a room had beside its records. It stops as eraseFormer does.
+// eraseMetadata erases old versions of a room's topic, facts and truncation marker. It stops early like
+// eraseOldVersions.
 func (l *Log) eraseRest(ctx context.Context, p *partitionState, room string, burst time.Time) (all bool, err error) {
 	if !p.keepsAll {
-		// Descriptions and facts may be among the changes, which have messages of their own, too.
+		// A changed record may have set the topic or a fact, which are also stored in these subjects.
 		for _, subject := range []string{topicSubject(p, room), factsSubject(p, room), beginningSubject(p, room)} {
 			if all, err := l.eraseFormer(ctx, p, subject, burst); err != nil || !all {
 				return false, err
@@ -208,15 +210,15 @@ func (l *Log) eraseRest(ctx context.Context, p *partitionState, room string, bur
 	return true, nil
 }
 
-// eraseRecord erases what a record said before it was changed: the pack that it was stored in,
-// and its former texts that were stored singly. It stops as eraseFormer does.
+// eraseRecord erases the old text of a changed record: its original pack, and its earlier single records. It stops
+// early like eraseOldVersions.
 func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, seq uint64, burst time.Time) (all bool, err error) {
 	pack, err := l.findPack(ctx, p, room, seq)
 	if err != nil {
 		return false, err
 	}
 	if pack.streamSeq > 0 {
-		if target, is := reactionIn(room, pack, seq); is { // former copies of the message name the user and the emoji, too
+		if target, is := reactionIn(room, pack, seq); is { // old versions of the target also contain the user and the emoji
 			if all, err := l.eraseRecord(ctx, p, room, target, burst); err != nil || !all {
 				return false, err
 			}
@@ -231,8 +233,8 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 	return l.eraseFormer(ctx, p, singleSubject(p, room, seq), burst)
 }
 
-// reactionIn returns the message that a record reacts to, if the record is a reaction and alone in its pack, as all but
-// imported ones are.
+// reactionIn returns the sequence that a record reacts to, if the record is a reaction and the only record in its
+// pack. Only imported reactions share a pack.
 func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) {
 	records, err := decodeRecords(room, pack)
 	if err != nil || len(records) != 1 {
@@ -242,10 +244,10 @@ func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) 
 	return to.Seq, ok && to.Seq < seq
 }
 
-// eraseFormer erases all messages of a subject but the newest. A bot may have changed a text thousands of
-// times: eraseFormer erases at least one, and stops once the burst is over. It reports whether it has erased all.
+// eraseOldVersions erases all messages of a subject except the newest, and reports whether it finished. A bot may
+// have edited a message thousands of times, so it stops at the deadline burst, after erasing at least one.
 func (l *Log) eraseFormer(ctx context.Context, p *partitionState, subject string, burst time.Time) (all bool, err error) {
-	var former uint64 // stream sequence of the message that was found last
+	var former uint64 // stream sequence of the previous message
 	erased := false
 	for from := uint64(1); ; from = former + 1 {
 		m, err := l.askLeader(ctx, p.stream, request{Seq: from, NextFor: subject})
@@ -265,7 +267,7 @@ func (l *Log) eraseFormer(ctx context.Context, p *partitionState, subject string
 	}
 }
 
-// findPack returns the message that has a record with others; zero if it is erased.
+// findPack returns the pack that contains a record, or the zero message if the pack was erased.
 func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq uint64) (message, error) {
 	head, headAt, err := l.roomHead(ctx, p, room)
 	if err != nil {
@@ -284,9 +286,9 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 		switch {
 		case found.first > seq:
 			return message{}, nil
-		case m.streamSeq == headAt && seq == 0: // clearNewest has erased the creation's text there
+		case m.streamSeq == headAt && seq == 0: // clearNewest has already erased the creation's text
 			return message{}, nil
-		case m.streamSeq == headAt: // never, since each change adds a record
+		case m.streamSeq == headAt: // cannot happen, since each change adds a record
 			return message{}, fmt.Errorf("%w: record %d of %s is the room's newest", roomlog.ErrRefused, seq, room)
 		case found.last >= seq:
 			return m, nil
@@ -296,14 +298,14 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 	return message{}, err
 }
 
-// storeSingly stores the records of a pack singly that are not yet.
+// unpack stores each record of a pack as a single record, unless it already has one.
 func (l *Log) storeSingly(ctx context.Context, p *partitionState, room string, pack message) error {
 	records, err := decodeRecords(room, pack)
 	if err != nil {
 		return err
 	}
 	singles := singleRecords{log: l, partition: p, room: room, upTo: p.mustReach.Load()}
-	first, err := singles.skipRemoved(ctx, 1) // not the creation, whose description has a message of its own
+	first, err := singles.skipRemoved(ctx, 1) // skip the creation; the topic has its own message
 	if err != nil {
 		return err
 	}
@@ -331,8 +333,8 @@ func (l *Log) storeSingly(ctx context.Context, p *partitionState, room string, p
 	return l.publishAside(ctx, p, msgs...)
 }
 
-// publishAside publishes messages that are no new records. If it returns an error, they may be
-// stored or not, and Erase or its caller tries again. The caller has called beginErasing.
+// publishAuxiliary publishes messages that are not new records. After an error they may or may not be stored, and the
+// caller must retry. The caller holds p.mu and has called prepareWrite, usually through beginErasing.
 func (l *Log) publishAside(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
 	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
 	if err != nil && !errors.Is(err, roomlog.ErrLostEnd) {
@@ -341,14 +343,14 @@ func (l *Log) publishAside(ctx context.Context, p *partitionState, msgs ...*nats
 	return err
 }
 
-// eraseMessage has all replicas overwrite a message.
+// eraseMessage makes all replicas overwrite a message.
 func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64) error {
 	for {
 		err := l.requestRemoval(ctx, l.eraseSubject(stream), fmt.Sprintf(`{"seq":%d}`, streamSeq))
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
 			return err
 		}
-		// It may have been erased, and the answer lost.
+		// The erasure may have succeeded even though the reply was lost.
 		if _, look := l.askLeader(ctx, stream, request{Seq: streamSeq}); errors.Is(look, errNoMessage) {
 			return nil
 		}
@@ -358,14 +360,14 @@ func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64)
 	}
 }
 
-// eraseSubject takes requests to erase messages of a stream.
+// eraseSubject returns the API subject for erasing one message of a stream.
 func (l *Log) eraseSubject(stream string) string { return l.apiPrefix + "STREAM.MSG.DELETE." + stream }
 
-// purgeSubject takes requests to remove many.
+// purgeSubject returns the API subject for purging a stream.
 func (l *Log) purgeSubject(stream string) string { return l.apiPrefix + "STREAM.PURGE." + stream }
 
-// requestRemoval asks a stream's leader once to remove messages: subject and request say which. A missing
-// permission is an error at once.
+// requestRemoval sends one erase or purge request to a stream's leader. It fails immediately on a permission
+// violation.
 func (l *Log) requestRemoval(ctx context.Context, subject, request string) error {
 	ctx, stop := l.denials.watch(ctx, subject)
 	defer stop()

@@ -11,14 +11,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// All facts about a room are one message, which each change replaces. A subject for each
-// would leave one behind for every fact that was taken away, and servers answer a question
-// about 1,024 subjects at most.
+// All facts of a room are stored in one message, which each change replaces. With one subject per fact, every removed
+// fact would leave a subject behind, and servers allow at most 1,024 subjects per request.
 
-// factsSubject has a room's facts, a JSON object.
+// factsSubject returns the subject that holds a room's facts as a JSON object.
 func factsSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".facts" }
 
-// decodeFacts reads a message of facts; one that is zero has none.
+// decodeFacts decodes a facts message. The zero message yields nil.
 func decodeFacts(m message) (facts map[string]string, err error) {
 	if len(m.data) == 0 {
 		return nil, nil
@@ -32,9 +31,8 @@ func decodeFacts(m message) (facts map[string]string, err error) {
 	return facts, nil
 }
 
-// factsMessages makes the messages that replace the facts of the rooms about which records
-// set some. The caller holds p.mu and has called prepareWrite: if anybody writes after the
-// facts were read here, the append is stale.
+// factsMessages returns the updated facts message of each room whose facts are changed by records. The caller holds
+// p.mu and has called prepareWrite, so any write after the facts are read here makes the append stale.
 func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []roomlog.Record) (msgs []*nats.Msg, err error) {
 	changed, hadVisit := map[string]map[string]string{}, map[string]bool{}
 	for i := range records {
@@ -72,7 +70,7 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 			}
 			_, keepsFormer = list[room]
 		}
-		if keepsFormer { // for eraseFormer, as descriptions: people have left private texts there
+		if keepsFormer { // old versions may contain private text, so eraseOldVersions must find them
 			m.Header.Del(headerRollup)
 		}
 		msgs = append(msgs, m)
@@ -80,7 +78,7 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 	return msgs, nil
 }
 
-// encodeFacts makes the message that replaces the facts of a room.
+// encodeFacts returns the message that replaces a room's facts.
 func encodeFacts(p *partitionState, room string, facts map[string]string) (m *nats.Msg, err error) {
 	m = nats.NewMsg(factsSubject(p, room))
 	m.Header.Set(headerRollup, "sub")

@@ -12,11 +12,10 @@ import (
 	"positivity-exchange/resources/textfile"
 )
 
-// The NATS library has options for each of these files. Those take no byte-order mark and
-// no UTF-16, which PowerShell writes. Like theirs, each file is read again for each
-// connection, since it may have been replaced.
+// These options replace those of the NATS library, which accept neither a byte-order mark nor UTF-16, as written by
+// PowerShell. Like the library's, they reread the files for each connection, in case they were replaced.
 
-// userCredentials is nats.UserCredentials.
+// userCredentials replaces nats.UserCredentials.
 func userCredentials(file string) nats.Option {
 	token := func() (string, error) {
 		text, err := textfile.Read(file)
@@ -28,7 +27,7 @@ func userCredentials(file string) nats.Option {
 	return nats.UserJWT(token, signer(file))
 }
 
-// nkey is nats.NkeyOptionFromSeed.
+// nkey replaces nats.NkeyOptionFromSeed.
 func nkey(file string) (nats.Option, error) {
 	key, err := readKey(file)
 	if err != nil {
@@ -65,8 +64,7 @@ func readKey(file string) (nkeys.KeyPair, error) {
 	return nkeys.ParseDecoratedNKey(text)
 }
 
-// tlsFiles is nats.RootCAs and nats.ClientCert in one. Without caFile the system's
-// authorities count.
+// tlsFiles replaces nats.RootCAs and nats.ClientCert. Without caFile, it uses the system's root certificates.
 func tlsFiles(caFile, certFile, keyFile string) nats.Option {
 	authorities := func() (*x509.CertPool, error) {
 		config, err := tlsconn.Roots(caFile)

@@ -7,26 +7,26 @@ import (
 	"sync"
 )
 
-// place is where a record stands.
+// streamPos maps a record to its position in the stream.
 type place struct {
-	seq       uint64 // in its room
-	streamSeq uint64 // of its message in the stream
+	seq       uint64 // the record's sequence in its room
+	streamSeq uint64 // stream sequence of the message that contains it
 }
 
 const (
-	nearEnough      = 16   // reading so many records too many costs less than another probe
-	placesPerRoom   = 4    // remembered
-	roomsWithPlaces = 4096 // remembered
+	nearEnough      = 16   // reading this many extra records is cheaper than another probe
+	placesPerRoom   = 4    // cached positions per room
+	roomsWithPlaces = 4096 // rooms in the cache
 )
 
-// knownPlaces remembers where records of rooms stand, so that the next page of a room
-// is found with few probes. A stream that has lost its end makes a place wrong.
+// posCache caches the stream positions of records, so that a room's next page is found with few probes. Entries
+// become wrong if a stream loses its tail.
 type knownPlaces struct {
 	mu        sync.Mutex
-	bySubject map[string][]place // a room's subject; the newest place last
+	bySubject map[string][]place // by room subject; most recently added last
 }
 
-// add remembers where a record of subject stands.
+// add caches the position of a record.
 func (k *knownPlaces) add(subject string, found place) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -40,14 +40,14 @@ func (k *knownPlaces) add(subject string, found place) {
 	k.bySubject[subject] = append(known, found)
 }
 
-// forget drops all places of subject.
+// forget drops all cached positions of subject.
 func (k *knownPlaces) forget(subject string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.bySubject, subject)
 }
 
-// of returns the place of the record with sequence seq, if it is remembered.
+// lookup returns the cached position of the record with sequence seq.
 func (k *knownPlaces) of(subject string, seq uint64) (place, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -59,8 +59,8 @@ func (k *knownPlaces) of(subject string, seq uint64) (place, bool) {
 	return place{}, false
 }
 
-// narrow returns the closest remembered places around sequence want: low at or before
-// it, high after it. It returns those given where none is closer.
+// narrow tightens the bounds low and high with cached positions, so that low is at or before sequence want and high
+// is after it.
 func (k *knownPlaces) narrow(subject string, want uint64, low, high place) (place, place) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -75,12 +75,11 @@ func (k *knownPlaces) narrow(subject string, want uint64, low, high place) (plac
 	return low, high
 }
 
-// seekRecord returns a stream sequence from which the subject's records begin at
-// sequence want, or shortly before it. high is the newest record's place; its seq is
-// want or more.
+// seekRecord returns a stream sequence at which the subject's records start at sequence want, or shortly before it.
+// high is the position of the newest record, whose sequence must be at least want.
 //
-// It guesses by proportion, and bisects every second time. So it takes at most twice the
-// steps of a bisection in a room whose messages came in bursts.
+// It alternates interpolation and bisection, so even in a room with bursty traffic it needs at most twice as many
+// steps as a binary search.
 func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint64, high place) (uint64, error) {
 	low, high := l.places.narrow(subject, want, place{streamSeq: 1}, high)
 	for step := 0; want-low.seq > nearEnough && high.streamSeq-low.streamSeq > nearEnough; step++ {
@@ -112,7 +111,7 @@ func (l *Log) nextMessage(ctx context.Context, stream, subject string, from uint
 	if found, _, err := l.askReplica(ctx, stream, r); err == nil && len(found) == 1 {
 		return found[0], nil
 	}
-	// That replica lags or is gone; the leader has what was acknowledged.
+	// The replica is lagging or offline. The leader has all acknowledged messages.
 	m, err := l.askLeader(ctx, stream, r)
 	if errors.Is(err, errNoMessage) {
 		err = unreachable(stream, err)

@@ -13,10 +13,10 @@ import (
 
 var _ roomlog.Inspector = (*Log)(nil)
 
-// leastSpace is what a stream needs for the largest message and what px adds to it.
+// minFreeBytes is the space that a stream needs for the largest message and its overhead.
 const leastSpace = 32 << 10
 
-// Inspect asks the leader of each stream how it is.
+// Inspect queries the leader of each stream for its state.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	ctx, done, err := l.calls.begin(ctx, checkFor)
 	if err != nil {
@@ -39,8 +39,8 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	wg.Wait()
 
-	var away, silent, full []string // servers, streams, streams
-	used, writable := 0, 0          // of the streams with rooms
+	var away, silent, full []string // offline servers, leaderless streams, full streams
+	used, writable := 0, 0          // counts of non-empty record streams
 	for i, stream := range streams {
 		info := &infos[i]
 		isFull := i > 0 && info.Config.MaxBytes > 0 && info.State.Bytes+leastSpace > info.Config.MaxBytes

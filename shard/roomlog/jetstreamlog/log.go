@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	appendFor = 10 * time.Second // Append
+	appendFor = 10 * time.Second // Append and Cut
 	ownerFor  = 3 * time.Second  // Acquire, Release, Register
 	readFor   = 2 * time.Second  // reads, and heartbeats
-	eraseFor  = 5 * time.Minute  // Erase
-	openFor   = 20 * time.Second // the first connection to a server, and then making and checking the streams
-	closeFor  = time.Second      // Close waits so long for calls under way, then ends them
+	eraseFor  = 5 * time.Minute  // Erase and Reclaim
+	openFor   = 20 * time.Second // the first connection; again for creating and checking the streams
+	closeFor  = time.Second      // how long Close waits before cancelling calls in progress
 )
 
-// Log is the room log in JetStream streams, as one process sees it.
+// Log implements roomlog.Log on JetStream streams.
 type Log struct {
 	nc       *nats.Conn
 	js       jetstream.JetStream
@@ -33,49 +33,48 @@ type Log struct {
 	replies  *repliesByRequest
 	logger   *slog.Logger
 
-	cluster    string // begins the names of streams and subjects
-	apiPrefix  string // begins the subjects of JetStream's API
+	cluster    string // prefix of stream names and subjects
+	apiPrefix  string // subject prefix of the JetStream API
 	identity   string
 	partitions []*partitionState // by partition
-	places     knownPlaces       // of records, to find pages fast
-	leaders    leaderChecks      // of the streams' leaders
-	calls      *openCalls        // under way
+	places     knownPlaces       // speeds up finding history pages
+	leaders    leaderChecks      // when each stream's leader last had a quorum
+	calls      *openCalls        // calls in progress
 }
 
 var _ roomlog.Log = (*Log)(nil)
 
-// partitionState is what a Log knows of one partition.
+// partitionState is a Log's cached state of one partition.
 type partitionState struct {
 	number int
-	stream string // that has its records
+	stream string // the stream that holds its records
 
-	filter       string // matches all subjects of the partition: each write's expectation is about it
-	ownerSubject string // of the owner record
+	filter       string // matches all its subjects; every write's expected sequence refers to it
+	ownerSubject string // holds the owner record
 	takenSubject string // see Acquire
-	keepsAll     bool   // the stream was made by the first release, and lets no message be erased
+	keepsAll     bool   // the stream was created by the first release and forbids erasure
 
-	// mustReach is the stream sequence of our own newest write. Answers of servers that
-	// have not got there yet do not count, not even the leader's: one just elected answers
-	// before it has caught up.
+	// minReadSeq is the stream sequence of this process's newest write. Replies from servers that have not reached it
+	// are ignored, even from the leader, because a newly elected one replies before it has caught up.
 	mustReach atomic.Uint64
 
-	knownOwner atomic.Pointer[ownerAt] // the owner record as it was read or written last
-	unchanged  atomic.Bool             // we own the partition, and no record of it was ever changed: none is stored singly
+	knownOwner atomic.Pointer[ownerAt] // the owner record as last read or written
+	unchanged  atomic.Bool             // this process owns the partition, and it has no changed or truncated records
 
 	tooFullToAcquire atomic.Bool // the last Acquire failed for lack of space
 	purgedCreations  sync.Map    // room name to roomlog.Record: see Reclaim
 
-	mu        sync.Mutex        // held for each write; guards what follows
-	epoch     uint64            // the ownership under which newestSeq and heads were learnt; 0: they are not known
+	mu        sync.Mutex        // held for each write; guards the fields below
+	epoch     uint64            // epoch for which newestSeq and heads are valid; 0 if unknown
 	newestSeq uint64            // stream sequence of the partition's newest message
-	heads     map[string]uint64 // by room: its newest record's sequence, of rooms written to
+	heads     map[string]uint64 // newest sequence of each room written to
 }
 
-// maxHeads bounds a partition's heads. Those that are dropped are read again when needed.
+// maxHeads limits the size of partitionState.heads. Dropped heads are read again on demand.
 const maxHeads = 4096
 
-// Open connects, makes the streams that are missing and checks those that are
-// there. A process opens a log once and shares it among its members.
+// Open connects, creates missing streams and checks existing ones. A process opens a log once and shares it among its
+// nodes.
 func Open(opts Options) (*Log, error) {
 	urls, err := opts.fillIn()
 	if err != nil {
@@ -115,10 +114,10 @@ func Open(opts Options) (*Log, error) {
 	return l, nil
 }
 
-// Identity names this log for ever.
+// Identity returns the log's permanent ID.
 func (l *Log) Identity() string { return l.identity }
 
-// CloseIdle forgets what is known of a partition; the next use reads it again.
+// CloseIdle drops a partition's cached state. The next use reads it again.
 func (l *Log) CloseIdle(partition int) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -131,10 +130,10 @@ func (l *Log) CloseIdle(partition int) {
 	p.mu.Unlock()
 }
 
-// forget makes the next write read what it depends on from the log. The caller holds p.mu.
+// forget drops the cached write state, so that the next write reads it again. The caller holds p.mu.
 func (p *partitionState) forget() { p.epoch, p.newestSeq, p.heads = 0, 0, nil }
 
-// stateOf returns what is known of a partition; an error if there is no such partition.
+// stateOf returns a partition's state, or an error if there is no such partition.
 func (l *Log) stateOf(partition int) (*partitionState, error) {
 	if partition < 0 || partition >= len(l.partitions) {
 		return nil, fmt.Errorf("%w: there is no partition %d", roomlog.ErrRefused, partition)
@@ -142,7 +141,7 @@ func (l *Log) stateOf(partition int) (*partitionState, error) {
 	return l.partitions[partition], nil
 }
 
-// Close closes the connection, after calls under way.
+// Close waits for calls in progress and closes the connection.
 func (l *Log) Close() error {
 	if l.calls.close() {
 		l.nc.Close()
@@ -150,9 +149,9 @@ func (l *Log) Close() error {
 	return nil
 }
 
-// openCalls counts the calls of a Log's methods under way, for Close.
+// activeCalls tracks the calls in progress on a Log, so that Close can wait for them.
 type openCalls struct {
-	ctx    context.Context // its end ends the calls
+	ctx    context.Context // cancelling it cancels all calls
 	cancel context.CancelFunc
 
 	mu     sync.Mutex
@@ -166,8 +165,8 @@ func newOpenCalls() *openCalls {
 	return c
 }
 
-// begin counts a call and returns its ctx, which ends after bound at the latest. The
-// caller must call done. After close it returns an error.
+// begin registers a call and returns its context, which expires after bound. The caller must call done. After close,
+// begin returns an error.
 func (c *openCalls) begin(ctx context.Context, bound time.Duration) (_ context.Context, done func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,8 +183,8 @@ func (c *openCalls) begin(ctx context.Context, bound time.Duration) (_ context.C
 	}, nil
 }
 
-// close refuses new calls and waits for those under way, which end within closeFor. It
-// returns false if it was called before.
+// close rejects new calls and waits for those in progress, cancelling them after closeTimeout. It returns false if it
+// was already called.
 func (c *openCalls) close() bool {
 	c.mu.Lock()
 	if c.closed {

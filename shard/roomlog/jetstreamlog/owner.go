@@ -12,10 +12,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// errOvertaken means that a later owner's record has replaced ours, if ours was stored.
+// errSuperseded means that a later owner record exists, so it is unknown whether this process's write was stored.
 var errOvertaken = errors.New("the partition has a later owner by now")
 
-// ownerRecord is an owner record as stored, with the fields of roomlog.Owner.
+// ownerRecord is the stored form of roomlog.Owner.
 type ownerRecord struct {
 	Epoch    uint64 `json:"epoch"`
 	Name     string `json:"name"`
@@ -51,8 +51,8 @@ type ownerAt struct {
 	streamSeq uint64
 }
 
-// readOwner reads the owner record from the leader, and returns the stream sequence of
-// its message (0: there is none).
+// readOwner reads the owner record from the leader. It also returns the stream sequence of its message, or 0 if there
+// is none.
 func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, uint64, error) {
 	m, err := l.askLeader(ctx, p.stream, request{LastFor: p.ownerSubject})
 	if errors.Is(err, errNoMessage) {
@@ -73,7 +73,7 @@ func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, 
 	return o, m.streamSeq, nil
 }
 
-// newest is the stream sequence of the partition's newest message.
+// newestSeq returns the stream sequence of the partition's newest message, or 0 if there is none.
 func (l *Log) newestSeq(ctx context.Context, p *partitionState) (uint64, error) {
 	m, err := l.askLeader(ctx, p.stream, request{LastFor: p.filter})
 	if errors.Is(err, errNoMessage) {
@@ -82,7 +82,7 @@ func (l *Log) newestSeq(ctx context.Context, p *partitionState) (uint64, error) 
 	return m.streamSeq, err
 }
 
-// ownerMessage is the message that replaces the partition's owner record by o.
+// ownerMessage returns the message that replaces the partition's owner record with o.
 func ownerMessage(p *partitionState, o roomlog.Owner) (*nats.Msg, error) {
 	b, err := json.Marshal(ownerRecord(o))
 	if err != nil {
@@ -94,14 +94,13 @@ func ownerMessage(p *partitionState, o roomlog.Owner) (*nats.Msg, error) {
 	return m, nil
 }
 
-// Acquire makes `to` the holder under a new epoch.
+// Acquire makes to the partition's owner under a new epoch.
 //
-// It must win against a holder that goes on writing, but never against another acquire.
-// So it expects two things at once. The newest message of the partition must not have
-// changed: that makes the deposed owner's later writes stale. And the owner record must
-// be the one that was read. The first expectation alone would not notice a changed
-// record, since it is tried again with whatever sequence was in the way. An expectation
-// takes a message, so the second one stands on a message of its own (takenSubject).
+// It must win against an owner that keeps writing, but never against another Acquire, so it sets two expectations.
+// First, the partition's newest message must be unchanged, which makes the old owner's later writes stale. Second,
+// the owner record must be the one that was read. The first alone would miss a changed owner record, because it is
+// retried with the conflicting sequence. A message can carry only one expectation, so the second is on a separate
+// message (takenSubject).
 func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -115,8 +114,8 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	to.Epoch, to.Released, to.NextName, to.NextAddr, to.Handover = max(from.Epoch+1, to.Epoch), false, "", "", nil
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// The caller has usually just read the record that it acquires from, so that is tried
-	// without reading it again. If it has changed since, the write is stale.
+	// The caller has usually just read the owner record, so try the cached one first. If it has changed, the write is
+	// stale.
 	now := p.knownOwner.Load()
 	p.unchanged.Store(false) // another owner may have changed records
 	for first := true; ; first = false {
@@ -134,7 +133,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 		p.tooFullToAcquire.Store(isFull(err))
 		switch {
 		case errors.Is(err, errStale):
-			continue // the record has changed: look again
+			continue // the owner record has changed, so read it again
 		case err != nil:
 			p.forget()
 			return roomlog.Owner{}, fmt.Errorf("acquire partition %d: %w", partition, err)
@@ -147,14 +146,13 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	}
 }
 
-// sameOwner reports whether two owner records are of the same state of an ownership.
+// sameOwner reports whether two owner records describe the same ownership in the same state.
 func sameOwner(a, b roomlog.Owner) bool {
 	return a.Epoch == b.Epoch && a.Boot == b.Boot && (a.Epoch == 0 || a.Released == b.Released)
 }
 
-// overwriteOwner replaces the owner record `over` by `to`, whatever else the holder
-// writes meanwhile, and returns the new record's stream sequence; errStale if the record
-// is not `over` any more.
+// overwriteOwner replaces the owner record over with to, regardless of the owner's concurrent appends, and returns
+// the new record's stream sequence. It returns errStale if the record is no longer over.
 func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *ownerAt, to roomlog.Owner) (uint64, error) {
 	record, err := ownerMessage(p, to)
 	if err != nil {
@@ -167,8 +165,8 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *owner
 		}
 		return at, err == nil && now.Epoch == to.Epoch && now.Boot == to.Boot, err
 	}
-	// At first we expect that the owner record is the partition's newest message, as it is
-	// after a release: then one expectation covers both.
+	// First assume that the owner record is the partition's newest message, as it is after a release. One expectation
+	// then covers both conditions.
 	msgs := []*nats.Msg{record}
 	for newest := over.streamSeq; ; {
 		expectNewest(record, p.filter, newest)
@@ -182,20 +180,21 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *owner
 			expectNewest(taken, p.ownerSubject, over.streamSeq)
 			msgs = []*nats.Msg{taken, record}
 		}
-		newest = at // the holder wrote in between: try at once again, with that sequence
+		newest = at // the owner wrote in between; retry immediately with its sequence
 		if ctx.Err() != nil {
 			return 0, unreachable(p.stream, ctx.Err())
 		}
 	}
 }
 
-// prepareWrite reads what a write under epoch depends on, unless p has it; ErrFenced if
-// epoch is not the partition's any more. The caller holds p.mu.
+// prepareWrite loads the state that a write under epoch needs, unless it is cached. It returns ErrFenced if epoch is
+// no longer current. The caller holds p.mu.
 func (l *Log) prepareWrite(ctx context.Context, p *partitionState, epoch uint64) error {
 	if p.epoch == epoch && epoch != 0 {
 		return nil
 	}
-	// In this order: what is written after the first read makes a write stale.
+	// Read the newest sequence before the owner record, so that a takeover between the two reads makes the write
+	// stale.
 	newest, err := l.newestSeq(ctx, p)
 	if err != nil {
 		return err
@@ -241,7 +240,7 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 	}
 }
 
-// tryRelease releases once; errStale if the partition has a newer message than expected.
+// tryRelease makes one attempt to release. It returns errStale if the partition has a newer message than expected.
 // The caller holds p.mu.
 func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r roomlog.Release) error {
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {

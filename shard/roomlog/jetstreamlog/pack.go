@@ -12,18 +12,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The records that one append has for one room are one message. So an append to one
-// busy room is a plain publish. A batch would cost JetStream much more: it has a staging
-// area that is synced.
+// The records of one append for one room are stored in one NATS message, called a pack. An append to a single busy
+// room is then a plain publish. An atomic batch would cost JetStream much more, because it syncs a staging area.
 
-// Bounds of one message. Escaped, its bytes may double, and NATS takes 1 MiB.
+// Limits for one pack. JSON escaping may double its size, and NATS accepts at most 1 MiB.
 const (
 	packRecords = 256
 	packBytes   = 256 << 10
 )
 
-// recordBody is a record's line in a message. The room is in the message's subject, the
-// sequence and the epoch in its headers.
+// recordBody is one JSON line of a pack. The room is in the subject, and the sequence and epoch are in the headers.
 type recordBody struct {
 	Kind    roomlog.Kind `json:"kind"`
 	Own     bool         `json:"own,omitempty"`
@@ -33,10 +31,10 @@ type recordBody struct {
 	Content string       `json:"content"`
 }
 
-// packByRoom deals records out to messages: each has records of one room, in order. A creation stays alone, so
-// that it is not lost when a neighbouring record is erased.
+// packByRoom groups records into packs, each with records of one room in order. A creation record gets its own pack,
+// so that it is not lost when a neighbouring record is erased.
 func packByRoom(records []roomlog.Record) (all [][]*roomlog.Record) {
-	open := map[string]int{} // room -> its newest pack
+	open := map[string]int{} // index of each room's newest pack
 	size := map[string]int{}
 	for i := range records {
 		r := &records[i]
@@ -52,7 +50,7 @@ func packByRoom(records []roomlog.Record) (all [][]*roomlog.Record) {
 	return all
 }
 
-// encodeRecords makes one message of records of one room whose sequences follow each other.
+// encodeRecords encodes consecutive records of one room as one message.
 func encodeRecords(p *partitionState, epoch uint64, records []*roomlog.Record) (*nats.Msg, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -74,13 +72,13 @@ func encodeRecords(p *partitionState, epoch uint64, records []*roomlog.Record) (
 	return m, nil
 }
 
-// span is what a message's headers say of its records.
+// span is the range of records in a pack, as given by its headers.
 type span struct {
 	first, last uint64 // sequences in the room
 	epoch       uint64
 }
 
-// decodeSpan reads the headers of a message of records.
+// decodeSpan parses the headers of a pack.
 func decodeSpan(m message) (s span, err error) {
 	for header, into := range map[string]*uint64{headerFirst: &s.first, headerLast: &s.last, headerEpoch: &s.epoch} {
 		if *into, err = strconv.ParseUint(m.header.Get(header), 10, 64); err != nil {
@@ -90,12 +88,12 @@ func decodeSpan(m message) (s span, err error) {
 	return s, nil
 }
 
-// damagedError says that a message cannot be decoded.
+// damagedError returns the error for a message that cannot be decoded.
 func damagedError(m message, err error) error {
 	return fmt.Errorf("%w: %s at %d is damaged: %w", roomlog.ErrRefused, m.subject, m.streamSeq, err)
 }
 
-// decode returns a message's records, at least one.
+// decodeRecords returns the records of a pack. There is at least one.
 func decodeRecords(room string, m message) ([]roomlog.Record, error) {
 	s, err := decodeSpan(m)
 	if err != nil {

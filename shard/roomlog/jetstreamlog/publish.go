@@ -17,22 +17,21 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// maxBatch is how many messages JetStream takes in one atomic batch.
+// maxBatch is JetStream's limit on the number of messages in an atomic batch.
 const maxBatch = 1000
 
-// writeTakes is how long a write takes at most while most replicas answer.
+// normalWriteTime is the longest that a write takes while a majority of replicas responds.
 const writeTakes = 50 * time.Millisecond
 
-// errStale means that the partition has a newer message than expected, and nothing of
-// ours entered.
+// errStale means that nothing was stored, because the partition has a newer message than expected.
 var errStale = errors.New("something newer is in the partition")
 
-// Headers of messages; those that begin with Nats are JetStream's.
+// Message headers. Those that begin with "Nats" are defined by JetStream.
 const (
-	headerFirst  = "Px-Seq"  // of the message's first record
-	headerLast   = "Px-Last" // of its last
+	headerFirst  = "Px-Seq"  // sequence of the pack's first record
+	headerLast   = "Px-Last" // sequence of the pack's last record
 	headerEpoch  = "Px-Epoch"
-	headerRollup = "Nats-Rollup" // "sub": the message replaces those of its subject
+	headerRollup = "Nats-Rollup" // with "sub", the message replaces all earlier ones of its subject
 
 	headerExpected   = "Nats-Expected-Last-Subject-Sequence"
 	headerExpectedOf = "Nats-Expected-Last-Subject-Sequence-Subject"
@@ -41,14 +40,14 @@ const (
 	headerCommit     = "Nats-Batch-Commit"
 )
 
-// expectNewest makes m enter only if the newest message that matches filter is at that
-// stream sequence.
+// expectNewest makes m conditional: the server stores it only if the newest message that matches filter has stream
+// sequence at.
 func expectNewest(m *nats.Msg, filter string, at uint64) {
 	m.Header.Set(headerExpected, strconv.FormatUint(at, 10))
 	m.Header.Set(headerExpectedOf, filter)
 }
 
-// ack is JetStream's answer to a publish or a batch.
+// ack is JetStream's reply to a publish or a batch.
 type ack struct {
 	Stream string              `json:"stream"`
 	Seq    uint64              `json:"seq"`   // stream sequence of the last message
@@ -56,20 +55,16 @@ type ack struct {
 	Error  *jetstream.APIError `json:"error"`
 }
 
-// outcomeFinder looks whether an attempt to publish has entered that had no answer. It returns
-// the stream sequence of our last message, or 0 if others have written since. It must ask a
-// server that has the message in the way.
+// outcomeFinder determines whether a publish that got no reply was stored. at is the stream sequence of its last
+// message, or 0 if others have written since. It must read from a server that has the message at conflictSeq.
 type outcomeFinder func(ctx context.Context, inTheWay uint64) (at uint64, in bool, err error)
 
-// publish publishes messages as one, all or none. The last one carries the partition's
-// expectation, which the caller has set. place names the failpoint before the last
-// message is sent. It returns the stream sequence of the last message, or errStale with
-// the sequence in the way (0 if the server does not name it), roomlog.ErrRefused or
-// roomlog.ErrUnknown.
+// publish publishes messages atomically. The caller has set the expected sequence on the last one, and failpointName
+// is hit just before that one is sent. publish returns the stream sequence of the last message; or errStale with the
+// conflicting sequence (0 if the server does not report it); or roomlog.ErrRefused or roomlog.ErrUnknown.
 //
-// An attempt without an answer is made again: under the same expectation it enters once
-// at most. If a newer message is then in the way, nothing of ours can enter any more,
-// and findOurs tells the outcome.
+// An attempt that gets no reply is retried with the same expectation, so it is stored at most once. If the retry
+// conflicts with a newer message, no attempt can be stored any more, and findOurs determines the outcome.
 func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findOurs outcomeFinder) (uint64, error) {
 	if len(msgs) > maxBatch {
 		return 0, fmt.Errorf("%w: %d messages at once, at most %d", roomlog.ErrRefused, len(msgs), maxBatch)
@@ -112,7 +107,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findO
 				if a.Error.ErrorCode == codeRollup {
 					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrUnknown, updateServers, a.Error)
 				}
-				// After a failed store it is not known which replicas have the messages.
+				// After a storage failure, it is unknown which replicas have the messages.
 				return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, a.Error)
 			}
 		}
@@ -125,9 +120,8 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findO
 	}
 }
 
-// adviceIfFull says what to do if a write was refused for lack of space, which happens
-// before anything is stored; "" for other errors. The error's description decides, since
-// a stream at its limit has the same code as other failed stores.
+// adviceIfFull returns a remedy if a write was rejected for lack of space, and "" otherwise. It must check the
+// description, because a stream at its limit returns the same code as other storage failures.
 func adviceIfFull(e *jetstream.APIError) (mend string) {
 	switch {
 	case e.ErrorCode == codeStoreFailed && strings.Contains(e.Description, "maximum bytes exceeded"):
@@ -138,9 +132,9 @@ func adviceIfFull(e *jetstream.APIError) (mend string) {
 	return ""
 }
 
-// nothingEntered reports whether none of msgs is stored after they were refused for lack
-// of space. A server that runs alone may find that out in the middle of a batch: the
-// partition's newest message is then not the expected one any more.
+// nothingStored reports whether none of msgs was stored after a rejection for lack of space. A standalone server may
+// run out of space in the middle of a batch, in which case the partition's newest message is no longer the expected
+// one.
 func (l *Log) nothingEntered(ctx context.Context, a ack, msgs []*nats.Msg) bool {
 	if len(msgs) == 1 {
 		return true
@@ -150,7 +144,7 @@ func (l *Log) nothingEntered(ctx context.Context, a ack, msgs []*nats.Msg) bool 
 	return (err == nil || errors.Is(err, errNoMessage)) && strconv.FormatUint(m.streamSeq, 10) == expected.Get(headerExpected)
 }
 
-// newestInTheWay is N in the error "wrong last sequence: N"; 0 if it is not there.
+// conflictingSeq parses N from the error "wrong last sequence: N". It returns 0 if N is missing.
 func newestInTheWay(e *jetstream.APIError) uint64 {
 	var at uint64
 	fmt.Sscanf(e.Description, "wrong last sequence: %d", &at) //nolint:errcheck // 0 where it does not say
@@ -174,7 +168,7 @@ func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, place string) (
 			if m == last {
 				break
 			}
-			// A batch that is not committed never enters, so sent stays false.
+			// An uncommitted batch is never stored, so sent stays false.
 			if err := l.nc.PublishMsg(m); err != nil {
 				return a, false, err
 			}

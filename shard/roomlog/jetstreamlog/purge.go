@@ -67,8 +67,8 @@ func (l *Log) Reclaim(ctx context.Context, partition int, room string, before ui
 	return l.purgeBefore(ctx, p, room, first)
 }
 
-// purgeCut purges the records that Cut has removed from a room, and returns where the room begins. Their text stays in
-// a server's file until half of the file is unused.
+// purgeCut purges the records that Cut has removed from a room, and returns the room's first sequence. Their text
+// stays in a server's file until half of the file is unused.
 func (l *Log) purgeCut(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
 	if first, err = l.readBeginning(ctx, p, room); err != nil || first == 0 {
 		return first, err
@@ -101,8 +101,8 @@ func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, f
 	return err
 }
 
-// singlesBefore returns the sequences below first of a room's singly stored records, ascending. The server answers
-// from its index of subjects, without reading messages.
+// singlesBefore returns the sequences below first of a room's single records, in ascending order. The server answers
+// from its subject index, without reading messages.
 func (l *Log) singlesBefore(ctx context.Context, p *partitionState, room string, first uint64) (seqs []uint64, err error) {
 	for listed := 0; ; {
 		info, err := l.fetchInfo(ctx, p.stream, roomSubject(p, room)+".m.>", listed)
@@ -121,7 +121,7 @@ func (l *Log) singlesBefore(ctx context.Context, p *partitionState, room string,
 	}
 }
 
-// purge has all replicas remove the messages of a subject below a stream sequence.
+// purge makes all replicas remove the messages of a subject below a stream sequence.
 func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) error {
 	if below <= 1 {
 		return nil
@@ -161,13 +161,13 @@ func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, er
 	return from, nil
 }
 
-// purges tracks, during one Erase, the rooms whose cut records are to be purged.
+// purgeTracker tracks the truncated rooms to purge during one Erase.
 type purges struct {
 	due  map[string]bool   // rooms that stay on the partition's list only for their purge
 	done map[string]uint64 // by room: the sequence below which it was purged
 }
 
-// purgeDue purges the rooms that wait for it.
+// purgeDue purges the rooms in cuts.due.
 func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purges) error {
 	for room := range cuts.due {
 		first, err := l.purgeCut(ctx, p, room)
@@ -180,7 +180,7 @@ func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purges) err
 	return nil
 }
 
-// purgeListed purges all cut rooms on the partition's list, to make space for what Erase has to store.
+// purgeListed purges all truncated rooms on the unerased list, to make space for Erase's own writes.
 func (l *Log) purgeListed(ctx context.Context, p *partitionState) error {
 	list, err := l.readUnerased(ctx, p)
 	for room := range list {

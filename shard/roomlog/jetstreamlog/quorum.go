@@ -12,11 +12,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A leader that is cut off goes on answering reads for some 10 s, while the
-// majority elects another after 4 s at the soonest. So a leader's answer about owner
-// records counts only if it heard from a majority within heardWithin; its heartbeats go
-// out every second. That is checked again every leaderCheckEvery. So a deposed owner
-// that asks a cut-off leader stops before its successor can have begun.
+// An isolated leader keeps serving reads for about 10 s, while the majority can elect a new one after 4 s. Owner
+// records are therefore trusted only from a leader that has heard from a majority within followerTimeout; Raft
+// heartbeats are sent every second. The check is repeated every leaderCheckInterval. A former owner that reads from
+// an isolated leader thus stops before its successor can start.
 const (
 	heardWithin      = 2500 * time.Millisecond
 	leaderCheckEvery = 500 * time.Millisecond
@@ -28,15 +27,14 @@ type leaderChecks struct {
 	at map[string]time.Time // by stream
 }
 
-// isFresh reports whether the leader of stream was checked less than leaderCheckEvery
-// before now.
+// isFresh reports whether the leader of stream was checked less than leaderCheckInterval before now.
 func (c *leaderChecks) isFresh(stream string, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return now.Sub(c.at[stream]) < leaderCheckEvery
 }
 
-// note remembers that the leader of stream had a majority at that time.
+// record notes that the leader of stream had a majority at the given time.
 func (c *leaderChecks) note(stream string, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,15 +64,15 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 	}
 }
 
-// leaderHasMajority reports whether the leader that sent the information has lately
-// heard from enough of its followers. A stream without followers needs none.
+// leaderHasMajority reports whether the leader that sent the information has recently heard from enough followers. A
+// stream without followers always has a majority.
 func (i *streamInfo) leaderHasMajority() bool {
 	return 2*(1+len(i.Cluster.Replicas)-len(i.awayReplicas())) > len(i.Cluster.Replicas)+1
 }
 
-// checkComplete returns an error unless all replicas of a stream are there, and lag by no more than maxLag. One
-// that is away hears only that a message is gone, if it comes back after the others have made a snapshot, and keeps
-// its text for good.
+// checkReplicas returns an error unless all replicas of a stream are online and lag by at most maxLag. An offline
+// replica that returns after the others have taken a snapshot learns only that a message was deleted, and keeps its
+// text on disk permanently.
 func (i *streamInfo) checkComplete(maxLag uint64) error {
 	missing := i.awayReplicas()
 	for _, r := range i.Cluster.Replicas {
@@ -91,7 +89,7 @@ func (i *streamInfo) checkComplete(maxLag uint64) error {
 	return nil
 }
 
-// awayReplicas names the servers that the leader has not lately heard from.
+// offlineReplicas returns the names of the servers that the leader has not heard from recently.
 func (i *streamInfo) awayReplicas() (names []string) {
 	for _, r := range i.Cluster.Replicas {
 		if r.Offline || r.Active >= heardWithin {

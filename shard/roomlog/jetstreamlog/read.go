@@ -11,20 +11,20 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Bounds of one request for messages.
+// Limits for one request for messages.
 const (
 	pageMessages = 500
 	pageBytes    = 4 << 20
 )
 
-// catchUpWithin is how long a leader just elected takes at most to catch up. One that
-// lacks something after that has lost it.
+// catchUpTimeout is the longest that a newly elected leader needs to catch up. Messages that it still lacks after
+// that are lost.
 const catchUpWithin = time.Second
 
-// errLagging means that a replica does not have yet what the leader has.
+// errLagging means that a replica is behind the leader.
 var errLagging = errors.New("no replica has caught up")
 
-// Head returns the newest position of a room, its description and its facts.
+// Head returns a room's newest position, topic and facts.
 func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -59,12 +59,12 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	return at, info, nil
 }
 
-// rememberHead spares the first append to a room a read of its head, and reads of pages a look
-// at changed records if there are none. That was read when the stream had been written up to
-// seen; it counts only if that is still so.
+// cacheHead caches a room's head for the first append, and whether the partition is unchanged, which lets reads skip
+// looking for single records. The values were read at stream sequence seen, and are dropped if the partition has been
+// written since.
 func (p *partitionState) rememberHead(room string, head, seen uint64, unchanged bool) {
 	if !p.mu.TryLock() {
-		return // a write is under way
+		return // a write is in progress
 	}
 	defer p.mu.Unlock()
 	if p.epoch == 0 || p.newestSeq != seen {
@@ -88,7 +88,7 @@ func (l *Log) roomHead(ctx context.Context, p *partitionState, room string) (roo
 	return decodeHead(newest[roomSubject(p, room)], room)
 }
 
-// decodeHead is roomHead of a room whose newest message is given; zero: there is none.
+// decodeHead returns the results of roomHead given the room's newest message, which is zero if there is none.
 func decodeHead(newest message, room string) (roomlog.Position, uint64, error) {
 	if newest.streamSeq == 0 {
 		return roomlog.Position{}, 0, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, room)
@@ -97,8 +97,8 @@ func decodeHead(newest message, room string) (roomlog.Position, uint64, error) {
 	return at, newest.streamSeq, err
 }
 
-// newestMessages returns, by subject, the newest message of each subject that has one.
-// It asks a replica that has our own writes, or the leader if there are none.
+// newestMessages returns the newest message of each subject that has one. It reads from a replica that has this
+// process's writes, or from the leader if there are no such writes.
 func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
 	seen := p.mustReach.Load()
@@ -116,12 +116,12 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 	return l.newestSince(ctx, p, seen, subjects...)
 }
 
-// newestSince is newestMessages of a replica that has the stream up to sequence seen.
-// Subjects may have wildcards.
+// newestSince is like newestMessages, but reads from a replica that has reached stream sequence seen. Subjects may
+// contain wildcards.
 func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
 	for began := time.Now(); ; {
-		// The owner record is always there, and makes the answer tell how far it is.
+		// Include the owner record, which always exists, so that the reply reports how far the replica has got.
 		found, upTo, err := l.askReplica(ctx, p.stream, request{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
 		if err == nil && upTo < seen && time.Since(began) > catchUpWithin {
 			seen = l.lowerMustReach(ctx, p, seen)
@@ -141,10 +141,9 @@ func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, s
 	}
 }
 
-// lowerMustReach is called when no replica has reached `seen` for a while. If the
-// stream's leader has not either, the stream has lost its end: what it has is then enough,
-// since the rest would be waited for until the next write. It returns the sequence that
-// must be reached now.
+// lowerMinReadSeq is called when no replica has reached seen for a while. If the leader has not either, the stream
+// has lost its tail, and minReadSeq is lowered to the leader's last sequence; otherwise reads would fail until the
+// next write. It returns the sequence that replicas must now reach.
 func (l *Log) lowerMustReach(ctx context.Context, p *partitionState, seen uint64) uint64 {
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
 	if err != nil || !info.leaderHasMajority() || info.State.LastSeq >= seen {
@@ -156,7 +155,7 @@ func (l *Log) lowerMustReach(ctx context.Context, p *partitionState, seen uint64
 	return info.State.LastSeq
 }
 
-// Creation returns the record that made a room. It is gone once the message that has it was erased.
+// Creation returns the record that created a room. If its pack was erased, only Room is set.
 func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog.Record, error) {
 	none := roomlog.Record{Room: room}
 	p, err := l.stateOf(partition)
@@ -174,11 +173,11 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 	return l.readCreation(ctx, p, room)
 }
 
-// readCreation is Creation of a room that exists.
+// readCreation implements Creation for a room that exists.
 func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) (roomlog.Record, error) {
 	none := roomlog.Record{Room: room}
 	first, err := l.askLeader(ctx, p.stream, request{LastFor: beginningSubject(p, room)})
-	if errors.Is(err, errNoMessage) { // the room was not cut
+	if errors.Is(err, errNoMessage) { // the room was never truncated
 		if purged, is := p.purgedCreations.Load(room); is {
 			return purged.(roomlog.Record), nil
 		}
@@ -198,7 +197,7 @@ func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) 
 	return records[0], nil
 }
 
-// Read returns records from from on, ascending.
+// Read returns records with Seq >= from in ascending order.
 func (l *Log) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -210,14 +209,14 @@ func (l *Log) Read(ctx context.Context, partition int, room string, from uint64,
 	}
 	defer done()
 	head, headAt, err := l.roomHead(ctx, p, room)
-	from = max(from, 1) // the creation is no record of the conversation
+	from = max(from, 1) // skip the creation record
 	if err != nil || from > head.Seq || limit < 1 {
 		return nil, err
 	}
 	return l.readPage(ctx, p, room, from, head.Seq, limit, maxBytes, place{head.Seq, headAt})
 }
 
-// ReadBack returns the newest records below before, ascending.
+// ReadBack returns the newest records with Seq < before in ascending order.
 func (l *Log) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -228,14 +227,14 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 		return nil, err
 	}
 	defer done()
-	// Others than the owner read the head, which tells how far a replica must be to have the
-	// newest changes of messages.
+	// Only the owner can skip reading the head. Other processes need it to know how far a replica must be to have the
+	// latest edits.
 	if high, known := l.places.of(roomSubject(p, room), max(before, 1)-1); known && p.mustReach.Load() > 0 {
 		records, err := l.readBack(ctx, p, room, before, limit, maxBytes, high)
 		if err == nil {
 			return records, nil
 		}
-		l.places.forget(roomSubject(p, room)) // it is wrong if the stream has lost its end
+		l.places.forget(roomSubject(p, room)) // the position is wrong if the stream has lost its tail
 		return nil, err
 	}
 	head, at, err := l.roomHead(ctx, p, room)
@@ -245,8 +244,7 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 	return l.readBack(ctx, p, room, before, limit, maxBytes, place{head.Seq, at})
 }
 
-// readBack is ReadBack. high is the place of the newest record before `before`, or of the
-// room's head.
+// readBack implements ReadBack. high is the position of the record just below before, or of the room's head.
 func (l *Log) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high place) ([]roomlog.Record, error) {
 	var records []roomlog.Record // descending
 	for to := min(max(before, 1)-1, high.seq); to > 0 && len(records) < limit && maxBytes > 0; {
@@ -264,17 +262,16 @@ func (l *Log) readBack(ctx context.Context, p *partitionState, room string, befo
 			maxBytes -= len(r.Content)
 		}
 		if uint64(len(page)) < n {
-			break // the room was cut
+			break // the room was truncated
 		}
 	}
 	slices.Reverse(records)
 	return records, nil
 }
 
-// readPage returns the records from..to, fewer once there are limit or maxBytes of content. All
-// of them exist: to is at most the sequence of head. A replica's answer counts only as
-// far as it has no gap but for records that are stored singly; if it ends too early another
-// replica is asked. Those below the room's beginning are left out.
+// readPage returns the records from..to, stopping early at limit records or maxBytes of content, and skipping
+// truncated ones. to must not exceed head.seq. A replica's reply is used only up to the first gap that single records
+// cannot fill; the rest is requested again, possibly from another replica.
 func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head place) ([]roomlog.Record, error) {
 	subject := roomSubject(p, room)
 	singles := singleRecords{log: l, partition: p, room: room, upTo: max(p.mustReach.Load(), head.streamSeq)}
@@ -298,7 +295,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 	}
 	for wait := time.Millisecond; from <= to && maxBytes > 0; {
 		want := min(to-from+1+nearEnough, pageMessages)
-		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // a message may hold many records
+		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // a pack may hold many records
 		found, _, err := l.askReplica(ctx, p.stream, request{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
 		progress := false
 		for _, m := range found {
@@ -306,7 +303,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			if err != nil {
 				return nil, err
 			}
-			for from < pack[0].Seq && from <= to && maxBytes > 0 { // the pack that they were in was erased
+			for from < pack[0].Seq && from <= to && maxBytes > 0 { // their pack was erased
 				single, there, err := singles.find(ctx, from)
 				if err != nil {
 					return nil, err
@@ -346,7 +343,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			return nil, unreachable(p.stream, err)
 		}
 		wait = min(2*wait, 50*time.Millisecond)
-		singles.forget() // the gap's may be stored singly or cut by now
+		singles.forget() // the missing records may have been unpacked or truncated meanwhile
 		begins, err := singles.skipRemoved(ctx, from)
 		if err == nil && begins == from && len(found) > 0 {
 			begins, err = singles.skipPurged(ctx, from)
@@ -355,7 +352,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			return records, err
 		}
 		from = begins
-		if len(records) == 0 { // the place may be wrong, since the stream has lost its end
+		if len(records) == 0 { // the cached position is wrong if the stream has lost its tail
 			l.places.forget(subject)
 			if at, err = l.seekRecord(ctx, p.stream, subject, from, head); err != nil {
 				return nil, err

@@ -9,44 +9,44 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// repliesByRequest receives the replies to requests that have more than one reply, all
-// over one subscription: the servers of a cluster tell each other of every new one.
+// replyMux receives the replies to multi-reply requests over one shared subscription, because every new subscription
+// is propagated to all servers of a NATS cluster.
 type repliesByRequest struct {
-	prefix string // of the subjects that servers reply to
+	prefix string // prefix of the reply subjects
 
 	mu       sync.Mutex
-	requests uint64                     // made so far; numbers the subjects
+	requests uint64                     // request counter, used to number the subjects
 	waiting  map[string]*requestReplies // by the last token of the subject
 }
 
-// requestReplies are the replies to one request, in the order in which they came.
+// replyQueue holds the replies to one request, in order of arrival.
 type requestReplies struct {
 	owner   *repliesByRequest
-	subject string // that servers reply to
+	subject string // the reply subject
 
 	mu      sync.Mutex
 	queue   []*nats.Msg   // received, not yet returned by next
-	arrived chan struct{} // holds one value: queue has something
+	arrived chan struct{} // capacity 1; signals that queue is not empty
 }
 
-// newReplies subscribes to the replies of all requests to come.
+// newReplyMux subscribes to the replies of all future requests.
 func newReplies(nc *nats.Conn) (*repliesByRequest, error) {
 	r := &repliesByRequest{prefix: nc.NewInbox() + ".", waiting: map[string]*requestReplies{}}
 	sub, err := nc.Subscribe(r.prefix+"*", r.deliver)
 	if err != nil {
 		return nil, err
 	}
-	// No limit is needed here: the requests are limited.
+	// Pending limits are unnecessary, because each request limits its replies.
 	return r, sub.SetPendingLimits(-1, -1)
 }
 
-// deliver gives a reply to its request.
+// deliver queues a reply for its request.
 func (r *repliesByRequest) deliver(m *nats.Msg) {
 	r.mu.Lock()
 	a := r.waiting[strings.TrimPrefix(m.Subject, r.prefix)]
 	r.mu.Unlock()
 	if a == nil {
-		return // the caller does not wait any more
+		return // the caller has stopped waiting
 	}
 	a.mu.Lock()
 	a.queue = append(a.queue, m)
@@ -57,7 +57,7 @@ func (r *repliesByRequest) deliver(m *nats.Msg) {
 	}
 }
 
-// newRequest prepares for the replies to one request. The caller must call end.
+// newRequest returns the queue for one request's replies. The caller must call end.
 func (r *repliesByRequest) newRequest() *requestReplies {
 	a := &requestReplies{owner: r, arrived: make(chan struct{}, 1)}
 	r.mu.Lock()
@@ -69,7 +69,7 @@ func (r *repliesByRequest) newRequest() *requestReplies {
 	return a
 }
 
-// end drops replies that come later.
+// end unregisters the queue, so that later replies are dropped.
 func (a *requestReplies) end() {
 	a.owner.mu.Lock()
 	defer a.owner.mu.Unlock()

@@ -16,11 +16,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The roll is a stream that keeps one message per boot: a heartbeat replaces
-// the one before, so it stays as small as the cluster. An entry that is struck
-// off is purged.
+// The heartbeat registry is a stream that keeps one message per boot ID. Each heartbeat replaces the previous one, so
+// the stream stays as small as the cluster. Removing an entry purges its subject.
 
-// entrySubject is the subject of one process's entry.
+// entrySubject returns the subject of a node's registry entry.
 func (l *Log) entrySubject(boot string) (string, error) {
 	if !validToken(boot) {
 		return "", fmt.Errorf("%w: %q cannot be a boot id", roomlog.ErrRefused, boot)
@@ -28,13 +27,13 @@ func (l *Log) entrySubject(boot string) (string, error) {
 	return rollName(l.cluster) + "." + boot, nil
 }
 
-// rollEntry is an entry and the stream sequence of its message.
+// registryEntry is an entry and the stream sequence of its message.
 type rollEntry struct {
 	roomlog.Entry
 	streamSeq uint64
 }
 
-// Register puts p on the roll.
+// Register adds p to the heartbeat registry.
 func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	ctx, done, err := l.calls.begin(ctx, ownerFor)
 	if err != nil {
@@ -44,8 +43,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	return l.writeEntry(ctx, roomlog.Entry{Process: p, Beat: 1}, nil)
 }
 
-// writeEntry writes e. If over is not nil, e must replace that entry; errStale if the
-// roll has another one by now.
+// writeEntry writes e. If over is not nil, it returns errStale unless over is still the current entry.
 func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *rollEntry) error {
 	subject, err := l.entrySubject(e.Boot)
 	if err != nil {
@@ -60,7 +58,7 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *rollEntry) 
 	}
 	_, err = l.publish(ctx, []*nats.Msg{m}, "roomlog.beat.inWrite", func(ctx context.Context, _ uint64) (uint64, bool, error) {
 		now, err := l.askLeader(ctx, rollName(l.cluster), request{LastFor: subject})
-		if errors.Is(err, errNoMessage) { // removed from the roll meanwhile
+		if errors.Is(err, errNoMessage) { // the entry was removed meanwhile
 			return 0, false, nil
 		}
 		return now.streamSeq, string(now.data) == string(m.Data), err
@@ -71,7 +69,7 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *rollEntry) 
 	return nil
 }
 
-// Beat renews the entry of boot.
+// Beat records a heartbeat for boot.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	ctx, done, err := l.calls.begin(ctx, readFor)
 	if err != nil {
@@ -80,15 +78,15 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	defer done()
 	for {
 		entries, err := l.tryBeat(ctx, boot, wants)
-		// Only this process writes the entry. So an earlier heartbeat, which had no answer
-		// in time, has entered after we read the entry: try again.
+		// Only this process writes the entry, so errStale means that an earlier heartbeat, which timed out, was
+		// stored after the entry was read. Retry.
 		if !errors.Is(err, errStale) {
 			return entries, err
 		}
 	}
 }
 
-// tryBeat renews the entry once; errStale if it has changed since it was read.
+// tryBeat makes one attempt to renew the entry. It returns errStale if the entry changed after it was read.
 func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	entries, err := l.readRoll(ctx)
 	if err != nil {
@@ -110,7 +108,7 @@ func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.
 	return entriesOf(entries), l.writeEntry(ctx, next, &own)
 }
 
-// Strike removes the entry of boot.
+// Strike removes the entry of boot from the heartbeat registry.
 func (l *Log) Strike(ctx context.Context, boot string) error {
 	subject, err := l.entrySubject(boot)
 	if err != nil {
@@ -137,7 +135,7 @@ func (l *Log) Strike(ctx context.Context, boot string) error {
 	}
 }
 
-// Entries reads the whole roll; damaged entries are skipped.
+// Entries reads the whole heartbeat registry, skipping damaged entries.
 func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	ctx, done, err := l.calls.begin(ctx, readFor)
 	if err != nil {
@@ -160,8 +158,8 @@ func entriesOf(found []rollEntry) []roomlog.Entry {
 	return entries
 }
 
-// readRoll reads the roll from a replica that has what the leader has: on a lagging
-// replica, processes that live would look silent.
+// readRegistry reads the registry from a replica that has caught up with the leader. On a lagging replica, live nodes
+// would appear dead.
 func (l *Log) readRoll(ctx context.Context) ([]rollEntry, error) {
 	stream := rollName(l.cluster)
 	newest, err := l.askLeader(ctx, stream, request{LastFor: stream + ".>"})
@@ -185,8 +183,7 @@ func (l *Log) readRoll(ctx context.Context) ([]rollEntry, error) {
 	}
 }
 
-// readEntries reads the entries of subjects once, from a replica that has the stream up
-// to sequence upTo.
+// readEntries makes one attempt to read the entries of subjects from a replica that has reached stream sequence upTo.
 func (l *Log) readEntries(ctx context.Context, stream string, subjects []string, upTo uint64) ([]message, error) {
 	found, reached, err := l.askReplica(ctx, stream, request{MultiLast: subjects})
 	if err == nil && reached < upTo {
@@ -195,10 +192,10 @@ func (l *Log) readEntries(ctx context.Context, stream string, subjects []string,
 	return found, err
 }
 
-// readLongRoll reads a roll that is too large for one answer, page by page. It can grow
-// so large because entries of dead routers, which are named at random, stay for rollAge.
-// Each page is of another moment, which does no harm. But it must not miss an entry that
-// was there at upTo and still is: a process that does not find its own entry exits.
+// readRegistryPaged reads a registry that is too large for one reply. That can happen because routers have random
+// names, and the entries of dead ones remain for registryMaxAge. The pages are read at different times, which is
+// harmless, but no entry that existed at upTo and still exists may be missed: a node that cannot find its own entry
+// exits.
 func (l *Log) readLongRoll(ctx context.Context, stream string, upTo uint64) (found []message, err error) {
 	var subjects []string
 	for total := 1; len(subjects) < total; {
@@ -218,14 +215,14 @@ func (l *Log) readLongRoll(ctx context.Context, stream string, upTo uint64) (fou
 	for page := range slices.Chunk(slices.Compact(subjects), pageMessages) {
 		entries, err := l.readEntries(ctx, stream, page, upTo)
 		if err != nil {
-			return nil, err // also for a page whose entries were all removed: its answer does not say how far the replica is
+			return nil, err // includes a page whose entries were all removed, since its reply has no sequence
 		}
 		found = append(found, entries...)
 	}
 	return found, nil
 }
 
-// decodeEntries decodes the roll's messages, sorted by boot id. It skips damaged ones.
+// decodeEntries decodes registry messages and sorts them by boot ID. It skips damaged ones.
 func decodeEntries(stream string, found []message) []rollEntry {
 	var entries []rollEntry
 	for _, m := range found {

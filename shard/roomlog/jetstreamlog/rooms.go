@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// describedAtOnce is how many rooms describe takes. It asks for three subjects of each, and servers answer a
-// question about 1,024 at most.
+// roomInfoBatchSize is the maximum number of rooms for readRoomInfos. It requests three subjects per room, and
+// servers allow at most 1,024 per request.
 const describedAtOnce = 340
 
 // Rooms lists rooms by name.
@@ -45,7 +45,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	return rooms, nil
 }
 
-// roomNames lists all rooms of a partition by name, and the stream's newest sequence.
+// roomNames returns the sorted names of a partition's rooms, and the stream's newest sequence.
 func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string, upTo uint64, err error) {
 	prefix := strings.TrimSuffix(p.filter, ">")
 	for {
@@ -66,8 +66,8 @@ func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string,
 	}
 }
 
-// describe reads the descriptions, facts and beginnings of rooms from a replica that has the stream up
-// to sequence upTo.
+// readRoomInfos reads the topics, facts and truncation markers of rooms from a replica that has reached stream
+// sequence upTo.
 func (l *Log) describe(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
 	subjects := make([]string, 0, 3*len(names))
 	for _, name := range names {
@@ -94,7 +94,7 @@ func (l *Log) describe(ctx context.Context, p *partitionState, names []string, u
 	}
 }
 
-// describeAll makes the rooms of their newest messages by subject.
+// decodeRoomInfos calls decodeRoomInfo for each name.
 func describeAll(p *partitionState, names []string, newest map[string]message) ([]roomlog.RoomInfo, error) {
 	rooms := make([]roomlog.RoomInfo, len(names))
 	for i, name := range names {
@@ -106,7 +106,7 @@ func describeAll(p *partitionState, names []string, newest map[string]message) (
 	return rooms, nil
 }
 
-// describeOne makes a room of its newest messages by subject.
+// decodeRoomInfo builds a RoomInfo from the newest message of each of the room's subjects.
 func describeOne(p *partitionState, name string, newest map[string]message) (room roomlog.RoomInfo, err error) {
 	room = roomlog.RoomInfo{Name: name, Description: string(newest[topicSubject(p, name)].data)}
 	if room.Facts, err = decodeFacts(newest[factsSubject(p, name)]); err == nil {

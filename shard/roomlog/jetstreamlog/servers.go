@@ -16,15 +16,15 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// lookFor is how long each other server of the cluster is asked for its version.
+// versionCheckTimeout limits each connection made to check another server's version.
 const lookFor = time.Second
 
-// updateServers is the way out for a cluster with a server that px cannot use.
+// updateServers is the remedy for an unsupported server version.
 const updateServers = "px needs nats-server 2.12.1 or newer on every machine of the NATS cluster: update this one, then start px again"
 
-// checkVersion refuses a server without atomic batches, and 2.12.0, which refuses the batch
-// by which a partition is taken from a killed shard. server names it for people. One that
-// hides its version passes: making its streams will fail if need be.
+// checkVersion rejects servers without atomic batches, and version 2.12.0, which rejects the batch that takes over a
+// killed shard's partition. server describes the server in the error. A server that hides its version passes; if it
+// is too old, creating the streams fails instead.
 func checkVersion(server, version string) error {
 	if !isOlder(version, 2, 12, 1) {
 		return nil
@@ -32,7 +32,7 @@ func checkVersion(server, version string) error {
 	return fmt.Errorf("%s is version %s: %s", server, version, updateServers)
 }
 
-// isOlder reports whether a server's version is known, and older than another.
+// isOlder reports whether version can be parsed and is older than the given one.
 func isOlder(version string, than ...int) bool {
 	var numbers [3]int
 	parts := strings.SplitN(strings.TrimPrefix(version, "v"), ".", 3)
@@ -51,8 +51,8 @@ func isOlder(version string, than ...int) bool {
 	return slices.Compare(numbers[:], than) < 0
 }
 
-// warnOfErasing warns of a server that can crash when text is erased from a stream with a damaged part. All
-// replicas carry that out, so one damaged disk can end them all.
+// warnIfEraseUnsafe warns about server versions that can crash when erasing from a damaged stream. All replicas
+// execute the erasure, so one damaged disk can crash them all.
 func warnOfErasing(nc *nats.Conn, logger *slog.Logger) {
 	if version := nc.ConnectedServerVersion(); isOlder(version, 2, 14, 7) {
 		logger.Warn("when somebody deletes a message, NATS servers before 2.14.7 can crash, all at once, if a stream is damaged on one: update them", "addr", Redacted(nc.ConnectedUrl()), "version", version)
@@ -64,10 +64,8 @@ func checkConnected(nc *nats.Conn) error {
 	return checkVersion("the NATS server at "+Redacted(nc.ConnectedUrl()), nc.ConnectedServerVersion())
 }
 
-// checkServers checks the version of every server that can be reached: any of them may
-// lead a stream at some time. It asks those in urls and those that the connected server
-// tells of. One that does not answer is left out, so that a shard can start while a
-// machine is lost.
+// checkServers checks the version of every reachable server, both configured and discovered, since any of them may
+// become a stream's leader. It skips servers that do not respond, so that a shard can start while a host is down.
 func checkServers(nc *nats.Conn, urls []string, o Options) error {
 	if err := checkConnected(nc); err != nil {
 		return err
@@ -101,9 +99,8 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 	return errors.Join(errs...)
 }
 
-// sameCertificate lets a server that is known by its IP address alone, as servers tell of
-// each other, have a certificate for the name of the connected one. NATS clients accept
-// that, too.
+// sameCertificate lets a server that is known only by IP address, as discovered servers are, present a certificate
+// for the connected server's host name. The NATS client does the same.
 func sameCertificate(nc *nats.Conn, server string) nats.Option {
 	return func(o *nats.Options) error {
 		connected, err := url.Parse(nc.ConnectedUrl())
@@ -121,7 +118,7 @@ func sameCertificate(nc *nats.Conn, server string) nats.Option {
 	}
 }
 
-// othersThan lists the URLs of all servers that are known, but for the connected one.
+// otherServers returns the URLs of all known servers except the connected one.
 func othersThan(nc *nats.Conn, urls []string) []string {
 	connected, err := url.Parse(nc.ConnectedUrl())
 	if err != nil {

@@ -18,20 +18,19 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Schema is the newest version of the streams that this program uses, and the one of those
-// that it makes.
+// Schema is the newest storage format version that this program can open.
 const Schema = roomlog.NewestVersion
 
 const (
-	// recordStreams is how many streams the partitions are dealt out to. Each has a
-	// leader of its own, and takes 50 batches at a time, more than it has partitions.
-	// It may not change for a log that exists: subjects differ then.
+	// recordStreams is the number of streams over which partitions are distributed. Each has its own leader and
+	// accepts 50 concurrent batches, more than it has partitions. The number must not change for an existing log,
+	// because it determines each stream's subjects.
 	recordStreams = 8
-	// rollAge is how long the entry of a process stays on the roll if it is not renewed.
-	// It is longer than any outage of the log that processes should survive.
+	// registryMaxAge is how long an entry stays in the heartbeat registry without being renewed. It is longer than
+	// any storage outage that nodes should survive.
 	rollAge = 24 * time.Hour
-	// rollBytes is the size of the roll's stream where streams must have one. At its limit
-	// it would drop entries of living processes; this is enough for some 20,000.
+	// registryMaxBytes is the size of the registry stream if streams must have a limit. At the limit it would drop
+	// entries of live nodes; this size is enough for about 20,000.
 	rollBytes = 16 << 20
 )
 
@@ -42,11 +41,11 @@ const (
 	metaPartitions = "px-partitions"
 )
 
-// rollName is the name of the roll's stream, recordsName that of the k-th one for records.
+// registryStream and recordStream return the names of the heartbeat registry stream and of the k-th record stream.
 func rollName(cluster string) string           { return cluster + "-roll" }
 func recordsName(cluster string, k int) string { return fmt.Sprintf("%s-records-%d", cluster, k) }
 
-// ensureStreams makes or checks all streams and reads the log's identity.
+// ensureStreams creates or checks all streams and reads the log's identity.
 func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	if err := checkSync(opts); err != nil {
 		return err
@@ -62,7 +61,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 		MaxMsgsPerSubject: 1, MaxAge: rollAge, Replicas: opts.Replicas, AllowDirect: true, Metadata: meta,
 		MaxBytes: min(opts.streamBytes, rollBytes),
 	}
-	// If several processes start at once, the first to make this stream sets the identity.
+	// If several processes start at once, the first to create this stream sets the identity.
 	info, err := l.ensureStream(ctx, roll, opts)
 	if err != nil {
 		return err
@@ -72,7 +71,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 		return fmt.Errorf("stream %s is not px's: it has no %s in its metadata; use another --cluster name or another NATS account", roll.Name, metaIdentity)
 	}
 	meta[metaIdentity] = l.identity
-	if opts.acceptsReplicas(info.Replicas) { // missing streams are made with as many
+	if opts.acceptsReplicas(info.Replicas) { // create missing streams with the same number
 		opts.Replicas = info.Replicas
 	}
 	for k := range recordStreams {
@@ -99,12 +98,11 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	return nil
 }
 
-// ensureStream returns the stream's configuration. It makes the stream if it is missing,
-// or fails if opts.Existing is set, and checks one that exists. While the servers have no
-// leader yet it tries again.
+// ensureStream checks a stream and returns its configuration. It creates a missing stream, or fails if opts.Existing
+// is set. It retries while the servers have no leader.
 func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opts Options) (jetstream.StreamConfig, error) {
 	waiting := roomlog.NewOutage(l.logger, "waiting for JetStream", "")
-	var answer error // the last one from a server, which says more than that time is over
+	var answer error // last server error, which is more useful than a timeout
 	for {
 		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
 		s, err := l.js.Stream(attempt, want.Name)
@@ -129,13 +127,13 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 			if opts.acceptsReplicas(have.Replicas) {
 				want.Replicas = have.Replicas
 			}
-			// Servers add the version of the stream's leader, which may be none that we can connect to.
+			// The metadata has the version of the stream's leader, which may not be directly reachable.
 			if err := checkVersion("the NATS server that leads stream "+want.Name, have.Metadata["_nats.ver"]); err != nil {
 				return have, err
 			}
 			return have, l.compareConfig(have, want, opts.Imports)
 		case errors.Is(err, jetstream.ErrStreamNameAlreadyInUse):
-			continue // made by another just now
+			continue // another process has just created it
 		case errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabledForAccount,
 			errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabled:
 			return want, fmt.Errorf("JetStream is not enabled there: start nats-server with -js or a jetstream block, and allow it for the account: %w", err)
@@ -155,9 +153,8 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 	}
 }
 
-// compareConfig returns an error that lists where a stream differs from what px relies
-// on. What an operator may choose (placement, compression, a limit in bytes that refuses
-// new messages) is left alone.
+// compareConfig returns an error that lists where a stream's configuration differs from what px requires. It ignores
+// settings that an operator may choose: placement, compression, and a byte limit that rejects new messages.
 func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) error {
 	stored, noNumber := strconv.Atoi(have.Metadata[metaSchema])
 	schema, err := roomlog.OpenVersion(stored, imports)
@@ -192,7 +189,7 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	note("allow direct", have.AllowDirect, true)
 	note("allow atomic publish", have.AllowAtomicPublish, want.AllowAtomicPublish)
 	note("persist mode", have.PersistMode, jetstream.DefaultPersistMode)
-	note("replicas", have.Replicas, want.Replicas) // last, since the advice about it follows
+	note("replicas", have.Replicas, want.Replicas) // last, so that it is next to its advice
 	if len(diff) == 0 {
 		return nil
 	}
@@ -206,7 +203,7 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	return fmt.Errorf("stream %s is not as px needs it: %s (%s)", want.Name, strings.Join(diff, "; "), mends)
 }
 
-// expectedIdentity is the room log's identity, which the roll's stream decides.
+// expectedIdentity returns the identity that a stream must have. The registry stream defines it.
 func (l *Log) expectedIdentity(have, want jetstream.StreamConfig) string {
 	if want.Name == rollName(l.cluster) {
 		return have.Metadata[metaIdentity]
@@ -214,8 +211,7 @@ func (l *Log) expectedIdentity(have, want jetstream.StreamConfig) string {
 	return want.Metadata[metaIdentity]
 }
 
-// ParseSize reads a number of bytes such as 500MB, 10G or 1TiB, in steps of 1,024 as the
-// nats command has them.
+// ParseSize parses a size such as 500MB, 10G or 1TiB. Units are powers of 1,024, as in the nats command.
 func ParseSize(s string) (int64, error) {
 	unit := strings.TrimSuffix(strings.TrimSuffix(strings.ToUpper(strings.TrimSpace(s)), "B"), "I")
 	shift := 0

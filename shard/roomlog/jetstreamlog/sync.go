@@ -11,12 +11,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// monitorFor is how long a monitoring port may take to answer.
+// monitorTimeout limits each request to a monitoring port.
 const monitorFor = 3 * time.Second
 
-// checkSync checks for --sync full that each server syncs every write, which a client
-// cannot see over its connection: it asks their monitoring ports. A minority may be
-// unreachable, so that a shard can start again while it is.
+// checkSync verifies, for --sync full, that each server syncs every write. Only the monitoring ports expose that
+// setting. A minority of servers may be unreachable, so that a shard can restart while they are down.
 func checkSync(opts Options) error {
 	if opts.Sync != roomlog.SyncFull {
 		opts.Logger.Info("JetStream syncs to the disk every 2 minutes unless the servers say sync_interval: always; a power cut of most of them at once can lose the last of what was acknowledged (--sync full demands it)")
@@ -37,7 +36,7 @@ func checkSync(opts Options) error {
 				} `json:"config"`
 				Meta struct {
 					Size int `json:"cluster_size"`
-				} `json:"meta"` // absent if the server runs alone
+				} `json:"meta"` // absent on a standalone server
 			} `json:"jetstream"`
 		}
 		resp, err := client.Get(strings.TrimSuffix(base, "/") + "/varz")

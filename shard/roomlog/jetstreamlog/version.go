@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Version returns the version of the log, which is that of the roll's stream.
+// Version returns the storage format version, which is stored in the registry stream's metadata.
 func (l *Log) Version(ctx context.Context) (int, error) {
 	ctx, done, err := l.calls.begin(ctx, readFor)
 	if err != nil {
@@ -26,8 +26,8 @@ func (l *Log) Version(ctx context.Context) (int, error) {
 	return strconv.Atoi(s.CachedInfo().Config.Metadata[metaSchema])
 }
 
-// SetVersion changes the version of all streams, that of the roll last: if this is
-// interrupted, Version still says that it has to be done.
+// SetVersion changes the version of all streams. The registry stream comes last, so that Version still returns the
+// old version if the change is interrupted.
 func (l *Log) SetVersion(ctx context.Context, version int) error {
 	ctx, done, err := l.calls.begin(ctx, openFor)
 	if err != nil {
@@ -44,7 +44,7 @@ func (l *Log) SetVersion(ctx context.Context, version int) error {
 	return l.setStreamVersion(ctx, rollName(l.cluster), version)
 }
 
-// setStreamVersion changes the version of a stream, if there is one of that name.
+// setStreamVersion changes the version of a stream, if it exists.
 func (l *Log) setStreamVersion(ctx context.Context, name string, version int) error {
 	s, err := l.js.Stream(ctx, name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {

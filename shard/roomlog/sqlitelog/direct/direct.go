@@ -9,7 +9,7 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// Error is what SQLite answered.
+// Error is an error returned by SQLite.
 type Error struct {
 	code int32  // SQLite's extended result code
 	text string // SQLite's message
@@ -60,7 +60,7 @@ func (c *Conn) open(path string) error {
 	return c.check(sqlite3.Xsqlite3_extended_result_codes(c.tls, c.handle, 1))
 }
 
-// Close ends the connection; its statements must be closed.
+// Close closes the connection. Its statements must be closed first.
 func (c *Conn) Close() error {
 	defer c.tls.Close()
 	if c.handle == 0 {
@@ -79,10 +79,10 @@ func (c *Conn) Exec(query string) error {
 	return c.check(sqlite3.Xsqlite3_exec(c.tls, c.handle, text, 0, 0, 0))
 }
 
-// LastInsertID is the row id that the last INSERT gave.
+// LastInsertID returns the row ID of the last INSERT.
 func (c *Conn) LastInsertID() int64 { return sqlite3.Xsqlite3_last_insert_rowid(c.tls, c.handle) }
 
-// check turns a result code into an error; nil if it says success.
+// check converts a result code to an error, or to nil on success.
 func (c *Conn) check(rc int32) error {
 	if rc == sqlite3.SQLITE_OK {
 		return nil
@@ -90,7 +90,7 @@ func (c *Conn) check(rc int32) error {
 	return c.asError(rc)
 }
 
-// asError makes an Error of a result code, with the connection's message.
+// asError returns an Error for a result code, including the connection's error message.
 func (c *Conn) asError(rc int32) error {
 	text := libc.GoString(sqlite3.Xsqlite3_errstr(c.tls, rc))
 	if c.handle != 0 {

@@ -1,13 +1,10 @@
-// Package direct runs prepared statements on SQLite without database/sql. For an
-// append, that layer, the driver's own checks, and the copies that both make would cost
-// as much as SQLite's own work, most of all where appends are rare and their code has
-// left the processor's caches.
+// Package direct runs prepared SQLite statements without database/sql. For an append, that layer, the driver's checks
+// and their copying would cost as much as SQLite's own work, especially when appends are rare and the code is no
+// longer in the CPU caches. Start with stmt.go.
 //
-// An append walked through: the room log opened one Conn and prepared a Stmt for each
-// step. For each record it reserves space for the text (Stmt.Reserve), binds every
-// parameter, and runs the statement (Stmt.Run).
+// The caller opens a Conn and prepares a Stmt once. For each execution it reserves space for the text parameters
+// (Stmt.Reserve), binds every parameter, and calls Stmt.Run.
 //
-// The package knows nothing of rooms and starts no goroutine. A Conn and its statements
-// are for one goroutine at a time; nothing here locks. Text is bound without a
-// terminating zero, and SQLite makes no copy of it.
+// The package has no knowledge of rooms and starts no goroutines. A Conn and its statements are not safe for
+// concurrent use. Text is bound without a terminating zero, and SQLite does not copy it.
 package direct

@@ -8,13 +8,13 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// Stmt is a prepared statement. One run is: bind every parameter, Step until it
-// returns false, Reset. What was bound stays bound.
+// Stmt is a prepared statement. To execute it, bind every parameter, call Step until it returns false, and call
+// Reset. Bindings persist across executions.
 type Stmt struct {
 	conn   *Conn
 	handle uintptr // SQLite's statement
 
-	// The bound text, in SQLite's memory:
+	// Buffer for bound text, in SQLite's memory.
 	textBuf  uintptr
 	textCap  int // in bytes
 	textUsed int
@@ -45,8 +45,7 @@ func (s *Stmt) Close() error {
 	return s.conn.check(rc)
 }
 
-// Reserve forgets the text of the run before and makes space for n bytes of
-// text in the next, before any of them is bound.
+// Reserve discards the previous execution's text and allocates space for n bytes. Call it before binding any text.
 func (s *Stmt) Reserve(n int) error {
 	s.textUsed = 0
 	if n <= s.textCap && s.textBuf != 0 {
@@ -62,12 +61,12 @@ func (s *Stmt) Reserve(n int) error {
 	return nil
 }
 
-// BindInt binds parameter i, from 1 on.
+// BindInt binds parameter i, counting from 1.
 func (s *Stmt) BindInt(i int, v int64) error {
 	return s.conn.check(sqlite3.Xsqlite3_bind_int64(s.conn.tls, s.handle, int32(i), v))
 }
 
-// BindText binds parameter i, from 1 on; Reserve must have made space for it.
+// BindText binds parameter i, counting from 1. Reserve must have allocated space for it.
 func (s *Stmt) BindText(i int, v string) error {
 	if len(v) > s.textCap-s.textUsed || s.textBuf == 0 {
 		return fmt.Errorf("bind %d bytes of text: %d are reserved", len(v), s.textCap-s.textUsed)
@@ -77,7 +76,7 @@ func (s *Stmt) BindText(i int, v string) error {
 	return s.conn.check(sqlite3.Xsqlite3_bind_text(s.conn.tls, s.handle, int32(i), at, int32(len(v)), sqlite3.SQLITE_STATIC))
 }
 
-// Step goes on to the next row; it returns false if there is none.
+// Step advances to the next row, and returns false if there is none.
 func (s *Stmt) Step() (row bool, err error) {
 	switch rc := sqlite3.Xsqlite3_step(s.conn.tls, s.handle); rc {
 	case sqlite3.SQLITE_ROW:
@@ -89,22 +88,22 @@ func (s *Stmt) Step() (row bool, err error) {
 	}
 }
 
-// Int is column i of the row, from 0 on.
+// Int returns column i of the current row, counting from 0.
 func (s *Stmt) Int(i int) int64 {
 	return sqlite3.Xsqlite3_column_int64(s.conn.tls, s.handle, int32(i))
 }
 
-// Text is column i of the row, from 0 on. It stays in SQLite's memory and is valid until the
-// next Step or Reset: clone what is kept.
+// Text returns column i of the current row, counting from 0. The string points into SQLite's memory and is valid only
+// until the next Step or Reset; clone it to keep it.
 func (s *Stmt) Text(i int) string {
 	at := sqlite3.Xsqlite3_column_text(s.conn.tls, s.handle, int32(i))
 	return unsafe.String((*byte)(pointer(at)), sqlite3.Xsqlite3_column_bytes(s.conn.tls, s.handle, int32(i)))
 }
 
-// Reset ends a run and frees its locks. If it had an error, Step has returned that before.
+// Reset ends an execution and releases its locks. Any error has already been returned by Step.
 func (s *Stmt) Reset() { sqlite3.Xsqlite3_reset(s.conn.tls, s.handle) }
 
-// Run is one run of a statement that gives no rows.
+// Run executes a statement that returns no rows.
 func (s *Stmt) Run() error {
 	_, err := s.Step()
 	s.Reset()
