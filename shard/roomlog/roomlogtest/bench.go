@@ -9,9 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// BenchmarkAppend appends batches of several sizes to a fresh log, made by open. It
-// reports the time and the processor time for each record. others returns the processor
-// time that other processes have used for the log; nil if there are none.
+// BenchmarkAppend appends batches of several sizes to a fresh log returned by open, and reports wall and CPU time per
+// record. others returns the CPU time that other processes have spent on the log, and may be nil.
 func BenchmarkAppend(b *testing.B, open func(*testing.B) roomlog.Log, others func() time.Duration) {
 	for _, size := range []int{1, 16, 64} {
 		b.Run(strconv.Itoa(size), func(b *testing.B) {

@@ -9,14 +9,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// change returns the records that give a message another text; "" deletes it.
+// change returns the records that replace a message's text. An empty text deletes the message.
 func change(seq uint64, of roomlog.Record, text string) []roomlog.Record {
 	of.Epoch = max(of.Epoch, 1)
 	return []roomlog.Record{set(of.Room, seq, comms.ChangeOf(of.Seq, "").Key, ""), of.WithText(text)}
 }
 
-// changes tests that a changed message stands where it was, whatever is written, closed and
-// erased afterwards.
+// testChanges tests that a changed message keeps its position across later writes, reopening and erasure.
 func changes(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	own, err := l.Acquire(ctx, 5, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})

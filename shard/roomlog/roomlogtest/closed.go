@@ -11,7 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// closedPersonalRoom tests that Erase takes all facts away from a closed personal room, too, and what was said of them.
+// testClosedPersonalRoom tests that Erase also removes the facts of a closed personal room, and the text of the
+// records that set them.
 func closedPersonalRoom(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 6
@@ -41,8 +42,8 @@ func closedPersonalRoom(t *testing.T, impl Implementation) {
 	}
 }
 
-// closedRooms tests that Erase takes the text of closed rooms away, and nothing else: neither
-// their sequences and facts, nor other rooms.
+// testClosedRooms tests that Erase removes the text of closed rooms, but leaves their sequences and facts, and other
+// rooms, intact.
 func closedRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 6
@@ -73,7 +74,7 @@ func closedRooms(t *testing.T, impl Implementation) {
 	if err := l.Append(ctx, partition, own.Epoch, edit); err != nil {
 		t.Fatal(err)
 	}
-	// A log that was imported may have the closing in one append with the last messages.
+	// After an import, the closing record may share an append with the last messages.
 	last := []roomlog.Record{message("go", 602, "last"), set("go", 603, comms.FactClosed, "yes")}
 	if err := l.Append(ctx, partition, own.Epoch, last); err != nil {
 		t.Fatal(err)

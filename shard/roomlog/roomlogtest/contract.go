@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// sequences writes the sequences of records as "1 2 3", or the error.
+// sequences formats the sequences of records as "1 2 3", or returns the error text.
 func sequences(records []roomlog.Record, err error) string {
 	if err != nil {
 		return err.Error()
@@ -24,7 +24,7 @@ func sequences(records []roomlog.Record, err error) string {
 	return strings.Join(words, " ")
 }
 
-// appendReadAndList tests one shard that uses one partition, with every way to read.
+// testAppendReadAndList tests every kind of read with one shard and one partition.
 func appendReadAndList(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if o, err := l.Owner(ctx, 3); err != nil || o.Epoch != 0 || o.Boot != "" {
@@ -87,8 +87,8 @@ func appendReadAndList(t *testing.T, impl Implementation) {
 	}
 }
 
-// privateRooms tests that rooms are stored if their names have the signs of private ones, even if
-// only such a sign tells two of them apart.
+// testPrivateRooms tests room names with the special characters of private rooms, including names that differ only in
+// such a character.
 func privateRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
@@ -119,7 +119,7 @@ func privateRooms(t *testing.T, impl Implementation) {
 	}
 }
 
-// oneWriter tests that only the holder under the newest epoch can write.
+// testOneWriter tests that only the owner with the newest epoch can write.
 func oneWriter(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	a, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b1"})
@@ -170,7 +170,7 @@ func oneWriter(t *testing.T, impl Implementation) {
 	if now, err := l.Owner(ctx, 0); err != nil || now.Released || now.NextName != "" || now.Handover != nil {
 		t.Errorf("the release is still in the record: %+v, %v", now, err)
 	}
-	// An epoch that is asked for is issued if it is higher than the next.
+	// A requested epoch is used if it is higher than the next one.
 	for _, e := range []struct{ ask, want uint64 }{{1 << 41, 1 << 41}, {7, 1<<41 + 1}} {
 		if c, err = l.Acquire(ctx, 0, c, roomlog.Owner{Epoch: e.ask, Name: "s4", Boot: "b4"}); err != nil || c.Epoch != e.want {
 			t.Fatalf("asked for epoch %d: %+v, %v", e.ask, c, err)
@@ -184,7 +184,7 @@ func oneWriter(t *testing.T, impl Implementation) {
 	}
 }
 
-// allOrNothing tests that a batch with a wrong record stores none of the others.
+// testAllOrNothing tests that a batch with an invalid record stores nothing.
 func allOrNothing(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
@@ -217,7 +217,7 @@ func allOrNothing(t *testing.T, impl Implementation) {
 	}
 }
 
-// unknownKinds tests that records of kinds that this program does not know are kept.
+// testUnknownKinds tests that records of unknown kinds are preserved.
 func unknownKinds(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
@@ -233,7 +233,7 @@ func unknownKinds(t *testing.T, impl Implementation) {
 	}
 }
 
-// racingAcquires tests that one of several acquires from the same record succeeds.
+// testRacingAcquires tests that exactly one of several concurrent acquires from the same owner record succeeds.
 func racingAcquires(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	var from roomlog.Owner
@@ -258,7 +258,7 @@ func racingAcquires(t *testing.T, impl Implementation) {
 	}
 }
 
-// roll tests entries, heartbeats, and a name that a newer process has taken.
+// testRegistry tests registry entries, heartbeats, and a node name taken over by a newer process.
 func roll(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	for _, boot := range []string{"1-old", "2-new"} {
@@ -275,7 +275,7 @@ func roll(t *testing.T, impl Implementation) {
 		t.Error(err)
 	}
 	after := entry(t, l, "2-new")
-	// A heartbeat without an answer may have entered, and the next one has read it.
+	// A heartbeat whose response was lost may have been stored, and then read by the retry.
 	if !slices.ContainsFunc(read, func(e roomlog.Entry) bool { return e.Boot == "2-new" && e.Beat == after.Beat-1 }) || len(read) != 2 {
 		t.Errorf("the heartbeat read %+v", read)
 	}
@@ -298,7 +298,7 @@ func roll(t *testing.T, impl Implementation) {
 	}
 }
 
-// entry returns the entry of boot, which must be on the roll.
+// entry returns the registry entry of boot, which must exist.
 func entry(t *testing.T, l roomlog.Log, boot string) roomlog.Entry {
 	t.Helper()
 	entries, err := l.Entries(t.Context())
@@ -312,7 +312,7 @@ func entry(t *testing.T, l roomlog.Log, boot string) roomlog.Entry {
 	return entries[i]
 }
 
-// pagesOfRooms tests that a list of rooms can be read page by page.
+// testRoomPaging tests that the list of rooms can be read page by page.
 func pagesOfRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 9, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
@@ -344,7 +344,7 @@ func pagesOfRooms(t *testing.T, impl Implementation) {
 	}
 }
 
-// reopened tests that CloseIdle loses nothing.
+// testReopen tests that CloseIdle loses nothing.
 func reopened(t *testing.T, impl Implementation) {
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// cutRooms tests that a room goes on without its oldest records, with its description and facts.
+// testTruncation tests that a truncated room remains usable, and keeps its topic and facts.
 func cutRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 8
@@ -124,7 +124,7 @@ func cutRooms(t *testing.T, impl Implementation) {
 		t.Errorf("the creation: %+v, %v", made, err)
 	}
 
-	// An import goes on with a room that was cut.
+	// An import may create a room that is already truncated.
 	imported := []roomlog.Record{creation("old", "d"), message("old", 70, "a"), message("old", 71, "b")}
 	if err := l.Append(ctx, partition, own.Epoch, imported); err != nil {
 		t.Fatal(err)
@@ -138,8 +138,8 @@ func cutRooms(t *testing.T, impl Implementation) {
 	}
 }
 
-// killedWhileCutting kills processes that cut a room and erase what was in it. The next one finds the room whole
-// from where it begins.
+// testKilledWhileTruncating kills processes while they truncate and erase a room. The next owner must find no gaps
+// from the room's first sequence on.
 func killedWhileCutting(t *testing.T, impl Implementation) {
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()

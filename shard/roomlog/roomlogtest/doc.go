@@ -1,17 +1,14 @@
-// Package roomlogtest is the conformance suite of room logs. Every implementation
-// passes it, in one process and, where several processes can share a log, with real
-// ones that are deposed, stopped and killed.
+// Package roomlogtest is the conformance suite for implementations of roomlog.Log, and is used only by tests. Most of
+// it runs in one process. If several processes can share the log, it also starts real ones, and then suspends them,
+// kills them and takes over their partitions. Start with roomlogtest.go.
 //
-// An implementation's test package calls Main in its TestMain and Test in a test. Main
-// decides what the process is: the test binary runs the tests, and is started again by
-// them, as the writer to be deposed.
+// An implementation's test package calls Main from TestMain, and Test from a test. The suite starts the test binary
+// again as a writer process, which Main detects.
 //
-// A take-over walked through: takeOvers starts a writer, which appends as fast as it can
-// and prints what was acknowledged. The test stops or kills it at a random moment,
-// acquires its partition and appends under the new epoch. Then the writer goes on, and
-// must find out that it was deposed. At the end the test compares the log's records with
-// what the writers printed.
+// In testTakeovers, a writer appends as fast as it can and prints what was acknowledged. The test suspends or kills
+// it at a random moment, acquires its partition and appends under the new epoch. A resumed writer must detect that it
+// has lost the partition. Finally, the test compares the log's records with the writers' output.
 //
-// Goroutines: one reads what a bystander prints, a writer in another partition that no
-// take-over may harm. It ends with that process.
+// One goroutine reads the output of a bystander, a writer on another partition that takeovers must not disturb. The
+// goroutine ends with that process.
 package roomlogtest

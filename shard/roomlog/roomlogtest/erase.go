@@ -16,14 +16,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// secret is a text that no other has.
+// secret returns a unique text that FindInFiles can search for.
 func secret(n int) string {
 	return fmt.Sprintf("secret-%06d-", n) + strings.Repeat("s", rand.IntN(300))
 }
 
-// WriteAndDelete has people say secrets in three rooms of a partition that was never used. Then
-// some of them are edited, some are deleted, and one room is closed. It returns what must be
-// found in the files after an erasing, and what must not.
+// WriteAndDelete posts unique texts to rooms of an unused partition, then edits and deletes some of them and closes
+// rooms. It returns the texts that must remain in the files after Erase, and those that must not.
 func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][]byte) {
 	t.Helper()
 	ctx := t.Context()
@@ -66,7 +65,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	goes = append(goes, []byte(batch[0].Content), []byte(batch[1].Content))
 	store()
 	goes = append(goes, leaveBehind(t, l, partition, own.Epoch)...)
-	// Somebody is deleted: a personal room is closed, and another room loses the text with which it was made.
+	// Simulate deleting a user: close a personal room, and remove another room's initial topic.
 	drafts, made := secret(1_003), creation("hill", secret(1_004))
 	goes = append(goes, []byte(drafts), []byte(made.Content))
 	batch = []roomlog.Record{creation("@sue", ""), set("@sue", 1, comms.FactVisit, drafts), made}
@@ -75,7 +74,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	store()
 	batch = []roomlog.Record{message("hill", 1, "one"), message("hill", 2, "two")}
 	store()
-	if rand.IntN(2) == 0 { // a log may keep the creation elsewhere then
+	if rand.IntN(2) == 0 { // a truncated room may store its creation record elsewhere
 		if err := l.Cut(ctx, partition, own.Epoch, "hill", 2); err != nil {
 			t.Fatal(err)
 		}
@@ -105,14 +104,14 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 				records = append(records, batch[0])
 				store()
 			}
-			if name == closed && rand.IntN(2) == 0 { // the room is closed while it has the edited text
+			if name == closed && rand.IntN(2) == 0 { // leave the edited text in place when the room is closed
 				continue
 			}
 			batch = change(uint64(len(records)+1), records[i], "")
 			records = append(records, batch[0])
 			store()
 		}
-		if name != closed { // the newest description may be among them
+		if name != closed { // the current topic may have been deleted
 			batch = []roomlog.Record{{Room: name, Seq: uint64(len(records) + 1), Kind: roomlog.KindTopic, User: "bob", ID: "topic", Content: "d"}}
 			store()
 		}
@@ -124,7 +123,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	return stays, append(goes, deleteAndCut(t, l, partition, own.Epoch)...)
 }
 
-// deleteAndCut deletes messages of a room that then loses all that is old. Their text must go all the same.
+// deleteAndCut deletes messages of a room and then truncates it. Their text must still be erased.
 func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes [][]byte) {
 	t.Helper()
 	const room, all = "den", 40
@@ -154,8 +153,8 @@ func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goe
 	return goes
 }
 
-// leaveBehind stores what clients leave behind in a personal room, and what is read meanwhile. Each takes the place of the
-// one before, and in the end the last is taken away.
+// storeClientState repeatedly replaces the saved client state in a personal room, with read marks in between, and
+// finally removes it. It returns the texts that must be erased.
 func leaveBehind(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes [][]byte) {
 	t.Helper()
 	const room = "@ada"
@@ -182,7 +181,7 @@ func leaveBehind(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes
 	return goes
 }
 
-// Erase has the log erase a partition. Several attempts are interrupted before the last one.
+// Erase erases a partition, after several deliberately interrupted attempts.
 func Erase(t *testing.T, l roomlog.Log, partition int, epoch uint64) {
 	t.Helper()
 	for after := time.Millisecond; after < 100*time.Millisecond; after *= 2 {
@@ -195,17 +194,17 @@ func Erase(t *testing.T, l roomlog.Log, partition int, epoch uint64) {
 	}
 }
 
-// FindInFiles counts which of the texts are in a file below the directories. Another process
-// reads the files: when this one closes a file of SQLite's, it loses its locks on it.
+// FindInFiles counts how many of the texts occur in files below dirs. It reads them in a separate process, because
+// closing an SQLite file in this one would drop its locks.
 func FindInFiles(t *testing.T, texts [][]byte, dirs ...string) (found int, example string) {
 	t.Helper()
 	grep := exec.Command("grep", append([]string{"-raoHE", "secret-[0-9]{6}[-0-9]"}, dirs...)...)
-	grep.Env = append(os.Environ(), "LC_ALL=C") // else it looks for characters in what is none
+	grep.Env = append(os.Environ(), "LC_ALL=C") // treat the files as bytes
 	out, err := grep.Output()
 	if errors.Is(err, exec.ErrNotFound) {
 		t.Fatal(err)
 	}
-	in := map[string]string{} // by beginning of a text: a file that has it
+	in := map[string]string{} // maps a text's prefix to a file that contains it
 	for line := range strings.Lines(string(out)) {
 		if at := strings.LastIndex(line, ":secret-"); at >= 0 {
 			in[strings.TrimSuffix(line[at+1:], "\n")] = line[:at]

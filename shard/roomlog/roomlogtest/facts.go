@@ -10,14 +10,14 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// set is a record that sets a fact.
+// set returns a record that sets a fact.
 func set(room string, seq uint64, key, value string) roomlog.Record {
 	r := message(room, seq, key)
 	r.Kind, r.Content = roomlog.KindSet, roomlog.SetContent("sets "+key, comms.Fact{Key: key, Value: value})
 	return r
 }
 
-// factsOf returns the facts that records leave, as the contract says.
+// factsOf returns the facts that result from records according to the contract.
 func factsOf(records []roomlog.Record) (facts map[string]string) {
 	for _, r := range records {
 		if fact, ok := r.Fact(); ok {
@@ -27,8 +27,7 @@ func factsOf(records []roomlog.Record) (facts map[string]string) {
 	return facts
 }
 
-// facts tests that the newest value of each key is known, and that one which was not stored
-// changes nothing.
+// testFacts tests that the log returns the newest value of each fact, and that rejected appends change nothing.
 func facts(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	own, err := l.Acquire(ctx, 4, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
@@ -111,7 +110,7 @@ func facts(t *testing.T, impl Implementation) {
 	}
 }
 
-// manyFacts tests a room that has as many facts as one may have.
+// testManyFacts tests a room with the maximum number of facts.
 func manyFacts(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
@@ -132,7 +131,7 @@ func manyFacts(t *testing.T, impl Implementation) {
 	}
 }
 
-// versions tests that the version of what is stored can be changed, and is kept.
+// testVersions tests that the storage format version can be changed and persists.
 func versions(t *testing.T, impl Implementation) {
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()

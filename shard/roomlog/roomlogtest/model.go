@@ -15,19 +15,18 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// model is what a partition must hold after the calls so far.
+// model is the expected state of a partition after the calls so far.
 type model struct {
 	log          roomlog.Log
 	owner        roomlog.Owner
-	formerOwners []roomlog.Owner             // what the owner record was before
-	rooms        map[string][]roomlog.Record // all that was stored
-	removed      map[string]int              // how many of them were cut off
+	formerOwners []roomlog.Owner             // earlier values of the owner record
+	rooms        map[string][]roomlog.Record // all records ever stored, by room
+	removed      map[string]int              // number of truncated records, by room
 	epochOf      map[string]uint64           // by room: the epoch of its creation
-	n            int                         // messages appended so far; makes their contents differ
+	n            int                         // number of messages appended; makes their content unique
 }
 
-// againstModel makes random calls, valid and invalid ones, on the log and on the model,
-// and compares them.
+// testAgainstModel makes random calls, both valid and invalid, and compares the log with the model.
 func againstModel(t *testing.T, impl Implementation) {
 	l := open(t, impl, impl.Fresh(t))
 	fewerChecks(t, impl.Share)
@@ -54,7 +53,7 @@ func againstModel(t *testing.T, impl Implementation) {
 	})
 }
 
-// fewerChecks divides rapid's number of runs, by 4 at least unless the tests are to do all that they can.
+// fewerChecks divides rapid's number of runs by share, and by at least 4 unless long tests are enabled.
 func fewerChecks(t *testing.T, share int) {
 	if !wantsLong() {
 		share = max(share, 4)
@@ -71,7 +70,7 @@ func fewerChecks(t *testing.T, share int) {
 	t.Cleanup(func() { checks.Value.Set(was) }) //nolint:errcheck // it was its value
 }
 
-// acquire takes the partition from its present owner, which must succeed.
+// acquire takes the partition from its current owner, which must succeed.
 func (m *model) acquire(t *rapid.T, p int) {
 	boot := rapid.SampledFrom([]string{"b1", "b2", "b3"}).Draw(t, "boot")
 	got, err := m.log.Acquire(t.Context(), p, m.owner, roomlog.Owner{Name: "s" + boot, Boot: boot, Addr: "h:" + boot})
@@ -112,7 +111,7 @@ func (m *model) release(t *rapid.T, p int) {
 	m.owner.Released, m.owner.NextName, m.owner.NextAddr, m.owner.Handover = true, "n", "a", []byte("h")
 }
 
-// append writes a batch over some rooms, each of which may be new.
+// append writes a batch to several rooms, creating them if necessary.
 func (m *model) append(t *rapid.T, p int) {
 	var batch []roomlog.Record
 	next := map[string]int{}
@@ -129,7 +128,7 @@ func (m *model) append(t *rapid.T, p int) {
 		r := message(name, uint64(next[name]), fmt.Sprint("m", m.n))
 		r.Kind = rapid.SampledFrom([]roomlog.Kind{roomlog.KindMessage, roomlog.KindTopic, 77}).Draw(t, "kind")
 		r.Own = rapid.Bool().Draw(t, "own")
-		if rapid.IntRange(0, 9).Draw(t, "sets") == 9 { // not more, since each is synced
+		if rapid.IntRange(0, 9).Draw(t, "sets") == 9 { // rarely, since each one is synced
 			r.Kind = roomlog.KindSet
 		}
 		if r.Kind == roomlog.KindSet {
@@ -158,7 +157,7 @@ func (m *model) append(t *rapid.T, p int) {
 	}
 }
 
-// change gives some messages of a room other texts. Those that were cut off are not stored again.
+// change replaces the text of some messages of a room. Truncated ones must not reappear.
 func (m *model) change(t *rapid.T, p int) {
 	if m.owner.Epoch == 0 || m.owner.Released {
 		t.Skip("there is no owner")
@@ -209,7 +208,7 @@ func (m *model) cut(t *rapid.T, p int) {
 	}
 }
 
-// erase erases what changed messages said, which changes nothing that the log returns.
+// erase calls Erase, which must not change anything that the log returns.
 func (m *model) erase(t *rapid.T, p int) {
 	if m.owner.Epoch == 0 || m.owner.Released {
 		t.Skip("there is no owner")
@@ -219,7 +218,7 @@ func (m *model) erase(t *rapid.T, p int) {
 	}
 }
 
-// appendStale tries to append under an epoch that is over.
+// appendStale tries to append under an old epoch.
 func (m *model) appendStale(t *rapid.T, p int) {
 	if m.owner.Epoch < 2 {
 		t.Skip("no epoch was before")
@@ -271,7 +270,7 @@ func (m *model) check(t *rapid.T, p int) {
 	}
 }
 
-// first is what RoomInfo.First must be.
+// first returns the expected RoomInfo.First.
 func (m *model) first(room string) uint64 {
 	if m.removed[room] == 0 {
 		return 0

@@ -14,9 +14,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// CutMost has a room of a million messages lose 900,000 while people talk there, and logs how long appends wait and
-// what the files in dirs take. They must shrink to under a fifth within some time. It returns the longest pause, and that
-// of an erasing of the smaller files alone. Only PX_CUT=1 runs it.
+// CutMost truncates 900,000 of a room's million messages during concurrent appends, and logs append latency and the
+// size of dirs, which must shrink to under a fifth within the given time. It returns the longest append delay, and
+// for comparison the delay caused by erasing one message afterwards. It runs only with PX_CUT=1.
 func CutMost(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) (longest, alone time.Duration) {
 	if os.Getenv("PX_CUT") == "" {
 		t.Skip("takes minutes; PX_CUT=1 runs it")
@@ -43,7 +43,7 @@ func CutMost(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) 
 	before := sizeOf(t, dirs)
 	t.Logf("%d messages take %d MiB", all, before>>20)
 
-	// during has somebody talk while f runs.
+	// during appends continuously while f runs, and returns the longest delay.
 	during := func(what string, f func() error) time.Duration {
 		t.Helper()
 		began := time.Now()
@@ -96,7 +96,7 @@ func CutMost(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) 
 	return longest, during("erasing one message", erase)
 }
 
-// sizeOf is how many bytes the files below the directories have.
+// sizeOf returns the total size in bytes of the files below dirs.
 func sizeOf(t *testing.T, dirs []string) (size int64) {
 	t.Helper()
 	for _, dir := range dirs {

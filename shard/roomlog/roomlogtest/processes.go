@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// takeOver makes this process the holder. If victim blocks that, stopped inside a
-// transaction, it is ended by force; forced reports whether that was needed.
+// takeOver makes this process the partition's owner. If victim blocks that by being suspended inside a transaction,
+// it is killed, and forced is true.
 func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess) (own roomlog.Owner, forced bool) {
 	t.Helper()
 	ctx := t.Context()
@@ -29,11 +29,11 @@ func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess)
 			return own, forced
 		}
 		var blocked *roomlog.BlockedError
-		if errors.As(err, &blocked) && blocked.OS.PID != 0 { // 0: not known this time
+		if errors.As(err, &blocked) && blocked.OS.PID != 0 { // 0 means that the holder is unknown on this attempt
 			if blocked.OS.PID != victim.cmd.Process.Pid {
 				t.Fatalf("the process named as being in the way is %d, not %d", blocked.OS.PID, victim.cmd.Process.Pid)
 			}
-			// If the victim was only slow, it has gone on by now, and End refuses.
+			// If the victim was merely slow, it has released the lock by now, and End fails.
 			endErr := l.(roomlog.Forcer).End(ctx, blocked)
 			forced = forced || endErr == nil
 			err = errors.Join(err, endErr)
@@ -44,8 +44,8 @@ func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess)
 	}
 }
 
-// appendAfterTakeOver appends to the partition's room as its new owner. The old one may have
-// been slow inside a transaction, which delays others only.
+// appendAfterTakeOver appends to the partition's room as its new owner. It retries refusals, because the former owner
+// may be slow inside a transaction.
 func appendAfterTakeOver(t *testing.T, l roomlog.Log, partition int, own roomlog.Owner, seq uint64) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; {
@@ -59,23 +59,22 @@ func appendAfterTakeOver(t *testing.T, l roomlog.Log, partition int, own roomlog
 	}
 }
 
-// wantsLong reports whether the tests are to do all that they can, as .ci/run has them.
+// wantsLong reports whether the long versions of tests are enabled, as they are in CI.
 func wantsLong() bool { return !testing.Short() && os.Getenv("PX_LONG") != "" }
 
-// takeOvers deposes real processes and checks what the log promises: no acknowledged
-// record is missing, nothing of a deposed writer enters after its successor's first
-// append, deposed writers that live find out, and a process that is ended by force is the
-// one that blocked the take-over.
+// testTakeovers takes partitions from real processes and checks the log's guarantees: no acknowledged record is lost,
+// nothing from a former owner is stored after its successor's first append, surviving former owners detect the
+// takeover, and only the process that blocks a takeover is killed.
 func takeOvers(t *testing.T, impl Implementation) {
 	share, long := max(1, impl.Share), wantsLong()
 	if !long {
 		share *= 10
 	}
-	least, after := 2, uint64(100) // take-overs of each kind, appends after each
+	least, after := 2, uint64(100) // minimum takeovers per mode, appends after each
 	if share >= 20 {
 		least, after = 1, 20
 	}
-	failing := "" // the test binary with failpoints: to build it takes longer than all the rest
+	failing := "" // test binary with failpoints; building it takes longer than the tests
 	if long {
 		failing = withFailpoints(t)
 	}
@@ -98,11 +97,11 @@ func takeOvers(t *testing.T, impl Implementation) {
 
 	rng := rand.New(rand.NewPCG(1, 2))
 	acked := map[uint64]string{}
-	last := map[string]uint64{} // by boot id: the last sequence that a deposed writer can have written
+	last := map[string]uint64{} // by boot ID, the highest sequence that a former owner can have written
 	type mode struct {
 		name, failpoint, binary string
 		count                   int
-		then                    syscall.Signal // sent after some appends; 0: none
+		then                    syscall.Signal // sent after some appends; 0 for none
 		mustForce               bool
 	}
 	modes := []mode{
@@ -170,7 +169,7 @@ func takeOvers(t *testing.T, impl Implementation) {
 			}
 		}
 		mayForce := impl.Locks && !strings.Contains(m.name, "heartbeat")
-		inside := strings.Contains(m.name, "inside") && !impl.Locks // then it wakes up and must be refused
+		inside := strings.Contains(m.name, "inside") && !impl.Locks // it resumes and must be fenced
 		if m.mustForce && forced != count || forced != 0 && !mayForce || (inside || strings.Contains(m.name, "before")) && refused != count {
 			t.Errorf("%s: %d take-overs, %d ended by force, %d appends refused", m.name, count, forced, refused)
 		}
@@ -191,11 +190,11 @@ func takeOvers(t *testing.T, impl Implementation) {
 		all.takeOvers, all.refused, all.forced, all.unknown, lost, doubled)
 }
 
-// checkHistory reads all records and compares them with what was acknowledged. last is,
-// by boot id, the last sequence that a deposed writer can have written.
+// checkHistory reads all records and compares them with what was acknowledged. last gives, by boot ID, the highest
+// sequence that a former owner can have written.
 func checkHistory(t *testing.T, l roomlog.Log, partition int, acked map[uint64]string, last map[string]uint64) (lost, doubled int) {
 	t.Helper()
-	seen := map[string]bool{} // ids: a record's is given with its sequence
+	seen := map[string]bool{} // message IDs, which include the sequence
 	var next, epoch uint64 = 1, 0
 	for {
 		records, err := l.Read(t.Context(), partition, "go", next, 10_000, 1<<30)

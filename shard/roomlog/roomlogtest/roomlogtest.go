@@ -12,24 +12,23 @@ import (
 
 // Implementation is a room log under test.
 type Implementation struct {
-	// Open opens one process's access to the log that spec names.
+	// Open opens the log that spec names.
 	Open func(spec string) (roomlog.Log, error)
-	// Fresh names a log that was never used.
+	// Fresh returns the spec of an unused log.
 	Fresh func(t *testing.T) (spec string)
 	// Processes is true if several processes can open one spec.
 	Processes bool
-	// Locks is true if a process stopped inside a transaction blocks its successor,
-	// which must end it by force (roomlog.Forcer).
+	// Locks is true if a process suspended inside a transaction blocks its successor, which must then kill it
+	// (roomlog.Forcer).
 	Locks bool
-	// Share divides the numbers of take-overs and of random runs, for logs
-	// where each costs much; 0 means 1.
+	// Share divides the number of takeovers and random runs, for logs on which they are expensive; 0 means 1.
 	Share int
 }
 
-// writerEnv carries the spec to a process that is to be a writer.
+// writerEnv is the environment variable that passes the spec to a writer process.
 const writerEnv = "ROOMLOGTEST_WRITER"
 
-// Main runs the tests, or, in a process that a test started, the writer.
+// Main runs the tests, or the writer if a test started this process.
 func Main(m *testing.M, impl Implementation) {
 	if spec := os.Getenv(writerEnv); spec != "" {
 		if err := runWriter(impl, spec); err != nil {
@@ -82,12 +81,12 @@ func open(t *testing.T, impl Implementation, spec string) roomlog.Log {
 	return l
 }
 
-// message is a record whose fields follow from the arguments, so that it can be compared.
+// message returns a message record that is fully determined by the arguments, so that it can be compared.
 func message(room string, seq uint64, content string) roomlog.Record {
 	return roomlog.Record{Room: room, Seq: seq, Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprintf("%s-%d", content, seq), Time: int64(seq), Content: content}
 }
 
-// creation is the record that makes a room.
+// creation returns the record that creates a room.
 func creation(room, description string) roomlog.Record {
 	return roomlog.Record{Room: room, Kind: roomlog.KindCreated, User: "ada", Content: description}
 }

@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// searchedTexts are what the records and the searches of the tests are made of.
+// searchedTexts are the fragments from which test records and queries are built.
 var searchedTexts = []string{"a", "B", "ä", "İ", "ı", "s", "ß", "%", "_", `"`, "'", `\`, "*", "\n", " ", "👍🏽", "日", "Ω"}
 
-// searchFindsWhatAScanFinds compares searches for random texts with a look at all records.
+// testSearch compares searches for random texts with a scan of all records.
 func searchFindsWhatAScanFinds(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 3, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
@@ -66,7 +66,7 @@ func searchFindsWhatAScanFinds(t *testing.T, impl Implementation) {
 			if err != nil || len(found.Records) > q.Limit || q.Before > 1 && found.From >= q.Before {
 				t.Fatalf("%+v gave %+v, %v", q, found, err)
 			}
-			if found.Time != 0 && found.Time != int64(found.From) { // as message sets it
+			if found.Time != 0 && found.Time != int64(found.From) { // message sets Time to Seq
 				t.Fatalf("record %d has the time %d", found.From, found.Time)
 			}
 			if n := len(found.Records); n > 1 && found.Records[n-2].Time < q.Since {

@@ -17,18 +17,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Environment variables that tell a started writer more than the spec.
+// Environment variables that configure a writer process.
 const (
 	partitionEnv = "ROOMLOGTEST_PARTITION"
 	batchEnv     = "ROOMLOGTEST_BATCH" // records in each append
-	paceEnv      = "ROOMLOGTEST_PACE"  // time between two appends; empty: none
-	keepEnv      = "ROOMLOGTEST_KEEP"  // records that stay when others are appended; empty: all
+	paceEnv      = "ROOMLOGTEST_PACE"  // delay between appends; empty for none
+	keepEnv      = "ROOMLOGTEST_KEEP"  // records to keep when truncating; empty keeps all
 	failpointEnv = "PX_FAILPOINTS"
 )
 
-// runWriter is the process to be deposed. It takes its partition and appends until it is
-// fenced, with a heartbeat now and then. It prints the last sequence of each batch that
-// was acknowledged.
+// runWriter is the main function of a writer process. It acquires its partition and appends until it is fenced, with
+// occasional heartbeats. It prints the last sequence of each acknowledged batch.
 func runWriter(impl Implementation, spec string) error {
 	partition, err := strconv.Atoi(os.Getenv(partitionEnv))
 	if err != nil {
@@ -38,7 +37,7 @@ func runWriter(impl Implementation, spec string) error {
 	if err != nil {
 		return err
 	}
-	// A bystander appends slowly, to leave the processors to the other processes.
+	// A bystander appends slowly, to leave CPU time for the other processes.
 	pace := time.Nanosecond
 	if text := os.Getenv(paceEnv); text != "" {
 		if pace, err = time.ParseDuration(text); err != nil {
@@ -62,7 +61,7 @@ func runWriter(impl Implementation, spec string) error {
 		return err
 	}
 	own, err := l.Acquire(ctx, partition, from, roomlog.Owner{Name: "writer-" + boot, Boot: boot})
-	if errors.Is(err, roomlog.ErrConflict) { // stopped inside it, and overtaken
+	if errors.Is(err, roomlog.ErrConflict) { // suspended inside Acquire while another process took over
 		fmt.Println("fenced")
 		return errors.Join(l.Strike(ctx, boot), l.Close())
 	}
@@ -88,7 +87,7 @@ func runWriter(impl Implementation, spec string) error {
 		}
 		if errors.Is(err, roomlog.ErrUnknown) {
 			fmt.Println("unknown")
-			// As owners do: acquire again, and read the head
+			// Acquire again and read the head, as a shard does.
 			from, ownerErr := l.Owner(ctx, partition)
 			if ownerErr == nil && from.Boot != boot {
 				fmt.Println("fenced")
@@ -103,9 +102,9 @@ func runWriter(impl Implementation, spec string) error {
 			}
 			continue
 		}
-		if errors.Is(err, roomlog.ErrRefused) { // on a busy machine a take-over holds the lock for long
+		if errors.Is(err, roomlog.ErrRefused) { // on a busy host, a takeover can hold the lock for a long time
 			if pace > time.Nanosecond {
-				fmt.Println("refused") // a bystander says so: its next append must not go through
+				fmt.Println("refused") // a bystander's next append must then fail too
 			}
 			continue
 		}
@@ -132,20 +131,20 @@ func runWriter(impl Implementation, spec string) error {
 	}
 }
 
-// writerProcess is a started writer, as the test that drives it sees it.
+// writerProcess is the test's handle to a running writer.
 type writerProcess struct {
 	cmd     *exec.Cmd
-	lines   *bufio.Scanner    // what it prints
+	lines   *bufio.Scanner    // its standard output
 	boot    string            // its boot id, which is also the content of its records
 	batch   uint64            // records in each append
 	begins  uint64            // the room's first sequence after its last Cut
-	acked   map[uint64]string // by sequence: the boot id of the writer that it was acknowledged to; shared by all writers of a partition
-	fenced  bool              // it has found out that it was deposed
+	acked   map[uint64]string // boot ID that each sequence was acknowledged to; shared by a partition's writers
+	fenced  bool              // it has detected the takeover
 	refused bool              // a bystander's last append was refused
 	unknown int               // appends without a known outcome
 }
 
-// startWriter starts binary as a writer. more are further environment variables.
+// startWriter starts binary as a writer. more holds additional environment variables.
 func startWriter(t *testing.T, binary, spec string, partition, batch int, failpoint string, acked map[uint64]string, more ...string) *writerProcess {
 	t.Helper()
 	cmd := exec.Command(binary)
@@ -168,7 +167,7 @@ func startWriter(t *testing.T, binary, spec string, partition, batch int, failpo
 	return w
 }
 
-// read reads the next n lines that the writer prints, fewer if it ends.
+// read processes the writer's next n output lines, or fewer if it exits.
 func (w *writerProcess) read(t *testing.T, n int) {
 	t.Helper()
 	for ; n > 0 && w.lines.Scan(); n-- {

@@ -1,17 +1,18 @@
-// Package transfer copies all rooms from one room log to another through a file,
-// either way: SQLite to JetStream, JetStream to SQLite, or a copy to keep.
+// Package transfer exports all rooms of a log to a file and imports them into an
+// empty log, for backups and for migration between SQLite and JetStream. It does not
+// merge logs. Start with export.go and import.go.
 //
-// An export walked through: ExportFile counts rooms and records and writes the header.
-// For each partition it reads every room up to its present head, merges them (walk) and
-// writes their lines. Import reads the lines, appends the records to the new log under
-// their old epochs, reads each partition back, and compares its hash with the file's.
+// ExportFile counts the rooms and records and writes the header. For each partition it
+// then reads every room up to its current head, merges the rooms (walk) and writes
+// their lines. Import appends the records to the new log under their original epochs,
+// reads each partition back, and compares its hash with the file's.
 //
-// Goroutines: one renews the import's entry on the roll, and some end the partitions without
-// rooms. They end with the import.
+// An import runs one goroutine for heartbeats, and several that finish the partitions
+// without rooms. All end before it returns.
 //
-// # The file
+// # File format
 //
-// JSON lines, UTF-8, one object each, told apart by their first key:
+// The file is UTF-8 JSON Lines. The first key of each object gives its type:
 //
 //	{"px_export":2,"log":"3f…","partitions":271,"rooms":100,"records":200000}
 //	{"room":"go","partition":17,"epoch":3,"description":"gophers","creator":"ada","created":1764021200000}
@@ -20,38 +21,42 @@
 //	{"end":17,"rooms":1,"records":1,"sha256":"…"}
 //	{"total":true,"rooms":100,"records":200000,"sha256":"…"}
 //
-// The first line names the version of the log, which is that of the format, the log's
-// identity, the cluster's number of partitions, and the rooms and records when the export began (an
-// estimate: people go on talking). Partitions follow in ascending order, those without
-// rooms left out; within a partition lines are ordered by epoch, then room, then
-// sequence, so that a reader can store each epoch's records under that epoch. A room's
-// line comes before its first record and has the description as of its last one in the
-// file. It also has the creator, the time of creation and, if it differs, the first description.
-// Earlier versions ignore these three, and the hash leaves them out. If the room was cut, the line has
-// the number of its first record, and its facts, since the records that have set them may be gone.
+// The header has the log's version, which is also the format version, its identity,
+// the number of partitions, and the numbers of rooms and records when the export began.
+// Those are estimates, because users keep posting. Partitions follow in ascending
+// order, omitting those without rooms. Within a partition, lines are ordered by epoch,
+// room and sequence, so that an import can store each epoch's records under that epoch.
 //
-// # The hash
+// A room's line precedes its first record, and has the topic ("description") as of its
+// last record in the file. It also has the creator, the creation time and, if it
+// differs, the initial topic. Older versions ignore these three, and the hash excludes
+// them. For a truncated room, the line also has the first sequence and the facts,
+// because the records that set them may be gone.
 //
-// It does not depend on the file's bytes, so two logs are equal if their hashes
-// are. Numbers are unsigned varints (time a signed one), strings their length
-// and their bytes:
+// # Hashes
 //
-//	room      SHA-256 over each record: seq, epoch, kind, user, id, time, content
-//	partition SHA-256 over each room by name: name, description, number of records, the room's 32 bytes
-//	total     SHA-256 over each partition with rooms: its number, its 32 bytes
+// The hashes do not depend on the file's encoding, so two logs are equal if their
+// hashes are. Numbers are unsigned varints (time is signed), and strings are a length
+// followed by the bytes:
 //
-// # Going on after an interruption
+//	room       SHA-256 over each record: seq, epoch, kind, user, id, time, content
+//	partition  SHA-256 over each room by name: name, description, number of records, the room's 32 bytes
+//	total      SHA-256 over each partition with rooms: its number, its 32 bytes
 //
-// An export writes FILE.part and renames it at the end. Started again it keeps the
-// partitions that are whole in it, up to the first that has changed in the log since.
-// So the file has all that was stored when the second start began. If a room is cut while
-// it is read, the export goes on in the same way. An import stores
-// whole batches, and releases a partition only after reading it back and comparing it.
-// Started again with the same file it stores what is missing. Until it has ended, the log's version
-// has roomlog.Importing, so that nobody serves half of the rooms. EndWithoutRest ends it as it is.
+// # Resuming
+//
+// An export writes FILE.part and renames it at the end. When restarted, it keeps the
+// complete partitions in that file, up to the first that has since changed in the log,
+// so the result has everything that was stored when it restarted. It resumes in the
+// same way if a room is truncated while being read.
+//
+// An import stores whole batches, and releases a partition only after verifying it.
+// When restarted with the same file, it stores what is missing. Until it finishes, the
+// log's version includes roomlog.Importing, so that no shard serves a partial import.
+// EndWithoutRest aborts an import and keeps what was loaded.
 //
 // # Epochs
 //
-// Records keep theirs. The import leaves all partitions, also those that the export has
-// nothing of, under an epoch of their own: see roomlog.NewEpoch.
+// Records keep their epochs. The import leaves every partition, including those absent
+// from the export, under a new epoch: see roomlog.NewEpoch.
 package transfer

@@ -9,15 +9,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// importName is the import's name on the roll and in owner records.
+// importName is the import's node name in the heartbeat registry and in owner records.
 const importName = "import"
 
-// beatEvery is the time between two heartbeats of the import.
+// heartbeatInterval is the time between the import's heartbeats.
 const beatEvery = 500 * time.Millisecond
 
-// enroll checks that the log is not in use and was never used, but for an interrupted
-// import of the same export. It puts the import on the roll, so that no shard takes its
-// partitions. The caller must call leave.
+// register checks that the log is not in use and has never been used, except by an interrupted import of the same
+// export. It then adds the import to the heartbeat registry, so that no shard takes its partitions. The caller must
+// call leave.
 func (i *importer) enroll(ctx context.Context) (leave func() error, err error) {
 	if err := i.checkUnused(ctx); err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (i *importer) enroll(ctx context.Context) (leave func() error, err error) {
 	}, nil
 }
 
-// checkUnused returns an error if a process on the roll lives.
+// checkUnused returns an error if any node in the heartbeat registry is alive.
 func (i *importer) checkUnused(ctx context.Context) error {
 	var living []roomlog.Entry
 	err := retryRefused(ctx, func() (err error) { living, err = roomlog.Living(ctx, i.log); return err })

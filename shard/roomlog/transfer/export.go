@@ -15,15 +15,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Options configures an export or an import. Partitions is needed.
+// Options configures an export or an import. Partitions is required.
 type Options struct {
-	Partitions int                              // the cluster's constant
-	LeaveOut   []int                            // partitions that an export passes over
-	Progress   func(records, of uint64)         // called often, from one goroutine; nil: not called
-	Note       func(format string, args ...any) // called with messages for the person who started it; nil: not called
+	Partitions int                              // the cluster's number of partitions
+	LeaveOut   []int                            // partitions that an export skips
+	Progress   func(records, of uint64)         // called often, from one goroutine; may be nil
+	Note       func(format string, args ...any) // receives messages for the operator; may be nil
 }
 
-// defaults sets functions that do nothing where there are none.
+// applyDefaults replaces nil callbacks with no-ops.
 func (o *Options) defaults() {
 	if o.Progress == nil {
 		o.Progress = func(uint64, uint64) {}
@@ -40,7 +40,7 @@ type exporter struct {
 	w        *bufio.Writer
 	json     *json.Encoder // writes lines to w
 	total    *totalSum
-	done     uint64 // records written, or found in the file of an interrupted export
+	done     uint64 // records written, including those of an interrupted run
 	expected uint64 // records in the log when the export began
 }
 
@@ -61,8 +61,7 @@ func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Su
 	return e.writePartitions(ctx, 0)
 }
 
-// ExportFile writes all rooms of log to path. It continues an export to the same path
-// that was interrupted.
+// ExportFile writes all rooms of log to path. It resumes an interrupted export to the same path.
 func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options) (s Summary, err error) {
 	opts.defaults()
 	f, err := openPart(path)
@@ -82,10 +81,10 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	if err := os.Rename(path+".part", path); err != nil {
 		return s, err
 	}
-	return s, roomlog.SyncDir(filepath.Dir(path)) // after this, a person may delete the exported log
+	return s, roomlog.SyncDir(filepath.Dir(path)) // the operator may delete the exported log after this
 }
 
-// exportTo writes all rooms of log to f, but for those that an interrupted export has written there.
+// exportTo writes all rooms of log to f, keeping what an interrupted export has already written there.
 func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s Summary, err error) {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return s, err
@@ -122,7 +121,7 @@ func openPart(path string) (*os.File, error) {
 		return nil, err
 	}
 	if tryLock(f) {
-		err = checkMissing() // another export may have renamed the file before we locked it
+		err = checkMissing() // another export may have renamed the file before it was locked
 	} else {
 		err = fmt.Errorf("another export writes %s.part: wait for its end, or name another file", path)
 	}
@@ -132,9 +131,8 @@ func openPart(path string) (*os.File, error) {
 	return f, nil
 }
 
-// resume keeps the whole partitions of an interrupted export, up to the first that has
-// changed in the log since, and cuts off the rest. It returns the partition to continue
-// with; below 0 if the file has nothing.
+// resume keeps the complete partitions of an interrupted export, up to the first that has since changed in the log,
+// and truncates the rest. It returns the partition to continue with, or -1 if the file has no header.
 func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error) {
 	bad := func(err error) (int, error) { return 0, fmt.Errorf("%s: %w (remove it to begin anew)", f.Name(), err) }
 	in := newLineReader(f)
@@ -184,7 +182,7 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			e.total.add(*line)
 			e.done += line.Records
 			from, keep, s = line.End+1, in.offset, newPartitionSum()
-		case *totalLine: // the log may have more by now
+		case *totalLine: // the log may have grown since
 			return from, e.truncate(f, keep)
 		}
 	}
@@ -214,7 +212,7 @@ func (e *exporter) unchanged(ctx context.Context, from, to int, s *partitionSum)
 	return true, nil
 }
 
-// truncate cuts the file off at offset `at` and continues writing there.
+// truncate truncates the file at the given offset and continues writing there.
 func (e *exporter) truncate(f *os.File, at int64) error {
 	_, err := f.Seek(at, io.SeekStart)
 	if err := errors.Join(err, f.Truncate(at)); err != nil && !errors.Is(err, fs.ErrInvalid) {
@@ -223,7 +221,7 @@ func (e *exporter) truncate(f *os.File, at int64) error {
 	return nil
 }
 
-// version returns the version of the log.
+// version returns the log's storage format version.
 func (e *exporter) version(ctx context.Context) (v int, err error) {
 	err = retryRefused(ctx, func() (err error) { v, err = e.log.Version(ctx); return err })
 	return v, err
@@ -253,7 +251,7 @@ func (e *exporter) writeHeader(ctx context.Context) error {
 	return e.json.Encode(h)
 }
 
-// writePartitions writes the partitions from `from` on, and the last line.
+// writePartitions writes all partitions starting at from, and then the total line.
 func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, error) {
 	for p := from; p < e.opts.Partitions; p++ {
 		if slices.Contains(e.opts.LeaveOut, p) {
@@ -268,7 +266,7 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 	return e.total.Summary, errors.Join(e.json.Encode(line), e.w.Flush())
 }
 
-// writePartition writes the lines of one partition; none if it has no rooms.
+// writePartition writes the lines of one partition, or nothing if it has no rooms.
 func (e *exporter) writePartition(ctx context.Context, p int) error {
 	all, err := pinnedReadersOf(ctx, e.log, p)
 	if err != nil || len(all) == 0 {

@@ -15,40 +15,39 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Bounds of one append of an import.
+// Limits for one append during an import.
 const (
 	batchRecords = 256
 	batchBytes   = 512 << 10
 )
 
-// importer stores what an export says, partition by partition.
+// importer loads an export into a log, one partition at a time.
 type importer struct {
 	log  roomlog.Log
 	opts Options
-	boot string // its boot id as a holder of partitions, the same when it is started again
+	boot string // boot ID in owner records; unchanged when the import is restarted
 
-	total    *totalSum    // of the partitions finished
-	expected uint64       // records in the export, as its header says
-	done     uint64       // records stored, or found stored
+	total    *totalSum    // checksum of the finished partitions
+	expected uint64       // number of records according to the export's header
+	done     uint64       // records stored, including those of an earlier run
 	finished map[int]bool // by partition
 	ended    int          // partitions that an earlier run has finished
 
-	// Of the partition that is being imported:
-	partition   int               // -1: none
-	sum         *partitionSum     // of the export's lines so far
+	// State of the current partition.
+	partition   int               // -1 if there is none
+	sum         *partitionSum     // checksum of its lines so far
 	owner       roomlog.Owner     // the log's owner record
-	heads       map[string]uint64 // by room: the newest sequence that the log has
+	heads       map[string]uint64 // newest stored sequence of each room
 	wasComplete bool              // an earlier run has imported and released it
-	batch       []roomlog.Record  // to be appended, all of one epoch
+	batch       []roomlog.Record  // records to append, all of one epoch
 	batchSize   int               // bytes of content
 }
 
-// Import stores everything of an export in log, which must be empty, unless an
-// import of the same export was interrupted there. No shard may use the log
-// meanwhile, nor until the import has ended: see roomlog.Importing.
+// Import loads an export into log, which must be empty unless an import of the same export was interrupted there. No
+// shard may use the log until the import has finished: see roomlog.Importing.
 func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s Summary, err error) {
 	opts.defaults()
-	// An editor or a shell may have taken away the last line's end.
+	// An editor or a shell may have removed the final newline.
 	in := newLineReader(io.MultiReader(textfile.NewReader(r), strings.NewReader("\n")))
 	h, err := in.header(opts.Partitions)
 	if err != nil {
@@ -100,7 +99,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 	}
 }
 
-// setVersion gives the log a version, unless it has it.
+// setVersion sets the log's version if it differs.
 func (i *importer) setVersion(ctx context.Context, version int) error {
 	return retryRefused(ctx, func() error {
 		now, err := i.log.Version(ctx)
@@ -111,7 +110,7 @@ func (i *importer) setVersion(ctx context.Context, version int) error {
 	})
 }
 
-// room makes a room, unless the log has it.
+// importRoom creates a room, unless the log already has it.
 func (i *importer) room(ctx context.Context, line *roomLine) error {
 	if i.partition < 0 {
 		if err := i.beginPartition(ctx, line.Partition); err != nil {
@@ -125,7 +124,7 @@ func (i *importer) room(ctx context.Context, line *roomLine) error {
 	if _, there := i.heads[line.Room]; there {
 		return nil
 	}
-	// The room gets its newest description and facts at once; the records that set some of them follow.
+	// Set the room's current topic and facts immediately. The records that originally set them follow.
 	creation := roomlog.Record{Room: line.Room, Kind: roomlog.KindCreated, User: line.Creator, Time: line.Created, Content: line.Description}
 	if line.FirstDescription != nil {
 		creation.Content = *line.FirstDescription
@@ -134,7 +133,7 @@ func (i *importer) room(ctx context.Context, line *roomLine) error {
 	if err == nil && creation.Content != line.Description {
 		err = i.addToBatch(ctx, line.Epoch, roomlog.Record{Room: line.Room, Kind: roomlog.KindTopic, Content: line.Description})
 	}
-	for _, key := range slices.Sorted(maps.Keys(line.Facts)) { // a role comes before the time at which it ends, which it would take away
+	for _, key := range slices.Sorted(maps.Keys(line.Facts)) { // sorted, because setting a role resets its status and end time
 		if err == nil {
 			err = i.addToBatch(ctx, line.Epoch, roomlog.Record{Room: line.Room, Kind: roomlog.KindSet, Content: roomlog.SetContent("", comms.Fact{Key: key, Value: line.Facts[key]})})
 		}
@@ -142,7 +141,7 @@ func (i *importer) room(ctx context.Context, line *roomLine) error {
 	return err
 }
 
-// record stores a record, unless the log has it.
+// importRecord stores a record, unless the log already has it.
 func (i *importer) record(ctx context.Context, line *recordLine) error {
 	if i.partition < 0 || i.sum.rooms[line.In] == nil {
 		return fmt.Errorf("a record of %s, which has no line before", line.In)
@@ -157,8 +156,8 @@ func (i *importer) record(ctx context.Context, line *recordLine) error {
 	return i.addToBatch(ctx, r.Epoch, *r)
 }
 
-// addToBatch adds a record to the batch, and stores the batch first if it is full or has
-// another epoch. What makes a room and its first record stay together.
+// addToBatch adds a record to the batch, storing the batch first if it is full or has a different epoch. A room's
+// creation and its first record always stay in the same batch.
 func (i *importer) addToBatch(ctx context.Context, epoch uint64, r roomlog.Record) error {
 	r.Epoch = epoch
 	last := roomlog.Record{Seq: 1}
@@ -176,7 +175,7 @@ func (i *importer) addToBatch(ctx context.Context, epoch uint64, r roomlog.Recor
 	return nil
 }
 
-// beginPartition reads what the log has of a partition.
+// beginPartition makes partition the current one, and reads what the log already has of it.
 func (i *importer) beginPartition(ctx context.Context, partition int) error {
 	if partition < 0 || partition >= i.opts.Partitions {
 		return fmt.Errorf("there is no partition %d", partition)
@@ -190,7 +189,7 @@ func (i *importer) beginPartition(ctx context.Context, partition int) error {
 	return i.readHeads(ctx)
 }
 
-// ownerOf reads a partition's owner record; an error if it is not this import's.
+// ownerOf reads a partition's owner record. It returns an error if anything but this import has used the partition.
 func (i *importer) ownerOf(ctx context.Context, partition int) (o roomlog.Owner, err error) {
 	err = retryRefused(ctx, func() (err error) { o, err = i.log.Owner(ctx, partition); return err })
 	if err == nil && o.Epoch != 0 && o.Boot != i.boot {
@@ -199,7 +198,7 @@ func (i *importer) ownerOf(ctx context.Context, partition int) (o roomlog.Owner,
 	return o, err
 }
 
-// readHeads reads the heads of all rooms that the log has of the partition.
+// readHeads reads the heads of the current partition's stored rooms.
 func (i *importer) readHeads(ctx context.Context) error {
 	all, err := readersOf(ctx, i.log, i.partition)
 	for _, c := range all {
@@ -242,7 +241,7 @@ func (i *importer) storeBatch(ctx context.Context) error {
 			i.opts.Progress(i.done, i.expected)
 			return nil
 		}
-		// Leave out what is stored already, by an attempt that had no answer or an earlier run.
+		// Skip what an earlier run, or an attempt with a lost response, has already stored.
 		if lookErr := i.readHeads(ctx); lookErr != nil {
 			return errors.Join(err, lookErr)
 		}
@@ -275,15 +274,15 @@ func (i *importer) missing(batch []roomlog.Record) (left []roomlog.Record) {
 	return left
 }
 
-// acquire takes the partition under epoch, or under the next one if that is higher. The
-// export's epochs are kept, so that clients find what they have seen.
+// acquire takes the partition under epoch, or under the next epoch if that is higher. The export's epochs are
+// preserved, so that clients can resume from their last position.
 func (i *importer) acquire(ctx context.Context, epoch uint64) error {
 	own, err := i.log.Acquire(ctx, i.partition, i.owner, roomlog.Owner{Epoch: epoch, Name: importName, Boot: i.boot})
 	if err == nil {
 		i.owner = own
 		return nil
 	}
-	// It may have been stored, and the answer lost.
+	// The write may have succeeded even though the response was lost.
 	now, readErr := i.log.Owner(ctx, i.partition)
 	if readErr == nil && now.Epoch > i.owner.Epoch && now.Boot == i.boot {
 		i.owner = now
@@ -322,11 +321,11 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 	return nil
 }
 
-// leavePartition releases the partition under a new epoch, unless an earlier run has done it.
+// releasePartition releases the partition under a new epoch, unless an earlier run has done so.
 func (i *importer) leavePartition(ctx context.Context) error {
 	if !i.wasComplete {
-		// The exported cluster may have gone on after the export, and so may a cluster that
-		// was restored from it before. The new epoch is above theirs.
+		// The source cluster may have continued after the export, as may a cluster restored from it earlier. The new
+		// epoch is higher than theirs.
 		epoch := roomlog.NewEpoch(i.owner.Epoch, time.Now())
 		if err := retryRefused(ctx, func() error { return i.acquire(ctx, epoch) }); err != nil {
 			return err
@@ -339,7 +338,7 @@ func (i *importer) leavePartition(ctx context.Context) error {
 	return nil
 }
 
-// release gives the partition up.
+// release releases the partition, and checks the owner record if the outcome is in doubt.
 func (i *importer) release(ctx context.Context) error {
 	err := i.log.Release(ctx, i.partition, i.owner.Epoch, roomlog.Release{})
 	if err == nil {

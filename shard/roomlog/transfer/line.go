@@ -12,12 +12,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// version is the newest of the file's format. An export has the version of its log, and an
-// import gives it to the new one: only a log of VersionFacts has records that set facts, and only one of VersionCuts has
-// rooms that do not begin with their first record.
+// version is the newest file format version. An export has the version of its source log, and an import applies it to
+// the destination, because facts require VersionFacts and truncated rooms require VersionCuts.
 const version = roomlog.NewestVersion
 
-// maxLine bounds a line: content is at most 16 KiB, escaped at most six times that.
+// maxLine limits the length of a line. Content is at most 16 KiB, or six times that when escaped.
 const maxLine = 1 << 20
 
 // header is the first line.
@@ -36,14 +35,14 @@ type roomLine struct {
 	Epoch       uint64 `json:"epoch"`
 	Description string `json:"description"`
 
-	// Of a room whose creator is known. Earlier versions ignore these fields, so the hash leaves them out.
+	// The next three fields are set if the creator is known. Older versions ignore them, so the hash excludes them.
 	Creator          string  `json:"creator,omitempty"`
 	Created          int64   `json:"created,omitempty"`           // Unix milliseconds
-	FirstDescription *string `json:"first_description,omitempty"` // written by the creator, if it is not the current one
+	FirstDescription *string `json:"first_description,omitempty"` // the initial topic, if it differs from the current one
 
-	// Of a room that was cut:
+	// The remaining fields are set only for a truncated room.
 	First uint64            `json:"first,omitempty"` // sequence of its first record
-	Facts map[string]string `json:"facts,omitempty"` // since the records that have set them may be removed
+	Facts map[string]string `json:"facts,omitempty"` // included because the records that set them may be gone
 }
 
 // recordLine is one record of a room whose roomLine came before.
@@ -59,7 +58,7 @@ type recordLine struct {
 	Content string       `json:"content"`
 }
 
-// endLine ends a partition, with what it has and its hash.
+// endLine ends a partition, and gives its counts and hash.
 type endLine struct {
 	End     int    `json:"end"`
 	Rooms   uint64 `json:"rooms"`
@@ -67,7 +66,7 @@ type endLine struct {
 	Hash    string `json:"sha256"`
 }
 
-// totalLine is the last line, with what the file has and its hash.
+// totalLine is the last line, and gives the counts and hash of the whole file.
 type totalLine struct {
 	Total   bool   `json:"total"`
 	Rooms   uint64 `json:"rooms"`
@@ -75,11 +74,11 @@ type totalLine struct {
 	Hash    string `json:"sha256"`
 }
 
-// Summary is what was exported or imported.
+// Summary describes what was exported or imported.
 type Summary struct {
 	Rooms   uint64
 	Records uint64
-	Hash    string // of all, in hexadecimal
+	Hash    string // SHA-256 of all partitions, in hexadecimal
 }
 
 func (s Summary) String() string {
@@ -98,8 +97,8 @@ type lineReader struct {
 
 func newLineReader(r io.Reader) *lineReader { return &lineReader{r: bufio.NewReaderSize(r, maxLine)} }
 
-// next returns a pointer to one of the line types; errEndsEarly at the end of the file,
-// also if half a line stands there. It passes over blank lines.
+// next returns the next non-blank line as a pointer to one of the line types. It returns errEndsEarly at the end of
+// the file, even if the file ends with a partial line.
 func (l *lineReader) next() (any, error) {
 	b, err := l.read()
 	if err != nil {
@@ -115,7 +114,7 @@ func (l *lineReader) next() (any, error) {
 	return line, nil
 }
 
-// read returns the next line that is not blank, with its end.
+// read returns the next non-blank line, including its newline.
 func (l *lineReader) read() ([]byte, error) {
 	for {
 		b, err := l.r.ReadSlice('\n')
@@ -129,7 +128,7 @@ func (l *lineReader) read() ([]byte, error) {
 			return nil, errEndsEarly
 		case noText != nil && l.n == 1:
 			return nil, errors.New("this is no export: it does not begin with text")
-		case noText != nil: // it names the line
+		case noText != nil: // the error already has the line number
 			return nil, err
 		}
 		if err != nil {
@@ -191,8 +190,8 @@ func (l *lineReader) header(partitions int) (header, error) {
 	return *h, nil
 }
 
-// validIdentity reports whether s can be a log's identity. The import makes a file name
-// of it, so nothing else may pass.
+// validIdentity reports whether identity is a valid log identity. The check must be strict, because the import uses
+// it in a file name.
 func validIdentity(identity string) bool {
 	for _, c := range identity {
 		if (c < 'a' || c > 'z') && (c < '0' || c > '9') {

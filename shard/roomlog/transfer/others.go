@@ -5,12 +5,11 @@ import (
 	"sync"
 )
 
-// othersAtOnce is how many partitions endOthers ends at the same time.
+// finishConcurrency is the number of partitions that finishRemaining handles at once.
 const othersAtOnce = 16
 
-// endOthers calls end for all partitions that the import has not finished, each with an importer of
-// its own. Most of that is waiting, for the disk or for NATS servers, so that it is done for several
-// partitions at once.
+// finishRemaining calls end for every partition that the import has not finished, each with its own importer. The
+// calls run concurrently, because they mostly wait for the disk or for NATS servers.
 func (i *importer) endOthers(ctx context.Context, end func(ctx context.Context, alone *importer, partition int) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -24,7 +23,7 @@ func (i *importer) endOthers(ctx context.Context, end func(ctx context.Context, 
 					continue
 				}
 				if err := end(ctx, alone, p); err != nil {
-					stop(err) // the first one counts
+					stop(err) // the first error wins
 				}
 			}
 		})
@@ -39,8 +38,8 @@ func (i *importer) endOthers(ctx context.Context, end func(ctx context.Context, 
 	return context.Cause(ctx)
 }
 
-// endUnused gives a new epoch to a partition that the export has nothing of: the exported cluster may
-// have used it since.
+// finishUnused gives a new epoch to a partition that is absent from the export, because the source cluster may have
+// used it since.
 func (i *importer) endUnused(ctx context.Context, alone *importer, partition int) error {
 	if err := alone.beginPartition(ctx, partition); err != nil {
 		return err

@@ -11,21 +11,19 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// How long and how often a log that refuses is asked again. retryFor is longer than the
-// election of a stream's leader takes.
+// Retry timing for refused calls. retryTimeout is longer than a stream's leader election.
 const (
 	retryFor   = 30 * time.Second
 	retryEvery = 100 * time.Millisecond
 )
 
-// Bounds of a page of a room. Each room of a partition has one in memory.
+// Limits for one page of a room. Every room of a partition holds one page in memory.
 const (
 	pageRecords = 128
 	pageBytes   = 64 << 10
 )
 
-// retryRefused calls f again while the log refuses, for retryFor. It does not repeat a
-// read of damaged data.
+// retryRefused retries f for up to retryTimeout while it returns ErrRefused, unless the data is damaged.
 func retryRefused(ctx context.Context, f func() error) error {
 	deadline := time.Now().Add(retryFor)
 	for {
@@ -41,7 +39,7 @@ func retryRefused(ctx context.Context, f func() error) error {
 	}
 }
 
-// errCut means that a room has lost records that were to be read.
+// errTruncated means that a room was truncated while it was being read.
 var errCut = errors.New("old records were removed meanwhile: repeat the export")
 
 // roomReader reads one room page by page, from its first record to head.
@@ -49,10 +47,10 @@ type roomReader struct {
 	info        roomlog.RoomInfo
 	creation    roomlog.Record   // set by readCreations
 	head        roomlog.Position // the last record to be read
-	next        uint64           // sequence after those in page
-	page        []roomlog.Record // read and not yet passed on
-	hidesText   bool             // the records are passed on without their text
-	lineWritten bool             // walk has passed on the room's line
+	next        uint64           // the first sequence after page
+	page        []roomlog.Record // records read but not yet consumed
+	hidesText   bool             // strip the text from records
+	lineWritten bool             // walk has emitted the room's line
 }
 
 // fill reads the next page if page is empty and there are more records.
@@ -90,7 +88,7 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 	return nil
 }
 
-// hideClosed has closed rooms read as they are once the log has erased them, which takes a while.
+// hideClosed makes closed rooms read as if they were erased, since the log may not have erased them yet.
 func hideClosed(rooms []*roomReader) {
 	for _, c := range rooms {
 		if c.info.IsClosed() {
@@ -99,7 +97,7 @@ func hideClosed(rooms []*roomReader) {
 	}
 }
 
-// readCreations reads who has created the rooms.
+// readCreations reads the rooms' creation records.
 func readCreations(ctx context.Context, log roomlog.Log, partition int, rooms []*roomReader) error {
 	for _, c := range rooms {
 		err := retryRefused(ctx, func() (err error) { c.creation, err = log.Creation(ctx, partition, c.info.Name); return err })
@@ -110,15 +108,15 @@ func readCreations(ctx context.Context, log roomlog.Log, partition int, rooms []
 	return nil
 }
 
-// epoch is that of the room's next line.
+// epoch returns the epoch of the room's next line.
 func (c *roomReader) epoch() uint64 {
 	if len(c.page) > 0 {
 		return c.page[0].Epoch
 	}
-	return c.head.Epoch // of the creation, since the room has no records
+	return c.head.Epoch // the creation's epoch, since the room has no records
 }
 
-// line introduces the room.
+// line returns the line that introduces the room.
 func (c *roomReader) line(partition int) roomLine {
 	line := roomLine{Room: c.info.Name, Partition: partition, Epoch: c.epoch(), Description: c.info.Description, First: c.info.First}
 	if line.First > 0 {
@@ -138,11 +136,11 @@ func (c *roomReader) line(partition int) roomLine {
 	return line
 }
 
-// done reports whether walk has passed on the whole room.
+// done reports whether walk has emitted the whole room.
 func (c *roomReader) done() bool { return c.lineWritten && len(c.page) == 0 && c.next > c.head.Seq }
 
-// readersOf returns a reader for each of a partition's rooms, by name, which reads up to
-// the room's present head. The description may be of another moment; see pinnedReadersOf.
+// readersOf returns a reader for each of a partition's rooms, sorted by name, that reads up to the room's current
+// head. The topic may not be consistent with that head; see pinnedReadersOf.
 func readersOf(ctx context.Context, log roomlog.Log, partition int) (all []*roomReader, err error) {
 	for after := ""; ; {
 		var rooms []roomlog.RoomInfo
@@ -164,7 +162,7 @@ func readersOf(ctx context.Context, log roomlog.Log, partition int) (all []*room
 	}
 }
 
-// headOf is log.Head, tried again while the log refuses.
+// headOf calls log.Head with retries.
 func headOf(ctx context.Context, log roomlog.Log, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	err = retryRefused(ctx, func() (err error) { at, info, err = log.Head(ctx, partition, room); return err })
 	if err != nil {
@@ -173,8 +171,8 @@ func headOf(ctx context.Context, log roomlog.Log, partition int, room string) (a
 	return at, info, err
 }
 
-// pinnedReadersOf is readersOf, but each room's description is the one that its records
-// up to the head give it. What is read back of an import is compared with both.
+// pinnedReadersOf is like readersOf, but each room's topic is consistent with its records up to the head. An import
+// verifies both.
 func pinnedReadersOf(ctx context.Context, log roomlog.Log, partition int) ([]*roomReader, error) {
 	all, err := readersOf(ctx, log, partition)
 	for _, c := range all {
@@ -185,9 +183,9 @@ func pinnedReadersOf(ctx context.Context, log roomlog.Log, partition int) ([]*ro
 	return all, err
 }
 
-// pin finds the description that belongs to the head, and whether the room is closed there. It may
-// move the head on, to a later topic or the closing. A room in use gets new topics meanwhile, and
-// the two results of Head need not be of one moment.
+// pin determines the topic as of the head, and whether the room is closed at that point. It may advance the head to a
+// later topic change or to the closing. This is needed because a live room can change, and Head does not read its
+// position and topic atomically.
 func (c *roomReader) pin(ctx context.Context, log roomlog.Log, partition int) error {
 	_, info, err := headOf(ctx, log, partition, c.info.Name)
 	if err != nil {
@@ -197,8 +195,8 @@ func (c *roomReader) pin(ctx context.Context, log roomlog.Log, partition int) er
 	if err != nil {
 		return err
 	}
-	// If neither a topic nor the closing came between c.head and last, info is right. If one
-	// did, the loop below finds it, and info does not matter.
+	// info is correct unless the topic changed or the room was closed between c.head and last. In that case the loop
+	// below finds the record and overrides it.
 	between := &roomReader{info: info, head: last, next: c.head.Seq + 1}
 	c.info, c.next = info, max(info.First, 1)
 	if c.next > c.head.Seq+1 {

@@ -7,7 +7,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// EndWithoutRest ends an import that was interrupted and is not to go on. It returns what the log has.
+// EndWithoutRest aborts an interrupted import and makes the log usable with the data loaded so far. It returns a
+// summary of that data.
 func EndWithoutRest(ctx context.Context, log roomlog.Log, opts Options) (s Summary, err error) {
 	opts.defaults()
 	version, err := log.Version(ctx)
@@ -41,11 +42,11 @@ func EndWithoutRest(ctx context.Context, log roomlog.Log, opts Options) (s Summa
 	for _, end := range stored {
 		i.total.add(end)
 	}
-	i.total.line() // gives the summary its hash
+	i.total.line() // computes the summary's hash
 	return i.total.Summary, i.setVersion(ctx, version-roomlog.Importing)
 }
 
-// bootBefore returns the boot id that the interrupted import had as a holder of partitions.
+// previousBoot returns the boot ID that the interrupted import used in owner records.
 func (i *importer) bootBefore(ctx context.Context) (string, error) {
 	for p := range i.opts.Partitions {
 		if o, err := i.log.Owner(ctx, p); err != nil || o.Epoch != 0 {

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// partitionSum hashes one partition. Records of its rooms may come in any order of rooms.
+// partitionSum hashes one partition. Records of different rooms may be interleaved.
 type partitionSum struct {
-	names []string // of the rooms
+	names []string // room names
 	rooms map[string]*roomSum
 	buf   []byte // reused for the bytes of each record
 }
@@ -22,19 +22,19 @@ type roomSum struct {
 	description string
 	first       uint64 // roomLine.First
 	records     uint64
-	head        roomlog.Position // of the last record
+	head        roomlog.Position // position of the last record
 	hash        hash.Hash
 }
 
 func newPartitionSum() *partitionSum { return &partitionSum{rooms: map[string]*roomSum{}} }
 
-// room adds a room. Rooms may come in any order: end sorts them by name.
+// addRoom adds a room. Rooms may be added in any order, because end sorts them by name.
 func (s *partitionSum) room(r roomLine) {
 	s.rooms[r.Room] = &roomSum{description: r.Description, first: r.First, head: roomlog.Position{Epoch: r.Epoch}, hash: sha256.New()}
 	s.names = append(s.names, r.Room)
 }
 
-// record adds a record to its room, which room has added before.
+// addRecord adds a record to its room, which must already have been added.
 func (s *partitionSum) record(r *roomlog.Record) {
 	room := s.rooms[r.Room]
 	b := binary.AppendUvarint(s.buf[:0], r.Seq)
@@ -44,7 +44,7 @@ func (s *partitionSum) record(r *roomlog.Record) {
 	b = appendString(b, r.ID)
 	b = binary.AppendVarint(b, r.Time)
 	b = appendString(b, r.Content)
-	if r.Own { // else the hash is that of the first release
+	if r.Own { // only if set, to keep the first release's hashes valid
 		b = append(b, 1)
 	}
 	room.hash.Write(b) //nolint:errcheck // never fails
@@ -83,7 +83,7 @@ type totalSum struct {
 
 func newTotalSum() *totalSum { return &totalSum{hash: sha256.New()} }
 
-// add adds a partition, by its last line. Partitions without rooms do not count.
+// add adds a partition, given its end line. Partitions without rooms are ignored.
 func (t *totalSum) add(e endLine) {
 	if e.Rooms == 0 {
 		return

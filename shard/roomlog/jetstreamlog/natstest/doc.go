@@ -1,12 +1,10 @@
-// Package natstest runs NATS servers with JetStream for tests: embedded ones, each in a
-// process of its own (the test binary, started again), so that they can be stopped and
-// killed like real servers.
+// Package natstest runs NATS servers with JetStream, for tests only. Each server runs in its own process, a copy of
+// the test binary, so that it can be suspended and killed like a real one.
 //
-// A start walked through: a test calls Start or StartCluster. These find free ports and
-// start the test binary again, with the server's Config in its environment. There Main,
-// which a test package calls first in its TestMain, runs the server instead of the tests
-// and prints that it is ready. The server ends with Kill or Stop, or when the test's
-// process ends, since its standard input is closed then.
+// A test package must call Main first in its TestMain. Start and StartCluster find free ports and start the test
+// binary with the server's Config in its environment. In that process, Main runs the server instead of the tests and
+// prints when it is ready. The server exits on Kill or Stop, or when the test process exits and thereby closes its
+// standard input.
 //
 // The package starts no goroutines.
 package natstest

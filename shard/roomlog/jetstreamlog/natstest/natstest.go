@@ -26,29 +26,29 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// serverEnv carries a server's settings to its process.
+// serverEnv is the environment variable that passes a Config to a server process.
 const serverEnv = "PX_NATSTEST_SERVER"
 
-// Config are the settings of one server process.
+// Config holds the settings of one server process.
 type Config struct {
 	Name       string
 	Dir        string
-	Host       string // address for clients; empty: 127.0.0.1
+	Host       string // address for clients; empty means 127.0.0.1
 	Port       int    // for clients
-	Cluster    int    // port for the other servers of its cluster; 0: the server runs alone
+	Cluster    int    // port for cluster routes; 0 for a standalone server
 	Routes     []int  // the Cluster ports of all servers of the cluster
 	Monitor    int    // port of the monitoring server
 	SyncAlways bool   // sync each write to the disk
-	MaxStore   int64  // bytes of all streams; 0: what the disk has
-	User       string // with Password: all clients need them
+	MaxStore   int64  // storage limit in bytes; 0 means the available disk space
+	User       string // with Password, required from all clients
 	Password   string
-	TLSCert    string // with TLSKey: clients come by TLS
+	TLSCert    string // with TLSKey, enables TLS for clients
 	TLSKey     string
-	Conf       string // configuration beside the above, as nats-server -c takes it
+	Conf       string // additional configuration, in the format of nats-server -c
 }
 
-// Main runs a server and exits, in a process that Start or StartCluster
-// started; in all others it returns.
+// Main runs a server and exits if this process was started by Start or StartCluster. Otherwise it returns
+// immediately.
 func Main() {
 	text := os.Getenv(serverEnv)
 	if text == "" {
@@ -61,7 +61,7 @@ func Main() {
 	os.Exit(0)
 }
 
-// runServer runs a server with the Config that text holds, until standard input ends.
+// runServer runs a server with the JSON Config in text until standard input is closed.
 func runServer(text string) error {
 	var c Config
 	if err := json.Unmarshal([]byte(text), &c); err != nil {
@@ -118,7 +118,7 @@ func (c Config) host() string {
 type Server struct {
 	Config Config
 	cmd    *exec.Cmd
-	stdin  io.Closer // closing it ends the server in order
+	stdin  io.Closer // closing it shuts the server down cleanly
 }
 
 // URL is where clients connect.
@@ -130,15 +130,14 @@ func (s *Server) MonitorURL() string { return fmt.Sprintf("http://127.0.0.1:%d",
 // portsTried counts the ports that freePorts has tried in this process.
 var portsTried atomic.Int64
 
-// FreePort finds a port for a server's setting that Config has no field for.
+// FreePort returns a free port, for a server setting that has no Config field.
 func FreePort(t testing.TB) int {
 	t.Helper()
 	return freePorts(t, 1)[0]
 }
 
-// freePorts finds n free ports, which nothing else takes before their server listens there, or while
-// it is started again. So they lie below those that the system gives to outgoing connections, none is
-// given twice, and other processes that call freePorts begin at other ports.
+// freePorts returns n free ports that should stay free until their server listens, and while it restarts. They are
+// therefore below the ephemeral port range, none is returned twice, and each process starts at a different port.
 func freePorts(t testing.TB, n int) []int {
 	t.Helper()
 	const lowest, highest, perProcess = 10_000, 32_000, 128
@@ -158,7 +157,7 @@ func freePorts(t testing.TB, n int) []int {
 	return nil
 }
 
-// Start runs one server with the settings in c; it fills in its directory and ports.
+// Start runs one server with the settings in c, filling in its directory and ports.
 func Start(t testing.TB, c Config) *Server {
 	t.Helper()
 	p := freePorts(t, 2)
@@ -175,14 +174,13 @@ func Start(t testing.TB, c Config) *Server {
 	return s
 }
 
-// StartCluster runs n servers that form a cluster, and waits until they do.
+// StartCluster runs n servers as a cluster, and waits until each accepts connections.
 func StartCluster(t testing.TB, n int) []*Server {
 	t.Helper()
 	return StartClusterAt(t, "", n)
 }
 
-// StartClusterAt is StartCluster of servers that clients reach at host, an
-// address of this machine.
+// StartClusterAt is like StartCluster, but the servers accept clients on host, which must be a local address.
 func StartClusterAt(t testing.TB, host string, n int) []*Server {
 	t.Helper()
 	if n == 1 {
@@ -202,7 +200,7 @@ func StartClusterAt(t testing.TB, host string, n int) []*Server {
 	return servers
 }
 
-// URLs is the list of all servers' addresses as --log takes it.
+// URLs returns the servers' addresses in the format of the --log flag.
 func URLs(servers []*Server) string {
 	hosts := make([]string, len(servers))
 	for i, s := range servers {
@@ -219,7 +217,7 @@ func (s *Server) Start(t testing.TB) {
 	}
 }
 
-// Run is Start for goroutines that may not end a test.
+// Run is like Start, but returns an error, for goroutines that may not call t.Fatal.
 func (s *Server) Run() error {
 	text, err := json.Marshal(s.Config)
 	if err != nil {
@@ -247,7 +245,7 @@ func (s *Server) Run() error {
 	return nil
 }
 
-// Kill ends the process without notice (SIGKILL); what it stored stays.
+// Kill kills the process with SIGKILL. Its data is kept.
 func (s *Server) Kill() {
 	if s.cmd == nil {
 		return
@@ -257,7 +255,7 @@ func (s *Server) Kill() {
 	s.cmd = nil
 }
 
-// Stop ends the process in order.
+// Stop shuts the process down cleanly.
 func (s *Server) Stop() {
 	if s.cmd == nil {
 		return
@@ -267,7 +265,7 @@ func (s *Server) Stop() {
 	s.cmd = nil
 }
 
-// Freeze stops the process and returns once it stands still.
+// Freeze suspends the process and waits until it has stopped.
 func (s *Server) Freeze(t testing.TB) {
 	t.Helper()
 	s.signal(syscall.SIGSTOP)
@@ -281,12 +279,12 @@ func (s *Server) Freeze(t testing.TB) {
 	}
 }
 
-// Thaw lets a frozen process go on.
+// Thaw resumes a suspended process.
 func (s *Server) Thaw() { s.signal(syscall.SIGCONT) }
 
 func (s *Server) signal(sig syscall.Signal) { s.cmd.Process.Signal(sig) } //nolint:errcheck // it may have ended
 
-// CPU is the processor time that the process has used, in steps of 10 ms (Linux).
+// CPU returns the CPU time that the process has used, with a resolution of 10 ms. It works only on Linux.
 func (s *Server) CPU(t testing.TB) time.Duration {
 	t.Helper()
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.cmd.Process.Pid))
@@ -315,7 +313,7 @@ func (s *Server) BytesRead(t testing.TB) (n int64) {
 	return n
 }
 
-// Leads is how many streams the server leads, by its own account.
+// Leads returns the number of streams that the server reports leading.
 func (s *Server) Leads(t testing.TB) (n int) {
 	t.Helper()
 	client := http.Client{Timeout: 5 * time.Second}
