@@ -18,11 +18,11 @@ func NameContent(entry comms.Fact, act comms.Act) string {
 	if entry.Key != "" {
 		fields = entry.Fields()
 	}
-	return actContent(fields, act)
+	return auditContent(fields, act)
 }
 
-// actContent returns the Content of a KindName record with these fields and those of an audit entry.
-func actContent(fields comms.Fields, act comms.Act) string {
+// auditContent returns the Content of a KindName record with these fields and those of an audit entry.
+func auditContent(fields comms.Fields, act comms.Act) string {
 	for _, field := range [][2]string{{"by", act.By}, {"device", act.Device}, {"why", act.Why}} {
 		if field[1] != "" {
 			fields = fields.With(field[0], field[1])

@@ -13,13 +13,13 @@ import (
 var deletedContent = comms.JoinContent(comms.DeletedWords, comms.Fields("").WithChange(comms.ChangeDeleted))
 
 // WithText returns a copy of the message with its text replaced. An empty text deletes the message.
-func (r Record) WithText(text string) Record { return r.changed(r.message().WithText(text)) }
+func (r Record) WithText(text string) Record { return r.withMessage(r.message().WithText(text)) }
 
 // WithReaction returns a copy of the message with a reaction applied. seq is the sequence of the reaction's record.
 // See comms.Record.WithReaction.
 func (r Record) WithReaction(to comms.Reaction, user string, own bool, seq uint64) (_ Record, changes bool) {
 	message, changes := r.message().WithReaction(to, user, own, seq)
-	return r.changed(message), changes
+	return r.withMessage(message), changes
 }
 
 // Reactions returns the reactions to the message.
@@ -35,7 +35,7 @@ func (r *Record) message() (message comms.Record) {
 }
 
 // withMessage returns a KindChanged copy of the record with the content of message.
-func (r Record) changed(message comms.Record) Record {
+func (r Record) withMessage(message comms.Record) Record {
 	r.Kind, r.Content = KindChanged, comms.JoinContent(message.Content, message.Fields)
 	return r
 }

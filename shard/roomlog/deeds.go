@@ -110,7 +110,7 @@ func (r *Record) quotes(by func(user string) bool) bool {
 
 // findRecords collects the users' messages and reactions in the room, and the reports that quote them.
 func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *RoomInfo, by func(user string) bool, since time.Time) error {
-	recent := timeline.Recent[deed]{Since: since.UnixMilli()}
+	recent := timeline.Recent[activityItem]{Since: since.UnixMilli()}
 	others, topicHasRecord, readAll := false, false, true
 	for r, err := range EachBack(ctx, log, partition, d.Room, comms.MaxSeq) {
 		if err != nil {
@@ -119,12 +119,12 @@ func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *R
 		isSystem := r.User == comms.NoticeUser || r.User == comms.OperatorUser
 		others = others || !by(r.User) && !isSystem
 		topicHasRecord = topicHasRecord || r.Kind == KindTopic && r.User != comms.NoticeUser && r.Content == room.Description
-		if readAll = recent.Look(r.Time, deedsIn(r, by)...); !readAll {
+		if readAll = recent.Look(r.Time, activityIn(r, by)...); !readAll {
 			break
 		}
 	}
 	if topic, removed := room.RemovedTopic(); readAll && removed && !topicHasRecord {
-		recent.Look(topic.Time, deedsIn(&topic, by)...)
+		recent.Look(topic.Time, activityIn(&topic, by)...)
 	}
 	isCreator := false
 	if readAll {
@@ -133,7 +133,7 @@ func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *R
 			return err
 		}
 		if isCreator = isCreation; by(made.User) {
-			recent.Look(made.Time, deed{hasText: made.Kind == KindCreated && made.Content != ""})
+			recent.Look(made.Time, activityItem{hasText: made.Kind == KindCreated && made.Content != ""})
 		}
 	}
 	reacted := map[comms.Reaction]bool{}
@@ -158,7 +158,7 @@ func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *R
 }
 
 // activityItem is a record to undo if it is recent.
-type deed struct {
+type activityItem struct {
 	seq      uint64
 	hasText  bool           // a message or topic by one of the users
 	isReport bool           // a report that quotes one of the users
@@ -166,18 +166,18 @@ type deed struct {
 }
 
 // activityIn returns one item if the record is by or about one of the users, and nil otherwise.
-func deedsIn(r *Record, by func(user string) bool) []deed {
+func activityIn(r *Record, by func(user string) bool) []activityItem {
 	if to, reacts := r.Reaction(); reacts {
 		if to.Of = cmp.Or(to.Of, r.User); by(to.Of) {
-			return []deed{{seq: r.Seq, reaction: to}}
+			return []activityItem{{seq: r.Seq, reaction: to}}
 		}
 		return nil
 	}
-	if _, isSaid := r.Text(); isSaid && !r.IsDeleted() && by(r.User) {
-		return []deed{{seq: r.Seq, hasText: true}}
+	if _, hasText := r.Text(); hasText && !r.IsDeleted() && by(r.User) {
+		return []activityItem{{seq: r.Seq, hasText: true}}
 	}
 	if r.quotes(by) {
-		return []deed{{seq: r.Seq, isReport: true}}
+		return []activityItem{{seq: r.Seq, isReport: true}}
 	}
 	return nil
 }

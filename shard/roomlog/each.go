@@ -9,14 +9,14 @@ import (
 )
 
 // iterPageSize is the number of rooms or records that the iterators read at once.
-const eachPage = 1000
+const iterPageSize = 1000
 
 // EachRoom iterates over a partition's rooms in name order, starting after the given name. An error ends the
 // iteration.
 func EachRoom(ctx context.Context, log Log, partition int, after string) iter.Seq2[RoomInfo, error] {
 	return func(yield func(RoomInfo, error) bool) {
 		for {
-			rooms, err := log.Rooms(ctx, partition, after, eachPage)
+			rooms, err := log.Rooms(ctx, partition, after, iterPageSize)
 			if err != nil {
 				yield(RoomInfo{}, err)
 				return
@@ -39,7 +39,7 @@ func EachRoom(ctx context.Context, log Log, partition int, after string) iter.Se
 func EachRecord(ctx context.Context, log Log, partition int, room string, from uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for {
-			page, err := log.Read(ctx, partition, room, from, eachPage, 1<<20)
+			page, err := log.Read(ctx, partition, room, from, iterPageSize, 1<<20)
 			if err != nil {
 				yield(nil, err)
 				return
@@ -61,7 +61,7 @@ func EachRecord(ctx context.Context, log Log, partition int, room string, from u
 func EachBack(ctx context.Context, log Log, partition int, room string, before uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for before = min(before, comms.MaxSeq); before > 1; {
-			page, err := log.ReadBack(ctx, partition, room, before, eachPage, 1<<20)
+			page, err := log.ReadBack(ctx, partition, room, before, iterPageSize, 1<<20)
 			if err != nil {
 				yield(nil, err)
 				return

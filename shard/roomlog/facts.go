@@ -17,7 +17,7 @@ func (r *Record) Fact() (fact comms.Fact, ok bool) {
 	if r.Kind != KindSet {
 		return fact, false
 	}
-	return r.content()
+	return r.parseFact()
 }
 
 // Name returns the account entry that a KindName record sets, in the form that accounts.Directory expects. ok is
@@ -26,11 +26,11 @@ func (r *Record) Name() (fact comms.Fact, ok bool) {
 	if r.Kind != KindName {
 		return fact, false
 	}
-	return r.content()
+	return r.parseFact()
 }
 
 // parseFact returns the fact encoded by SetContent.
-func (r *Record) content() (fact comms.Fact, ok bool) { return comms.FactIn(r.Content) }
+func (r *Record) parseFact() (fact comms.Fact, ok bool) { return comms.FactIn(r.Content) }
 
 // Lasting reports whether the record's transaction must be synced to disk. Rooms, permissions, accounts and deletions
 // must survive a power failure.
@@ -66,10 +66,10 @@ func readNames(ctx context.Context, log Log, partition int, d *accounts.Director
 		}
 		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
 		case lost: // rebuild separately, so that no account looks unregistered meanwhile
-			anew := accounts.New()
-			err := readNames(ctx, log, partition, anew)
+			rebuilt := accounts.New()
+			err := readNames(ctx, log, partition, rebuilt)
 			if err == nil {
-				d.Replace(anew)
+				d.Replace(rebuilt)
 			}
 			return err
 		case known.Seq > 0:

@@ -6,7 +6,7 @@ import (
 )
 
 // heartbeatWait is longer than the heartbeat interval of any node.
-const beatsWithin = 1500 * time.Millisecond
+const heartbeatWait = 1500 * time.Millisecond
 
 // Living returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
 // changes while Living waits.
@@ -30,7 +30,7 @@ func Living(ctx context.Context, log Log) (living []Entry, err error) {
 	select { // the rest run on other hosts or in other containers, so wait for their heartbeats
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case <-time.After(beatsWithin):
+	case <-time.After(heartbeatWait):
 	}
 	after, err := log.Entries(ctx)
 	for _, e := range after {

@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	endsAfter      = 3 * time.Second  // time without failures before a success ends an outage
-	forgottenAfter = time.Minute      // time without failures after which a failure begins a new outage
-	showsFor       = 10 * time.Second // how long Ongoing reports a failure; an idle log may have recovered
-	remindEvery    = time.Minute      // an outage this long is unlikely to end by itself
+	outageEndDelay         = 3 * time.Second  // time without failures before a success ends an outage
+	outageResetDelay       = time.Minute      // time without failures after which a failure begins a new outage
+	outageReportWindow     = 10 * time.Second // how long Ongoing reports a failure; an idle log may have recovered
+	outageReminderInterval = time.Minute      // an outage this long is unlikely to end by itself
 )
 
 // Outage limits logging about storage failures. It logs a warning when an outage begins, an error for each minute
 // that it lasts, because an operator must then intervene, and a line when it ends. All other failures are logged at
 // Debug.
 type Outage struct {
-	logger     *slog.Logger
-	beginsText string // message for failures; empty disables it
-	endsText   string // message for the end of an outage; empty disables it
+	logger      *slog.Logger
+	failureMsg  string // message for failures; empty disables it
+	recoveryMsg string // message for the end of an outage; empty disables it
 
 	failing atomic.Bool // while false, Note(nil) takes no lock
 
@@ -34,7 +34,7 @@ type Outage struct {
 
 // NewOutage returns an Outage that logs begun for failures and over on recovery. An empty message is not logged.
 func NewOutage(logger *slog.Logger, begun, over string) *Outage {
-	return &Outage{logger: logger, beginsText: begun, endsText: over}
+	return &Outage{logger: logger, failureMsg: begun, recoveryMsg: over}
 }
 
 // Note records the result of a storage call; err is nil on success. Cancelled calls are ignored. about holds
@@ -48,22 +48,22 @@ func (o *Outage) Note(err error, about ...any) {
 	defer o.mu.Unlock()
 	quiet := now.Sub(o.lastFailure)
 	if err == nil {
-		if o.failing.Load() && quiet >= endsAfter {
+		if o.failing.Load() && quiet >= outageEndDelay {
 			o.failing.Store(false)
-			o.log(slog.LevelInfo, o.endsText, append(about, "away", o.lastFailure.Sub(o.firstFailure).Round(time.Millisecond)))
+			o.log(slog.LevelInfo, o.recoveryMsg, append(about, "away", o.lastFailure.Sub(o.firstFailure).Round(time.Millisecond)))
 		}
 		return
 	}
 	level, about := slog.LevelDebug, append(about, "err", err)
 	switch {
-	case !o.failing.Load() || quiet >= forgottenAfter:
+	case !o.failing.Load() || quiet >= outageResetDelay:
 		o.failing.Store(true)
 		o.firstFailure, o.firstErr, o.lastReminder, level = now, err, now, slog.LevelWarn
-	case now.Sub(o.lastReminder) >= remindEvery:
+	case now.Sub(o.lastReminder) >= outageReminderInterval:
 		o.lastReminder, level, about = now, slog.LevelError, append(about, "for", now.Sub(o.firstFailure).Round(time.Second))
 	}
 	o.lastFailure = now
-	o.log(level, o.beginsText, about)
+	o.log(level, o.failureMsg, about)
 }
 
 // Lasts reports whether an outage has begun and Note has not yet seen it end.
@@ -77,7 +77,7 @@ func (o *Outage) Ongoing(wellSince time.Time) (since time.Time, err error) {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if time.Since(o.lastFailure) > showsFor || o.lastFailure.Before(wellSince) {
+	if time.Since(o.lastFailure) > outageReportWindow || o.lastFailure.Before(wellSince) {
 		return since, nil
 	}
 	return o.firstFailure, o.firstErr

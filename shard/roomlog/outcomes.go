@@ -37,7 +37,7 @@ func NoteContent(act comms.Act, id string, outcome Outcome) string {
 	if id != "" {
 		fields = fields.With("action", id).With("outcome", string(outcome))
 	}
-	return actContent(fields, act)
+	return auditContent(fields, act)
 }
 
 // note returns the action's ID and outcome if the record is a note. For other records the ID is "".

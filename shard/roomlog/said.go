@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	saidFor   = 500 * time.Millisecond // time limit for one call of FindSaid
-	saidBytes = 128 << 10              // approximate limit on the content that one call returns
+	userDataTimeLimit = 500 * time.Millisecond // time limit for one call of FindSaid
+	userDataMaxBytes  = 128 << 10              // approximate limit on the content that one call returns
 )
 
 // Said is one page of the data that a room stores about a user.
@@ -27,18 +27,18 @@ type Said struct {
 // is complete when Next.Partition equals partitions.
 func FindSaid(ctx context.Context, log Log, partitions int, user string, from comms.Place) (found Said, err error) {
 	found.Next = from
-	until := time.Now().Add(saidFor)
+	until := time.Now().Add(userDataTimeLimit)
 	if from.Seq > 0 {
-		err = found.read(ctx, log, user, until)
+		err = found.readRecords(ctx, log, user, until)
 	}
 	for err == nil && found.Room == "" && found.Next.Partition < partitions && time.Now().Before(until) {
-		err = found.look(ctx, log, user, until)
+		err = found.scanPartition(ctx, log, user, until)
 	}
 	return found, err
 }
 
 // scanPartition scans the rest of the partition at Next, and stops at the first room with data.
-func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) error {
+func (s *Said) scanPartition(ctx context.Context, log Log, user string, until time.Time) error {
 	for room, err := range EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
 		if err != nil {
 			return err
@@ -49,8 +49,8 @@ func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) 
 		}
 		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms have only facts, closed rooms no text
 			s.Next.Seq = 1
-			if err = s.readDescriptions(ctx, log, &room, user); err == nil {
-				err = s.read(ctx, log, user, until)
+			if err = s.readTopics(ctx, log, &room, user); err == nil {
+				err = s.readRecords(ctx, log, user, until)
 			}
 		}
 		if err != nil || s.Room != "" || time.Now().After(until) {
@@ -63,7 +63,7 @@ func (s *Said) look(ctx context.Context, log Log, user string, until time.Time) 
 
 // readTopics reads the user's topics that are not among the room's records: the initial topic if the user created the
 // room, and the current topic if retention has removed its record.
-func (s *Said) readDescriptions(ctx context.Context, log Log, room *RoomInfo, user string) error {
+func (s *Said) readTopics(ctx context.Context, log Log, room *RoomInfo, user string) error {
 	made, isCreation, err := creationOf(ctx, log, s.Next.Partition, room.Name)
 	if err == nil && isCreation && made.User == user && made.Kind == KindCreated && made.Content != "" {
 		made.Kind = KindTopic
@@ -76,7 +76,7 @@ func (s *Said) readDescriptions(ctx context.Context, log Log, room *RoomInfo, us
 }
 
 // readRecords collects the user's records in the room at Next, and advances Next.
-func (s *Said) read(ctx context.Context, log Log, user string, until time.Time) error {
+func (s *Said) readRecords(ctx context.Context, log Log, user string, until time.Time) error {
 	size := 0
 	for r, err := range EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {
 		if err != nil {
@@ -86,7 +86,7 @@ func (s *Said) read(ctx context.Context, log Log, user string, until time.Time) 
 			s.Room, s.Records = s.Next.Room, append(s.Records, *r)
 			size += len(r.Content)
 		}
-		if s.Next.Seq = r.Seq + 1; size > saidBytes || len(s.Records) == comms.MaxPage || r.Seq%eachPage == 0 && time.Now().After(until) {
+		if s.Next.Seq = r.Seq + 1; size > userDataMaxBytes || len(s.Records) == comms.MaxPage || r.Seq%iterPageSize == 0 && time.Now().After(until) {
 			return nil
 		}
 	}

@@ -45,9 +45,9 @@ type Searching struct {
 	search   Search
 	finder   *comms.Finder
 	began    time.Time
-	looked   int // number of records examined
+	examined int // number of records examined
 	size     int // bytes of content in Found
-	timeIsUp bool
+	timedOut bool
 }
 
 // Begin starts the search.
@@ -59,8 +59,8 @@ func (s Search) Begin() *Searching {
 // user wrote their text. Only Seq, Kind, Time and Content need to be set.
 func (s *Searching) Look(r *Record) bool {
 	s.Found.From, s.Found.Time = r.Seq, r.Time
-	if s.looked++; s.looked%64 == 0 { // reading the clock costs as much as matching a short message
-		s.timeIsUp = time.Since(s.began) >= s.search.For
+	if s.examined++; s.examined%64 == 0 { // reading the clock costs as much as matching a short message
+		s.timedOut = time.Since(s.began) >= s.search.For
 	}
 	return s.finder.In(r.Words()) && !r.IsDeleted() && !r.changesMessages()
 }
@@ -74,7 +74,7 @@ func (s *Searching) Add(r Record) {
 // HasEnough reports whether the search has reached one of its limits.
 func (s *Searching) HasEnough() bool {
 	isOld := s.Found.Time < s.search.Since && !timeline.IsUnset(s.Found.Time, s.search.Since)
-	return s.timeIsUp || isOld || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.looked >= s.search.Look
+	return s.timedOut || isOld || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.examined >= s.search.Look
 }
 
 // searchPage is how many records SearchBack reads at once.

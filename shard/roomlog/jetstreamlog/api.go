@@ -56,7 +56,7 @@ type request struct {
 var errNoMessage = errors.New("no such message")
 
 // errTooManySubjects means that a MultiLast request matched more than the server's limit of 1,024 subjects.
-var errTooMany = errors.New("more subjects than one answer may have")
+var errTooManySubjects = errors.New("more subjects than one answer may have")
 
 // unreachable wraps the last error of a request that was retried until its deadline.
 func unreachable(stream string, err error) error {
@@ -65,13 +65,13 @@ func unreachable(stream string, err error) error {
 
 // getFromLeader fetches one message from the stream's leader, retrying until ctx is done. It returns errNoMessage if
 // nothing matches. Only a leader replies, and a new leader has applied all acknowledged writes.
-func (l *Log) askLeader(ctx context.Context, stream string, r request) (message, error) {
+func (l *Log) getFromLeader(ctx context.Context, stream string, r request) (message, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return message{}, err
 	}
 	for {
-		m, err := l.askLeaderOnce(ctx, stream, body)
+		m, err := l.getFromLeaderOnce(ctx, stream, body)
 		if err == nil || errors.Is(err, errNoMessage) {
 			return m, err
 		}
@@ -82,7 +82,7 @@ func (l *Log) askLeader(ctx context.Context, stream string, r request) (message,
 }
 
 // getFromLeaderOnce sends one request to the stream's leader.
-func (l *Log) askLeaderOnce(ctx context.Context, stream string, body []byte) (message, error) {
+func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte) (message, error) {
 	ctx, cancel := l.attempts.begin(ctx)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.MSG.GET."+stream, body)
@@ -124,7 +124,7 @@ func (l *Log) askLeaderOnce(ctx context.Context, stream string, body []byte) (me
 
 // getFromReplica fetches messages from any replica, without retrying. An empty result is not an error. For MultiLast,
 // upTo is the newest stream sequence that the replica had.
-func (l *Log) askReplica(ctx context.Context, stream string, r request) (found []message, upTo uint64, err error) {
+func (l *Log) getFromReplica(ctx context.Context, stream string, r request) (found []message, upTo uint64, err error) {
 	ctx, cancel := l.attempts.begin(ctx)
 	defer cancel()
 	body, err := json.Marshal(r)
@@ -149,7 +149,7 @@ func (l *Log) askReplica(ctx context.Context, stream string, r request) (found [
 			upTo, _ = strconv.ParseUint(m.Header.Get("Nats-UpTo-Sequence"), 10, 64) //nolint:errcheck // absent but for MultiLast
 			return found, upTo, nil
 		case "413":
-			return nil, 0, errTooMany
+			return nil, 0, errTooManySubjects
 		default:
 			return nil, 0, fmt.Errorf("stream %s answers %s %s", stream, status, m.Header.Get("Description"))
 		}

@@ -20,7 +20,7 @@ func topicSubject(p *partitionState, room string) string { return roomSubject(p,
 // validRoom reports whether a room name is a valid subject token and not reserved for px. The names of private rooms
 // contain a special character: see comms.IsPrivate.
 func validRoom(name string) bool {
-	inRoom := func(c rune) bool { return inToken(c) || strings.ContainsRune("@+~", c) }
+	inRoom := func(c rune) bool { return isTokenChar(c) || strings.ContainsRune("@+~", c) }
 	return name != "" && name[0] != '_' && !strings.ContainsFunc(name, func(c rune) bool { return !inRoom(c) })
 }
 
@@ -30,7 +30,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	if err != nil || len(records) == 0 {
 		return err
 	}
-	ctx, done, err := l.calls.begin(ctx, appendFor)
+	ctx, done, err := l.calls.begin(ctx, appendTimeout)
 	if err != nil {
 		return err
 	}
@@ -91,15 +91,15 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		m.Data = []byte(text)
 		msgs = append(msgs, m)
 	}
-	aside, hasChanges := slices.Clone(replaced), len(replaced) > 0 // unpacked: records not stored in a pack
+	unpacked, hasChanges := slices.Clone(replaced), len(replaced) > 0 // unpacked: records not stored in a pack
 	for _, r := range records {
 		switch {
 		case r.OnlySets(): // stored only in the room's facts or topic message
-			aside = append(aside, r)
+			unpacked = append(unpacked, r)
 		case r.Kind == roomlog.KindCreated && begins[r.Room] > 1:
-			aside, hasChanges = append(aside, r), true
+			unpacked, hasChanges = append(unpacked, r), true
 			r.Epoch = epoch
-			m, err := beginningMessage(p, &r, begins[r.Room])
+			m, err := markerMessage(p, &r, begins[r.Room])
 			if err != nil {
 				return err
 			}
@@ -113,8 +113,8 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		}
 		msgs = append(msgs, changes...)
 	}
-	if len(aside) > 0 {
-		records = slices.DeleteFunc(slices.Clone(records), func(r roomlog.Record) bool { return slices.Contains(aside, r) })
+	if len(unpacked) > 0 {
+		records = slices.DeleteFunc(slices.Clone(records), func(r roomlog.Record) bool { return slices.Contains(unpacked, r) })
 	}
 	var newest *roomlog.Record // last record of the last message
 	for _, records := range packByRoom(records) {
@@ -125,10 +125,10 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		msgs, newest = append(msgs, m), records[len(records)-1]
 	}
 	if newest == nil {
-		return l.publishAside(ctx, p, msgs...)
+		return l.publishAuxiliary(ctx, p, msgs...)
 	}
-	at, err := l.publishNext(ctx, p, msgs, "roomlog.append.inTx", func(ctx context.Context, inTheWay uint64) (uint64, bool, error) {
-		return l.findStored(ctx, p, epoch, newest, inTheWay)
+	at, err := l.publishNext(ctx, p, msgs, "roomlog.append.inTx", func(ctx context.Context, conflictSeq uint64) (uint64, bool, error) {
+		return l.findStored(ctx, p, epoch, newest, conflictSeq)
 	})
 	if err != nil {
 		return err
@@ -148,17 +148,17 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 
 // publishNext calls publish, expecting that the partition has no message newer than p.newestSeq. The caller holds
 // p.mu and has called prepareWrite.
-func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, place string, findOurs outcomeFinder) (uint64, error) {
+func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, failpointName string, findOurs outcomeFinder) (uint64, error) {
 	expectNewest(msgs[0], p.filter, p.newestSeq)
 	expectNewest(msgs[len(msgs)-1], p.filter, p.newestSeq)
-	at, err := l.publish(ctx, msgs, place, findOurs)
+	at, err := l.publish(ctx, msgs, failpointName, findOurs)
 	if errors.Is(err, errStale) && 0 < at && at < p.newestSeq {
 		// Do not call p.forget: every further write must fail until the owner acquires the partition again.
 		return 0, fmt.Errorf("%w: %w: the partition ends at %d of stream %s, not at %d", roomlog.ErrRefused, roomlog.ErrLostEnd, at, p.stream, p.newestSeq)
 	}
 	if err == nil && at > 0 {
 		p.newestSeq = at
-		p.mustReach.Store(at)
+		p.minReadSeq.Store(at)
 	}
 	return at, err
 }
@@ -166,8 +166,8 @@ func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.M
 // findStored is an outcomeFinder that checks whether r was stored under epoch. at is the stream sequence of its
 // message, or 0 if that is not the partition's newest. It reads from a replica that has the message at conflictSeq,
 // which may be r's own, or from the leader if conflictSeq is 0.
-func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, inTheWay uint64) (at uint64, in bool, err error) {
-	p.mustReach.Store(inTheWay)
+func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, conflictSeq uint64) (at uint64, in bool, err error) {
+	p.minReadSeq.Store(conflictSeq)
 	head, headAt, err := l.roomHead(ctx, p, r.Room)
 	if errors.Is(err, roomlog.ErrNoRoom) || err == nil && head.Seq < r.Seq {
 		return 0, false, nil
@@ -175,7 +175,7 @@ func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r
 	if err != nil {
 		return 0, false, err
 	}
-	from, err := l.seekRecord(ctx, p.stream, roomSubject(p, r.Room), r.Seq, place{head.Seq, headAt})
+	from, err := l.seekRecord(ctx, p.stream, roomSubject(p, r.Room), r.Seq, streamPos{head.Seq, headAt})
 	for err == nil {
 		var m message
 		if m, err = l.nextMessage(ctx, p.stream, roomSubject(p, r.Room), from); err != nil {
@@ -239,7 +239,7 @@ func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []r
 		case head == 0 && r.Seq > 0 && r.Seq == begins[r.Room]:
 			heads[r.Room] = r.Seq
 		case r.Seq > head+1:
-			l.places.forget(roomSubject(p, r.Room))
+			l.positions.forget(roomSubject(p, r.Room))
 			return nil, nil, fmt.Errorf("%w: %w: %s ends at %d, and %d is to follow", roomlog.ErrRefused, roomlog.ErrLostEnd, r.Room, head, r.Seq)
 		case r.Seq != head+1:
 			return nil, nil, fmt.Errorf("%w: sequence %d of %s, not %d", roomlog.ErrRefused, r.Seq, r.Room, head+1)

@@ -7,7 +7,7 @@ import (
 )
 
 // attemptTimeout limits the wait for the reply to one request.
-const attemptFor = time.Second
+const attemptTimeout = time.Second
 
 // attempts cancels pending requests when the connection is lost. Their replies will never arrive, so callers can
 // retry on the next server immediately.
@@ -36,7 +36,7 @@ func (a *attempts) begin(ctx context.Context) (context.Context, context.CancelFu
 	a.mu.Lock()
 	connected := a.ctx
 	a.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, attemptFor)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	stop := context.AfterFunc(connected, cancel)
 	return ctx, func() { stop(); cancel() }
 }

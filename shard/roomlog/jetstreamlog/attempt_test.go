@@ -21,7 +21,7 @@ func TestServerThatIsGoneIsNotWaitedFor(t *testing.T) {
 		before := l.nc.Stats().OutMsgs
 		asked := make(chan error, 1)
 		go func() {
-			_, err := l.askLeaderOnce(t.Context(), l.partitions[0].stream, []byte(`{"last_by_subj":">"}`))
+			_, err := l.getFromLeaderOnce(t.Context(), l.partitions[0].stream, []byte(`{"last_by_subj":">"}`))
 			asked <- err
 		}()
 		for l.nc.Stats().OutMsgs == before { // it is under way

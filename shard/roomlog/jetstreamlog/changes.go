@@ -79,17 +79,17 @@ func (s *singleRecords) load(ctx context.Context, seq uint64) error {
 func (s *singleRecords) forget() { s.bySeq = nil }
 
 func (s *singleRecords) read(ctx context.Context, block uint64) error {
-	beginning := beginningSubject(s.partition, s.room)
-	newest, err := s.log.newestSince(ctx, s.partition, s.upTo, singlesSubject(s.partition, s.room, block), singlesSubject(s.partition, s.room, block+1), beginning)
+	marker := markerSubject(s.partition, s.room)
+	newest, err := s.log.newestSince(ctx, s.partition, s.upTo, singlesSubject(s.partition, s.room, block), singlesSubject(s.partition, s.room, block+1), marker)
 	if err != nil {
 		return err
 	}
-	if s.begins, err = decodeBeginning(newest[beginning]); err != nil {
+	if s.begins, err = decodeMarker(newest[marker]); err != nil {
 		return err
 	}
 	s.firstBlock, s.bySeq = block, map[uint64]roomlog.Record{}
 	for subject, m := range newest {
-		if subject == s.partition.ownerSubject || subject == beginning {
+		if subject == s.partition.ownerSubject || subject == marker {
 			continue
 		}
 		found, err := decodeRecords(s.room, m)
@@ -144,8 +144,8 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 	p.unchanged.Store(false)
 	subjects := []string{unerasedSubject(p)}
 	for i := range changed {
-		if beginning := beginningSubject(p, changed[i].Room); !slices.Contains(subjects, beginning) {
-			subjects = append(subjects, beginning)
+		if marker := markerSubject(p, changed[i].Room); !slices.Contains(subjects, marker) {
+			subjects = append(subjects, marker)
 		}
 	}
 	newest, err := l.newestMessages(ctx, p, subjects...)
@@ -158,19 +158,19 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 	}
 	for i := range changed {
 		r := &changed[i]
-		begins, err := decodeBeginning(newest[beginningSubject(p, r.Room)])
+		begins, err := decodeMarker(newest[markerSubject(p, r.Room)])
 		if err != nil {
 			return nil, err
 		}
 		if 0 < r.Seq && r.Seq < begins {
-			if erase && !p.keepsAll { // a topic outlives its record, and Erase has to find the room
+			if erase && !p.denyDelete { // a topic outlives its record, and Erase has to find the room
 				list[r.Room] = append([]uint64{}, list[r.Room]...)
 			}
 			continue
 		}
 		var m *nats.Msg
 		if r.Seq == 0 && begins > 0 {
-			m, err = beginningMessage(p, r, begins) // the truncation marker holds the creation record
+			m, err = markerMessage(p, r, begins) // the truncation marker holds the creation record
 		} else {
 			m, err = encodeSingle(p, r)
 		}
@@ -178,7 +178,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 			return nil, err
 		}
 		msgs = append(msgs, m)
-		if erase && !p.keepsAll && !slices.Contains(list[r.Room], r.Seq) {
+		if erase && !p.denyDelete && !slices.Contains(list[r.Room], r.Seq) {
 			list[r.Room] = append(list[r.Room], r.Seq)
 		}
 	}

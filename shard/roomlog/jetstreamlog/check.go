@@ -18,14 +18,14 @@ import (
 var _ roomlog.Checker = (*Log)(nil)
 
 // checkTimeout limits CheckWritable and Inspect.
-const checkFor = 2 * time.Second
+const checkTimeout = 2 * time.Second
 
 // CheckWritable tries each kind of request that shards make. The requests are deliberately invalid (an impossible
 // expected sequence, an erase without a message, a contradictory purge), so the server checks the NATS user's
 // permissions and then rejects them. If no server responds, the check passes and shards wait for one. A missing purge
 // permission only causes a warning, because older versions did not need it.
 func (l *Log) CheckWritable(ctx context.Context) error {
-	ctx, done, err := l.calls.begin(ctx, checkFor)
+	ctx, done, err := l.calls.begin(ctx, checkTimeout)
 	if err != nil {
 		return err
 	}
@@ -35,14 +35,14 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	p := l.partitions[0]
 	_, _, err = l.readOwner(ctx, p) // tests reading from the leader
 	if err == nil {
-		_, _, err = l.askReplica(ctx, p.stream, request{MultiLast: []string{p.ownerSubject}})
+		_, _, err = l.getFromReplica(ctx, p.stream, request{MultiLast: []string{p.ownerSubject}})
 	}
-	for _, subject := range []string{p.ownerSubject, topicSubject(p, "probe"), rollName(l.cluster) + ".probe"} {
+	for _, subject := range []string{p.ownerSubject, topicSubject(p, "probe"), registryStream(l.cluster) + ".probe"} {
 		if err == nil {
 			err = l.tryWrite(ctx, subject)
 		}
 	}
-	if err == nil && !p.keepsAll {
+	if err == nil && !p.denyDelete {
 		_, err = l.nc.RequestWithContext(ctx, l.eraseSubject(p.stream), nil)
 	}
 	switch denied := explainDenial(ctx, nil); {
@@ -83,11 +83,11 @@ func (l *Log) tryWrite(ctx context.Context, subject string) error {
 // would otherwise wait for their timeout.
 type denials struct {
 	mu       sync.Mutex
-	watchers map[*watcher]bool
+	watchers map[*denialWatcher]bool
 }
 
 // denialWatcher waits for a permission violation.
-type watcher struct {
+type denialWatcher struct {
 	subject string // empty matches any subject
 	end     context.CancelCauseFunc
 }
@@ -96,7 +96,7 @@ type watcher struct {
 // cause. An empty subject matches all. The caller must call stop.
 func (d *denials) watch(ctx context.Context, subject string) (_ context.Context, stop func()) {
 	ctx, end := context.WithCancelCause(ctx)
-	w := &watcher{subject, end}
+	w := &denialWatcher{subject, end}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.watchers[w] = true
@@ -109,7 +109,7 @@ func (d *denials) watch(ctx context.Context, subject string) (_ context.Context,
 }
 
 // notify cancels the watchers that match a permission violation. The server names the subject only in the error text.
-func (d *denials) note(err error) {
+func (d *denials) notify(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for w := range d.watchers {

@@ -13,7 +13,7 @@ import (
 
 // deleteBatchSize is the number of a closed room's records that are deleted before each round of erasure. Together
 // with the unerased list, they must fit in maxBatch.
-const deletedAtOnce = 900
+const deleteBatchSize = 900
 
 // closedRooms returns the partition's closed rooms that still have their text.
 func (l *Log) closedRooms(ctx context.Context, p *partitionState) (closed []roomlog.RoomInfo, err error) {
@@ -36,23 +36,23 @@ func (l *Log) closedRooms(ctx context.Context, p *partitionState) (closed []room
 
 // eraseRoom deletes every message of a closed room, as a user would, and erases the text. It marks the room as erased
 // last, so that the next call starts over after an interruption.
-func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, cuts *purges) error {
+func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, cuts *purgeTracker) error {
 	room := info.Name
-	if !p.keepsAll {
+	if !p.denyDelete {
 		if err := l.clearNewest(ctx, p, epoch, room); err != nil {
 			return err
 		}
 	}
 	for next := max(info.First, 1); next > 0; {
 		var err error
-		if next, err = l.deleteSome(ctx, p, epoch, room, next); err != nil {
+		if next, err = l.deleteBatch(ctx, p, epoch, room, next); err != nil {
 			return err
 		}
 		if err := l.eraseListed(ctx, p, epoch, cuts); err != nil {
 			return err
 		}
 	}
-	return l.clearDescription(ctx, p, epoch, room, info.First)
+	return l.clearTopic(ctx, p, epoch, room, info.First)
 }
 
 // clearNewest replaces the room's newest pack if it contains text. That pack cannot simply be erased, because it
@@ -91,7 +91,7 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 		if err != nil {
 			return err
 		}
-		if err := l.publishAside(ctx, p, m); err != nil {
+		if err := l.publishAuxiliary(ctx, p, m); err != nil {
 			return err
 		}
 		at = p.newestSeq
@@ -103,7 +103,7 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 // clearNewest may have left some behind.
 func (l *Log) eraseCopies(ctx context.Context, p *partitionState, room string, first, at uint64) error {
 	for from := uint64(1); ; {
-		m, err := l.askLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)})
+		m, err := l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)})
 		if err != nil || m.streamSeq >= at {
 			return err
 		}
@@ -120,7 +120,7 @@ func (l *Log) eraseCopies(ctx context.Context, p *partitionState, room string, f
 
 // deleteBatch deletes a batch of a closed room's messages, starting at from. It returns the next sequence, or 0 at
 // the end of the room.
-func (l *Log) deleteSome(ctx context.Context, p *partitionState, epoch uint64, room string, from uint64) (next uint64, err error) {
+func (l *Log) deleteBatch(ctx context.Context, p *partitionState, epoch uint64, room string, from uint64) (next uint64, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
 		return 0, err
@@ -130,8 +130,8 @@ func (l *Log) deleteSome(ctx context.Context, p *partitionState, epoch uint64, r
 	if err != nil {
 		return 0, err
 	}
-	to := min(from+deletedAtOnce-1, head.Seq)
-	records, err := l.readPage(ctx, p, room, from, to, deletedAtOnce, math.MaxInt, place{head.Seq, headAt})
+	to := min(from+deleteBatchSize-1, head.Seq)
+	records, err := l.readPage(ctx, p, room, from, to, deleteBatchSize, math.MaxInt, streamPos{head.Seq, headAt})
 	if err != nil {
 		return 0, err
 	}
@@ -146,7 +146,7 @@ func (l *Log) deleteSome(ctx context.Context, p *partitionState, epoch uint64, r
 		if err != nil {
 			return 0, err
 		}
-		if err := l.publishAside(ctx, p, msgs...); err != nil {
+		if err := l.publishAuxiliary(ctx, p, msgs...); err != nil {
 			return 0, err
 		}
 	}
@@ -158,7 +158,7 @@ func (l *Log) deleteSome(ctx context.Context, p *partitionState, epoch uint64, r
 
 // clearTopic removes a closed room's topic and marks the room as erased in its facts. first is the room's first
 // sequence if it was truncated, and otherwise 0.
-func (l *Log) clearDescription(ctx context.Context, p *partitionState, epoch uint64, room string, first uint64) error {
+func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, room string, first uint64) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
 		return err
@@ -185,19 +185,19 @@ func (l *Log) clearDescription(ctx context.Context, p *partitionState, epoch uin
 			return err
 		}
 		creation.Content = ""
-		beginning, err := beginningMessage(p, &creation, first)
+		marker, err := markerMessage(p, &creation, first)
 		if err != nil {
 			return err
 		}
-		cleared = append(cleared, beginning)
+		cleared = append(cleared, marker)
 	}
-	if err := l.publishAside(ctx, p, cleared...); err != nil {
+	if err := l.publishAuxiliary(ctx, p, cleared...); err != nil {
 		return err
 	}
-	if !p.keepsAll {
-		end := time.Now().Add(eraseStepFor) // use all the time that ctx allows; there are few topics
+	if !p.denyDelete {
+		end := time.Now().Add(eraseStepTimeout) // use all the time that ctx allows; there are few topics
 		for _, m := range cleared {
-			if _, err := l.eraseFormer(ctx, p, m.Subject, end); err != nil {
+			if _, err := l.eraseOldVersions(ctx, p, m.Subject, end); err != nil {
 				return err
 			}
 		}
@@ -205,12 +205,12 @@ func (l *Log) clearDescription(ctx context.Context, p *partitionState, epoch uin
 			return err
 		}
 	}
-	if err := l.awaitCopies(ctx, p.stream); err != nil {
+	if err := l.awaitReplicas(ctx, p.stream); err != nil {
 		return err
 	}
 	m, err := encodeFacts(p, room, roomlog.WithFact(facts, comms.Fact{Key: comms.FactClosed, Value: roomlog.ClosedErased}))
 	if err != nil {
 		return err
 	}
-	return l.publishAside(ctx, p, m)
+	return l.publishAuxiliary(ctx, p, m)
 }

@@ -35,7 +35,7 @@ func TestWhenAllCopiesAreThere(t *testing.T) {
 	} {
 		var info streamInfo
 		info.Config.Replicas, info.Cluster.Replicas = c.replicas, c.others
-		if err := info.checkComplete(eraseLag); (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !errors.Is(err, roomlog.ErrRefused)) {
+		if err := info.checkReplicas(eraseMaxLag); (err == nil) != (c.want == "") || err != nil && (!strings.Contains(err.Error(), c.want) || !errors.Is(err, roomlog.ErrRefused)) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
@@ -78,7 +78,7 @@ func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
 	t.Helper()
 	e := &erased{T: t, log: mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: membership.Partitions, Replicas: 3})}
 	e.stays, e.goes = roomlogtest.WriteAndDelete(t, e.log, 7)
-	info, err := e.log.fetchInfo(t.Context(), recordsName("px", 7), "", 0)
+	info, err := e.log.fetchInfo(t.Context(), recordStream("px", 7), "", 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
 		}
 	}
 	e.away.Kill()
-	for begun := time.Now(); time.Since(begun) < 2*heardWithin; time.Sleep(100 * time.Millisecond) { // at first it is not known to be away
+	for begun := time.Now(); time.Since(begun) < 2*followerTimeout; time.Sleep(100 * time.Millisecond) { // at first it is not known to be away
 		if err := e.log.Erase(t.Context(), 7, 1); err == nil {
 			t.Fatal("text is erased while a server is away")
 		}

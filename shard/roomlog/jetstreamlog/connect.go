@@ -47,7 +47,7 @@ type Options struct {
 }
 
 // applyDefaults validates the options, sets defaults, and returns the server URLs.
-func (o *Options) fillIn() ([]string, error) {
+func (o *Options) applyDefaults() ([]string, error) {
 	urls, err := serverURLs(o.URL)
 	if err != nil {
 		return nil, fmt.Errorf("--log %q: %w", o.URL, err)
@@ -98,11 +98,11 @@ func (o Options) acceptsReplicas(replicas int) bool {
 
 // validToken reports whether s is valid both as a subject token and as a stream name.
 func validToken(s string) bool {
-	return s != "" && !strings.ContainsFunc(s, func(c rune) bool { return !inToken(c) })
+	return s != "" && !strings.ContainsFunc(s, func(c rune) bool { return !isTokenChar(c) })
 }
 
 // isTokenChar reports whether validToken accepts a character.
-func inToken(c rune) bool {
+func isTokenChar(c rune) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_'
 }
 
@@ -198,7 +198,7 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 		}),
 	)
 	// When hosts boot together, the servers may be busy or start later than px.
-	deadline := time.Now().Add(openFor)
+	deadline := time.Now().Add(openTimeout)
 	waiting := roomlog.NewOutage(o.Logger, "waiting for a NATS server", "")
 	for {
 		nc, err := nats.Connect(strings.Join(urls, ","), opts...)

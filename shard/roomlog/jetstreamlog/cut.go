@@ -18,21 +18,21 @@ import (
 // headerBegins is the truncation marker's header for the sequence of the room's oldest record.
 const headerBegins = "Px-Begins"
 
-func beginningSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".begins" }
+func markerSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".begins" }
 
 // markerMessage returns a room's truncation marker. It does not roll up the previous marker, so that eraseOldVersions
 // can find it.
-func beginningMessage(p *partitionState, creation *roomlog.Record, first uint64) (*nats.Msg, error) {
+func markerMessage(p *partitionState, creation *roomlog.Record, first uint64) (*nats.Msg, error) {
 	m, err := encodeRecords(p, creation.Epoch, []*roomlog.Record{creation})
 	if err == nil {
-		m.Subject = beginningSubject(p, creation.Room)
+		m.Subject = markerSubject(p, creation.Room)
 		m.Header.Set(headerBegins, strconv.FormatUint(first, 10))
 	}
 	return m, err
 }
 
 // decodeMarker returns the first sequence stored in a truncation marker, or 0 for the zero message.
-func decodeBeginning(m message) (first uint64, err error) {
+func decodeMarker(m message) (first uint64, err error) {
 	if m.streamSeq == 0 {
 		return 0, nil
 	}
@@ -43,12 +43,12 @@ func decodeBeginning(m message) (first uint64, err error) {
 }
 
 // readFirstSeq returns a truncated room's first sequence, or 0 if the room was never truncated.
-func (l *Log) readBeginning(ctx context.Context, p *partitionState, room string) (uint64, error) {
-	newest, err := l.newestMessages(ctx, p, beginningSubject(p, room))
+func (l *Log) readFirstSeq(ctx context.Context, p *partitionState, room string) (uint64, error) {
+	newest, err := l.newestMessages(ctx, p, markerSubject(p, room))
 	if err != nil {
 		return 0, err
 	}
-	return decodeBeginning(newest[beginningSubject(p, room)])
+	return decodeMarker(newest[markerSubject(p, room)])
 }
 
 // Cut stores a truncation marker for the room. If the stream is full or nearly so, it also purges the removed
@@ -81,7 +81,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 
 // markCut stores the truncation marker and lists the room for Erase.
 func (l *Log) markCut(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
-	ctx, done, err := l.calls.begin(ctx, appendFor)
+	ctx, done, err := l.calls.begin(ctx, appendTimeout)
 	if err != nil {
 		return err
 	}
@@ -108,11 +108,11 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 	if err != nil {
 		return err
 	}
-	newest, err := l.newestMessages(ctx, p, beginningSubject(p, room), unerasedSubject(p))
+	newest, err := l.newestMessages(ctx, p, markerSubject(p, room), unerasedSubject(p))
 	if err != nil {
 		return err
 	}
-	begins, err := decodeBeginning(newest[beginningSubject(p, room)])
+	begins, err := decodeMarker(newest[markerSubject(p, room)])
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 	if err != nil {
 		return err
 	}
-	beginning, err := beginningMessage(p, &creation, first)
+	marker, err := markerMessage(p, &creation, first)
 	if err != nil {
 		return err
 	}
@@ -138,17 +138,17 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 		return err
 	}
 	p.unchanged.Store(false)
-	return l.publishAside(ctx, p, listed, beginning) // a full server may store only the list, and readers ignore a marker without it
+	return l.publishAuxiliary(ctx, p, listed, marker) // a full server may store only the list, and readers ignore a marker without it
 }
 
 // findPurgeBound returns a stream sequence below which the room's subject has only records below first.
-func (l *Log) findBeginning(ctx context.Context, p *partitionState, room string, first uint64) (at uint64, err error) {
+func (l *Log) findPurgeBound(ctx context.Context, p *partitionState, room string, first uint64) (at uint64, err error) {
 	head, headAt, err := l.roomHead(ctx, p, room)
 	if err != nil {
 		return 0, err
 	}
-	for at, err = l.seekRecord(ctx, p.stream, roomSubject(p, room), first, place{head.Seq, headAt}); err == nil; {
-		m, err := l.askLeader(ctx, p.stream, request{Seq: at, NextFor: roomSubject(p, room)})
+	for at, err = l.seekRecord(ctx, p.stream, roomSubject(p, room), first, streamPos{head.Seq, headAt}); err == nil; {
+		m, err := l.getFromLeader(ctx, p.stream, request{Seq: at, NextFor: roomSubject(p, room)})
 		if err != nil {
 			return 0, err
 		}

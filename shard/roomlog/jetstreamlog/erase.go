@@ -17,11 +17,11 @@ import (
 const (
 	// eraseBurst is how long erasure may block appends at a time. Erasing one message takes a server about 5 ms,
 	// because it rewrites the whole block file of up to 8 MiB.
-	eraseBurst   = 40 * time.Millisecond
-	eraseStepFor = 5 * time.Second        // longest that appends are blocked if servers do not respond
-	eraseAgain   = 100 * time.Millisecond // delay between attempts to erase a message
-	eraseLook    = 10 * time.Millisecond  // interval for polling the replicas
-	eraseLag     = 100                    // tolerated replica lag in operations; other partitions keep writing
+	eraseBurst          = 40 * time.Millisecond
+	eraseStepTimeout    = 5 * time.Second        // longest that appends are blocked if servers do not respond
+	eraseRetryDelay     = 100 * time.Millisecond // delay between attempts to erase a message
+	replicaPollInterval = 10 * time.Millisecond  // interval for polling the replicas
+	eraseMaxLag         = 100                    // tolerated replica lag in operations; other partitions keep writing
 )
 
 // Erase makes the servers overwrite the old text of replaced records and the text of closed rooms. Streams created by
@@ -32,7 +32,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	if err != nil {
 		return err
 	}
-	ctx, done, err := l.calls.begin(ctx, eraseFor)
+	ctx, done, err := l.calls.begin(ctx, eraseTimeout)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	if err != nil {
 		return err
 	}
-	cuts := &purges{due: map[string]bool{}, done: map[string]uint64{}}
+	cuts := &purgeTracker{due: map[string]bool{}, done: map[string]uint64{}}
 	for _, room := range closed {
 		if err := l.eraseRoom(ctx, p, epoch, room, cuts); err != nil {
 			return err
@@ -80,7 +80,7 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 // eraseStepTimeout.
 func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64) (_ context.Context, done func(), err error) {
 	p.mu.Lock()
-	ctx, cancel := context.WithTimeout(ctx, eraseStepFor)
+	ctx, cancel := context.WithTimeout(ctx, eraseStepTimeout)
 	done = func() {
 		cancel()
 		p.mu.Unlock()
@@ -88,7 +88,7 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
 	if err != nil {
 		err = unreachable(p.stream, err)
-	} else if err = info.checkComplete(eraseLag); err == nil {
+	} else if err = info.checkReplicas(eraseMaxLag); err == nil {
 		err = l.prepareWrite(ctx, p, epoch)
 	}
 	if err != nil {
@@ -100,14 +100,14 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 
 // awaitReplicas waits until all replicas have applied the erasures. A replica that has gone offline may miss them, so
 // that is an error: the caller keeps its list, and the shard logs the failure.
-func (l *Log) awaitCopies(ctx context.Context, stream string) error {
+func (l *Log) awaitReplicas(ctx context.Context, stream string) error {
 	for {
 		info, err := l.fetchInfo(ctx, stream, "", 0)
 		if err != nil {
 			return unreachable(stream, err)
 		}
-		isAway := info.checkComplete(math.MaxUint64) != nil // do not block appends for an offline replica
-		if err = info.checkComplete(0); err == nil || isAway || pause(ctx, eraseLook) != nil {
+		isAway := info.checkReplicas(math.MaxUint64) != nil // do not block appends for an offline replica
+		if err = info.checkReplicas(0); err == nil || isAway || pause(ctx, replicaPollInterval) != nil {
 			return err
 		}
 	}
@@ -119,7 +119,7 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return false, err
 	}
@@ -132,16 +132,16 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 }
 
 // eraseListed erases everything on the partition's unerased list. It adds rooms that need a purge to cuts.
-func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, cuts *purges) error {
+func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, cuts *purgeTracker) error {
 	for {
-		if more, err := l.eraseSome(ctx, p, epoch, cuts); err != nil || !more {
+		if more, err := l.eraseBatch(ctx, p, epoch, cuts); err != nil || !more {
 			return err
 		}
 	}
 }
 
 // eraseBatch erases entries of the unerased list for about eraseBurst, and reports whether more remain.
-func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cuts *purges) (more bool, err error) {
+func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, cuts *purgeTracker) (more bool, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
 		return false, err
@@ -170,14 +170,14 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cu
 		if len(seqs) > 0 || time.Now().After(burst) {
 			continue
 		}
-		all, err := l.eraseRest(ctx, p, room, burst)
+		all, err := l.eraseMetadata(ctx, p, room, burst)
 		if err != nil {
 			return false, err
 		}
 		if !all {
 			continue
 		}
-		switch first, err := l.readBeginning(ctx, p, room); {
+		switch first, err := l.readFirstSeq(ctx, p, room); {
 		case err != nil:
 			return false, err
 		case first == cuts.done[room]: // both are 0 if the room was never truncated
@@ -186,23 +186,23 @@ func (l *Log) eraseSome(ctx context.Context, p *partitionState, epoch uint64, cu
 			cuts.due[room] = true
 		}
 	}
-	if err := l.awaitCopies(ctx, p.stream); err != nil {
+	if err := l.awaitReplicas(ctx, p.stream); err != nil {
 		return false, err
 	}
 	m, err := list.message(p)
 	if err != nil {
 		return false, err
 	}
-	return len(list) > len(cuts.due), l.publishAside(ctx, p, m)
+	return len(list) > len(cuts.due), l.publishAuxiliary(ctx, p, m)
 }
 
 // eraseMetadata erases old versions of a room's topic, facts and truncation marker. It stops early like
 // eraseOldVersions.
-func (l *Log) eraseRest(ctx context.Context, p *partitionState, room string, burst time.Time) (all bool, err error) {
-	if !p.keepsAll {
+func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string, burst time.Time) (all bool, err error) {
+	if !p.denyDelete {
 		// A changed record may have set the topic or a fact, which are also stored in these subjects.
-		for _, subject := range []string{topicSubject(p, room), factsSubject(p, room), beginningSubject(p, room)} {
-			if all, err := l.eraseFormer(ctx, p, subject, burst); err != nil || !all {
+		for _, subject := range []string{topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)} {
+			if all, err := l.eraseOldVersions(ctx, p, subject, burst); err != nil || !all {
 				return false, err
 			}
 		}
@@ -223,14 +223,14 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 				return false, err
 			}
 		}
-		if err := l.storeSingly(ctx, p, room, pack); err != nil {
+		if err := l.unpack(ctx, p, room, pack); err != nil {
 			return false, err
 		}
 		if err := l.eraseMessage(ctx, p.stream, pack.streamSeq); err != nil {
 			return false, err
 		}
 	}
-	return l.eraseFormer(ctx, p, singleSubject(p, room, seq), burst)
+	return l.eraseOldVersions(ctx, p, singleSubject(p, room, seq), burst)
 }
 
 // reactionIn returns the sequence that a record reacts to, if the record is a reaction and the only record in its
@@ -246,11 +246,11 @@ func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) 
 
 // eraseOldVersions erases all messages of a subject except the newest, and reports whether it finished. A bot may
 // have edited a message thousands of times, so it stops at the deadline burst, after erasing at least one.
-func (l *Log) eraseFormer(ctx context.Context, p *partitionState, subject string, burst time.Time) (all bool, err error) {
+func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject string, burst time.Time) (all bool, err error) {
 	var former uint64 // stream sequence of the previous message
 	erased := false
 	for from := uint64(1); ; from = former + 1 {
-		m, err := l.askLeader(ctx, p.stream, request{Seq: from, NextFor: subject})
+		m, err := l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: subject})
 		if errors.Is(err, errNoMessage) {
 			return true, nil
 		}
@@ -273,10 +273,10 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 	if err != nil {
 		return message{}, err
 	}
-	from, err := l.seekRecord(ctx, p.stream, roomSubject(p, room), seq, place{head.Seq, headAt})
+	from, err := l.seekRecord(ctx, p.stream, roomSubject(p, room), seq, streamPos{head.Seq, headAt})
 	for err == nil {
 		var m message
-		if m, err = l.askLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)}); err != nil {
+		if m, err = l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)}); err != nil {
 			break
 		}
 		var found span
@@ -299,12 +299,12 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 }
 
 // unpack stores each record of a pack as a single record, unless it already has one.
-func (l *Log) storeSingly(ctx context.Context, p *partitionState, room string, pack message) error {
+func (l *Log) unpack(ctx context.Context, p *partitionState, room string, pack message) error {
 	records, err := decodeRecords(room, pack)
 	if err != nil {
 		return err
 	}
-	singles := singleRecords{log: l, partition: p, room: room, upTo: p.mustReach.Load()}
+	singles := singleRecords{log: l, partition: p, room: room, upTo: p.minReadSeq.Load()}
 	first, err := singles.skipRemoved(ctx, 1) // skip the creation; the topic has its own message
 	if err != nil {
 		return err
@@ -330,12 +330,12 @@ func (l *Log) storeSingly(ctx context.Context, p *partitionState, room string, p
 	if len(msgs) == 0 {
 		return nil
 	}
-	return l.publishAside(ctx, p, msgs...)
+	return l.publishAuxiliary(ctx, p, msgs...)
 }
 
 // publishAuxiliary publishes messages that are not new records. After an error they may or may not be stored, and the
 // caller must retry. The caller holds p.mu and has called prepareWrite, usually through beginErasing.
-func (l *Log) publishAside(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
+func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
 	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
 	if err != nil && !errors.Is(err, roomlog.ErrLostEnd) {
 		p.forget()
@@ -351,10 +351,10 @@ func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64)
 			return err
 		}
 		// The erasure may have succeeded even though the reply was lost.
-		if _, look := l.askLeader(ctx, stream, request{Seq: streamSeq}); errors.Is(look, errNoMessage) {
+		if _, look := l.getFromLeader(ctx, stream, request{Seq: streamSeq}); errors.Is(look, errNoMessage) {
 			return nil
 		}
-		if ctx.Err() != nil || pause(ctx, eraseAgain) != nil {
+		if ctx.Err() != nil || pause(ctx, eraseRetryDelay) != nil {
 			return unreachable(stream, err)
 		}
 	}

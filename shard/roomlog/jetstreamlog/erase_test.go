@@ -92,7 +92,7 @@ func TestAMessageThatWasChangedVeryOften(t *testing.T) {
 	}
 	subject, steps := singleSubject(p, "go", 1), 0
 	for all := false; !all; steps++ {
-		if all, err = l.eraseFormer(t.Context(), p, subject, time.Now()); err != nil {
+		if all, err = l.eraseOldVersions(t.Context(), p, subject, time.Now()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -109,7 +109,7 @@ func TestStreamsThatEraseNothing(t *testing.T) {
 	options := Options{URL: server.URL(), Cluster: "px", Partitions: membership.Partitions}
 	l := mustOpen(t, options)
 	for k := range recordStreams {
-		s, err := l.js.Stream(t.Context(), recordsName("px", k))
+		s, err := l.js.Stream(t.Context(), recordStream("px", k))
 		if err != nil {
 			t.Fatal(err)
 		}

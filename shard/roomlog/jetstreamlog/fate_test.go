@@ -113,7 +113,7 @@ func TestAnswersThatDoNotCome(t *testing.T) {
 		t.Fatal(err)
 	}
 	var own roomlog.Owner
-	inTime(ownerFor, func() {
+	inTime(ownerTimeout, func() {
 		frozen(t, s, func() { own, err = l.Log.Acquire(ctx, 0, o, roomlog.Owner{Name: "s2", Boot: "b2"}) })
 	})
 	if err == nil && own.Epoch != 2 || err != nil && !errors.Is(err, roomlog.ErrConflict) {
@@ -154,9 +154,9 @@ func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p, absent := l.partitions[0], record("go", 1)
 	at := p.newestSeq
-	for _, inTheWay := range []uint64{at, 0} { // asks a replica that has it, and the leader
-		if _, in, err := l.findStored(ctx, p, 1, &absent, inTheWay); in || err != nil {
-			t.Errorf("with %d in the way: %v, %v", inTheWay, in, err)
+	for _, conflictSeq := range []uint64{at, 0} { // asks a replica that has it, and the leader
+		if _, in, err := l.findStored(ctx, p, 1, &absent, conflictSeq); in || err != nil {
+			t.Errorf("with %d in the way: %v, %v", conflictSeq, in, err)
 		}
 	}
 	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
@@ -214,7 +214,7 @@ func TestServerThatIsFull(t *testing.T) {
 		r.Content = strings.Repeat("x", 8<<10)
 		before := l.nc.Stats().OutMsgs
 		err := l.Append(ctx, 0, 1, append([]roomlog.Record{r}, more...))
-		if sent := l.nc.Stats().OutMsgs - before; sent > 50 { // as long as appendFor, it would be tried again 200 times
+		if sent := l.nc.Stats().OutMsgs - before; sent > 50 { // as long as appendTimeout, it would be tried again 200 times
 			t.Errorf("record %d took %d messages", seq+1, sent)
 		}
 		return err
@@ -246,7 +246,7 @@ func TestServerThatIsFull(t *testing.T) {
 func frozen(t *testing.T, s *natstest.Server, f func()) {
 	t.Helper()
 	s.Freeze(t)
-	thaw := time.AfterFunc(attemptFor+200*time.Millisecond, s.Thaw)
+	thaw := time.AfterFunc(attemptTimeout+200*time.Millisecond, s.Thaw)
 	f()
 	if thaw.Stop() {
 		s.Thaw()
@@ -273,7 +273,7 @@ func TestNothingIsThereToAnswer(t *testing.T) {
 	}
 	var err error
 	tries := 0
-	inTime(appendFor, func() {
+	inTime(appendTimeout, func() {
 		s.Kill()
 		tries++
 		waits := make(chan error, 1)
@@ -321,7 +321,7 @@ func TestPagesOfARoomThatSpeaksInBursts(t *testing.T) {
 			t.Fatalf("%d from %d of %d: %d records, %v", limit, from, heads["go"], len(got), err)
 		}
 		if rng.IntN(3) == 0 {
-			clear(l.places.bySubject)
+			clear(l.positions.bySubject)
 		}
 	}
 }

@@ -8,47 +8,47 @@ import (
 )
 
 // streamPos maps a record to its position in the stream.
-type place struct {
+type streamPos struct {
 	seq       uint64 // the record's sequence in its room
 	streamSeq uint64 // stream sequence of the message that contains it
 }
 
 const (
-	nearEnough      = 16   // reading this many extra records is cheaper than another probe
-	placesPerRoom   = 4    // cached positions per room
-	roomsWithPlaces = 4096 // rooms in the cache
+	seekTolerance   = 16   // reading this many extra records is cheaper than another probe
+	posCachePerRoom = 4    // cached positions per room
+	posCacheRooms   = 4096 // rooms in the cache
 )
 
 // posCache caches the stream positions of records, so that a room's next page is found with few probes. Entries
 // become wrong if a stream loses its tail.
-type knownPlaces struct {
+type posCache struct {
 	mu        sync.Mutex
-	bySubject map[string][]place // by room subject; most recently added last
+	bySubject map[string][]streamPos // by room subject; most recently added last
 }
 
 // add caches the position of a record.
-func (k *knownPlaces) add(subject string, found place) {
+func (k *posCache) add(subject string, found streamPos) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if len(k.bySubject) >= roomsWithPlaces && k.bySubject[subject] == nil {
+	if len(k.bySubject) >= posCacheRooms && k.bySubject[subject] == nil {
 		clear(k.bySubject)
 	}
-	known := slices.DeleteFunc(k.bySubject[subject], func(p place) bool { return p.seq == found.seq })
-	if len(known) == placesPerRoom {
+	known := slices.DeleteFunc(k.bySubject[subject], func(p streamPos) bool { return p.seq == found.seq })
+	if len(known) == posCachePerRoom {
 		known = known[1:]
 	}
 	k.bySubject[subject] = append(known, found)
 }
 
 // forget drops all cached positions of subject.
-func (k *knownPlaces) forget(subject string) {
+func (k *posCache) forget(subject string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.bySubject, subject)
 }
 
 // lookup returns the cached position of the record with sequence seq.
-func (k *knownPlaces) of(subject string, seq uint64) (place, bool) {
+func (k *posCache) lookup(subject string, seq uint64) (streamPos, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, p := range k.bySubject[subject] {
@@ -56,12 +56,12 @@ func (k *knownPlaces) of(subject string, seq uint64) (place, bool) {
 			return p, true
 		}
 	}
-	return place{}, false
+	return streamPos{}, false
 }
 
 // narrow tightens the bounds low and high with cached positions, so that low is at or before sequence want and high
 // is after it.
-func (k *knownPlaces) narrow(subject string, want uint64, low, high place) (place, place) {
+func (k *posCache) narrow(subject string, want uint64, low, high streamPos) (streamPos, streamPos) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, p := range k.bySubject[subject] {
@@ -80,12 +80,12 @@ func (k *knownPlaces) narrow(subject string, want uint64, low, high place) (plac
 //
 // It alternates interpolation and bisection, so even in a room with bursty traffic it needs at most twice as many
 // steps as a binary search.
-func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint64, high place) (uint64, error) {
-	low, high := l.places.narrow(subject, want, place{streamSeq: 1}, high)
-	for step := 0; want-low.seq > nearEnough && high.streamSeq-low.streamSeq > nearEnough; step++ {
+func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint64, high streamPos) (uint64, error) {
+	low, high := l.positions.narrow(subject, want, streamPos{streamSeq: 1}, high)
+	for step := 0; want-low.seq > seekTolerance && high.streamSeq-low.streamSeq > seekTolerance; step++ {
 		guess := low.streamSeq + (high.streamSeq-low.streamSeq)/2
 		if step%2 == 0 {
-			share := float64(want-low.seq-nearEnough/2) / float64(high.seq-low.seq)
+			share := float64(want-low.seq-seekTolerance/2) / float64(high.seq-low.seq)
 			guess = min(low.streamSeq+1+uint64(min(share, 1)*float64(high.streamSeq-low.streamSeq)), high.streamSeq-1)
 		}
 		m, err := l.nextMessage(ctx, stream, subject, guess)
@@ -97,9 +97,9 @@ func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint6
 			return 0, err
 		}
 		if found.first > want {
-			high = place{found.first, guess} // the subject has nothing between guess and found
+			high = streamPos{found.first, guess} // the subject has nothing between guess and found
 		} else {
-			low = place{found.first, m.streamSeq}
+			low = streamPos{found.first, m.streamSeq}
 		}
 	}
 	return low.streamSeq, nil
@@ -108,11 +108,11 @@ func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint6
 // nextMessage returns the first message of subject at or after a stream sequence.
 func (l *Log) nextMessage(ctx context.Context, stream, subject string, from uint64) (message, error) {
 	r := request{Seq: from, NextFor: subject}
-	if found, _, err := l.askReplica(ctx, stream, r); err == nil && len(found) == 1 {
+	if found, _, err := l.getFromReplica(ctx, stream, r); err == nil && len(found) == 1 {
 		return found[0], nil
 	}
 	// The replica is lagging or offline. The leader has all acknowledged messages.
-	m, err := l.askLeader(ctx, stream, r)
+	m, err := l.getFromLeader(ctx, stream, r)
 	if errors.Is(err, errNoMessage) {
 		err = unreachable(stream, err)
 	}

@@ -14,11 +14,11 @@ import (
 var _ roomlog.Inspector = (*Log)(nil)
 
 // minFreeBytes is the space that a stream needs for the largest message and its overhead.
-const leastSpace = 32 << 10
+const minFreeBytes = 32 << 10
 
 // Inspect queries the leader of each stream for its state.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
-	ctx, done, err := l.calls.begin(ctx, checkFor)
+	ctx, done, err := l.calls.begin(ctx, checkTimeout)
 	if err != nil {
 		return h
 	}
@@ -28,9 +28,9 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 			What: "there is no connection to any of the NATS servers, which have the rooms", Remedy: "start them, or mend the network; px connects again by itself",
 		}}}
 	}
-	streams := []string{rollName(l.cluster)}
+	streams := []string{registryStream(l.cluster)}
 	for k := range min(recordStreams, len(l.partitions)) {
-		streams = append(streams, recordsName(l.cluster, k))
+		streams = append(streams, recordStream(l.cluster, k))
 	}
 	infos, errs := make([]streamInfo, len(streams)), make([]error, len(streams))
 	var wg sync.WaitGroup
@@ -43,16 +43,16 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	used, writable := 0, 0          // counts of non-empty record streams
 	for i, stream := range streams {
 		info := &infos[i]
-		isFull := i > 0 && info.Config.MaxBytes > 0 && info.State.Bytes+leastSpace > info.Config.MaxBytes
+		isFull := i > 0 && info.Config.MaxBytes > 0 && info.State.Bytes+minFreeBytes > info.Config.MaxBytes
 		switch {
 		case errs[i] != nil || !info.leaderHasMajority():
 			silent = append(silent, stream)
 		case isFull:
 			full = append(full, stream)
 		}
-		away = append(away, info.awayReplicas()...)
+		away = append(away, info.offlineReplicas()...)
 		if errs[i] == nil {
-			h.MissingReplicas = max(h.MissingReplicas, info.Config.Replicas-1-len(info.Cluster.Replicas)+len(info.awayReplicas()))
+			h.MissingReplicas = max(h.MissingReplicas, info.Config.Replicas-1-len(info.Cluster.Replicas)+len(info.offlineReplicas()))
 		}
 		if i == 0 || errs[i] == nil && info.State.Messages == 0 {
 			continue

@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	appendFor = 10 * time.Second // Append and Cut
-	ownerFor  = 3 * time.Second  // Acquire, Release, Register
-	readFor   = 2 * time.Second  // reads, and heartbeats
-	eraseFor  = 5 * time.Minute  // Erase and Reclaim
-	openFor   = 20 * time.Second // the first connection; again for creating and checking the streams
-	closeFor  = time.Second      // how long Close waits before cancelling calls in progress
+	appendTimeout = 10 * time.Second // Append and Cut
+	ownerTimeout  = 3 * time.Second  // Acquire, Release, Register
+	readTimeout   = 2 * time.Second  // reads, and heartbeats
+	eraseTimeout  = 5 * time.Minute  // Erase and Reclaim
+	openTimeout   = 20 * time.Second // the first connection; again for creating and checking the streams
+	closeTimeout  = time.Second      // how long Close waits before cancelling calls in progress
 )
 
 // Log implements roomlog.Log on JetStream streams.
@@ -30,16 +30,16 @@ type Log struct {
 	js       jetstream.JetStream
 	attempts *attempts
 	denials  *denials
-	replies  *repliesByRequest
+	replies  *replyMux
 	logger   *slog.Logger
 
 	cluster    string // prefix of stream names and subjects
 	apiPrefix  string // subject prefix of the JetStream API
 	identity   string
 	partitions []*partitionState // by partition
-	places     knownPlaces       // speeds up finding history pages
+	positions  posCache          // speeds up finding history pages
 	leaders    leaderChecks      // when each stream's leader last had a quorum
-	calls      *openCalls        // calls in progress
+	calls      *activeCalls      // calls in progress
 }
 
 var _ roomlog.Log = (*Log)(nil)
@@ -52,11 +52,11 @@ type partitionState struct {
 	filter       string // matches all its subjects; every write's expected sequence refers to it
 	ownerSubject string // holds the owner record
 	takenSubject string // see Acquire
-	keepsAll     bool   // the stream was created by the first release and forbids erasure
+	denyDelete   bool   // the stream was created by the first release and forbids erasure
 
 	// minReadSeq is the stream sequence of this process's newest write. Replies from servers that have not reached it
 	// are ignored, even from the leader, because a newly elected one replies before it has caught up.
-	mustReach atomic.Uint64
+	minReadSeq atomic.Uint64
 
 	knownOwner atomic.Pointer[ownerAt] // the owner record as last read or written
 	unchanged  atomic.Bool             // this process owns the partition, and it has no changed or truncated records
@@ -76,27 +76,27 @@ const maxHeads = 4096
 // Open connects, creates missing streams and checks existing ones. A process opens a log once and shares it among its
 // nodes.
 func Open(opts Options) (*Log, error) {
-	urls, err := opts.fillIn()
+	urls, err := opts.applyDefaults()
 	if err != nil {
 		return nil, err
 	}
-	attempts, denials := newAttempts(), &denials{watchers: map[*watcher]bool{}}
+	attempts, denials := newAttempts(), &denials{watchers: map[*denialWatcher]bool{}}
 	opening, stop := denials.watch(opts.Opening, "")
 	defer stop()
-	nc, err := connect(urls, opts, attempts.connectionLost, denials.note)
+	nc, err := connect(urls, opts, attempts.connectionLost, denials.notify)
 	if err != nil {
 		return nil, err
 	}
 	l := &Log{
-		nc: nc, attempts: attempts, denials: denials, logger: opts.Logger, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newOpenCalls(),
-		places:  knownPlaces{bySubject: map[string][]place{}},
-		leaders: leaderChecks{at: map[string]time.Time{}},
+		nc: nc, attempts: attempts, denials: denials, logger: opts.Logger, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
+		positions: posCache{bySubject: map[string][]streamPos{}},
+		leaders:   leaderChecks{at: map[string]time.Time{}},
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)
-		l.partitions = append(l.partitions, &partitionState{number: p, stream: recordsName(opts.Cluster, p%recordStreams), filter: base + ">", ownerSubject: base + "_owner", takenSubject: base + "_taken"})
+		l.partitions = append(l.partitions, &partitionState{number: p, stream: recordStream(opts.Cluster, p%recordStreams), filter: base + ">", ownerSubject: base + "_owner", takenSubject: base + "_taken"})
 	}
-	if l.replies, err = newReplies(nc); err == nil {
+	if l.replies, err = newReplyMux(nc); err == nil {
 		l.js, err = jetstream.NewWithAPIPrefix(nc, l.apiPrefix)
 	}
 	if err == nil {
@@ -125,7 +125,7 @@ func (l *Log) CloseIdle(partition int) {
 	}
 	p.mu.Lock()
 	p.forget()
-	p.mustReach.Store(0)
+	p.minReadSeq.Store(0)
 	p.unchanged.Store(false)
 	p.mu.Unlock()
 }
@@ -150,7 +150,7 @@ func (l *Log) Close() error {
 }
 
 // activeCalls tracks the calls in progress on a Log, so that Close can wait for them.
-type openCalls struct {
+type activeCalls struct {
 	ctx    context.Context // cancelling it cancels all calls
 	cancel context.CancelFunc
 
@@ -159,15 +159,15 @@ type openCalls struct {
 	wg     sync.WaitGroup
 }
 
-func newOpenCalls() *openCalls {
-	c := &openCalls{}
+func newActiveCalls() *activeCalls {
+	c := &activeCalls{}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
 
 // begin registers a call and returns its context, which expires after bound. The caller must call done. After close,
 // begin returns an error.
-func (c *openCalls) begin(ctx context.Context, bound time.Duration) (_ context.Context, done func(), err error) {
+func (c *activeCalls) begin(ctx context.Context, bound time.Duration) (_ context.Context, done func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -185,7 +185,7 @@ func (c *openCalls) begin(ctx context.Context, bound time.Duration) (_ context.C
 
 // close rejects new calls and waits for those in progress, cancelling them after closeTimeout. It returns false if it
 // was already called.
-func (c *openCalls) close() bool {
+func (c *activeCalls) close() bool {
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
@@ -193,7 +193,7 @@ func (c *openCalls) close() bool {
 	}
 	c.closed = true
 	c.mu.Unlock()
-	hurry := time.AfterFunc(closeFor, c.cancel)
+	hurry := time.AfterFunc(closeTimeout, c.cancel)
 	c.wg.Wait()
 	hurry.Stop()
 	c.cancel()

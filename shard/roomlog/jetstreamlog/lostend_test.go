@@ -104,8 +104,8 @@ func TestErasingHidesNoLostEnd(t *testing.T) {
 func TestReadersWaitForNothingThatIsGone(t *testing.T) {
 	t.Parallel()
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
-	l.partitions[0].mustReach.Store(1000)
-	short, cancel := context.WithTimeout(ctx, catchUpWithin/4)
+	l.partitions[0].minReadSeq.Store(1000)
+	short, cancel := context.WithTimeout(ctx, catchUpTimeout/4)
 	defer cancel()
 	if at, _, err := l.Log.Head(short, 0, "go"); err == nil {
 		t.Errorf("%+v was believed at once", at)

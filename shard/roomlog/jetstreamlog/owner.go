@@ -13,7 +13,7 @@ import (
 )
 
 // errSuperseded means that a later owner record exists, so it is unknown whether this process's write was stored.
-var errOvertaken = errors.New("the partition has a later owner by now")
+var errSuperseded = errors.New("the partition has a later owner by now")
 
 // ownerRecord is the stored form of roomlog.Owner.
 type ownerRecord struct {
@@ -33,7 +33,7 @@ func (l *Log) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	if err != nil {
 		return roomlog.Owner{}, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return roomlog.Owner{}, err
 	}
@@ -54,7 +54,7 @@ type ownerAt struct {
 // readOwner reads the owner record from the leader. It also returns the stream sequence of its message, or 0 if there
 // is none.
 func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, uint64, error) {
-	m, err := l.askLeader(ctx, p.stream, request{LastFor: p.ownerSubject})
+	m, err := l.getFromLeader(ctx, p.stream, request{LastFor: p.ownerSubject})
 	if errors.Is(err, errNoMessage) {
 		p.knownOwner.Store(&ownerAt{})
 		return roomlog.Owner{}, 0, nil
@@ -75,7 +75,7 @@ func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, 
 
 // newestSeq returns the stream sequence of the partition's newest message, or 0 if there is none.
 func (l *Log) newestSeq(ctx context.Context, p *partitionState) (uint64, error) {
-	m, err := l.askLeader(ctx, p.stream, request{LastFor: p.filter})
+	m, err := l.getFromLeader(ctx, p.stream, request{LastFor: p.filter})
 	if errors.Is(err, errNoMessage) {
 		return 0, nil
 	}
@@ -106,7 +106,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	if err != nil {
 		return roomlog.Owner{}, err
 	}
-	ctx, done, err := l.calls.begin(ctx, ownerFor)
+	ctx, done, err := l.calls.begin(ctx, ownerTimeout)
 	if err != nil {
 		return roomlog.Owner{}, err
 	}
@@ -140,7 +140,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 		}
 		failpoint.Hit("roomlog.acquire.afterCommit")
 		p.epoch, p.newestSeq, p.heads = to.Epoch, at, map[string]uint64{}
-		p.mustReach.Store(at)
+		p.minReadSeq.Store(at)
 		p.knownOwner.Store(&ownerAt{to, at})
 		return to, nil
 	}
@@ -161,7 +161,7 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *owner
 	findOurs := func(ctx context.Context, _ uint64) (uint64, bool, error) {
 		now, at, err := l.readOwner(ctx, p)
 		if err == nil && now.Epoch > to.Epoch {
-			err = errOvertaken
+			err = errSuperseded
 		}
 		return at, err == nil && now.Epoch == to.Epoch && now.Boot == to.Boot, err
 	}
@@ -207,7 +207,7 @@ func (l *Log) prepareWrite(ctx context.Context, p *partitionState, epoch uint64)
 		return fmt.Errorf("%w: epoch %d, not %d", roomlog.ErrFenced, now.Epoch, epoch)
 	}
 	p.epoch, p.newestSeq, p.heads = epoch, newest, map[string]uint64{}
-	p.mustReach.Store(newest)
+	p.minReadSeq.Store(newest)
 	return nil
 }
 
@@ -217,7 +217,7 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 	if err != nil {
 		return err
 	}
-	ctx, done, err := l.calls.begin(ctx, ownerFor)
+	ctx, done, err := l.calls.begin(ctx, ownerTimeout)
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 				return fmt.Errorf("release partition %d: %w", partition, err)
 			}
 			// The next owner may change messages, so later reads must not rely on what this one has seen.
-			p.mustReach.Store(0)
+			p.minReadSeq.Store(0)
 			p.unchanged.Store(false)
 			failpoint.Hit("roomlog.release.afterCommit")
 			return nil
@@ -267,7 +267,7 @@ func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r
 	_, err = l.publish(ctx, []*nats.Msg{m}, "roomlog.release.inTx", func(ctx context.Context, _ uint64) (uint64, bool, error) {
 		now, at, err := l.readOwner(ctx, p)
 		if err == nil && now.Epoch > epoch {
-			err = errOvertaken
+			err = errSuperseded
 		}
 		return at, err == nil && now.Epoch == epoch && now.Released, err
 	})

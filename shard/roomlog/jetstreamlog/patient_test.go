@@ -127,7 +127,7 @@ func (p patient) Append(ctx context.Context, partition int, epoch uint64, record
 			unknown, err = true, unreachable("", err)
 		}
 		if unknown && (errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, roomlog.ErrRoomExists)) {
-			if _, in, storedErr := p.findStored(ctx, p.partitions[partition], epoch, &records[len(records)-1], p.partitions[partition].mustReach.Load()); in && storedErr == nil {
+			if _, in, storedErr := p.findStored(ctx, p.partitions[partition], epoch, &records[len(records)-1], p.partitions[partition].minReadSeq.Load()); in && storedErr == nil {
 				err = nil // the attempt before
 			}
 		}

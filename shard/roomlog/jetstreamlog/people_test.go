@@ -34,7 +34,7 @@ func use(t *testing.T, o Options) {
 		t.Error(err)
 	}
 	var err error
-	inTime(attemptFor, func() {
+	inTime(attemptTimeout, func() {
 		attempt, done := l.attempts.begin(ctx) // an answer that is lost with the connection would be waited for
 		defer done()
 		err = l.tryWrite(attempt, l.partitions[3].ownerSubject)
@@ -84,13 +84,13 @@ func (l *Log) streamSeqs(t *testing.T) string {
 	newest := func(stream string) uint64 {
 		var info streamInfo
 		var err error
-		inTime(attemptFor, func() { info, err = l.fetchInfo(t.Context(), stream, "", 0) })
+		inTime(attemptTimeout, func() { info, err = l.fetchInfo(t.Context(), stream, "", 0) })
 		if err != nil {
 			t.Fatal(err)
 		}
 		return info.State.LastSeq
 	}
-	return fmt.Sprint(newest(rollName(l.cluster)), newest(l.partitions[0].stream))
+	return fmt.Sprint(newest(registryStream(l.cluster)), newest(l.partitions[0].stream))
 }
 
 // TestAUserWhoMayNotWriteIsNoticed before a shard serves, also if only some subjects are
@@ -104,7 +104,7 @@ func TestAUserWhoMayNotWriteIsNoticed(t *testing.T) {
 		s := natstest.Start(t, natstest.Config{Conf: rights(publish)})
 		l := mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9})
 		var err error
-		inTime(checkFor, func() { err = l.CheckWritable(t.Context()) })
+		inTime(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
 		if (err != nil) != (says != "") || err != nil && (!strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "THREE-MACHINES")) {
 			t.Errorf("may publish %s: %v; want %q", publish, err, says)
 		}
@@ -136,7 +136,7 @@ func TestAUserMayHaveFewRightsAndAPrivateInbox(t *testing.T) {
 	if _, err := Open(Options{URL: at, Cluster: "px", Partitions: 9, InboxPrefix: "_INBOX_px.*"}); err == nil || !strings.Contains(err.Error(), "wildcards") {
 		t.Errorf("a prefix with a wildcard: %v", err)
 	}
-	if took := time.Since(began); took > openFor/2 {
+	if took := time.Since(began); took > openTimeout/2 {
 		t.Errorf("that took %s", took)
 	}
 }
@@ -160,7 +160,7 @@ func TestAUserWhoMayNotErase(t *testing.T) {
 	}{{"STREAM.PURGE", false}, {"STREAM.MSG.DELETE", true}} {
 		l = openWithout(t, `"$JS.API.`+c.right+`.*"`)
 		var err error
-		inTime(checkFor, func() { err = l.CheckWritable(t.Context()) })
+		inTime(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
 		if (err != nil) != c.needs || c.needs && (!strings.Contains(err.Error(), c.right) || !strings.Contains(err.Error(), "THREE-MACHINES")) {
 			t.Errorf("without %s: %v", c.right, err)
 		}
@@ -203,7 +203,7 @@ func TestAUserWhoMayNotChangeStreams(t *testing.T) {
 	t.Parallel()
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)
 	var err error
-	inTime(openFor, func() { err = l.SetVersion(t.Context(), roomlog.NewestVersion) })
+	inTime(openTimeout, func() { err = l.SetVersion(t.Context(), roomlog.NewestVersion) })
 	if err == nil || !strings.Contains(err.Error(), "STREAM.UPDATE") || !strings.Contains(err.Error(), "THREE-MACHINES") {
 		t.Errorf("got %v", err)
 	}
@@ -330,7 +330,7 @@ func TestAnOldServerIsFoundWhereverItIs(t *testing.T) {
 	old := greeter(t, "2.12.0")
 	fine := natstest.Start(t, natstest.Config{})
 	open := func(o Options) (err error) {
-		inTime(lookFor, func() {
+		inTime(versionCheckTimeout, func() {
 			var l *Log
 			if l, err = Open(o); err == nil {
 				l.Close()

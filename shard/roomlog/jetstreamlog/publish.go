@@ -21,7 +21,7 @@ import (
 const maxBatch = 1000
 
 // normalWriteTime is the longest that a write takes while a majority of replicas responds.
-const writeTakes = 50 * time.Millisecond
+const normalWriteTime = 50 * time.Millisecond
 
 // errStale means that nothing was stored, because the partition has a newer message than expected.
 var errStale = errors.New("something newer is in the partition")
@@ -57,7 +57,7 @@ type ack struct {
 
 // outcomeFinder determines whether a publish that got no reply was stored. at is the stream sequence of its last
 // message, or 0 if others have written since. It must read from a server that has the message at conflictSeq.
-type outcomeFinder func(ctx context.Context, inTheWay uint64) (at uint64, in bool, err error)
+type outcomeFinder func(ctx context.Context, conflictSeq uint64) (at uint64, in bool, err error)
 
 // publish publishes messages atomically. The caller has set the expected sequence on the last one, and failpointName
 // is hit just before that one is sent. publish returns the stream sequence of the last message; or errStale with the
@@ -65,14 +65,14 @@ type outcomeFinder func(ctx context.Context, inTheWay uint64) (at uint64, in boo
 //
 // An attempt that gets no reply is retried with the same expectation, so it is stored at most once. If the retry
 // conflicts with a newer message, no attempt can be stored any more, and findOurs determines the outcome.
-func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findOurs outcomeFinder) (uint64, error) {
+func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName string, findOurs outcomeFinder) (uint64, error) {
 	if len(msgs) > maxBatch {
 		return 0, fmt.Errorf("%w: %d messages at once, at most %d", roomlog.ErrRefused, len(msgs), maxBatch)
 	}
 	var unanswered bool
 	began := time.Now()
 	for wait := time.Millisecond; ; wait = min(2*wait, 50*time.Millisecond) {
-		a, sent, err := l.publishOnce(ctx, msgs, place)
+		a, sent, err := l.publishOnce(ctx, msgs, failpointName)
 		switch {
 		case err != nil:
 			unanswered = unanswered || sent
@@ -86,7 +86,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findO
 			switch a.Error.ErrorCode {
 			case codeStale:
 				if unanswered {
-					at, in, err := findOurs(ctx, newestInTheWay(a.Error))
+					at, in, err := findOurs(ctx, conflictingSeq(a.Error))
 					if err != nil {
 						return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, err)
 					}
@@ -94,15 +94,15 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findO
 						return at, nil
 					}
 				}
-				return newestInTheWay(a.Error), errStale
+				return conflictingSeq(a.Error), errStale
 			case codeInFlight:
-				if time.Since(began) < writeTakes {
+				if time.Since(began) < normalWriteTime {
 					wait = min(wait, 2*time.Millisecond)
 				}
 			case codeIncomplete, codeTooManyOpen, codeUnavailable:
 			default:
-				if mend := adviceIfFull(a.Error); mend != "" && !unanswered && l.nothingEntered(ctx, a, msgs) {
-					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrRefused, mend, a.Error)
+				if remedy := adviceIfFull(a.Error); remedy != "" && !unanswered && l.nothingStored(ctx, a, msgs) {
+					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrRefused, remedy, a.Error)
 				}
 				if a.Error.ErrorCode == codeRollup {
 					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrUnknown, updateServers, a.Error)
@@ -122,7 +122,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, place string, findO
 
 // adviceIfFull returns a remedy if a write was rejected for lack of space, and "" otherwise. It must check the
 // description, because a stream at its limit returns the same code as other storage failures.
-func adviceIfFull(e *jetstream.APIError) (mend string) {
+func adviceIfFull(e *jetstream.APIError) (remedy string) {
 	switch {
 	case e.ErrorCode == codeStoreFailed && strings.Contains(e.Description, "maximum bytes exceeded"):
 		return "the stream is at its byte limit, give it more (nats stream edit)"
@@ -135,17 +135,17 @@ func adviceIfFull(e *jetstream.APIError) (mend string) {
 // nothingStored reports whether none of msgs was stored after a rejection for lack of space. A standalone server may
 // run out of space in the middle of a batch, in which case the partition's newest message is no longer the expected
 // one.
-func (l *Log) nothingEntered(ctx context.Context, a ack, msgs []*nats.Msg) bool {
+func (l *Log) nothingStored(ctx context.Context, a ack, msgs []*nats.Msg) bool {
 	if len(msgs) == 1 {
 		return true
 	}
 	expected := msgs[len(msgs)-1].Header
-	m, err := l.askLeader(ctx, a.Stream, request{LastFor: expected.Get(headerExpectedOf)})
+	m, err := l.getFromLeader(ctx, a.Stream, request{LastFor: expected.Get(headerExpectedOf)})
 	return (err == nil || errors.Is(err, errNoMessage)) && strconv.FormatUint(m.streamSeq, 10) == expected.Get(headerExpected)
 }
 
 // conflictingSeq parses N from the error "wrong last sequence: N". It returns 0 if N is missing.
-func newestInTheWay(e *jetstream.APIError) uint64 {
+func conflictingSeq(e *jetstream.APIError) uint64 {
 	var at uint64
 	fmt.Sscanf(e.Description, "wrong last sequence: %d", &at) //nolint:errcheck // 0 where it does not say
 	return at
@@ -153,7 +153,7 @@ func newestInTheWay(e *jetstream.APIError) uint64 {
 
 // publishOnce sends the messages once. If it returns an error, sent reports whether they
 // may have arrived.
-func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, place string) (a ack, sent bool, err error) {
+func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, failpointName string) (a ack, sent bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return a, false, err
 	}
@@ -175,7 +175,7 @@ func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, place string) (
 		}
 		last.Header.Set(headerCommit, "1")
 	}
-	failpoint.Hit(place)
+	failpoint.Hit(failpointName)
 	reply, err := l.nc.RequestMsgWithContext(ctx, last)
 	if err != nil {
 		return a, !certainlyUnsent(err), err

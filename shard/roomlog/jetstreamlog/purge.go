@@ -49,7 +49,7 @@ func (l *Log) Reclaim(ctx context.Context, partition int, room string, before ui
 	if err != nil {
 		return err
 	}
-	ctx, done, err := l.calls.begin(ctx, eraseFor)
+	ctx, done, err := l.calls.begin(ctx, eraseTimeout)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (l *Log) Reclaim(ctx context.Context, partition int, room string, before ui
 // purgeCut purges the records that Cut has removed from a room, and returns the room's first sequence. Their text
 // stays in a server's file until half of the file is unused.
 func (l *Log) purgeCut(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
-	if first, err = l.readBeginning(ctx, p, room); err != nil || first == 0 {
+	if first, err = l.readFirstSeq(ctx, p, room); err != nil || first == 0 {
 		return first, err
 	}
 	return first, l.purgeBefore(ctx, p, room, first)
@@ -81,7 +81,7 @@ func (l *Log) purgeCut(ctx context.Context, p *partitionState, room string) (fir
 // Each purge names one subject. For a wildcard, nats-server (fileStore.PurgeEx) reads every block up to the newest match,
 // whatever the sequence limit, and accepts no writes to the stream meanwhile.
 func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, first uint64) error {
-	at, err := l.findBeginning(ctx, p, room, first)
+	at, err := l.findPurgeBound(ctx, p, room, first)
 	if err == nil {
 		err = l.purge(ctx, p.stream, roomSubject(p, room), at)
 	}
@@ -131,7 +131,7 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
 			return err
 		}
-		if ctx.Err() != nil || pause(ctx, eraseAgain) != nil {
+		if ctx.Err() != nil || pause(ctx, eraseRetryDelay) != nil {
 			return unreachable(stream, err)
 		}
 	}
@@ -140,7 +140,7 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 // skipPurged returns from, or the room's oldest stored record if that is later. They differ between Reclaim and the Cut
 // that follows it.
 func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, error) {
-	m, err := s.log.askLeader(ctx, s.partition.stream, request{Seq: 1, NextFor: roomSubject(s.partition, s.room)})
+	m, err := s.log.getFromLeader(ctx, s.partition.stream, request{Seq: 1, NextFor: roomSubject(s.partition, s.room)})
 	if errors.Is(err, errNoMessage) {
 		return from, nil
 	}
@@ -162,13 +162,13 @@ func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, er
 }
 
 // purgeTracker tracks the truncated rooms to purge during one Erase.
-type purges struct {
+type purgeTracker struct {
 	due  map[string]bool   // rooms that stay on the partition's list only for their purge
 	done map[string]uint64 // by room: the sequence below which it was purged
 }
 
 // purgeDue purges the rooms in cuts.due.
-func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purges) error {
+func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purgeTracker) error {
 	for room := range cuts.due {
 		first, err := l.purgeCut(ctx, p, room)
 		if err != nil {

@@ -118,7 +118,7 @@ func TestMissingPurgePermissionBlocksNothing(t *testing.T) {
 	succeed(t, l.Append(t.Context(), 0, 1, []roomlog.Record{{Room: "tea", Kind: roomlog.KindCreated}, record("tea", 1), closes}))
 	succeed(t, l.Cut(t.Context(), 0, 1, "go", 2))
 	began := time.Now()
-	if err := l.Log.Erase(t.Context(), 0, 1); !errors.Is(err, nats.ErrPermissionViolation) || time.Since(began) >= eraseStepFor {
+	if err := l.Log.Erase(t.Context(), 0, 1); !errors.Is(err, nats.ErrPermissionViolation) || time.Since(began) >= eraseStepTimeout {
 		t.Errorf("after %s: %v; want the denial at once", time.Since(began), err)
 	}
 	if _, info, err := l.Head(t.Context(), 0, "tea"); err != nil || info.HasTextToErase() {
@@ -155,7 +155,7 @@ func TestPurgeReadsLittleOfTheStream(t *testing.T) {
 	before := server.BytesRead(t)
 	succeed(t, l.Erase(t.Context(), 0, 1))
 	read := server.BytesRead(t) - before
-	info, err := l.fetchInfo(t.Context(), recordsName("px", 0), "px.0.go.m.>", 0)
+	info, err := l.fetchInfo(t.Context(), recordStream("px", 0), "px.0.go.m.>", 0)
 	succeed(t, err)
 	figures := fmt.Sprintf("the server read %d MB of a stream of %d MB", read>>20, info.State.Bytes>>20)
 	t.Log(figures)

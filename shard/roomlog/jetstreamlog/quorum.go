@@ -17,8 +17,8 @@ import (
 // heartbeats are sent every second. The check is repeated every leaderCheckInterval. A former owner that reads from
 // an isolated leader thus stops before its successor can start.
 const (
-	heardWithin      = 2500 * time.Millisecond
-	leaderCheckEvery = 500 * time.Millisecond
+	followerTimeout     = 2500 * time.Millisecond
+	leaderCheckInterval = 500 * time.Millisecond
 )
 
 // leaderChecks remembers when each stream's leader was last known to have a majority.
@@ -31,11 +31,11 @@ type leaderChecks struct {
 func (c *leaderChecks) isFresh(stream string, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return now.Sub(c.at[stream]) < leaderCheckEvery
+	return now.Sub(c.at[stream]) < leaderCheckInterval
 }
 
 // record notes that the leader of stream had a majority at the given time.
-func (c *leaderChecks) note(stream string, at time.Time) {
+func (c *leaderChecks) record(stream string, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.at[stream] = at
@@ -55,7 +55,7 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 			err = errNoMajority
 		}
 		if err == nil {
-			l.leaders.note(stream, now)
+			l.leaders.record(stream, now)
 			return nil
 		}
 		if ctx.Err() != nil || pause(ctx, 50*time.Millisecond) != nil {
@@ -67,14 +67,14 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 // leaderHasMajority reports whether the leader that sent the information has recently heard from enough followers. A
 // stream without followers always has a majority.
 func (i *streamInfo) leaderHasMajority() bool {
-	return 2*(1+len(i.Cluster.Replicas)-len(i.awayReplicas())) > len(i.Cluster.Replicas)+1
+	return 2*(1+len(i.Cluster.Replicas)-len(i.offlineReplicas())) > len(i.Cluster.Replicas)+1
 }
 
 // checkReplicas returns an error unless all replicas of a stream are online and lag by at most maxLag. An offline
 // replica that returns after the others have taken a snapshot learns only that a message was deleted, and keeps its
 // text on disk permanently.
-func (i *streamInfo) checkComplete(maxLag uint64) error {
-	missing := i.awayReplicas()
+func (i *streamInfo) checkReplicas(maxLag uint64) error {
+	missing := i.offlineReplicas()
 	for _, r := range i.Cluster.Replicas {
 		if r.Lag > maxLag && !slices.Contains(missing, r.Name) {
 			missing = append(missing, r.Name)
@@ -90,9 +90,9 @@ func (i *streamInfo) checkComplete(maxLag uint64) error {
 }
 
 // offlineReplicas returns the names of the servers that the leader has not heard from recently.
-func (i *streamInfo) awayReplicas() (names []string) {
+func (i *streamInfo) offlineReplicas() (names []string) {
 	for _, r := range i.Cluster.Replicas {
-		if r.Offline || r.Active >= heardWithin {
+		if r.Offline || r.Active >= followerTimeout {
 			names = append(names, r.Name)
 		}
 	}

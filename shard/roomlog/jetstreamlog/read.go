@@ -19,7 +19,7 @@ const (
 
 // catchUpTimeout is the longest that a newly elected leader needs to catch up. Messages that it still lacks after
 // that are lost.
-const catchUpWithin = time.Second
+const catchUpTimeout = time.Second
 
 // errLagging means that a replica is behind the leader.
 var errLagging = errors.New("no replica has caught up")
@@ -30,16 +30,16 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	if err != nil {
 		return at, info, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return at, info, err
 	}
 	defer done()
-	seen := p.mustReach.Load()
+	seen := p.minReadSeq.Load()
 	if !validRoom(room) {
 		return at, info, fmt.Errorf("%w: %q", roomlog.ErrNoRoom, room)
 	}
-	subjects := []string{roomSubject(p, room), topicSubject(p, room), factsSubject(p, room), beginningSubject(p, room)}
+	subjects := []string{roomSubject(p, room), topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)}
 	if seen > 0 {
 		subjects = append(subjects, unerasedSubject(p)) // see partitionState.unchanged
 	}
@@ -51,18 +51,18 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	if err != nil {
 		return at, info, err
 	}
-	if info, err = describeOne(p, room, newest); err != nil {
+	if info, err = decodeRoomInfo(p, room, newest); err != nil {
 		return at, info, err
 	}
-	l.places.add(roomSubject(p, room), place{at.Seq, in})
-	p.rememberHead(room, at.Seq, seen, seen > 0 && newest[unerasedSubject(p)].streamSeq == 0)
+	l.positions.add(roomSubject(p, room), streamPos{at.Seq, in})
+	p.cacheHead(room, at.Seq, seen, seen > 0 && newest[unerasedSubject(p)].streamSeq == 0)
 	return at, info, nil
 }
 
 // cacheHead caches a room's head for the first append, and whether the partition is unchanged, which lets reads skip
 // looking for single records. The values were read at stream sequence seen, and are dropped if the partition has been
 // written since.
-func (p *partitionState) rememberHead(room string, head, seen uint64, unchanged bool) {
+func (p *partitionState) cacheHead(room string, head, seen uint64, unchanged bool) {
 	if !p.mu.TryLock() {
 		return // a write is in progress
 	}
@@ -101,10 +101,10 @@ func decodeHead(newest message, room string) (roomlog.Position, uint64, error) {
 // process's writes, or from the leader if there are no such writes.
 func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
-	seen := p.mustReach.Load()
+	seen := p.minReadSeq.Load()
 	if seen == 0 {
 		for _, s := range subjects {
-			m, err := l.askLeader(ctx, p.stream, request{LastFor: s})
+			m, err := l.getFromLeader(ctx, p.stream, request{LastFor: s})
 			if err == nil {
 				newest[s] = m
 			} else if !errors.Is(err, errNoMessage) {
@@ -122,9 +122,9 @@ func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, s
 	newest := map[string]message{}
 	for began := time.Now(); ; {
 		// Include the owner record, which always exists, so that the reply reports how far the replica has got.
-		found, upTo, err := l.askReplica(ctx, p.stream, request{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
-		if err == nil && upTo < seen && time.Since(began) > catchUpWithin {
-			seen = l.lowerMustReach(ctx, p, seen)
+		found, upTo, err := l.getFromReplica(ctx, p.stream, request{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
+		if err == nil && upTo < seen && time.Since(began) > catchUpTimeout {
+			seen = l.lowerMinReadSeq(ctx, p, seen)
 		}
 		if err == nil && upTo >= seen {
 			for _, m := range found {
@@ -144,12 +144,12 @@ func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, s
 // lowerMinReadSeq is called when no replica has reached seen for a while. If the leader has not either, the stream
 // has lost its tail, and minReadSeq is lowered to the leader's last sequence; otherwise reads would fail until the
 // next write. It returns the sequence that replicas must now reach.
-func (l *Log) lowerMustReach(ctx context.Context, p *partitionState, seen uint64) uint64 {
+func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint64) uint64 {
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
 	if err != nil || !info.leaderHasMajority() || info.State.LastSeq >= seen {
 		return seen
 	}
-	if p.mustReach.CompareAndSwap(seen, info.State.LastSeq) {
+	if p.minReadSeq.CompareAndSwap(seen, info.State.LastSeq) {
 		l.logger.Warn("a stream has lost its end, which was acknowledged", "stream", p.stream, "ends", info.State.LastSeq, "ended", seen)
 	}
 	return info.State.LastSeq
@@ -162,7 +162,7 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 	if err != nil {
 		return none, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return none, err
 	}
@@ -176,12 +176,12 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 // readCreation implements Creation for a room that exists.
 func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) (roomlog.Record, error) {
 	none := roomlog.Record{Room: room}
-	first, err := l.askLeader(ctx, p.stream, request{LastFor: beginningSubject(p, room)})
+	first, err := l.getFromLeader(ctx, p.stream, request{LastFor: markerSubject(p, room)})
 	if errors.Is(err, errNoMessage) { // the room was never truncated
 		if purged, is := p.purgedCreations.Load(room); is {
 			return purged.(roomlog.Record), nil
 		}
-		first, err = l.askLeader(ctx, p.stream, request{Seq: 1, NextFor: roomSubject(p, room)})
+		first, err = l.getFromLeader(ctx, p.stream, request{Seq: 1, NextFor: roomSubject(p, room)})
 	}
 	if err != nil {
 		return none, unreachable(p.stream, err)
@@ -190,7 +190,7 @@ func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) 
 	if err != nil || records[0].Kind != roomlog.KindCreated {
 		return none, err
 	}
-	changed := singleRecords{log: l, partition: p, room: room, upTo: p.mustReach.Load()}
+	changed := singleRecords{log: l, partition: p, room: room, upTo: p.minReadSeq.Load()}
 	if deleted, is, err := changed.find(ctx, 0); is || err != nil {
 		return deleted, err
 	}
@@ -203,7 +203,7 @@ func (l *Log) Read(ctx context.Context, partition int, room string, from uint64,
 	if err != nil {
 		return nil, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -213,7 +213,7 @@ func (l *Log) Read(ctx context.Context, partition int, room string, from uint64,
 	if err != nil || from > head.Seq || limit < 1 {
 		return nil, err
 	}
-	return l.readPage(ctx, p, room, from, head.Seq, limit, maxBytes, place{head.Seq, headAt})
+	return l.readPage(ctx, p, room, from, head.Seq, limit, maxBytes, streamPos{head.Seq, headAt})
 }
 
 // ReadBack returns the newest records with Seq < before in ascending order.
@@ -222,30 +222,30 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 	if err != nil {
 		return nil, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 	// Only the owner can skip reading the head. Other processes need it to know how far a replica must be to have the
 	// latest edits.
-	if high, known := l.places.of(roomSubject(p, room), max(before, 1)-1); known && p.mustReach.Load() > 0 {
+	if high, known := l.positions.lookup(roomSubject(p, room), max(before, 1)-1); known && p.minReadSeq.Load() > 0 {
 		records, err := l.readBack(ctx, p, room, before, limit, maxBytes, high)
 		if err == nil {
 			return records, nil
 		}
-		l.places.forget(roomSubject(p, room)) // the position is wrong if the stream has lost its tail
+		l.positions.forget(roomSubject(p, room)) // the position is wrong if the stream has lost its tail
 		return nil, err
 	}
 	head, at, err := l.roomHead(ctx, p, room)
 	if err != nil {
 		return nil, err
 	}
-	return l.readBack(ctx, p, room, before, limit, maxBytes, place{head.Seq, at})
+	return l.readBack(ctx, p, room, before, limit, maxBytes, streamPos{head.Seq, at})
 }
 
 // readBack implements ReadBack. high is the position of the record just below before, or of the room's head.
-func (l *Log) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high place) ([]roomlog.Record, error) {
+func (l *Log) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos) ([]roomlog.Record, error) {
 	var records []roomlog.Record // descending
 	for to := min(max(before, 1)-1, high.seq); to > 0 && len(records) < limit && maxBytes > 0; {
 		n := min(uint64(limit-len(records)), pageMessages, to)
@@ -272,9 +272,9 @@ func (l *Log) readBack(ctx context.Context, p *partitionState, room string, befo
 // readPage returns the records from..to, stopping early at limit records or maxBytes of content, and skipping
 // truncated ones. to must not exceed head.seq. A replica's reply is used only up to the first gap that single records
 // cannot fill; the rest is requested again, possibly from another replica.
-func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head place) ([]roomlog.Record, error) {
+func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
 	subject := roomSubject(p, room)
-	singles := singleRecords{log: l, partition: p, room: room, upTo: max(p.mustReach.Load(), head.streamSeq)}
+	singles := singleRecords{log: l, partition: p, room: room, upTo: max(p.minReadSeq.Load(), head.streamSeq)}
 	from, err := singles.skipRemoved(ctx, from)
 	if err != nil || from > to {
 		return nil, err
@@ -287,16 +287,16 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 		return nil, err
 	}
 	var records []roomlog.Record
-	var last place
+	var last streamPos
 	take := func(r roomlog.Record) {
 		records = append(records, r)
 		from++
 		maxBytes -= len(r.Content)
 	}
 	for wait := time.Millisecond; from <= to && maxBytes > 0; {
-		want := min(to-from+1+nearEnough, pageMessages)
+		want := min(to-from+1+seekTolerance, pageMessages)
 		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // a pack may hold many records
-		found, _, err := l.askReplica(ctx, p.stream, request{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
+		found, _, err := l.getFromReplica(ctx, p.stream, request{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
 		progress := false
 		for _, m := range found {
 			pack, err := decodeRecords(room, m)
@@ -321,7 +321,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 				if r.Seq != from || from > to || maxBytes <= 0 {
 					continue
 				}
-				last = place{r.Seq, m.streamSeq}
+				last = streamPos{r.Seq, m.streamSeq}
 				single, there, err := singles.find(ctx, from)
 				if err != nil {
 					return nil, err
@@ -353,14 +353,14 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 		}
 		from = begins
 		if len(records) == 0 { // the cached position is wrong if the stream has lost its tail
-			l.places.forget(subject)
+			l.positions.forget(subject)
 			if at, err = l.seekRecord(ctx, p.stream, subject, from, head); err != nil {
 				return nil, err
 			}
 		}
 	}
 	if last.streamSeq > 0 {
-		l.places.add(subject, last)
+		l.positions.add(subject, last)
 	}
 	return records, nil
 }

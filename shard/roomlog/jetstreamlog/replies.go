@@ -11,17 +11,17 @@ import (
 
 // replyMux receives the replies to multi-reply requests over one shared subscription, because every new subscription
 // is propagated to all servers of a NATS cluster.
-type repliesByRequest struct {
+type replyMux struct {
 	prefix string // prefix of the reply subjects
 
 	mu       sync.Mutex
-	requests uint64                     // request counter, used to number the subjects
-	waiting  map[string]*requestReplies // by the last token of the subject
+	requests uint64                 // request counter, used to number the subjects
+	waiting  map[string]*replyQueue // by the last token of the subject
 }
 
 // replyQueue holds the replies to one request, in order of arrival.
-type requestReplies struct {
-	owner   *repliesByRequest
+type replyQueue struct {
+	owner   *replyMux
 	subject string // the reply subject
 
 	mu      sync.Mutex
@@ -30,8 +30,8 @@ type requestReplies struct {
 }
 
 // newReplyMux subscribes to the replies of all future requests.
-func newReplies(nc *nats.Conn) (*repliesByRequest, error) {
-	r := &repliesByRequest{prefix: nc.NewInbox() + ".", waiting: map[string]*requestReplies{}}
+func newReplyMux(nc *nats.Conn) (*replyMux, error) {
+	r := &replyMux{prefix: nc.NewInbox() + ".", waiting: map[string]*replyQueue{}}
 	sub, err := nc.Subscribe(r.prefix+"*", r.deliver)
 	if err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func newReplies(nc *nats.Conn) (*repliesByRequest, error) {
 }
 
 // deliver queues a reply for its request.
-func (r *repliesByRequest) deliver(m *nats.Msg) {
+func (r *replyMux) deliver(m *nats.Msg) {
 	r.mu.Lock()
 	a := r.waiting[strings.TrimPrefix(m.Subject, r.prefix)]
 	r.mu.Unlock()
@@ -58,8 +58,8 @@ func (r *repliesByRequest) deliver(m *nats.Msg) {
 }
 
 // newRequest returns the queue for one request's replies. The caller must call end.
-func (r *repliesByRequest) newRequest() *requestReplies {
-	a := &requestReplies{owner: r, arrived: make(chan struct{}, 1)}
+func (r *replyMux) newRequest() *replyQueue {
+	a := &replyQueue{owner: r, arrived: make(chan struct{}, 1)}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.requests++
@@ -70,14 +70,14 @@ func (r *repliesByRequest) newRequest() *requestReplies {
 }
 
 // end unregisters the queue, so that later replies are dropped.
-func (a *requestReplies) end() {
+func (a *replyQueue) end() {
 	a.owner.mu.Lock()
 	defer a.owner.mu.Unlock()
 	delete(a.owner.waiting, strings.TrimPrefix(a.subject, a.owner.prefix))
 }
 
 // next waits for the next reply.
-func (a *requestReplies) next(ctx context.Context) (*nats.Msg, error) {
+func (a *replyQueue) next(ctx context.Context) (*nats.Msg, error) {
 	for {
 		a.mu.Lock()
 		if len(a.queue) > 0 {

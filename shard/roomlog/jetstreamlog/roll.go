@@ -24,18 +24,18 @@ func (l *Log) entrySubject(boot string) (string, error) {
 	if !validToken(boot) {
 		return "", fmt.Errorf("%w: %q cannot be a boot id", roomlog.ErrRefused, boot)
 	}
-	return rollName(l.cluster) + "." + boot, nil
+	return registryStream(l.cluster) + "." + boot, nil
 }
 
 // registryEntry is an entry and the stream sequence of its message.
-type rollEntry struct {
+type registryEntry struct {
 	roomlog.Entry
 	streamSeq uint64
 }
 
 // Register adds p to the heartbeat registry.
 func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
-	ctx, done, err := l.calls.begin(ctx, ownerFor)
+	ctx, done, err := l.calls.begin(ctx, ownerTimeout)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 }
 
 // writeEntry writes e. If over is not nil, it returns errStale unless over is still the current entry.
-func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *rollEntry) error {
+func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *registryEntry) error {
 	subject, err := l.entrySubject(e.Boot)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *rollEntry) 
 		expectNewest(m, subject, over.streamSeq)
 	}
 	_, err = l.publish(ctx, []*nats.Msg{m}, "roomlog.beat.inWrite", func(ctx context.Context, _ uint64) (uint64, bool, error) {
-		now, err := l.askLeader(ctx, rollName(l.cluster), request{LastFor: subject})
+		now, err := l.getFromLeader(ctx, registryStream(l.cluster), request{LastFor: subject})
 		if errors.Is(err, errNoMessage) { // the entry was removed meanwhile
 			return 0, false, nil
 		}
@@ -71,7 +71,7 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *rollEntry) 
 
 // Beat records a heartbeat for boot.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -88,11 +88,11 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 
 // tryBeat makes one attempt to renew the entry. It returns errStale if the entry changed after it was read.
 func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	entries, err := l.readRoll(ctx)
+	entries, err := l.readRegistry(ctx)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(entries, func(e rollEntry) bool { return e.Boot == boot })
+	i := slices.IndexFunc(entries, func(e registryEntry) bool { return e.Boot == boot })
 	if i < 0 {
 		return nil, fmt.Errorf("%w: no entry of %s on the roll", roomlog.ErrNameTaken, boot)
 	}
@@ -114,14 +114,14 @@ func (l *Log) Strike(ctx context.Context, boot string) error {
 	if err != nil {
 		return err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return err
 	}
 	defer done()
 	for {
 		attempt, cancel := l.attempts.begin(ctx)
-		s, err := l.js.Stream(attempt, rollName(l.cluster))
+		s, err := l.js.Stream(attempt, registryStream(l.cluster))
 		if err == nil {
 			err = s.Purge(attempt, jetstream.WithPurgeSubject(subject))
 		}
@@ -130,19 +130,19 @@ func (l *Log) Strike(ctx context.Context, boot string) error {
 			return nil
 		}
 		if ctx.Err() != nil || pause(ctx, 20*time.Millisecond) != nil {
-			return fmt.Errorf("strike %s off the roll: %w", boot, unreachable(rollName(l.cluster), err))
+			return fmt.Errorf("strike %s off the roll: %w", boot, unreachable(registryStream(l.cluster), err))
 		}
 	}
 }
 
 // Entries reads the whole heartbeat registry, skipping damaged entries.
 func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	found, err := l.readRoll(ctx)
+	found, err := l.readRegistry(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 }
 
 // entriesOf drops the stream sequences.
-func entriesOf(found []rollEntry) []roomlog.Entry {
+func entriesOf(found []registryEntry) []roomlog.Entry {
 	entries := make([]roomlog.Entry, len(found))
 	for i, e := range found {
 		entries[i] = e.Entry
@@ -160,9 +160,9 @@ func entriesOf(found []rollEntry) []roomlog.Entry {
 
 // readRegistry reads the registry from a replica that has caught up with the leader. On a lagging replica, live nodes
 // would appear dead.
-func (l *Log) readRoll(ctx context.Context) ([]rollEntry, error) {
-	stream := rollName(l.cluster)
-	newest, err := l.askLeader(ctx, stream, request{LastFor: stream + ".>"})
+func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
+	stream := registryStream(l.cluster)
+	newest, err := l.getFromLeader(ctx, stream, request{LastFor: stream + ".>"})
 	if errors.Is(err, errNoMessage) {
 		return nil, nil
 	}
@@ -171,8 +171,8 @@ func (l *Log) readRoll(ctx context.Context) ([]rollEntry, error) {
 	}
 	for {
 		found, err := l.readEntries(ctx, stream, []string{stream + ".>"}, newest.streamSeq)
-		if errors.Is(err, errTooMany) {
-			found, err = l.readLongRoll(ctx, stream, newest.streamSeq)
+		if errors.Is(err, errTooManySubjects) {
+			found, err = l.readRegistryPaged(ctx, stream, newest.streamSeq)
 		}
 		if err == nil {
 			return decodeEntries(stream, found), nil
@@ -185,7 +185,7 @@ func (l *Log) readRoll(ctx context.Context) ([]rollEntry, error) {
 
 // readEntries makes one attempt to read the entries of subjects from a replica that has reached stream sequence upTo.
 func (l *Log) readEntries(ctx context.Context, stream string, subjects []string, upTo uint64) ([]message, error) {
-	found, reached, err := l.askReplica(ctx, stream, request{MultiLast: subjects})
+	found, reached, err := l.getFromReplica(ctx, stream, request{MultiLast: subjects})
 	if err == nil && reached < upTo {
 		err = errLagging
 	}
@@ -196,7 +196,7 @@ func (l *Log) readEntries(ctx context.Context, stream string, subjects []string,
 // names, and the entries of dead ones remain for registryMaxAge. The pages are read at different times, which is
 // harmless, but no entry that existed at upTo and still exists may be missed: a node that cannot find its own entry
 // exits.
-func (l *Log) readLongRoll(ctx context.Context, stream string, upTo uint64) (found []message, err error) {
+func (l *Log) readRegistryPaged(ctx context.Context, stream string, upTo uint64) (found []message, err error) {
 	var subjects []string
 	for total := 1; len(subjects) < total; {
 		info, err := l.fetchInfo(ctx, stream, stream+".>", len(subjects))
@@ -223,14 +223,14 @@ func (l *Log) readLongRoll(ctx context.Context, stream string, upTo uint64) (fou
 }
 
 // decodeEntries decodes registry messages and sorts them by boot ID. It skips damaged ones.
-func decodeEntries(stream string, found []message) []rollEntry {
-	var entries []rollEntry
+func decodeEntries(stream string, found []message) []registryEntry {
+	var entries []registryEntry
 	for _, m := range found {
-		e := rollEntry{streamSeq: m.streamSeq}
+		e := registryEntry{streamSeq: m.streamSeq}
 		if json.Unmarshal(m.data, &e.Entry) == nil && stream+"."+e.Boot == m.subject {
 			entries = append(entries, e)
 		}
 	}
-	slices.SortFunc(entries, func(a, b rollEntry) int { return strings.Compare(a.Boot, b.Boot) })
+	slices.SortFunc(entries, func(a, b registryEntry) int { return strings.Compare(a.Boot, b.Boot) })
 	return entries
 }

@@ -74,7 +74,7 @@ func TestHeartbeatsWithoutAMajority(t *testing.T) {
 	l := held(t, natstest.URLs(servers))
 	var leader *natstest.Server
 	for leader == nil {
-		leader = leaderOf(t.Context(), l.Log, rollName(l.cluster), servers)
+		leader = leaderOf(t.Context(), l.Log, registryStream(l.cluster), servers)
 	}
 	near := mustOpen(t, Options{URL: leader.URL(), Cluster: l.cluster, Partitions: len(l.partitions)})
 	if err := near.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "b1"}); err != nil {
@@ -93,7 +93,7 @@ func TestHeartbeatsWithoutAMajority(t *testing.T) {
 		t.Errorf("a heartbeat without a majority asked %d times", asked)
 	}
 	back := make(chan struct{})
-	time.AfterFunc(readFor/4, func() { // in the middle of the second heartbeat
+	time.AfterFunc(readTimeout/4, func() { // in the middle of the second heartbeat
 		for _, s := range servers {
 			s.Thaw()
 		}

@@ -11,7 +11,7 @@ import (
 
 // roomInfoBatchSize is the maximum number of rooms for readRoomInfos. It requests three subjects per room, and
 // servers allow at most 1,024 per request.
-const describedAtOnce = 340
+const roomInfoBatchSize = 340
 
 // Rooms lists rooms by name.
 func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
@@ -19,7 +19,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	if err != nil {
 		return nil, err
 	}
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -35,8 +35,8 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	names = names[first:]
 	names = names[:min(limit, len(names))]
 	var rooms []roomlog.RoomInfo
-	for chunk := range slices.Chunk(names, describedAtOnce) {
-		described, err := l.describe(ctx, p, chunk, upTo)
+	for chunk := range slices.Chunk(names, roomInfoBatchSize) {
+		described, err := l.readRoomInfos(ctx, p, chunk, upTo)
 		if err != nil {
 			return nil, unreachable(p.stream, err)
 		}
@@ -68,13 +68,13 @@ func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string,
 
 // readRoomInfos reads the topics, facts and truncation markers of rooms from a replica that has reached stream
 // sequence upTo.
-func (l *Log) describe(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
+func (l *Log) readRoomInfos(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
 	subjects := make([]string, 0, 3*len(names))
 	for _, name := range names {
-		subjects = append(subjects, topicSubject(p, name), factsSubject(p, name), beginningSubject(p, name))
+		subjects = append(subjects, topicSubject(p, name), factsSubject(p, name), markerSubject(p, name))
 	}
 	for {
-		found, reached, err := l.askReplica(ctx, p.stream, request{MultiLast: subjects})
+		found, reached, err := l.getFromReplica(ctx, p.stream, request{MultiLast: subjects})
 		newest, described := map[string]message{}, 0
 		for _, m := range found {
 			newest[m.subject] = m
@@ -83,7 +83,7 @@ func (l *Log) describe(ctx context.Context, p *partitionState, names []string, u
 			}
 		}
 		if err == nil && described == len(names) && reached >= upTo {
-			return describeAll(p, names, newest)
+			return decodeRoomInfos(p, names, newest)
 		}
 		if err == nil {
 			err = errLagging
@@ -95,11 +95,11 @@ func (l *Log) describe(ctx context.Context, p *partitionState, names []string, u
 }
 
 // decodeRoomInfos calls decodeRoomInfo for each name.
-func describeAll(p *partitionState, names []string, newest map[string]message) ([]roomlog.RoomInfo, error) {
+func decodeRoomInfos(p *partitionState, names []string, newest map[string]message) ([]roomlog.RoomInfo, error) {
 	rooms := make([]roomlog.RoomInfo, len(names))
 	for i, name := range names {
 		var err error
-		if rooms[i], err = describeOne(p, name, newest); err != nil {
+		if rooms[i], err = decodeRoomInfo(p, name, newest); err != nil {
 			return nil, err
 		}
 	}
@@ -107,10 +107,10 @@ func describeAll(p *partitionState, names []string, newest map[string]message) (
 }
 
 // decodeRoomInfo builds a RoomInfo from the newest message of each of the room's subjects.
-func describeOne(p *partitionState, name string, newest map[string]message) (room roomlog.RoomInfo, err error) {
+func decodeRoomInfo(p *partitionState, name string, newest map[string]message) (room roomlog.RoomInfo, err error) {
 	room = roomlog.RoomInfo{Name: name, Description: string(newest[topicSubject(p, name)].data)}
 	if room.Facts, err = decodeFacts(newest[factsSubject(p, name)]); err == nil {
-		room.First, err = decodeBeginning(newest[beginningSubject(p, name)])
+		room.First, err = decodeMarker(newest[markerSubject(p, name)])
 	}
 	return room, err
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // versionCheckTimeout limits each connection made to check another server's version.
-const lookFor = time.Second
+const versionCheckTimeout = time.Second
 
 // updateServers is the remedy for an unsupported server version.
 const updateServers = "px needs nats-server 2.12.1 or newer on every machine of the NATS cluster: update this one, then start px again"
@@ -53,7 +53,7 @@ func isOlder(version string, than ...int) bool {
 
 // warnIfEraseUnsafe warns about server versions that can crash when erasing from a damaged stream. All replicas
 // execute the erasure, so one damaged disk can crash them all.
-func warnOfErasing(nc *nats.Conn, logger *slog.Logger) {
+func warnIfEraseUnsafe(nc *nats.Conn, logger *slog.Logger) {
 	if version := nc.ConnectedServerVersion(); isOlder(version, 2, 14, 7) {
 		logger.Warn("when somebody deletes a message, NATS servers before 2.14.7 can crash, all at once, if a stream is damaged on one: update them", "addr", Redacted(nc.ConnectedUrl()), "version", version)
 	}
@@ -70,16 +70,16 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 	if err := checkConnected(nc); err != nil {
 		return err
 	}
-	warnOfErasing(nc, o.Logger)
+	warnIfEraseUnsafe(nc, o.Logger)
 	warnIfAnonymous := o.anonymousWarner()
 	warnIfAnonymous(nc)
 	opts, err := o.credentials(urls)
 	if err != nil {
 		return err
 	}
-	opts = append(opts, nats.Name("px asks for the version"), nats.Timeout(lookFor), nats.NoReconnect(),
+	opts = append(opts, nats.Name("px asks for the version"), nats.Timeout(versionCheckTimeout), nats.NoReconnect(),
 		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}), nats.NoCallbacksAfterClientClose())
-	others := othersThan(nc, urls)
+	others := otherServers(nc, urls)
 	errs := make([]error, len(others))
 	var wg sync.WaitGroup
 	for i, server := range others {
@@ -91,7 +91,7 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 			}
 			defer other.Close()
 			errs[i] = checkConnected(other)
-			warnOfErasing(other, o.Logger)
+			warnIfEraseUnsafe(other, o.Logger)
 			warnIfAnonymous(other)
 		})
 	}
@@ -119,7 +119,7 @@ func sameCertificate(nc *nats.Conn, server string) nats.Option {
 }
 
 // otherServers returns the URLs of all known servers except the connected one.
-func othersThan(nc *nats.Conn, urls []string) []string {
+func otherServers(nc *nats.Conn, urls []string) []string {
 	connected, err := url.Parse(nc.ConnectedUrl())
 	if err != nil {
 		return nil

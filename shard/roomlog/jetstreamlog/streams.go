@@ -28,10 +28,10 @@ const (
 	recordStreams = 8
 	// registryMaxAge is how long an entry stays in the heartbeat registry without being renewed. It is longer than
 	// any storage outage that nodes should survive.
-	rollAge = 24 * time.Hour
+	registryMaxAge = 24 * time.Hour
 	// registryMaxBytes is the size of the registry stream if streams must have a limit. At the limit it would drop
 	// entries of live nodes; this size is enough for about 20,000.
-	rollBytes = 16 << 20
+	registryMaxBytes = 16 << 20
 )
 
 // Keys of the streams' metadata.
@@ -42,33 +42,33 @@ const (
 )
 
 // registryStream and recordStream return the names of the heartbeat registry stream and of the k-th record stream.
-func rollName(cluster string) string           { return cluster + "-roll" }
-func recordsName(cluster string, k int) string { return fmt.Sprintf("%s-records-%d", cluster, k) }
+func registryStream(cluster string) string      { return cluster + "-roll" }
+func recordStream(cluster string, k int) string { return fmt.Sprintf("%s-records-%d", cluster, k) }
 
 // ensureStreams creates or checks all streams and reads the log's identity.
 func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	if err := checkSync(opts); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, openFor)
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	var random [12]byte
 	rand.Read(random[:]) //nolint:errcheck // never fails
 	meta := map[string]string{metaIdentity: hex.EncodeToString(random[:]), metaSchema: strconv.Itoa(roomlog.NewVersion(opts.Imports)), metaPartitions: strconv.Itoa(opts.Partitions)}
-	roll := jetstream.StreamConfig{
-		Name: rollName(opts.Cluster), Subjects: []string{rollName(opts.Cluster) + ".>"}, Description: "px: the living processes of " + opts.Cluster,
+	registry := jetstream.StreamConfig{
+		Name: registryStream(opts.Cluster), Subjects: []string{registryStream(opts.Cluster) + ".>"}, Description: "px: the living processes of " + opts.Cluster,
 		Storage: jetstream.FileStorage, Retention: jetstream.LimitsPolicy, Discard: jetstream.DiscardOld,
-		MaxMsgsPerSubject: 1, MaxAge: rollAge, Replicas: opts.Replicas, AllowDirect: true, Metadata: meta,
-		MaxBytes: min(opts.streamBytes, rollBytes),
+		MaxMsgsPerSubject: 1, MaxAge: registryMaxAge, Replicas: opts.Replicas, AllowDirect: true, Metadata: meta,
+		MaxBytes: min(opts.streamBytes, registryMaxBytes),
 	}
 	// If several processes start at once, the first to create this stream sets the identity.
-	info, err := l.ensureStream(ctx, roll, opts)
+	info, err := l.ensureStream(ctx, registry, opts)
 	if err != nil {
 		return err
 	}
 	l.identity = info.Metadata[metaIdentity]
 	if l.identity == "" {
-		return fmt.Errorf("stream %s is not px's: it has no %s in its metadata; use another --cluster name or another NATS account", roll.Name, metaIdentity)
+		return fmt.Errorf("stream %s is not px's: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
 	}
 	meta[metaIdentity] = l.identity
 	if opts.acceptsReplicas(info.Replicas) { // create missing streams with the same number
@@ -76,7 +76,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	}
 	for k := range recordStreams {
 		records := jetstream.StreamConfig{
-			Name: recordsName(opts.Cluster, k), Description: "px: rooms of " + opts.Cluster,
+			Name: recordStream(opts.Cluster, k), Description: "px: rooms of " + opts.Cluster,
 			Storage: jetstream.FileStorage, Retention: jetstream.LimitsPolicy, Discard: jetstream.DiscardNew,
 			Replicas: opts.Replicas, AllowRollup: true, AllowDirect: true, AllowAtomicPublish: true, Metadata: meta,
 			MaxBytes: opts.streamBytes,
@@ -92,7 +92,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 			return err
 		}
 		for p := k; p < opts.Partitions; p += recordStreams {
-			l.partitions[p].keepsAll = have.DenyDelete
+			l.partitions[p].denyDelete = have.DenyDelete
 		}
 	}
 	return nil
@@ -193,19 +193,19 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	if len(diff) == 0 {
 		return nil
 	}
-	mends := fmt.Sprintf("nats stream edit %s mends what may be changed", want.Name)
+	remedy := fmt.Sprintf("nats stream edit %s mends what may be changed", want.Name)
 	if have.Replicas != want.Replicas {
-		mends = fmt.Sprintf("--nats-replicas %d takes them as they are; %s", have.Replicas, mends)
+		remedy = fmt.Sprintf("--nats-replicas %d takes them as they are; %s", have.Replicas, remedy)
 	}
 	if schema > Schema {
-		mends = "run a newer px"
+		remedy = "run a newer px"
 	}
-	return fmt.Errorf("stream %s is not as px needs it: %s (%s)", want.Name, strings.Join(diff, "; "), mends)
+	return fmt.Errorf("stream %s is not as px needs it: %s (%s)", want.Name, strings.Join(diff, "; "), remedy)
 }
 
 // expectedIdentity returns the identity that a stream must have. The registry stream defines it.
 func (l *Log) expectedIdentity(have, want jetstream.StreamConfig) string {
-	if want.Name == rollName(l.cluster) {
+	if want.Name == registryStream(l.cluster) {
 		return have.Metadata[metaIdentity]
 	}
 	return want.Metadata[metaIdentity]

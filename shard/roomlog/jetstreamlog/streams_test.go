@@ -180,7 +180,7 @@ func TestSyncFullIsLookedAt(t *testing.T) {
 	slow := natstest.Start(t, natstest.Config{})
 	always := natstest.Start(t, natstest.Config{SyncAlways: true})
 	open := func(url string, monitor ...string) (err error) {
-		inTime(monitorFor, func() {
+		inTime(monitorTimeout, func() {
 			var l *Log
 			if l, err = Open(Options{URL: url, Cluster: "px", Partitions: 1, Sync: "full", Monitor: monitor}); err == nil {
 				l.Close()

@@ -12,7 +12,7 @@ import (
 )
 
 // monitorTimeout limits each request to a monitoring port.
-const monitorFor = 3 * time.Second
+const monitorTimeout = 3 * time.Second
 
 // checkSync verifies, for --sync full, that each server syncs every write. Only the monitoring ports expose that
 // setting. A minority of servers may be unreachable, so that a shard can restart while they are down.
@@ -24,7 +24,7 @@ func checkSync(opts Options) error {
 	if len(opts.Monitor) == 0 {
 		return errors.New("--sync full: set sync_interval: always in each NATS server's jetstream block, and name their monitoring addresses with --nats-monitor http://HOST:8222 so that px can see it")
 	}
-	client := http.Client{Timeout: monitorFor}
+	client := http.Client{Timeout: monitorTimeout}
 	defer client.CloseIdleConnections()
 	var lost []error
 	for _, base := range opts.Monitor {

@@ -27,7 +27,7 @@ func setting(name string, otherwise int) int {
 
 // leaderOf is the server that leads a stream, nil if none does now.
 func leaderOf(ctx context.Context, l *Log, stream string, servers []*natstest.Server) *natstest.Server {
-	ctx, cancel := context.WithTimeout(ctx, attemptFor)
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	s, err := l.js.Stream(ctx, stream)
 	if err != nil || s.CachedInfo().Cluster == nil {
@@ -232,7 +232,7 @@ func aloneIsNotBelieved(t *testing.T, l *Log, servers []*natstest.Server) {
 		attempt, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		_, err = near.Log.Owner(attempt, 0)
 		cancel()
-		if err == nil && alone > ownerFor {
+		if err == nil && alone > ownerTimeout {
 			t.Fatalf("alone for %s, the leader is still believed", alone)
 		}
 		pause(t.Context(), 10*time.Millisecond) //nolint:errcheck // the next attempt says it, too

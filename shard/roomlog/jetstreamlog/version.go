@@ -14,14 +14,14 @@ import (
 
 // Version returns the storage format version, which is stored in the registry stream's metadata.
 func (l *Log) Version(ctx context.Context) (int, error) {
-	ctx, done, err := l.calls.begin(ctx, readFor)
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
 		return 0, err
 	}
 	defer done()
-	s, err := l.js.Stream(ctx, rollName(l.cluster))
+	s, err := l.js.Stream(ctx, registryStream(l.cluster))
 	if err != nil {
-		return 0, unreachable(rollName(l.cluster), err)
+		return 0, unreachable(registryStream(l.cluster), err)
 	}
 	return strconv.Atoi(s.CachedInfo().Config.Metadata[metaSchema])
 }
@@ -29,7 +29,7 @@ func (l *Log) Version(ctx context.Context) (int, error) {
 // SetVersion changes the version of all streams. The registry stream comes last, so that Version still returns the
 // old version if the change is interrupted.
 func (l *Log) SetVersion(ctx context.Context, version int) error {
-	ctx, done, err := l.calls.begin(ctx, openFor)
+	ctx, done, err := l.calls.begin(ctx, openTimeout)
 	if err != nil {
 		return err
 	}
@@ -37,11 +37,11 @@ func (l *Log) SetVersion(ctx context.Context, version int) error {
 	ctx, stop := l.denials.watch(ctx, "")
 	defer stop()
 	for k := range recordStreams {
-		if err := l.setStreamVersion(ctx, recordsName(l.cluster, k), version); err != nil {
+		if err := l.setStreamVersion(ctx, recordStream(l.cluster, k), version); err != nil {
 			return err
 		}
 	}
-	return l.setStreamVersion(ctx, rollName(l.cluster), version)
+	return l.setStreamVersion(ctx, registryStream(l.cluster), version)
 }
 
 // setStreamVersion changes the version of a stream, if it exists.

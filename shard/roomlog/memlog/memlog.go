@@ -14,15 +14,15 @@ type Store struct {
 	mu         sync.Mutex
 	version    int // storage format version
 	partitions map[int]*partitionData
-	roll       map[string]roomlog.Entry // heartbeat registry, by boot ID
+	registry   map[string]roomlog.Entry // heartbeat registry, by boot ID
 }
 
 // partitionData is one partition's owner record and rooms.
 type partitionData struct {
-	owner    roomlog.Owner
-	acquired int // number of acquisitions
-	rooms    map[string]*room
-	wasCut   bool // a room was truncated since the last Erase
+	owner     roomlog.Owner
+	acquired  int // number of acquisitions
+	rooms     map[string]*room
+	truncated bool // a room was truncated since the last Erase
 }
 
 type room struct {
@@ -47,7 +47,7 @@ func (r *room) copyInfo() roomlog.RoomInfo {
 
 // NewStore returns an empty store.
 func NewStore() *Store {
-	return &Store{version: roomlog.NewVersion(false), partitions: map[int]*partitionData{}, roll: map[string]roomlog.Entry{}}
+	return &Store{version: roomlog.NewVersion(false), partitions: map[int]*partitionData{}, registry: map[string]roomlog.Entry{}}
 }
 
 // Acquisitions returns how often a partition was acquired.
@@ -68,8 +68,8 @@ type Log struct {
 	store *Store
 
 	// Guarded by the store's mu.
-	cutOff        bool // every call fails
-	answersToLose int  // number of upcoming writes that return ErrUnknown
+	cutOff          bool // every call fails
+	responsesToLose int  // number of upcoming writes that return ErrUnknown
 }
 
 var _ roomlog.Log = (*Log)(nil)
@@ -85,7 +85,7 @@ func (l *Log) CutOff(cutOff bool) {
 func (l *Log) LoseAnswers(n int) {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()
-	l.answersToLose = n
+	l.responsesToLose = n
 }
 
 // lock locks the store. If l is disconnected or ctx is done, it returns an error and leaves the store unlocked.
@@ -102,9 +102,9 @@ func (l *Log) lock(ctx context.Context) error {
 }
 
 // writeResult returns the result of a write that took effect: nil, or ErrUnknown after LoseAnswers.
-func (l *Log) writeAnswer() error {
-	if l.answersToLose > 0 {
-		l.answersToLose--
+func (l *Log) writeResult() error {
+	if l.responsesToLose > 0 {
+		l.responsesToLose--
 		return roomlog.ErrUnknown
 	}
 	return nil

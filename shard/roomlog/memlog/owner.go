@@ -37,7 +37,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	}
 	p.acquired++
 	p.owner = roomlog.Owner{Epoch: max(now.Epoch+1, to.Epoch), Name: to.Name, Boot: to.Boot, Addr: to.Addr}
-	return p.owner, l.writeAnswer()
+	return p.owner, l.writeResult()
 }
 
 // Release gives the partition up.
@@ -51,5 +51,5 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 		return roomlog.ErrFenced
 	}
 	p.owner.Released, p.owner.NextName, p.owner.NextAddr, p.owner.Handover = true, r.NextName, r.NextAddr, slices.Clone(r.Handover)
-	return l.writeAnswer()
+	return l.writeResult()
 }

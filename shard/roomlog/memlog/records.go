@@ -70,7 +70,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 			room.info.Facts = roomlog.WithFact(room.info.Facts, fact)
 		}
 	}
-	return l.writeAnswer()
+	return l.writeResult()
 }
 
 // Cut removes the oldest records of a room. It skips roomlog.AllowCuts, because all users of the store support
@@ -90,7 +90,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string,
 	}
 	if first := min(before, r.head()); first > r.removed+1 {
 		r.records = slices.Clone(r.records[first-r.removed-1:])
-		r.removed, p.wasCut = first-1, true
+		r.removed, p.truncated = first-1, true
 		l.store.version = roomlog.VersionCuts
 	}
 	return nil
@@ -119,7 +119,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		r.creation.Content, r.info.Description, r.info.Facts = "", "", roomlog.LastingFacts(r.info.Name, r.info.Facts)
 		r.info.Facts[comms.FactClosed] = roomlog.ClosedErased
 	}
-	p.wasCut = false
+	p.truncated = false
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 
 // hasUnerased implements Log.HasUnerased. p is nil for an unused partition.
 func (p *partitionData) hasUnerased() bool {
-	if p == nil || p.wasCut {
+	if p == nil || p.truncated {
 		return p != nil
 	}
 	for _, r := range p.rooms {

@@ -15,7 +15,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 		return err
 	}
 	defer l.store.mu.Unlock()
-	l.store.roll[p.Boot] = roomlog.Entry{Process: p, Beat: 1}
+	l.store.registry[p.Boot] = roomlog.Entry{Process: p, Beat: 1}
 	return nil
 }
 
@@ -25,11 +25,11 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 		return nil, err
 	}
 	defer l.store.mu.Unlock()
-	own, ok := l.store.roll[boot]
+	own, ok := l.store.registry[boot]
 	if !ok {
 		return nil, fmt.Errorf("%w: no entry of %s", roomlog.ErrNameTaken, boot)
 	}
-	for _, e := range l.store.roll {
+	for _, e := range l.store.registry {
 		if e.Name == own.Name && e.Boot > boot {
 			return nil, fmt.Errorf("%w: %s is %s", roomlog.ErrNameTaken, e.Name, e.Boot)
 		}
@@ -37,7 +37,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	entries := l.entries()
 	own.Beat++
 	own.Wants = slices.Clone(wants)
-	l.store.roll[boot] = own
+	l.store.registry[boot] = own
 	return entries, nil
 }
 
@@ -47,7 +47,7 @@ func (l *Log) Strike(ctx context.Context, boot string) error {
 		return err
 	}
 	defer l.store.mu.Unlock()
-	delete(l.store.roll, boot)
+	delete(l.store.registry, boot)
 	return nil
 }
 
@@ -62,7 +62,7 @@ func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 
 // entries returns the registry sorted by boot ID. The caller must hold the store's lock.
 func (l *Log) entries() (entries []roomlog.Entry) {
-	for _, e := range l.store.roll {
+	for _, e := range l.store.registry {
 		entries = append(entries, e)
 	}
 	slices.SortFunc(entries, func(a, b roomlog.Entry) int { return strings.Compare(a.Boot, b.Boot) })

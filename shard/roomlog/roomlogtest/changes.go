@@ -16,7 +16,7 @@ func change(seq uint64, of roomlog.Record, text string) []roomlog.Record {
 }
 
 // testChanges tests that a changed message keeps its position across later writes, reopening and erasure.
-func changes(t *testing.T, impl Implementation) {
+func testChanges(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	own, err := l.Acquire(ctx, 5, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // testClosedPersonalRoom tests that Erase also removes the facts of a closed personal room, and the text of the
 // records that set them.
-func closedPersonalRoom(t *testing.T, impl Implementation) {
+func testClosedPersonalRoom(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 6
 	own, err := l.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
@@ -44,7 +44,7 @@ func closedPersonalRoom(t *testing.T, impl Implementation) {
 
 // testClosedRooms tests that Erase removes the text of closed rooms, but leaves their sequences and facts, and other
 // rooms, intact.
-func closedRooms(t *testing.T, impl Implementation) {
+func testClosedRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 6
 	own, err := l.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
@@ -60,17 +60,17 @@ func closedRooms(t *testing.T, impl Implementation) {
 	unerased("at first", false)
 	topic := message("go", 3, "a topic")
 	topic.Kind = roomlog.KindTopic
-	said := []roomlog.Record{message("go", 1, "one"), message("go", 2, "two"), topic, set("go", 4, "role.ada", "owner")}
-	for seq := len(said) + 1; seq <= 600; seq++ { // more than one page
-		said = append(said, message("go", uint64(seq), fmt.Sprint("text ", seq)))
+	posted := []roomlog.Record{message("go", 1, "one"), message("go", 2, "two"), topic, set("go", 4, "role.ada", "owner")}
+	for seq := len(posted) + 1; seq <= 600; seq++ { // more than one page
+		posted = append(posted, message("go", uint64(seq), fmt.Sprint("text ", seq)))
 	}
 	rooms := []roomlog.Record{creation("go", "d"), creation("tea", "d"), message("tea", 1, "one")}
-	for _, batch := range [][]roomlog.Record{append(rooms, said[:200]...), said[200:450], said[450:]} {
+	for _, batch := range [][]roomlog.Record{append(rooms, posted[:200]...), posted[200:450], posted[450:]} {
 		if err := l.Append(ctx, partition, own.Epoch, batch); err != nil {
 			t.Fatal(err)
 		}
 	}
-	edit := change(601, said[1], "zwei")
+	edit := change(601, posted[1], "zwei")
 	if err := l.Append(ctx, partition, own.Epoch, edit); err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func closedRooms(t *testing.T, impl Implementation) {
 	if err := l.Append(ctx, partition, own.Epoch, last); err != nil {
 		t.Fatal(err)
 	}
-	said = append(append(said, edit[0]), last...)
+	posted = append(append(posted, edit[0]), last...)
 	unerased("closed", true)
 	if own, err = l.Acquire(ctx, partition, own, roomlog.Owner{Boot: "b2"}); err != nil {
 		t.Fatal(err)
@@ -93,7 +93,7 @@ func closedRooms(t *testing.T, impl Implementation) {
 		l.CloseIdle(partition)
 	}
 	var want []roomlog.Record
-	for _, r := range said {
+	for _, r := range posted {
 		r.Epoch = 1
 		if r.Kind != roomlog.KindSet {
 			r = r.WithText("")

@@ -25,7 +25,7 @@ func sequences(records []roomlog.Record, err error) string {
 }
 
 // testAppendReadAndList tests every kind of read with one shard and one partition.
-func appendReadAndList(t *testing.T, impl Implementation) {
+func testAppendReadAndList(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if o, err := l.Owner(ctx, 3); err != nil || o.Epoch != 0 || o.Boot != "" {
 		t.Fatalf("an unused partition: %+v, %v", o, err)
@@ -89,7 +89,7 @@ func appendReadAndList(t *testing.T, impl Implementation) {
 
 // testPrivateRooms tests room names with the special characters of private rooms, including names that differ only in
 // such a character.
-func privateRooms(t *testing.T, impl Implementation) {
+func testPrivateRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func privateRooms(t *testing.T, impl Implementation) {
 }
 
 // testOneWriter tests that only the owner with the newest epoch can write.
-func oneWriter(t *testing.T, impl Implementation) {
+func testOneWriter(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	a, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b1"})
 	if err != nil {
@@ -185,7 +185,7 @@ func oneWriter(t *testing.T, impl Implementation) {
 }
 
 // testAllOrNothing tests that a batch with an invalid record stores nothing.
-func allOrNothing(t *testing.T, impl Implementation) {
+func testAllOrNothing(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
 		t.Fatal(err)
@@ -218,7 +218,7 @@ func allOrNothing(t *testing.T, impl Implementation) {
 }
 
 // testUnknownKinds tests that records of unknown kinds are preserved.
-func unknownKinds(t *testing.T, impl Implementation) {
+func testUnknownKinds(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
 		t.Fatal(err)
@@ -234,7 +234,7 @@ func unknownKinds(t *testing.T, impl Implementation) {
 }
 
 // testRacingAcquires tests that exactly one of several concurrent acquires from the same owner record succeeds.
-func racingAcquires(t *testing.T, impl Implementation) {
+func testRacingAcquires(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	var from roomlog.Owner
 	for round := range 20 {
@@ -259,7 +259,7 @@ func racingAcquires(t *testing.T, impl Implementation) {
 }
 
 // testRegistry tests registry entries, heartbeats, and a node name taken over by a newer process.
-func roll(t *testing.T, impl Implementation) {
+func testRegistry(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	for _, boot := range []string{"1-old", "2-new"} {
 		if err := l.Register(ctx, roomlog.Process{Name: "s1", Boot: boot, Role: "shard", Client: "h:1", OS: roomlog.ThisProcess(), Alone: true}); err != nil {
@@ -313,7 +313,7 @@ func entry(t *testing.T, l roomlog.Log, boot string) roomlog.Entry {
 }
 
 // testRoomPaging tests that the list of rooms can be read page by page.
-func pagesOfRooms(t *testing.T, impl Implementation) {
+func testRoomPaging(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 9, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
 		t.Fatal(err)
@@ -345,7 +345,7 @@ func pagesOfRooms(t *testing.T, impl Implementation) {
 }
 
 // testReopen tests that CloseIdle loses nothing.
-func reopened(t *testing.T, impl Implementation) {
+func testReopen(t *testing.T, impl Implementation) {
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()
 	own, err := l.Acquire(ctx, 1, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b1", Addr: "h:1"})

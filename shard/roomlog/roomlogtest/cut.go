@@ -15,7 +15,7 @@ import (
 )
 
 // testTruncation tests that a truncated room remains usable, and keeps its topic and facts.
-func cutRooms(t *testing.T, impl Implementation) {
+func testTruncation(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 8
 	own, err := l.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
@@ -24,18 +24,18 @@ func cutRooms(t *testing.T, impl Implementation) {
 	}
 	topic := message("go", 1, "a topic")
 	topic.Kind = roomlog.KindTopic
-	said := []roomlog.Record{topic, set("go", 2, "role.ada", "owner")}
+	posted := []roomlog.Record{topic, set("go", 2, "role.ada", "owner")}
 	for seq := uint64(3); seq <= 3000; seq++ { // more than one step
-		said = append(said, message("go", seq, fmt.Sprint("text ", seq)))
+		posted = append(posted, message("go", seq, fmt.Sprint("text ", seq)))
 	}
 	rooms := []roomlog.Record{creation("go", "d"), creation("tea", "d"), message("tea", 1, "one"), creation("empty", "d")}
-	for batch := range slices.Chunk(append(rooms, said...), 900) {
+	for batch := range slices.Chunk(append(rooms, posted...), 900) {
 		if err := l.Append(ctx, partition, own.Epoch, batch); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for i := range said {
-		said[i].Epoch = own.Epoch
+	for i := range posted {
+		posted[i].Epoch = own.Epoch
 	}
 	store := func(edit []roomlog.Record) {
 		t.Helper()
@@ -43,7 +43,7 @@ func cutRooms(t *testing.T, impl Implementation) {
 			t.Fatal(err)
 		}
 		edit[0].Epoch = own.Epoch
-		said = append(said, edit[0])
+		posted = append(posted, edit[0])
 	}
 	cut := func(room string, before uint64) {
 		t.Helper()
@@ -53,7 +53,7 @@ func cutRooms(t *testing.T, impl Implementation) {
 	}
 	has := func(when string, first uint64) {
 		t.Helper()
-		want := said[first-1:]
+		want := posted[first-1:]
 		for _, from := range []uint64{0, 1, first - 1, first} {
 			if got, err := l.Read(ctx, partition, "go", from, 5, 1<<20); err != nil || !slices.Equal(got, want[:min(5, len(want))]) {
 				t.Errorf("%s: read from %d: %+v, %v", when, from, got, err)
@@ -88,14 +88,14 @@ func cutRooms(t *testing.T, impl Implementation) {
 			t.Errorf("%s: another room has %q", when, got)
 		}
 	}
-	edit := change(3001, said[2499], "edited")
+	edit := change(3001, posted[2499], "edited")
 	store(edit)
-	said[2499] = edit[1]
+	posted[2499] = edit[1]
 	cut("go", 2400)
 	has("cut", 2400)
 	cut("go", 2000)
 	has("cut at a lower number", 2400)
-	store(change(3002, said[99], "too late"))
+	store(change(3002, posted[99], "too late"))
 	has("after a change of a removed record", 2400)
 	l.CloseIdle(partition)
 	if own, err = l.Acquire(ctx, partition, own, roomlog.Owner{Boot: "b2"}); err != nil {
@@ -114,7 +114,7 @@ func cutRooms(t *testing.T, impl Implementation) {
 	has("erased", 2400)
 	cut("go", 1<<62)
 	has("cut beyond the end", 3002)
-	store(change(3003, said[3001], "")[:1])
+	store(change(3003, posted[3001], "")[:1])
 	has("with one more", 3002)
 	cut("empty", 9)
 	if at, info, err := l.Head(ctx, partition, "empty"); err != nil || at.Seq != 0 || info.First != 0 {
@@ -140,7 +140,7 @@ func cutRooms(t *testing.T, impl Implementation) {
 
 // testKilledWhileTruncating kills processes while they truncate and erase a room. The next owner must find no gaps
 // from the room's first sequence on.
-func killedWhileCutting(t *testing.T, impl Implementation) {
+func testKilledWhileTruncating(t *testing.T, impl Implementation) {
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()
 	own, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "first"})

@@ -32,7 +32,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	}
 	const closed = "shut"
 	rooms := []string{"go", "tea", closed}
-	said := map[string][]roomlog.Record{}
+	posted := map[string][]roomlog.Record{}
 	description := secret(1_000)
 	goes = append(goes, []byte(description))
 	batch := []roomlog.Record{creation(rooms[0], "d"), creation(rooms[1], "d"), creation(closed, description)}
@@ -48,12 +48,12 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	}
 	for n := range 400 {
 		name := rooms[rand.IntN(len(rooms))]
-		r := message(name, uint64(len(said[name])+1), secret(n))
+		r := message(name, uint64(len(posted[name])+1), secret(n))
 		if n%10 == 0 {
 			r.Kind = roomlog.KindTopic
 		}
 		r.Epoch, r.ID = own.Epoch, fmt.Sprint("id-", n)
-		said[name] = append(said[name], r)
+		posted[name] = append(posted[name], r)
 		if batch = append(batch, r); rand.IntN(20) == 0 {
 			store()
 		}
@@ -64,7 +64,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	batch[1].ID = "hut-1"
 	goes = append(goes, []byte(batch[0].Content), []byte(batch[1].Content))
 	store()
-	goes = append(goes, leaveBehind(t, l, partition, own.Epoch)...)
+	goes = append(goes, storeClientState(t, l, partition, own.Epoch)...)
 	// Simulate deleting a user: close a personal room, and remove another room's initial topic.
 	drafts, made := secret(1_003), creation("hill", secret(1_004))
 	goes = append(goes, []byte(drafts), []byte(made.Content))
@@ -85,7 +85,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 		t.Errorf("#hill was made with %+v, %v", now, err)
 	}
 	for _, name := range rooms {
-		records := said[name]
+		records := posted[name]
 		for i, n := 0, len(records); i < n; i++ {
 			text := []byte(records[i].Content)
 			changes := (records[i].IsMessage() || records[i].Kind == roomlog.KindTopic && name != closed) && rand.IntN(6) == 0
@@ -136,7 +136,7 @@ func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goe
 			goes = append(goes, []byte(r.Content))
 		}
 	}
-	said := batch[1:]
+	posted := batch[1:]
 	for next := uint64(all); len(batch) > 0; {
 		if err := l.Append(t.Context(), partition, epoch, batch); err != nil {
 			t.Fatal(err)
@@ -144,7 +144,7 @@ func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goe
 		batch = nil
 		if i := int(next-all+1) * 5; i <= all {
 			next++
-			batch = change(next, said[i-1], "")
+			batch = change(next, posted[i-1], "")
 		}
 	}
 	if err := l.Cut(t.Context(), partition, epoch, room, 1000); err != nil {
@@ -155,7 +155,7 @@ func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goe
 
 // storeClientState repeatedly replaces the saved client state in a personal room, with read marks in between, and
 // finally removes it. It returns the texts that must be erased.
-func leaveBehind(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes [][]byte) {
+func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes [][]byte) {
 	t.Helper()
 	const room = "@ada"
 	batch := []roomlog.Record{creation(room, "")}

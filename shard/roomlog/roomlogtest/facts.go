@@ -28,7 +28,7 @@ func factsOf(records []roomlog.Record) (facts map[string]string) {
 }
 
 // testFacts tests that the log returns the newest value of each fact, and that rejected appends change nothing.
-func facts(t *testing.T, impl Implementation) {
+func testFacts(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	own, err := l.Acquire(ctx, 4, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
 	if err != nil {
@@ -111,7 +111,7 @@ func facts(t *testing.T, impl Implementation) {
 }
 
 // testManyFacts tests a room with the maximum number of facts.
-func manyFacts(t *testing.T, impl Implementation) {
+func testManyFacts(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func manyFacts(t *testing.T, impl Implementation) {
 }
 
 // testVersions tests that the storage format version can be changed and persists.
-func versions(t *testing.T, impl Implementation) {
+func testVersions(t *testing.T, impl Implementation) {
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()
 	for _, want := range []int{roomlog.NewestVersion, roomlog.VersionFirst, roomlog.NewestVersion} {

@@ -27,7 +27,7 @@ type model struct {
 }
 
 // testAgainstModel makes random calls, both valid and invalid, and compares the log with the model.
-func againstModel(t *testing.T, impl Implementation) {
+func testAgainstModel(t *testing.T, impl Implementation) {
 	l := open(t, impl, impl.Fresh(t))
 	fewerChecks(t, impl.Share)
 	partition := 0

@@ -65,7 +65,7 @@ func wantsLong() bool { return !testing.Short() && os.Getenv("PX_LONG") != "" }
 // testTakeovers takes partitions from real processes and checks the log's guarantees: no acknowledged record is lost,
 // nothing from a former owner is stored after its successor's first append, surviving former owners detect the
 // takeover, and only the process that blocks a takeover is killed.
-func takeOvers(t *testing.T, impl Implementation) {
+func testTakeovers(t *testing.T, impl Implementation) {
 	share, long := max(1, impl.Share), wantsLong()
 	if !long {
 		share *= 10

@@ -18,7 +18,7 @@ import (
 var searchedTexts = []string{"a", "B", "ä", "İ", "ı", "s", "ß", "%", "_", `"`, "'", `\`, "*", "\n", " ", "👍🏽", "日", "Ω"}
 
 // testSearch compares searches for random texts with a scan of all records.
-func searchFindsWhatAScanFinds(t *testing.T, impl Implementation) {
+func testSearch(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 3, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ import (
 var _ roomlog.Checker = (*Log)(nil)
 
 // partitionFilePattern matches the names of a partition's SQLite files.
-var partitionFiles = regexp.MustCompile(`^(\d+)\.db(-wal|-shm)?$`)
+var partitionFilePattern = regexp.MustCompile(`^(\d+)\.db(-wal|-shm)?$`)
 
 // probePrefix is the name prefix of the temporary files used to test SQLite.
 const probePrefix = "probe-"
@@ -32,16 +32,16 @@ const probePrefix = "probe-"
 // CheckWritable tests SQLite on a temporary file in the partitions directory, and checks that this process may write
 // to all partition files.
 func (l *Log) CheckWritable(ctx context.Context) error {
-	fault, full := l.tryNewFile(ctx, l.sync)
+	fault, full := l.probe(ctx, l.sync)
 	if full {
 		l.logger.Warn("messages are refused until the disk has space again", "err", fault.What)
 	}
 	if fault == nil || full {
-		files, err := listRoomFiles(l.roomsDir())
+		files, err := listPartitionFiles(l.partitionsDir())
 		if err != nil {
 			return err
 		}
-		fault = files.fault(l.roomsDir())
+		fault = files.fault(l.partitionsDir())
 	}
 	if fault != nil {
 		return fmt.Errorf("%s: %s", fault.What, fault.Remedy)
@@ -50,14 +50,14 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 }
 
 // partitionsDir returns the directory that holds the partition files.
-func (l *Log) roomsDir() string { return filepath.Join(l.dir, "partitions") }
+func (l *Log) partitionsDir() string { return filepath.Join(l.dir, "partitions") }
 
 // probe tests SQLite on a temporary file in the way that shards use it. fault is nil on success. full is true if the
 // only problem is lack of space.
-func (l *Log) tryNewFile(ctx context.Context, sync string) (fault *comms.Fault, full bool) {
-	dir := l.roomsDir()
+func (l *Log) probe(ctx context.Context, sync string) (fault *comms.Fault, full bool) {
+	dir := l.partitionsDir()
 	path := filepath.Join(dir, probePrefix+rand.Text()+".db")
-	err := trySQLite(ctx, path, sync)
+	err := probeSQLite(ctx, path, sync)
 	for _, end := range []string{"", "-wal", "-shm", "-journal"} {
 		if err := os.Remove(path + end); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			l.logger.Warn("remove what was tried out", "err", err)
@@ -82,13 +82,13 @@ func (l *Log) tryNewFile(ctx context.Context, sync string) (fault *comms.Fault, 
 // shared memory file, which it creates last.
 func lacksSpace(err error) bool {
 	var e interface{ Code() int }
-	return isFull(err) || isUnwritten(err) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
+	return isFull(err) || isWriteFailure(err) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
 		errors.As(err, &e) && e.Code() == sqlite3.SQLITE_IOERR_SHMSIZE
 }
 
 // probeSQLite creates a database at path and exercises what shards depend on: locks, syncing, and the shared memory
 // through which connections see each other's writes.
-func trySQLite(ctx context.Context, path, sync string) error {
+func probeSQLite(ctx context.Context, path, sync string) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600) // os errors are clearer than SQLite's
 	if err != nil {
 		return err
@@ -96,14 +96,14 @@ func trySQLite(ctx context.Context, path, sync string) error {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	db, err := sql.Open("sqlite", address(path, sync))
+	db, err := sql.Open("sqlite", dataSourceName(path, sync))
 	if err != nil {
 		return err
 	}
-	return errors.Join(tryConnections(ctx, db), db.Close())
+	return errors.Join(probeConnections(ctx, db), db.Close())
 }
 
-func tryConnections(ctx context.Context, db *sql.DB) error {
+func probeConnections(ctx context.Context, db *sql.DB) error {
 	writer, err := db.Conn(ctx)
 	if err != nil {
 		return explainFault(err)
@@ -153,15 +153,15 @@ func explainFault(err error) error {
 
 // fileListing describes the partition files. It is gathered without opening them, because closing a descriptor would
 // drop the locks of a partition in use.
-type roomFiles struct {
+type fileListing struct {
 	partitions []int        // partitions that have a database file
 	denied     map[int]bool // partitions with a file that this process may not write
-	first      error        // the error for the first unwritable file
+	firstErr   error        // the error for the first unwritable file
 }
 
 // listPartitionFiles lists the partition files and checks that this process may write to them. That fails, for
 // example, after another user has restored a backup.
-func listRoomFiles(dir string) (found roomFiles, err error) {
+func listPartitionFiles(dir string) (found fileListing, err error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		return found, err
@@ -175,7 +175,7 @@ func listRoomFiles(dir string) (found roomFiles, err error) {
 			}
 			continue
 		}
-		parts := partitionFiles.FindStringSubmatch(f.Name())
+		parts := partitionFilePattern.FindStringSubmatch(f.Name())
 		if parts == nil || f.IsDir() {
 			continue
 		}
@@ -189,8 +189,8 @@ func listRoomFiles(dir string) (found roomFiles, err error) {
 		path := filepath.Join(dir, f.Name())
 		if err := mayWrite(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may have just closed it
 			found.denied[partition] = true
-			if found.first == nil {
-				found.first = fmt.Errorf("%s: %w", path, err)
+			if found.firstErr == nil {
+				found.firstErr = fmt.Errorf("%s: %w", path, err)
 			}
 		}
 	}
@@ -198,12 +198,12 @@ func listRoomFiles(dir string) (found roomFiles, err error) {
 }
 
 // fault returns the fault for unwritable files, or nil if there are none.
-func (r roomFiles) fault(dir string) *comms.Fault {
-	if r.first == nil {
+func (r fileListing) fault(dir string) *comms.Fault {
+	if r.firstErr == nil {
 		return nil
 	}
 	return &comms.Fault{
-		What:   fmt.Sprintf("%d of the room files cannot be written, the first is %s", len(r.denied), r.first),
+		What:   fmt.Sprintf("%d of the room files cannot be written, the first is %s", len(r.denied), r.firstErr),
 		Remedy: fmt.Sprintf("give them to px's user and make them writable (chown -R USER %s; chmod -R u+rwX %s)", dir, dir),
 	}
 }

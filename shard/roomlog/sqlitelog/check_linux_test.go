@@ -131,7 +131,7 @@ func TestADirectoryWithoutSharedMemory(t *testing.T) {
 	if err := os.Mkdir(path+"-shm", 0o700); err != nil { // SQLite cannot open it
 		t.Fatal(err)
 	}
-	if err := trySQLite(t.Context(), path, roomlog.SyncNormal); !errors.Is(err, errNoSharedMemory) {
+	if err := probeSQLite(t.Context(), path, roomlog.SyncNormal); !errors.Is(err, errNoSharedMemory) {
 		t.Error(err)
 	}
 }

@@ -21,35 +21,35 @@ import (
 // open the directory generates a new identity.
 
 // inUseWait is how long isInUse waits for a heartbeat.
-const beatsHere = 3 * time.Second
+const inUseWait = 3 * time.Second
 
 // bindIdentity records the directory's fingerprint in cluster.json. If the directory is a copy, it first gets a new
 // identity.
 func (l *Log) bindIdentity() error {
-	here, born, err := placeOf(filepath.Join(l.dir, "roll"))
+	here, born, err := dirFingerprint(filepath.Join(l.dir, "roll"))
 	if err != nil || here == "" {
 		return err
 	}
 	// Several nodes may start at once. Each writes cluster.json before it registers, so either the entries listed
 	// before reading the file belong to the original, or the file already has this fingerprint.
-	entries := l.entriesOfProcesses()
-	f, err := l.readBound(here)
+	entries := l.nodeFiles()
+	f, err := l.reloadIdentity(here)
 	if err != nil || f.Place == here {
 		return err
 	}
-	if f.Place != "" || l.isOlder(born) {
-		if err := checkLinks(l.roomsDir()); err != nil {
+	if f.Place != "" || l.contentPredates(born) {
+		if err := checkLinks(l.partitionsDir()); err != nil {
 			return err
 		}
 		inUse, err := l.isInUse(born)
 		if err != nil {
 			return err
 		}
-		if f, err = l.readBound(here); err != nil || f.Place == here {
+		if f, err = l.reloadIdentity(here); err != nil || f.Place == here {
 			return err
 		}
 		if !inUse {
-			if err := l.leaveOriginal(&f, here, entries); err != nil {
+			if err := l.detachFromOriginal(&f, here, entries); err != nil {
 				return err
 			}
 		}
@@ -62,7 +62,7 @@ func (l *Log) bindIdentity() error {
 }
 
 // detachFromOriginal generates a new identity for a copy, and removes the files that describe the original's nodes.
-func (l *Log) leaveOriginal(f *clusterFile, here string, entries []string) error {
+func (l *Log) detachFromOriginal(f *clusterFile, here string, entries []string) error {
 	for _, path := range entries {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("data directory: %w", err)
@@ -75,7 +75,7 @@ func (l *Log) leaveOriginal(f *clusterFile, here string, entries []string) error
 }
 
 // reloadIdentity reads cluster.json, and adopts its identity if its fingerprint equals here.
-func (l *Log) readBound(here string) (clusterFile, error) {
+func (l *Log) reloadIdentity(here string) (clusterFile, error) {
 	f, err := readCluster(l.clusterPath())
 	if err != nil {
 		return f, fmt.Errorf("data directory %s: %w", l.dir, err)
@@ -88,7 +88,7 @@ func (l *Log) readBound(here string) (clusterFile, error) {
 
 // nodeFiles lists the files that describe running nodes: the heartbeat registry, and the addresses that package
 // membership uses for discovery.
-func (l *Log) entriesOfProcesses() (paths []string) {
+func (l *Log) nodeFiles() (paths []string) {
 	for _, sub := range []string{"roll", "members"} {
 		files, _ := os.ReadDir(filepath.Join(l.dir, sub)) //nolint:errcheck // members may not be there yet
 		for _, f := range files {
@@ -103,11 +103,11 @@ func (l *Log) entriesOfProcesses() (paths []string) {
 // contentPredates reports whether the directory's content is older than born, the directory's creation time. This
 // detects copies made from the first release, which stored no fingerprint. It also checks an owner record, because
 // some copy tools reset modification times.
-func (l *Log) isOlder(born time.Time) bool {
+func (l *Log) contentPredates(born time.Time) bool {
 	if info, err := os.Stat(l.clusterPath()); err == nil && info.ModTime().Before(born) {
 		return true
 	}
-	files, err := listRoomFiles(l.roomsDir())
+	files, err := listPartitionFiles(l.partitionsDir())
 	if err != nil {
 		return false
 	}
@@ -121,7 +121,7 @@ func (l *Log) isOlder(born time.Time) bool {
 
 // startedBefore reports whether the node with the given boot ID started before t.
 func startedBefore(boot string, t time.Time) bool {
-	started, known := startOf(boot)
+	started, known := bootStartTime(boot)
 	return known && started.UnixMilli() < t.UnixMilli()
 }
 
@@ -129,7 +129,7 @@ func startedBefore(boot string, t time.Time) bool {
 // before born, because those use the original.
 func (l *Log) isInUse(born time.Time) (bool, error) {
 	first := map[string]uint64{} // heartbeat by boot ID
-	for deadline := time.Now().Add(beatsHere); ; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(inUseWait); ; time.Sleep(50 * time.Millisecond) {
 		entries, err := l.Entries(context.Background())
 		if err != nil {
 			return false, err

@@ -119,11 +119,11 @@ func TestADirectoryIsTheSameUnderAnotherDeviceNumber(t *testing.T) {
 		t.Fatal(err)
 	}
 	mount(t, again, "overlay", "lowerdir="+dir+":"+empty)
-	before, _, err := placeOf(filepath.Join(dir, "roll"))
+	before, _, err := dirFingerprint(filepath.Join(dir, "roll"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after, _, err := placeOf(filepath.Join(again, "roll")); err != nil || after != before {
+	if after, _, err := dirFingerprint(filepath.Join(again, "roll")); err != nil || after != before {
 		t.Errorf("the place was %s and is %s, %v", before, after, err)
 	}
 }

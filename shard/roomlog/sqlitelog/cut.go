@@ -12,13 +12,13 @@ import (
 
 // firstSeqSQL is an expression, for a query on the rooms table, that yields the sequence of a truncated room's oldest
 // record, and otherwise 0. Truncation is not recorded anywhere else.
-const firstLeft = `coalesce((SELECT nullif(key & 0xFFFFFFFFFF, 1) FROM records WHERE key > rooms.id << 40 AND key < (rooms.id + 1) << 40 ORDER BY key LIMIT 1), 0)`
+const firstSeqSQL = `coalesce((SELECT nullif(key & 0xFFFFFFFFFF, 1) FROM records WHERE key > rooms.id << 40 AND key < (rooms.id + 1) << 40 ORDER BY key LIMIT 1), 0)`
 
 // Limits for each of the transactions in which Cut removes records.
 const (
-	cutRows      = 2000                  // maximum number of rows
-	cutRowsFirst = 50                    // rows in the first transaction; few, since they may be large
-	cutFor       = 10 * time.Millisecond // appends are blocked meanwhile; if exceeded, the next batch is smaller
+	truncateMaxRows     = 2000                  // maximum number of rows
+	truncateInitialRows = 50                    // rows in the first transaction; few, since they may be large
+	truncateTxTarget    = 10 * time.Millisecond // appends are blocked meanwhile; if exceeded, the next batch is smaller
 )
 
 // Cut removes the oldest records of a room.
@@ -27,31 +27,31 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 		return err
 	}
 	p := l.fileOf(partition)
-	for rows, more := int64(cutRowsFirst), true; more; {
+	for rows, more := int64(truncateInitialRows), true; more; {
 		if err := ctx.Err(); err != nil {
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
 		var began time.Time
 		known, err := p.appendTx(false, func(w *writer) (err error) {
 			began = time.Now()
-			more, err = w.cut(epoch, room, min(before, maxInRoom), rows)
+			more, err = w.truncate(epoch, room, min(before, maxSeq), rows)
 			return err
 		})
-		if rows = min(2*rows, cutRows); time.Since(began) > cutFor {
+		if rows = min(2*rows, truncateMaxRows); time.Since(began) > truncateTxTarget {
 			rows = max(rows/4, 1)
 		}
-		if err == nil && p.sizeOfWAL() > maxWAL { // otherwise an append would have to checkpoint a large WAL
+		if err == nil && p.walSize() > maxWAL { // otherwise an append would have to checkpoint a large WAL
 			err = p.checkpoint(ctx)
 		}
 		if err != nil {
-			return l.asAnswer("remove old records of", partition, known, err)
+			return l.writeError("remove old records of", partition, known, err)
 		}
 	}
 	return nil
 }
 
 // truncate removes up to rows of a room's oldest records with sequences below before. It reports whether more remain.
-func (w *writer) cut(epoch uint64, room string, before uint64, rows int64) (more bool, err error) {
+func (w *writer) truncate(epoch uint64, room string, before uint64, rows int64) (more bool, err error) {
 	if err := w.checkOwner(epoch); err != nil {
 		return false, err
 	}
@@ -62,7 +62,7 @@ func (w *writer) cut(epoch uint64, room string, before uint64, rows int64) (more
 	if id == 0 {
 		return false, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, room)
 	}
-	oldest, newest, err := w.ends(id)
+	oldest, newest, err := w.keyRange(id)
 	end := min(id<<roomShift|int64(before), newest)
 	if err != nil || oldest >= end {
 		return false, err
@@ -76,14 +76,14 @@ func (w *writer) cut(epoch uint64, room string, before uint64, rows int64) (more
 }
 
 // keyRange returns the keys of a room's oldest and newest records, or zeros if it has none.
-func (w *writer) ends(room int64) (oldest, newest int64, err error) {
+func (w *writer) keyRange(room int64) (oldest, newest int64, err error) {
 	s, err := w.conn.Prepare(`SELECT
 		(SELECT key FROM records WHERE key > ?1 AND key <= ?2 ORDER BY key LIMIT 1),
 		(SELECT key FROM records WHERE key > ?1 AND key <= ?2 ORDER BY key DESC LIMIT 1)`)
 	if err != nil {
 		return 0, 0, err
 	}
-	if err = errors.Join(s.BindInt(1, room<<roomShift), s.BindInt(2, room<<roomShift|maxInRoom)); err == nil {
+	if err = errors.Join(s.BindInt(1, room<<roomShift), s.BindInt(2, room<<roomShift|maxSeq)); err == nil {
 		if _, err = s.Step(); err == nil {
 			oldest, newest = s.Int(0), s.Int(1)
 		}

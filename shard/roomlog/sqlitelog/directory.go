@@ -41,12 +41,12 @@ func identify(dir string, opts Options) (string, error) {
 		var random [12]byte
 		rand.Read(random[:]) //nolint:errcheck // never fails
 		f = clusterFile{Identity: hex.EncodeToString(random[:]), Schema: roomlog.NewVersion(opts.Imports), Cluster: opts.Cluster, Partitions: opts.Partitions}
-		if f.Place, _, err = placeOf(filepath.Join(dir, "roll")); err != nil {
+		if f.Place, _, err = dirFingerprint(filepath.Join(dir, "roll")); err != nil {
 			return "", err
 		}
 		// Several processes may start at once. The first to link the file wins.
 		if err = f.write(path, os.Link); err != nil && !errors.Is(err, fs.ErrExist) {
-			return "", firstFileError(dir, err)
+			return "", explainCreateError(dir, err)
 		}
 		f, err = readCluster(path)
 	}
@@ -73,7 +73,7 @@ func identify(dir string, opts Options) (string, error) {
 
 // checkPartitionsDir rejects a previously used directory whose partitions directory is missing, for example after a
 // partial restore or with an unmounted disk. The cluster would otherwise start empty.
-func checkPartitionsAreThere(dir string) error {
+func checkPartitionsDir(dir string) error {
 	// Check cluster.json first, because a concurrently starting process creates it last. A directory without a
 	// heartbeat registry was never used.
 	for _, made := range []string{"cluster.json", "roll"} {
@@ -81,7 +81,7 @@ func checkPartitionsAreThere(dir string) error {
 			return nil
 		}
 	}
-	if missing := missingRooms(filepath.Join(dir, "partitions")); missing != nil {
+	if missing := missingDirFault(filepath.Join(dir, "partitions")); missing != nil {
 		return fmt.Errorf("data directory %s was in use, but %s: %s", dir, missing.What, missing.Remedy)
 	}
 	return nil
@@ -103,7 +103,7 @@ func checkMounted(dir string) error {
 	case !wasMounted:
 		return nil
 	}
-	files, err := listRoomFiles(rooms)
+	files, err := listPartitionFiles(rooms)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func hideFromOthers(dir string) error {
 }
 
 // missingDirFault returns a fault if the partitions directory does not exist, and nil otherwise.
-func missingRooms(dir string) *comms.Fault {
+func missingDirFault(dir string) *comms.Fault {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -138,7 +138,7 @@ func missingRooms(dir string) *comms.Fault {
 
 // explainCreateError explains why cluster.json could not be created. Creation requires a hard link, the only way to
 // publish a complete file without replacing another process's.
-func firstFileError(dir string, err error) error {
+func explainCreateError(dir string, err error) error {
 	var link *os.LinkError
 	if errors.As(err, &link) && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)) { // the write succeeded, only the link failed
 		return fmt.Errorf("data directory %s lies on a file system without hard links, as FAT and exFAT are, or the system denies them, as Android does: name one on another file system with --data (%w)", dir, link.Err)

@@ -67,7 +67,7 @@ func TestWhyTheFirstFileCannotBeMade(t *testing.T) {
 		{&os.PathError{Op: "open", Path: "a", Err: syscall.EPERM}, "not writable"},
 		{&os.PathError{Op: "open", Path: "a", Err: syscall.EROFS}, "not writable"},
 	} {
-		if err := firstFileError("/data", c.err); !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "--data") {
+		if err := explainCreateError("/data", c.err); !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "--data") {
 			t.Errorf("%v: %v; want %q", c.err, err, c.says)
 		}
 	}

@@ -17,14 +17,14 @@ import (
 const createUnerased = "CREATE TABLE IF NOT EXISTS unerased (change INTEGER PRIMARY KEY)"
 
 // insertUnerased marks the file as needing erasure.
-const noteUnerased = "INSERT INTO unerased DEFAULT VALUES"
+const insertUnerased = "INSERT INTO unerased DEFAULT VALUES"
 
 // replaceRecord stores a changed message in place of the record with the same sequence. During an import, that record
 // may not exist yet. If erase is true, the old text is marked for erasure. Changes are rare, so the statements are
 // prepared on each call.
 func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, erase bool) error {
 	if erase {
-		for _, query := range []string{createUnerased, noteUnerased} {
+		for _, query := range []string{createUnerased, insertUnerased} {
 			if err := w.conn.Exec(query); err != nil {
 				return err
 			}
@@ -56,12 +56,12 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		defer conn.Close() //nolint:errcheck // goes back to the pool
 		return p.erase(ctx, conn, epoch)
 	})
-	return l.asAnswer("erase deleted text of", partition, true, err)
+	return l.writeError("erase deleted text of", partition, true, err)
 }
 
 // HasUnerased reports whether the partition's files may contain text that should be erased.
 func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err error) {
-	defer l.closeAfterLook(partition)()
+	defer l.closeAfterRead(partition)()
 	err = l.withDB(partition, func(db *sql.DB) error {
 		found, err := findUnerased(ctx, db)
 		has = found.any()
@@ -154,7 +154,7 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 		return err
 	}
 	deleted := roomlog.Record{Kind: roomlog.KindMessage}.WithoutText()
-	first, last := room<<roomShift, room<<roomShift|maxInRoom
+	first, last := room<<roomShift, room<<roomShift|maxSeq
 	for _, step := range []struct {
 		query string
 		args  []any
@@ -168,7 +168,7 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 		{"UPDATE rooms SET description = '' WHERE id = ?", []any{room}},
 		{"UPDATE facts SET value = ? WHERE room = ? AND key = ?", []any{roomlog.ClosedErased, room, comms.FactClosed}},
 		{createUnerased, nil},
-		{noteUnerased, nil},
+		{insertUnerased, nil},
 	} {
 		if _, err := tx.ExecContext(ctx, step.query, step.args...); err != nil {
 			return err
@@ -178,24 +178,24 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 }
 
 // maxInMemoryVacuum is the size in bytes of the largest database that VACUUM copies in memory.
-const maxCopy = 64 << 20
+const maxInMemoryVacuum = 64 << 20
 
 // vacuum rewrites the whole database. SQLite first makes a temporary copy, which for a large file goes in the
 // partitions directory, because the system's temporary directory may be small. vacuum fails if the disk lacks space
 // for that, since filling the disk would block writes to other partitions.
 func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
-	l.copying.Lock()
-	defer l.copying.Unlock()
+	l.vacuumMu.Lock()
+	defer l.vacuumMu.Unlock()
 	var size int64 // bytes in use
 	if err := conn.QueryRowContext(ctx, "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size").Scan(&size); err != nil {
 		return err
 	}
-	if free, disk := diskSpace(l.roomsDir()); disk > 0 && free < 2*uint64(size) {
+	if free, disk := diskSpace(l.partitionsDir()); disk > 0 && free < 2*uint64(size) {
 		return fmt.Errorf("%w: erasing takes %d MiB for a moment, and the disk has %d", roomlog.ErrRefused, 2*size>>20+1, free>>20)
 	}
-	if size > maxCopy {
+	if size > maxInMemoryVacuum {
 		// The directory setting is process-wide, but only these copies use it.
-		set := fmt.Sprintf("PRAGMA temp_store=1; PRAGMA temp_store_directory='%s'", strings.ReplaceAll(l.roomsDir(), "'", "''"))
+		set := fmt.Sprintf("PRAGMA temp_store=1; PRAGMA temp_store_directory='%s'", strings.ReplaceAll(l.partitionsDir(), "'", "''"))
 		if _, err := conn.ExecContext(ctx, set); err != nil {
 			return err
 		}
@@ -206,7 +206,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 }
 
 // errWALInUse means that a reader is still using the write-ahead log.
-var errInUse = fmt.Errorf("%w: it is being read", roomlog.ErrRefused)
+var errWALInUse = fmt.Errorf("%w: it is being read", roomlog.ErrRefused)
 
 // emptyWAL checkpoints the whole write-ahead log and truncates it. It waits up to lockWait for readers.
 func (p *partitionFile) emptyWAL(ctx context.Context, conn *sql.Conn) error {
@@ -220,7 +220,7 @@ func (p *partitionFile) emptyWAL(ctx context.Context, conn *sql.Conn) error {
 			return err
 		}
 		if isLast {
-			return errInUse
+			return errWALInUse
 		}
 	}
 }

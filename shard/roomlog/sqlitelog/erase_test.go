@@ -26,7 +26,7 @@ func TestErasingWaitsForReaders(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
 	_, goes := roomlogtest.WriteAndDelete(t, l, 7)
-	db, err := sql.Open("sqlite", address(l.fileOf(7).path, l.sync))
+	db, err := sql.Open("sqlite", dataSourceName(l.fileOf(7).path, l.sync))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ const lockPoll = 500 * time.Microsecond
 // range scan without a second index.
 const (
 	roomShift = 40
-	maxInRoom = 1<<roomShift - 1
+	maxSeq    = 1<<roomShift - 1
 )
 
 // fileSchema is the schema version stored in each partition file. It is independent of the directory's version in
@@ -64,7 +64,7 @@ func pragmas(sync string) []string {
 // dataSourceName returns the sql.Open argument for the file at path. SQLite parses it as a URI, so '?', '#' and '%'
 // are escaped. url.URL is used only for the path, because it would turn the first element of a relative path into a
 // host. modeof gives new files the permissions of their directory; otherwise all users could read them.
-func address(path, sync string) string {
+func dataSourceName(path, sync string) string {
 	dir := strings.ReplaceAll(url.QueryEscape(filepath.Dir(path)), "+", "%20") // SQLite does not decode "+" as a space
 	return "file:" + (&url.URL{Path: path}).EscapedPath() + "?modeof=" + dir + "&_pragma=" + strings.Join(append(pragmas(sync), "journal_mode=WAL"), "&_pragma=")
 }
@@ -81,7 +81,7 @@ type partitionFile struct {
 	existed         atomic.Bool  // the file was seen once, so it must not be recreated if it disappears
 	hasMessages     atomic.Bool  // cached result of anyHasMessages
 	factsSeen       atomic.Bool  // the facts table exists; false means unknown
-	lostEnd         atomic.Bool  // the file was replaced since Acquire, so it may lack acknowledged records
+	lostTail        atomic.Bool  // the file was replaced since Acquire, so it may lack acknowledged records
 
 	mu sync.RWMutex // write-locked to open or close the file, read-locked while it is in use
 	db *sql.DB      // for reads, checkpoints and the owner record; nil while closed
@@ -120,7 +120,7 @@ func (p *partitionFile) isOpen() bool {
 }
 
 // walSize returns the size of the write-ahead log file, or 0 if there is none.
-func (p *partitionFile) sizeOfWAL() int64 {
+func (p *partitionFile) walSize() int64 {
 	info, err := os.Stat(p.path + "-wal")
 	if err != nil {
 		return 0
@@ -130,7 +130,7 @@ func (p *partitionFile) sizeOfWAL() int64 {
 
 // hasEmptyWAL reports whether the write-ahead log is empty or missing, as it is after the last user has closed the
 // file.
-func (p *partitionFile) hasEmptyWAL() bool { return p.sizeOfWAL() == 0 }
+func (p *partitionFile) hasEmptyWAL() bool { return p.walSize() == 0 }
 
 // open opens the file if necessary. If there is no file, it creates one if create is true, and otherwise returns
 // false. A file that disappears while px runs is an error, because its rooms must not restart empty.
@@ -151,14 +151,14 @@ func (p *partitionFile) open(create bool) (bool, error) {
 			return false, nil
 		}
 	}
-	db, err := sql.Open("sqlite", address(p.path, p.log.sync))
+	db, err := sql.Open("sqlite", dataSourceName(p.path, p.log.sync))
 	if err != nil {
 		return false, fmt.Errorf("partition %d: %w", p.partition, err)
 	}
 	db.SetMaxOpenConns(4)
-	db.SetConnMaxIdleTime(idleFor)
+	db.SetConnMaxIdleTime(idleTimeout)
 	if err := p.ensureSchema(db); err != nil {
-		p.log.doubtStore()
+		p.log.invalidateProbe()
 		if isBusy(err) {
 			err = p.blockedError(&p.readBlocker) // another process is recovering the file after a crash
 		}
@@ -213,7 +213,7 @@ func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
 
 // ensureWriter returns the connection for appends, opening it on first use. Only owners need one, which saves file
 // descriptors in other processes. The caller holds p.writeMu.
-func (p *partitionFile) openedWriter() (w *writer, err error) {
+func (p *partitionFile) ensureWriter() (w *writer, err error) {
 	if p.writer != nil {
 		return p.writer, nil
 	}
@@ -332,9 +332,9 @@ func (p *partitionFile) checkpointDue(now time.Time) (due bool, at time.Time) {
 	if n > 0 && p.firstCommitSeen.IsZero() {
 		p.firstCommitSeen = now
 	}
-	if n == 0 || n < checkpointCommits && now.Sub(p.firstCommitSeen) < checkpointEvery {
+	if n == 0 || n < checkpointCommits && now.Sub(p.firstCommitSeen) < checkpointInterval {
 		if n > 0 {
-			at = p.firstCommitSeen.Add(checkpointEvery)
+			at = p.firstCommitSeen.Add(checkpointInterval)
 		}
 		return false, at
 	}

@@ -17,20 +17,20 @@ var _ roomlog.Inspector = (*Log)(nil)
 
 // Inspect runs the checks of CheckWritable without syncing to disk, and also detects missing files.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
-	dir := l.roomsDir()
+	dir := l.partitionsDir()
 	for _, p := range l.allFiles() {
 		p.closeIfLost()
 	}
-	if missing := missingRooms(dir); missing != nil {
+	if missing := missingDirFault(dir); missing != nil {
 		h.Faults, h.Stuck = append(h.Faults, *missing), true
 		return h
 	}
 	h.DiskFree, h.DiskSize = diskSpace(dir)
-	unmakeable, full := l.tryNewFileIfDue(ctx, h.DiskFree)
-	if unmakeable != nil {
-		h.Faults = append(h.Faults, *unmakeable)
+	probeFault, full := l.probeIfDue(ctx, h.DiskFree)
+	if probeFault != nil {
+		h.Faults = append(h.Faults, *probeFault)
 	}
-	files, err := listRoomFiles(dir)
+	files, err := listPartitionFiles(dir)
 	if err != nil {
 		h.Stuck = true // the probe has already reported the cause
 		return h
@@ -47,7 +47,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	var writable []int
 	for _, partition := range files.partitions {
-		if !full && (l.isWriting(partition) || unmakeable == nil && !files.denied[partition]) {
+		if !full && (l.isWriting(partition) || probeFault == nil && !files.denied[partition]) {
 			writable = append(writable, partition)
 		} else {
 			others = append(others, partition)
@@ -55,10 +55,10 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	switch {
 	case len(others) == 0:
-		h.Stuck = len(writable) == 0 && unmakeable != nil
+		h.Stuck = len(writable) == 0 && probeFault != nil
 	case l.anyHasMessages(ctx, writable):
 	default:
-		h.Stuck = len(writable) == 0 && unmakeable != nil || l.anyHasMessages(ctx, others)
+		h.Stuck = len(writable) == 0 && probeFault != nil || l.anyHasMessages(ctx, others)
 	}
 	return h
 }
@@ -122,7 +122,7 @@ func (p *partitionFile) closeIfLost() {
 		return
 	}
 	p.log.logger.Error("a room file in use was removed or replaced", "file", p.path)
-	p.lostEnd.Store(true)
+	p.lostTail.Store(true)
 	p.hasMessages.Store(false)
 	p.factsSeen.Store(false)
 	p.log.logClose(p, p.close())

@@ -94,7 +94,7 @@ func TestTheListAfterACrashWaitsForNoCheckpoint(t *testing.T) {
 		if !l.fileOf(3).isOpen() {
 			t.Error("the list has closed the file")
 		}
-		time.Sleep(3 * idleFor)
+		time.Sleep(3 * idleTimeout)
 		synctest.Wait()
 		if l.fileOf(3).isOpen() || !l.fileOf(3).hasEmptyWAL() {
 			t.Errorf("some time later it is open: %t; clean: %t", l.fileOf(3).isOpen(), l.fileOf(3).hasEmptyWAL())
@@ -124,7 +124,7 @@ func TestIdleFilesAreClosed(t *testing.T) {
 		if l.fileOf(1).isOpen() {
 			t.Error("a file that nobody used for 32 s is open")
 		}
-		time.Sleep(3 * idleFor)
+		time.Sleep(3 * idleTimeout)
 		synctest.Wait()
 		if n := openFiles(t, l); n != 0 {
 			t.Errorf("%d files are open that nobody uses", n)

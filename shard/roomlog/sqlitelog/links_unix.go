@@ -12,7 +12,7 @@ import (
 // checkLinks rejects a copy whose partition files are hard links to the original's, as made by cp -l. Each directory
 // would have its own write-ahead log for the same database, so each would overwrite the other's data.
 func checkLinks(rooms string) error {
-	files, err := listRoomFiles(rooms)
+	files, err := listPartitionFiles(rooms)
 	if err != nil {
 		return err
 	}

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	checkpointEvery   = time.Second            // checkpoint a changed file after this long
-	checkpointCommits = 1000                   // checkpoint early after this many commits
-	checkpointPause   = 100 * time.Millisecond // minimum timer delay, to batch files that are due soon
+	checkpointInterval = time.Second            // checkpoint a changed file after this long
+	checkpointCommits  = 1000                   // checkpoint early after this many commits
+	checkpointPause    = 100 * time.Millisecond // minimum timer delay, to batch files that are due soon
 )
 
 // idleTimeout is how long an unused file stays open; it may take up to twice as long to close. Owners read the owner
 // record of each partition with loaded rooms every 4 seconds, which keeps those files open.
-const idleFor = 5 * time.Second
+const idleTimeout = 5 * time.Second
 
 // filesOfPartition estimates the descriptors per open partition: two for each SQLite connection (database and
 // write-ahead log) and one shared. There is usually one writer and one or two readers. The maximum of four readers is
@@ -49,10 +49,10 @@ type Log struct {
 	files     sync.Map     // *partitionFile by partition, open or not
 	openFiles atomic.Int64 // number of open files
 
-	copying sync.Mutex // held during VACUUM, which needs temporary disk space
+	vacuumMu sync.Mutex // held during VACUUM, which needs temporary disk space
 
-	foreign foreignBeats
-	trial   trial
+	foreign   foreignBeats
+	lastProbe probeCache
 
 	checkpointSignal chan struct{} // capacity 1; wakes the checkpointer
 	stop             chan struct{} // closed to stop the checkpointer
@@ -71,7 +71,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	if err := checkPartitionsAreThere(dir); err != nil {
+	if err := checkPartitionsDir(dir); err != nil {
 		return nil, err
 	}
 	for _, sub := range []string{"partitions", "roll"} {
@@ -97,7 +97,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	}
 	l := &Log{dir: dir, identity: identity, sync: synced, logger: opts.Logger, foreign: foreignBeats{byBoot: map[string]uint64{}},
 		checkpointSignal: make(chan struct{}, 1), stop: make(chan struct{})}
-	if err := l.checkMachines(context.Background()); err != nil {
+	if err := l.checkOtherHosts(context.Background()); err != nil {
 		return nil, err
 	}
 	l.checkpointer.Go(l.runCheckpointer)
@@ -191,7 +191,7 @@ func (l *Log) runCheckpointer() {
 		now := time.Now()
 		sweeping := !sweep.IsZero() && !now.Before(sweep)
 		if sweeping || sweep.IsZero() {
-			sweep = now.Add(idleFor)
+			sweep = now.Add(idleTimeout)
 		}
 		var soonest time.Time
 		for _, p := range l.allFiles() {

@@ -17,8 +17,8 @@ import (
 // newest records, is local to each host, so each would overwrite records that the other has acknowledged.
 
 const (
-	machineWatch  = 1500 * time.Millisecond // three heartbeat intervals, enough to notice a live node
-	machineStale  = 2 * time.Minute         // an entry this old belongs to a dead node
+	otherHostWait = 1500 * time.Millisecond // three heartbeat intervals, enough to notice a live node
+	staleEntryAge = 2 * time.Minute         // an entry this old belongs to a dead node
 	bootTolerance = 10 * time.Second        // allows for clock changes and the delay from process start to boot ID
 )
 
@@ -31,18 +31,18 @@ type foreignBeats struct {
 
 // checkOtherHosts returns an error if a node on another host is sending heartbeats to the registry. It waits only if
 // it finds a recent entry, not seen before, that may belong to such a node.
-func (l *Log) checkMachines(ctx context.Context) error {
+func (l *Log) checkOtherHosts(ctx context.Context) error {
 	l.foreign.mu.Lock()
 	defer l.foreign.mu.Unlock()
 	me := roomlog.ThisProcess()
 	watch := false
-	for deadline := time.Now().Add(machineWatch); ; time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(otherHostWait); ; time.Sleep(100 * time.Millisecond) {
 		entries, err := l.Entries(ctx)
 		if err != nil {
 			return err
 		}
 		for _, e := range entries {
-			if sameMachine(me, e, time.Now()) {
+			if sameHost(me, e, time.Now()) {
 				continue
 			}
 			beat, seen := l.foreign.byBoot[e.Boot]
@@ -52,7 +52,7 @@ func (l *Log) checkMachines(ctx context.Context) error {
 			}
 			if !seen {
 				l.foreign.byBoot[e.Boot] = e.Beat
-				watch = watch || l.writtenLately(e.Boot)
+				watch = watch || l.recentlyWritten(e.Boot)
 			}
 		}
 		if !watch || !time.Now().Before(deadline) {
@@ -63,7 +63,7 @@ func (l *Log) checkMachines(ctx context.Context) error {
 
 // recentlyWritten reports whether an entry is recent enough for its node to be alive. It uses the file system's
 // clock, which may be another host's.
-func (l *Log) writtenLately(boot string) bool {
+func (l *Log) recentlyWritten(boot string) bool {
 	info, err := os.Stat(entryPath(l.dir, boot))
 	if err != nil {
 		return false
@@ -76,20 +76,20 @@ func (l *Log) writtenLately(boot string) bool {
 		probe.Close()           //nolint:errcheck // nothing was written
 		os.Remove(probe.Name()) //nolint:errcheck // likewise
 	}
-	return now.Sub(info.ModTime()) < machineStale
+	return now.Sub(info.ModTime()) < staleEntryAge
 }
 
 // sameHost reports whether the node of e runs on the same host as me, assuming so if either kernel is unknown.
 // Processes on one kernel share its boot ID, even in Docker containers. systemd-nspawn and LXC give each container
 // its own boot ID, so the kernels' start times are compared instead.
-func sameMachine(me roomlog.OSProcess, e roomlog.Entry, now time.Time) bool {
+func sameHost(me roomlog.OSProcess, e roomlog.Entry, now time.Time) bool {
 	if me.Kernel == "" || e.OS.Kernel == "" || me.Kernel == e.OS.Kernel {
 		return true
 	}
 	if me.PIDNS == "" || e.OS.PIDNS == "" || me.PIDNS == e.OS.PIDNS {
 		return false // two containers would have different PID namespaces
 	}
-	started, known := startOf(e.Boot)
+	started, known := bootStartTime(e.Boot)
 	up, upKnown := uptime()
 	if !known || !upKnown || e.OS.Start == 0 {
 		return false
@@ -100,7 +100,7 @@ func sameMachine(me roomlog.OSProcess, e roomlog.Entry, now time.Time) bool {
 
 // bootStartTime returns the start time encoded in a node's boot ID. known is false if the ID does not begin with a
 // time.
-func startOf(boot string) (started time.Time, known bool) {
+func bootStartTime(boot string) (started time.Time, known bool) {
 	millis, _, _ := strings.Cut(boot, "-")
 	ms, err := strconv.ParseInt(millis, 10, 64)
 	return time.UnixMilli(ms), err == nil

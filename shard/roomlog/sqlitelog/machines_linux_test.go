@@ -74,7 +74,7 @@ func TestEntriesOfBeforeARestartStopNobody(t *testing.T) {
 		}
 		began := time.Now()
 		again := open(t, l.dir)
-		if took := time.Since(began); took < machineWatch {
+		if took := time.Since(began); took < otherHostWait {
 			t.Errorf("soon after, a start waits for %s only", took)
 		}
 		began = time.Now()
@@ -115,7 +115,7 @@ func TestContainersOfOneHostAreOneMachine(t *testing.T) {
 		"a Mac":                      {roomlog.OSProcess{Kernel: "own"}, boot(0), false},
 		"a system that says nothing": {roomlog.OSProcess{}, boot(0), true},
 	} {
-		if got := sameMachine(me, roomlog.Entry{Process: roomlog.Process{Boot: c.boot, OS: c.os}}, now); got != c.want {
+		if got := sameHost(me, roomlog.Entry{Process: roomlog.Process{Boot: c.boot, OS: c.os}}, now); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}

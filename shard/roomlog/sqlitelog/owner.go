@@ -64,9 +64,9 @@ func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) 
 		return nil
 	})
 	if err != nil {
-		return roomlog.Owner{}, l.asAnswer("acquire", partition, known, err)
+		return roomlog.Owner{}, l.writeError("acquire", partition, known, err)
 	}
-	p.lostEnd.Store(false)
+	p.lostTail.Store(false)
 	failpoint.Hit("roomlog.acquire.afterCommit")
 	return to, nil
 }
@@ -91,28 +91,28 @@ func (l *Log) Release(_ context.Context, partition int, epoch uint64, r roomlog.
 	if err == nil {
 		failpoint.Hit("roomlog.release.afterCommit")
 	}
-	return l.asAnswer("release", partition, known, err)
+	return l.writeError("release", partition, known, err)
 }
 
 // writeError wraps err so that it matches one of the errors of the roomlog contract. what and partition describe the
 // operation. known is false if the transaction's outcome is unknown.
-func (l *Log) asAnswer(what string, partition int, known bool, err error) error {
+func (l *Log) writeError(what string, partition int, known bool, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case !known:
 		err = fmt.Errorf("%w: %w", roomlog.ErrUnknown, err)
-	case !isAnswer(err):
+	case !isContractError(err):
 		err = fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 	}
 	if errors.Is(err, roomlog.ErrUnknown) || errors.Is(err, roomlog.ErrRefused) {
-		l.doubtStore()
+		l.invalidateProbe()
 	}
 	return fmt.Errorf("%s partition %d: %w", what, partition, err)
 }
 
 // isContractError reports whether err already wraps one of the errors of the roomlog contract.
-func isAnswer(err error) bool {
+func isContractError(err error) bool {
 	for _, answer := range []error{roomlog.ErrFenced, roomlog.ErrRefused, roomlog.ErrUnknown, roomlog.ErrConflict, roomlog.ErrRoomExists, roomlog.ErrNoRoom} {
 		if errors.Is(err, answer) {
 			return true

@@ -10,7 +10,7 @@ import (
 // dirFingerprint identifies a directory by inode and creation time, which differ for any file-level copy. A disk
 // snapshot has the same fingerprint: the device number would distinguish it, but changes when a host or container
 // restarts. born is the creation time, or zero if the file system does not record it.
-func placeOf(dir string) (place string, born time.Time, err error) {
+func dirFingerprint(dir string) (place string, born time.Time, err error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {
 		return "", time.Time{}, fmt.Errorf("data directory: %s: %w", dir, err)

@@ -5,4 +5,4 @@ package sqlitelog
 import "time"
 
 // dirFingerprint returns "" on this system, so copies are not detected.
-func placeOf(string) (place string, born time.Time, err error) { return "", time.Time{}, nil }
+func dirFingerprint(string) (place string, born time.Time, err error) { return "", time.Time{}, nil }

@@ -22,7 +22,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	if failpoint.Fails("roomlog.append.refuse") {
 		return fmt.Errorf("%w: a failpoint", roomlog.ErrRefused)
 	}
-	if p.lostEnd.Load() {
+	if p.lostTail.Load() {
 		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostEnd)
 	}
 	// A new room must survive a power failure, or its clients could not be told where its history ends. The same
@@ -45,7 +45,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 					return err
 				}
 			}
-			if r.Seq > maxInRoom {
+			if r.Seq > maxSeq {
 				return fmt.Errorf("%w: sequence %d", roomlog.ErrRefused, r.Seq)
 			}
 			if r.Kind == roomlog.KindChanged {
@@ -74,7 +74,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 		return nil
 	})
 	if err != nil {
-		return l.asAnswer("append to", partition, known, err)
+		return l.writeError("append to", partition, known, err)
 	}
 	failpoint.Hit("roomlog.append.afterCommit")
 	if failpoint.Fails("roomlog.append.lose") {
@@ -148,7 +148,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 			return err
 		}
 		read := []roomlog.RoomInfo{{Name: room, Description: description}}
-		if err := db.QueryRowContext(ctx, "SELECT "+firstLeft+" FROM rooms WHERE id = ?", id).Scan(&read[0].First); err != nil {
+		if err := db.QueryRowContext(ctx, "SELECT "+firstSeqSQL+" FROM rooms WHERE id = ?", id).Scan(&read[0].First); err != nil {
 			return err
 		}
 		if err := l.fileOf(partition).addFacts(ctx, db, read); err != nil {
@@ -156,8 +156,8 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 		}
 		info = read[0]
 		var key int64
-		err = db.QueryRowContext(ctx, "SELECT key, epoch FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT 1", id<<roomShift, id<<roomShift|maxInRoom).Scan(&key, &at.Epoch)
-		at.Seq = uint64(key & maxInRoom)
+		err = db.QueryRowContext(ctx, "SELECT key, epoch FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT 1", id<<roomShift, id<<roomShift|maxSeq).Scan(&key, &at.Epoch)
+		at.Seq = uint64(key & maxSeq)
 		return err
 	})
 	return at, info, err
@@ -175,7 +175,7 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 // Read returns records with Seq >= from in ascending order.
 func (l *Log) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	from = max(from, 1) // skip the creation record
-	return l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?", from, maxInRoom, limit, maxBytes)
+	return l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?", from, maxSeq, limit, maxBytes)
 }
 
 // ReadBack returns the newest records with Seq < before in ascending order.
@@ -184,7 +184,7 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 		_, _, err := l.Head(ctx, partition, room)
 		return nil, err
 	}
-	records, err := l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?", 1, min(before-1, maxInRoom), limit, maxBytes)
+	records, err := l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?", 1, min(before-1, maxSeq), limit, maxBytes)
 	slices.Reverse(records)
 	return records, err
 }
@@ -195,7 +195,7 @@ func (l *Log) readPage(ctx context.Context, partition int, room, query string, f
 	err = l.withDB(partition, func(db *sql.DB) error {
 		records = nil
 		id, _, err := findRoom(ctx, db, room)
-		if err != nil || from > maxInRoom {
+		if err != nil || from > maxSeq {
 			return err
 		}
 		rows, err := db.QueryContext(ctx, query, id<<roomShift|int64(from), id<<roomShift|int64(to), limit)
@@ -210,7 +210,7 @@ func (l *Log) readPage(ctx context.Context, partition int, room, query string, f
 			if err := rows.Scan(&key, &r.Epoch, &kind, &r.User, &r.ID, &r.Time, &r.Content); err != nil {
 				return err
 			}
-			r.Seq = uint64(key & maxInRoom)
+			r.Seq = uint64(key & maxSeq)
 			r.Kind, r.Own = parseKind(kind)
 			size += len(r.Content)
 			records = append(records, r)
@@ -223,7 +223,7 @@ func (l *Log) readPage(ctx context.Context, partition int, room, query string, f
 // closeAfterRead returns a function that closes the partition's file again if it is closed now, so that callers that
 // scan all partitions do not keep every file open. A file that was not closed cleanly is left to the checkpointer:
 // closing it writes a checkpoint, so after a crash the caller would wait for every file to sync.
-func (l *Log) closeAfterLook(partition int) func() {
+func (l *Log) closeAfterRead(partition int) func() {
 	p := l.fileOf(partition)
 	if p.isOpen() || !p.hasEmptyWAL() {
 		return func() {}
@@ -233,10 +233,10 @@ func (l *Log) closeAfterLook(partition int) func() {
 
 // Rooms lists rooms by name.
 func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int) (rooms []roomlog.RoomInfo, err error) {
-	defer l.closeAfterLook(partition)()
+	defer l.closeAfterRead(partition)()
 	err = l.withDB(partition, func(db *sql.DB) error {
 		rooms = nil
-		rows, err := db.QueryContext(ctx, "SELECT name, description, "+firstLeft+" FROM rooms WHERE name > ? ORDER BY name LIMIT ?", after, limit)
+		rows, err := db.QueryContext(ctx, "SELECT name, description, "+firstSeqSQL+" FROM rooms WHERE name > ? ORDER BY name LIMIT ?", after, limit)
 		if err != nil {
 			return err
 		}

@@ -47,7 +47,7 @@ func TestRoomFileIsReplacedWhileItIsOpen(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at.Seq == 1 && l.fileOf(7).lostEnd.Load() { // a further connection for reads may see the copy before the log looks for it
+		if at.Seq == 1 && l.fileOf(7).lostTail.Load() { // a further connection for reads may see the copy before the log looks for it
 			break
 		}
 		if time.Now().After(deadline) {

@@ -47,7 +47,7 @@ func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 		err = os.Rename(path+".tmp", path)
 	}
 	if err != nil {
-		l.doubtStore()
+		l.invalidateProbe()
 		return fmt.Errorf("%w: roll: %w", roomlog.ErrRefused, err)
 	}
 	return nil
@@ -62,7 +62,7 @@ func overwrite(path string, b []byte, grows bool) error {
 	}
 	failpoint.Hit("roomlog.beat.inWrite")
 	if grows {
-		_, err = f.WriteAt(blanks, int64(len(b))) // trailing spaces are valid JSON
+		_, err = f.WriteAt(padding, int64(len(b))) // trailing spaces are valid JSON
 		err = errors.Join(err, f.Truncate(int64(len(b))))
 	}
 	if err == nil {
@@ -72,7 +72,7 @@ func overwrite(path string, b []byte, grows bool) error {
 }
 
 // padding is long enough to require another disk block, whatever precedes it.
-var blanks = bytes.Repeat([]byte{' '}, 4096)
+var padding = bytes.Repeat([]byte{' '}, 4096)
 
 // Register adds p to the heartbeat registry, unless a node on another host is using the directory. It repeats the
 // check made by Open, because two hosts may have opened the directory at once; the later one to register sees the
@@ -81,7 +81,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	if err := l.writeEntry(roomlog.Entry{Process: p, Beat: 1}, false); err != nil {
 		return err
 	}
-	if err := l.checkMachines(ctx); err != nil {
+	if err := l.checkOtherHosts(ctx); err != nil {
 		return errors.Join(err, l.Strike(ctx, p.Boot))
 	}
 	return nil

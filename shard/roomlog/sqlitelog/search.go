@@ -18,7 +18,7 @@ const (
 	searchPause = time.Millisecond
 	recordCost  = 200 // cost of reading one record, in equivalent bytes of text
 
-	maxOpening = 5 * time.Millisecond // most work that opening a file takes; any excess was waiting
+	maxOpenCost = 5 * time.Millisecond // most work that opening a file takes; any excess was waiting
 )
 
 // Search finds the newest records that contain a text. It scans every record, because an index would make every
@@ -35,7 +35,7 @@ func (l *Log) Search(ctx context.Context, partition int, room string, q roomlog.
 		if err != nil {
 			return err
 		}
-		time.Sleep(2 * min(time.Since(began), maxOpening)) // throttle searches across many small rooms too
+		time.Sleep(2 * min(time.Since(began), maxOpenCost)) // throttle searches across many small rooms too
 		found, err = s.search(ctx, id, q)
 		return errors.Join(err, s.close())
 	})
@@ -84,7 +84,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 	if q.Before <= 1 {
 		return searching.Found, nil
 	}
-	first, last := room<<roomShift|1, room<<roomShift|int64(min(q.Before-1, maxInRoom))
+	first, last := room<<roomShift|1, room<<roomShift|int64(min(q.Before-1, maxSeq))
 	if err := errors.Join(s.scanStmt.BindInt(1, first), s.scanStmt.BindInt(2, last)); err != nil {
 		return searching.Found, err
 	}
@@ -98,7 +98,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 			searching.Found.From = 1 // the room may have been truncated
 			return searching.Found, nil
 		}
-		r := roomlog.Record{Seq: uint64(s.scanStmt.Int(0) & maxInRoom), Time: s.scanStmt.Int(2), Content: s.scanStmt.Text(3)}
+		r := roomlog.Record{Seq: uint64(s.scanStmt.Int(0) & maxSeq), Time: s.scanStmt.Int(2), Content: s.scanStmt.Text(3)}
 		r.Kind, r.Own = parseKind(s.scanStmt.Int(1))
 		if searching.Look(&r) {
 			if err := s.fetch(&r, s.scanStmt.Int(0)); err != nil {

@@ -50,8 +50,8 @@ func TestLargeFilesAreCopiedBesideTheRooms(t *testing.T) {
 		for {
 			select {
 			case err := <-done:
-				if !copies[l.roomsDir()] {
-					t.Errorf("copies were made in %v, want %s", copies, l.roomsDir())
+				if !copies[l.partitionsDir()] {
+					t.Errorf("copies were made in %v, want %s", copies, l.partitionsDir())
 				}
 				return err
 			default:

@@ -42,7 +42,7 @@ func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (known bo
 	err = p.withDB(func(*sql.DB) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
-		w, err := p.openedWriter()
+		w, err := p.ensureWriter()
 		if err != nil {
 			return err
 		}
@@ -109,7 +109,7 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (known
 		// Nothing was stored if the transaction was still open and is rolled back now, or if its frames could not be
 		// written: SQLite has then rolled it back, and ignores a transaction whose last frame is incomplete. After
 		// other errors, such as a failed sync, the outcome is unknown.
-		return t.rollback() || isUnwritten(err), fmt.Errorf("commit: %w", err)
+		return t.rollback() || isWriteFailure(err), fmt.Errorf("commit: %w", err)
 	}
 	p.countCommit()
 	return true, nil
@@ -126,7 +126,7 @@ func isFull(err error) bool { return hasCode(err, sqlite3.SQLITE_FULL) }
 
 // isWriteFailure reports whether a write failed because the disk is full, the quota is exhausted (which SQLite
 // reports as a write error), or the disk rejects writes.
-func isUnwritten(err error) bool {
+func isWriteFailure(err error) bool {
 	var e interface{ Code() int }
 	return isFull(err) || errors.As(err, &e) && e.Code() == sqlite3.SQLITE_IOERR_WRITE
 }

@@ -15,7 +15,7 @@ import (
 func TestSQLiteIsTriedWhereThereIsDoubt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, t.TempDir())
-		dir := l.roomsDir()
+		dir := l.partitionsDir()
 		must := func(err error) {
 			if err != nil {
 				t.Error(err)
@@ -28,7 +28,7 @@ func TestSQLiteIsTriedWhereThereIsDoubt(t *testing.T) {
 		}{
 			{"the first", func() {}, true},
 			{"soon after", func() { time.Sleep(2 * time.Second) }, false},
-			{"long after", func() { time.Sleep(trialEvery) }, true},
+			{"long after", func() { time.Sleep(probeInterval) }, true},
 			{"nothing has happened", func() {}, false},
 			{"a room file could not be opened", func() {
 				must(os.WriteFile(filepath.Join(dir, "007.db"), []byte("no database"), 0o600))

@@ -28,13 +28,13 @@ func TestTheWriteAheadLogOfABusyPartitionIsCut(t *testing.T) {
 		}
 	}
 	say(3000) // at once: between two appends the file may be cut
-	if p.sizeOfWAL() <= 2*maxWAL {
-		t.Fatalf("after %d messages it has %d bytes", next, p.sizeOfWAL())
+	if p.walSize() <= 2*maxWAL {
+		t.Fatalf("after %d messages it has %d bytes", next, p.walSize())
 	}
 	// A checkpoint must fit between two messages, and a busy disk may take long for it.
-	for pause := 10 * time.Millisecond; p.sizeOfWAL() > maxWAL; pause *= 2 {
+	for pause := 10 * time.Millisecond; p.walSize() > maxWAL; pause *= 2 {
 		if pause > 20*time.Second {
-			t.Fatalf("after a pause of %s it has %d bytes", pause/2, p.sizeOfWAL())
+			t.Fatalf("after a pause of %s it has %d bytes", pause/2, p.walSize())
 		}
 		time.Sleep(pause)
 		say(1)

@@ -60,7 +60,7 @@ func TestAnOldExportWithTheTextOfAClosedRoom(t *testing.T) {
 	closed := comms.Fact{Key: comms.FactClosed, Value: "yes"}
 	var file bytes.Buffer
 	e := newExporter(from, &file, options)
-	e.opts.defaults()
+	e.opts.applyDefaults()
 	from.append(roomlog.Record{Room: "go", Seq: 2, Kind: roomlog.KindSet, User: "ada", ID: "c", Content: roomlog.SetContent("closed the room", closed)})
 	if err := e.writeHeader(t.Context()); err != nil {
 		t.Fatal(err)
@@ -69,9 +69,9 @@ func TestAnOldExportWithTheTextOfAClosedRoom(t *testing.T) {
 	all, err := pinnedReadersOf(t.Context(), from, from.partition)
 	if err == nil {
 		err = walk(t.Context(), from, from.partition, all,
-			func(r roomLine) error { s.room(r); return e.json.Encode(r) },
+			func(r roomLine) error { s.addRoom(r); return e.json.Encode(r) },
 			func(r *roomlog.Record) error {
-				s.record(r)
+				s.addRecord(r)
 				return e.json.Encode(recordLine{r.Seq, r.Room, r.Epoch, r.Kind, r.Own, r.User, r.ID, r.Time, r.Content})
 			})
 	}

@@ -13,12 +13,12 @@ import (
 const importName = "import"
 
 // heartbeatInterval is the time between the import's heartbeats.
-const beatEvery = 500 * time.Millisecond
+const heartbeatInterval = 500 * time.Millisecond
 
 // register checks that the log is not in use and has never been used, except by an interrupted import of the same
 // export. It then adds the import to the heartbeat registry, so that no shard takes its partitions. The caller must
 // call leave.
-func (i *importer) enroll(ctx context.Context) (leave func() error, err error) {
+func (i *importer) register(ctx context.Context) (leave func() error, err error) {
 	if err := i.checkUnused(ctx); err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (i *importer) enroll(ctx context.Context) (leave func() error, err error) {
 	beating, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var beats sync.WaitGroup
 	beats.Go(func() {
-		tick := time.NewTicker(beatEvery)
+		tick := time.NewTicker(heartbeatInterval)
 		defer tick.Stop()
 		for {
 			select {

@@ -24,7 +24,7 @@ type Options struct {
 }
 
 // applyDefaults replaces nil callbacks with no-ops.
-func (o *Options) defaults() {
+func (o *Options) applyDefaults() {
 	if o.Progress == nil {
 		o.Progress = func(uint64, uint64) {}
 	}
@@ -53,7 +53,7 @@ func newExporter(log roomlog.Log, w io.Writer, opts Options) *exporter {
 
 // Export writes all rooms of log to w.
 func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Summary, error) {
-	opts.defaults()
+	opts.applyDefaults()
 	e := newExporter(log, w, opts)
 	if err := e.writeHeader(ctx); err != nil {
 		return Summary{}, err
@@ -63,13 +63,13 @@ func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Su
 
 // ExportFile writes all rooms of log to path. It resumes an interrupted export to the same path.
 func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options) (s Summary, err error) {
-	opts.defaults()
+	opts.applyDefaults()
 	f, err := openPart(path)
 	if err != nil {
 		return s, err
 	}
 	defer f.Close() //nolint:errcheck // closed below where it matters
-	for err = errCut; errors.Is(err, errCut); {
+	for err = errTruncated; errors.Is(err, errTruncated); {
 		s, err = exportTo(ctx, log, f, opts)
 	}
 	if err != nil {
@@ -162,12 +162,12 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 		}
 		switch line := line.(type) {
 		case *roomLine:
-			s.room(*line)
+			s.addRoom(*line)
 		case *recordLine:
 			if s.rooms[line.In] == nil {
 				return bad(fmt.Errorf("line %d: a record of no room", in.n))
 			}
-			s.record(line.record())
+			s.addRecord(line.record())
 		case *endLine:
 			if got := s.end(line.End); got != *line {
 				return bad(fmt.Errorf("partition %d is damaged", line.End))
@@ -278,10 +278,10 @@ func (e *exporter) writePartition(ctx context.Context, p int) error {
 	hideClosed(all)
 	s := newPartitionSum()
 	err = walk(ctx, e.log, p, all, func(r roomLine) error {
-		s.room(r)
+		s.addRoom(r)
 		return e.json.Encode(r)
 	}, func(r *roomlog.Record) error {
-		s.record(r)
+		s.addRecord(r)
 		e.done++
 		e.opts.Progress(e.done, max(e.expected, e.done))
 		if err := ctx.Err(); err != nil {

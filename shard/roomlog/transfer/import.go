@@ -46,7 +46,7 @@ type importer struct {
 // Import loads an export into log, which must be empty unless an import of the same export was interrupted there. No
 // shard may use the log until the import has finished: see roomlog.Importing.
 func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s Summary, err error) {
-	opts.defaults()
+	opts.applyDefaults()
 	// An editor or a shell may have removed the final newline.
 	in := newLineReader(io.MultiReader(textfile.NewReader(r), strings.NewReader("\n")))
 	h, err := in.header(opts.Partitions)
@@ -54,7 +54,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 		return s, err
 	}
 	i := &importer{log: log, opts: opts, boot: "import-" + h.Log, total: newTotalSum(), expected: h.Records, finished: map[int]bool{}, partition: -1}
-	leave, err := i.enroll(ctx)
+	leave, err := i.register(ctx)
 	if err != nil {
 		return s, err
 	}
@@ -74,9 +74,9 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 		}
 		switch line := line.(type) {
 		case *roomLine:
-			err = i.room(ctx, line)
+			err = i.importRoom(ctx, line)
 		case *recordLine:
-			err = i.record(ctx, line)
+			err = i.importRecord(ctx, line)
 		case *endLine:
 			err = i.endPartition(ctx, line)
 		case *totalLine:
@@ -86,7 +86,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 			if err := in.end(); err != nil {
 				return s, err
 			}
-			if err := i.endOthers(ctx, i.endUnused); err != nil {
+			if err := i.finishRemaining(ctx, i.finishUnused); err != nil {
 				return s, err
 			}
 			return i.total.Summary, i.setVersion(ctx, h.Version)
@@ -111,7 +111,7 @@ func (i *importer) setVersion(ctx context.Context, version int) error {
 }
 
 // importRoom creates a room, unless the log already has it.
-func (i *importer) room(ctx context.Context, line *roomLine) error {
+func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 	if i.partition < 0 {
 		if err := i.beginPartition(ctx, line.Partition); err != nil {
 			return err
@@ -120,7 +120,7 @@ func (i *importer) room(ctx context.Context, line *roomLine) error {
 	if line.Partition != i.partition || i.sum.rooms[line.Room] != nil {
 		return fmt.Errorf("room %s of partition %d is out of place", line.Room, line.Partition)
 	}
-	i.sum.room(*line)
+	i.sum.addRoom(*line)
 	if _, there := i.heads[line.Room]; there {
 		return nil
 	}
@@ -142,12 +142,12 @@ func (i *importer) room(ctx context.Context, line *roomLine) error {
 }
 
 // importRecord stores a record, unless the log already has it.
-func (i *importer) record(ctx context.Context, line *recordLine) error {
+func (i *importer) importRecord(ctx context.Context, line *recordLine) error {
 	if i.partition < 0 || i.sum.rooms[line.In] == nil {
 		return fmt.Errorf("a record of %s, which has no line before", line.In)
 	}
 	r := line.record()
-	i.sum.record(r)
+	i.sum.addRecord(r)
 	if head, there := i.heads[r.Room]; there && r.Seq <= head {
 		i.done++
 		i.opts.Progress(i.done, i.expected)
@@ -313,7 +313,7 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 	if stored != *line {
 		return fmt.Errorf("partition %d holds %d rooms, %d records, sha256 %s and not what the export says: %d, %d, %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
 	}
-	if err := i.leavePartition(ctx); err != nil {
+	if err := i.releasePartition(ctx); err != nil {
 		return err
 	}
 	i.total.add(*line)
@@ -322,7 +322,7 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 }
 
 // releasePartition releases the partition under a new epoch, unless an earlier run has done so.
-func (i *importer) leavePartition(ctx context.Context) error {
+func (i *importer) releasePartition(ctx context.Context) error {
 	if !i.wasComplete {
 		// The source cluster may have continued after the export, as may a cluster restored from it earlier. The new
 		// epoch is higher than theirs.

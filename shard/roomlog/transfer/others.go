@@ -6,23 +6,23 @@ import (
 )
 
 // finishConcurrency is the number of partitions that finishRemaining handles at once.
-const othersAtOnce = 16
+const finishConcurrency = 16
 
 // finishRemaining calls end for every partition that the import has not finished, each with its own importer. The
 // calls run concurrently, because they mostly wait for the disk or for NATS servers.
-func (i *importer) endOthers(ctx context.Context, end func(ctx context.Context, alone *importer, partition int) error) error {
+func (i *importer) finishRemaining(ctx context.Context, end func(ctx context.Context, worker *importer, partition int) error) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	others := make(chan int)
 	var ending sync.WaitGroup
-	for range othersAtOnce {
+	for range finishConcurrency {
 		ending.Go(func() {
 			for p := range others {
-				alone := &importer{log: i.log, opts: i.opts, boot: i.boot, total: newTotalSum(), finished: map[int]bool{}}
+				worker := &importer{log: i.log, opts: i.opts, boot: i.boot, total: newTotalSum(), finished: map[int]bool{}}
 				if ctx.Err() != nil {
 					continue
 				}
-				if err := end(ctx, alone, p); err != nil {
+				if err := end(ctx, worker, p); err != nil {
 					stop(err) // the first error wins
 				}
 			}
@@ -40,10 +40,10 @@ func (i *importer) endOthers(ctx context.Context, end func(ctx context.Context, 
 
 // finishUnused gives a new epoch to a partition that is absent from the export, because the source cluster may have
 // used it since.
-func (i *importer) endUnused(ctx context.Context, alone *importer, partition int) error {
-	if err := alone.beginPartition(ctx, partition); err != nil {
+func (i *importer) finishUnused(ctx context.Context, worker *importer, partition int) error {
+	if err := worker.beginPartition(ctx, partition); err != nil {
 		return err
 	}
-	nothing := alone.sum.end(partition)
-	return alone.endPartition(ctx, &nothing)
+	nothing := worker.sum.end(partition)
+	return worker.endPartition(ctx, &nothing)
 }

@@ -13,8 +13,8 @@ import (
 
 // Retry timing for refused calls. retryTimeout is longer than a stream's leader election.
 const (
-	retryFor   = 30 * time.Second
-	retryEvery = 100 * time.Millisecond
+	retryTimeout  = 30 * time.Second
+	retryInterval = 100 * time.Millisecond
 )
 
 // Limits for one page of a room. Every room of a partition holds one page in memory.
@@ -25,7 +25,7 @@ const (
 
 // retryRefused retries f for up to retryTimeout while it returns ErrRefused, unless the data is damaged.
 func retryRefused(ctx context.Context, f func() error) error {
-	deadline := time.Now().Add(retryFor)
+	deadline := time.Now().Add(retryTimeout)
 	for {
 		err := f()
 		if !errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || time.Now().After(deadline) {
@@ -34,13 +34,13 @@ func retryRefused(ctx context.Context, f func() error) error {
 		select {
 		case <-ctx.Done():
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(retryEvery):
+		case <-time.After(retryInterval):
 		}
 	}
 }
 
 // errTruncated means that a room was truncated while it was being read.
-var errCut = errors.New("old records were removed meanwhile: repeat the export")
+var errTruncated = errors.New("old records were removed meanwhile: repeat the export")
 
 // roomReader reads one room page by page, from its first record to head.
 type roomReader struct {
@@ -66,7 +66,7 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 		return fmt.Errorf("room %s: %w", c.info.Name, err)
 	}
 	if len(c.page) > 0 && c.page[0].Seq > c.next {
-		return fmt.Errorf("room %s: %w", c.info.Name, errCut)
+		return fmt.Errorf("room %s: %w", c.info.Name, errTruncated)
 	}
 	if len(c.page) == 0 {
 		return fmt.Errorf("room %s ends at %d, not at %d: the log has lost its end", c.info.Name, c.next-1, c.head.Seq)
@@ -200,7 +200,7 @@ func (c *roomReader) pin(ctx context.Context, log roomlog.Log, partition int) er
 	between := &roomReader{info: info, head: last, next: c.head.Seq + 1}
 	c.info, c.next = info, max(info.First, 1)
 	if c.next > c.head.Seq+1 {
-		return fmt.Errorf("room %s: %w", info.Name, errCut)
+		return fmt.Errorf("room %s: %w", info.Name, errTruncated)
 	}
 	for {
 		if err := between.fill(ctx, log, partition); err != nil || len(between.page) == 0 {
@@ -270,7 +270,7 @@ func sumOf(ctx context.Context, log roomlog.Log, partition int) (endLine, error)
 	}
 	s := newPartitionSum()
 	err = walk(ctx, log, partition, all,
-		func(r roomLine) error { s.room(r); return nil },
-		func(r *roomlog.Record) error { s.record(r); return nil })
+		func(r roomLine) error { s.addRoom(r); return nil },
+		func(r *roomlog.Record) error { s.addRecord(r); return nil })
 	return s.end(partition), err
 }

@@ -10,7 +10,7 @@ import (
 // EndWithoutRest aborts an interrupted import and makes the log usable with the data loaded so far. It returns a
 // summary of that data.
 func EndWithoutRest(ctx context.Context, log roomlog.Log, opts Options) (s Summary, err error) {
-	opts.defaults()
+	opts.applyDefaults()
 	version, err := log.Version(ctx)
 	if err != nil {
 		return s, err
@@ -19,23 +19,23 @@ func EndWithoutRest(ctx context.Context, log roomlog.Log, opts Options) (s Summa
 		return s, errors.New("no import has begun there that has not ended")
 	}
 	i := &importer{log: log, opts: opts, total: newTotalSum()}
-	if i.boot, err = i.bootBefore(ctx); err != nil {
+	if i.boot, err = i.previousBoot(ctx); err != nil {
 		return s, err
 	}
-	leave, err := i.enroll(ctx)
+	leave, err := i.register(ctx)
 	if err != nil {
 		return s, err
 	}
 	defer func() { err = errors.Join(err, leave()) }()
 	stored := make([]endLine, opts.Partitions)
-	if err := i.endOthers(ctx, func(ctx context.Context, alone *importer, partition int) (err error) {
-		if err := alone.beginPartition(ctx, partition); err != nil {
+	if err := i.finishRemaining(ctx, func(ctx context.Context, worker *importer, partition int) (err error) {
+		if err := worker.beginPartition(ctx, partition); err != nil {
 			return err
 		}
 		if stored[partition], err = sumOf(ctx, log, partition); err != nil {
 			return err
 		}
-		return alone.leavePartition(ctx)
+		return worker.releasePartition(ctx)
 	}); err != nil {
 		return s, err
 	}
@@ -47,7 +47,7 @@ func EndWithoutRest(ctx context.Context, log roomlog.Log, opts Options) (s Summa
 }
 
 // previousBoot returns the boot ID that the interrupted import used in owner records.
-func (i *importer) bootBefore(ctx context.Context) (string, error) {
+func (i *importer) previousBoot(ctx context.Context) (string, error) {
 	for p := range i.opts.Partitions {
 		if o, err := i.log.Owner(ctx, p); err != nil || o.Epoch != 0 {
 			return o.Boot, err

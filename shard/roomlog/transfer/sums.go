@@ -29,13 +29,13 @@ type roomSum struct {
 func newPartitionSum() *partitionSum { return &partitionSum{rooms: map[string]*roomSum{}} }
 
 // addRoom adds a room. Rooms may be added in any order, because end sorts them by name.
-func (s *partitionSum) room(r roomLine) {
+func (s *partitionSum) addRoom(r roomLine) {
 	s.rooms[r.Room] = &roomSum{description: r.Description, first: r.First, head: roomlog.Position{Epoch: r.Epoch}, hash: sha256.New()}
 	s.names = append(s.names, r.Room)
 }
 
 // addRecord adds a record to its room, which must already have been added.
-func (s *partitionSum) record(r *roomlog.Record) {
+func (s *partitionSum) addRecord(r *roomlog.Record) {
 	room := s.rooms[r.Room]
 	b := binary.AppendUvarint(s.buf[:0], r.Seq)
 	b = binary.AppendUvarint(b, r.Epoch)
