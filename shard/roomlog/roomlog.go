@@ -2,118 +2,9 @@ package roomlog
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"time"
 
 	"positivity-exchange/comms"
 )
-
-// A write returns nil if it was stored, and otherwise ErrFenced, ErrRefused or ErrUnknown, wrapped with the cause.
-var (
-	// ErrFenced means that the writer's epoch is no longer current. Nothing was stored.
-	ErrFenced = errors.New("fenced: the partition has another owner")
-	// ErrRefused means that nothing was stored (disk full, busy, too large). The write may be retried.
-	ErrRefused = errors.New("refused by the room log")
-	// ErrUnknown means that the write may or may not have been stored. The owner must acquire the partition again and
-	// read the room heads before it assigns sequences or replies.
-	ErrUnknown = errors.New("the room log did not answer: outcome unknown")
-	// ErrNoAnswer accompanies ErrRefused or ErrUnknown if storage was unreachable or timed out. It may recover later.
-	ErrNoAnswer = errors.New("no answer in time")
-	// ErrLostEnd accompanies ErrRefused if the log has lost acknowledged records, so that rooms end earlier than
-	// their owner expects. The owner must acquire the partition again, to give new records a different epoch from the
-	// lost ones, and reload its rooms.
-	ErrLostEnd = errors.New("the room log has lost its end")
-
-	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
-	ErrDamaged = errors.New("what is stored is damaged")
-
-	ErrConflict   = errors.New("the owner record has changed")      // Acquire lost the compare-and-set
-	ErrNoRoom     = errors.New("no such room")                      // from Head, Read and ReadBack
-	ErrRoomExists = errors.New("the room exists")                   // from Append of KindCreated
-	ErrNameTaken  = errors.New("the name is taken by a newer boot") // from Beat: a newer process has the node name
-)
-
-// Kind is the type of a record. Readers keep and skip unknown kinds.
-type Kind uint8
-
-// Record kinds. The numbers are stored, so never change or reuse one.
-const (
-	KindCreated Kind = 0 // room creation, sequence 0; Content is the initial topic
-	KindMessage Kind = 1
-	KindTopic   Kind = 2 // Content is the new topic
-	KindSet     Kind = 3 // sets a fact about the room; see SetContent
-	KindName    Kind = 4 // changes an account; only in accounts.Room
-	KindChanged Kind = 5 // edited or deleted message, or one with reactions; see Record.WithText
-	KindAnswer  Kind = 6 // reply; Content is comms.JoinContent of the text and comms.Answer.Fields
-)
-
-// Storage format versions. A program refuses to open a log whose version it does not support.
-const (
-	VersionFirst  = 1 // no kinds after KindTopic, and no records with Own set
-	VersionFacts  = 2 // all kinds and Own; the version of new logs
-	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
-	NewestVersion = VersionCuts
-)
-
-// Record is one entry of a room.
-type Record struct {
-	Room    string
-	Seq     uint64 // 1, 2, 3 ... within the room, across all kinds; creation is 0
-	Epoch   uint64 // ownership epoch of the writer; set by Append
-	Kind    Kind
-	Own     bool   `json:",omitempty"` // the author was authenticated; requires VersionFacts
-	User    string // author
-	ID      string // client message id
-	Time    int64  // partition owner's clock, Unix milliseconds
-	Content string
-}
-
-// OnlySets reports whether Append applies the record's fact or description without storing the record.
-func (r *Record) OnlySets() bool { return r.Seq == 0 && (r.Kind == KindSet || r.Kind == KindTopic) }
-
-// RoomInfo is the state of a room, derived from its records.
-type RoomInfo struct {
-	Name        string
-	Description string            // the current topic
-	Facts       map[string]string // current value of each fact; nil if none; the caller may modify it
-	First       uint64            // sequence of the oldest remaining record; 0 if never truncated
-}
-
-// Position identifies the newest record of a room.
-type Position struct {
-	Seq   uint64
-	Epoch uint64
-}
-
-// Process identifies one run of a node. Several nodes may share one operating system process, as in px up.
-type Process struct {
-	Name   string    `json:"name"` // node name, stable across restarts
-	Boot   string    `json:"boot"` // ID of this run; sorts by start time
-	Role   string    `json:"role"` // "shard" or "router"
-	Client string    `json:"client"`
-	OS     OSProcess `json:"os"`
-	Alone  bool      `json:"alone"` // the OS process runs only shards, so it may be killed
-
-	// Version is the newest storage format that the node supports; 0 means VersionFirst.
-	Version int `json:"version,omitempty"`
-}
-
-// OSProcess identifies an operating system process, even after its PID is reused. Unknown fields are zero. Two values
-// are comparable only if Kernel and PIDNS are known and equal.
-type OSProcess struct {
-	Kernel string `json:"kernel"` // boot id of the kernel
-	PIDNS  string `json:"pidns"`  // PID namespace
-	PID    int    `json:"pid"`
-	Start  uint64 `json:"start"` // start time in clock ticks since the kernel's boot
-}
-
-// Entry is one node's entry in the heartbeat registry.
-type Entry struct {
-	Process
-	Beat  uint64 `json:"beat"`            // changes with every heartbeat
-	Wants []int  `json:"wants,omitempty"` // partitions whose live owner this node cannot reach
-}
 
 // Owner is a partition's owner record. An unused partition has the zero Owner, with epoch 0.
 type Owner struct {
@@ -133,24 +24,6 @@ type Release struct {
 	NextAddr string
 	Handover []byte
 }
-
-// BlockedError reports that a write is blocked because another process was suspended inside a transaction on the
-// partition. Reads are blocked too if that process was suspended while recovering or closing the file. It wraps
-// ErrRefused.
-type BlockedError struct {
-	Partition int
-	OS        OSProcess     // the process that holds the lock; zero if unknown
-	For       time.Duration // how long OS has held the lock or, if OS is zero, how long it was unavailable
-}
-
-func (e *BlockedError) Error() string {
-	if e.OS.PID == 0 {
-		return fmt.Sprintf("partition %d: write lock held for %s by a process that is not known here", e.Partition, e.For)
-	}
-	return fmt.Sprintf("partition %d: write lock held by process %d for %s", e.Partition, e.OS.PID, e.For)
-}
-
-func (e *BlockedError) Unwrap() error { return ErrRefused }
 
 // Log is one process's handle to storage. All methods are safe for concurrent use, but each partition is written by a
 // single goroutine of its owner. No method waits indefinitely for another process.

@@ -28,16 +28,6 @@ type Found struct {
 	Time    int64    // time of the record at From; 0 if the room has none below Search.Before
 }
 
-// Words returns the human-readable text of a record. For kinds after KindTopic, Content also contains fields: see
-// comms.JoinContent.
-func (r *Record) Words() string {
-	if r.Kind > KindTopic {
-		words, _, _ := comms.SplitContent(r.Content)
-		return words
-	}
-	return r.Content
-}
-
 // Searching is the state of a search, for implementations of Log.Search. They pass records to Look, newest first,
 // until HasEnough returns true.
 type Searching struct {

@@ -7,6 +7,14 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
+// Storage format versions. A program refuses to open a log whose version it does not support.
+const (
+	VersionFirst  = 1 // no kinds after KindTopic, and no records with Own set
+	VersionFacts  = 2 // all kinds and Own; the version of new logs
+	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
+	NewestVersion = VersionCuts
+)
+
 // CheckMembers returns an error if any live node does not support the given storage format version.
 func CheckMembers(ctx context.Context, log Log, version int) error {
 	living, err := Living(ctx, log)

@@ -299,8 +299,3 @@ func (e *exporter) writePartition(ctx context.Context, p int) error {
 	}
 	return e.w.Flush()
 }
-
-// record converts a line of the file to a record.
-func (l *recordLine) record() *roomlog.Record {
-	return &roomlog.Record{Room: l.In, Seq: l.Seq, Epoch: l.Epoch, Kind: l.Kind, Own: l.Own, User: l.User, ID: l.ID, Time: l.Time, Content: l.Content}
-}

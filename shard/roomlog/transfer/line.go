@@ -200,3 +200,8 @@ func validIdentity(identity string) bool {
 	}
 	return identity != "" && len(identity) <= 64
 }
+
+// record converts a line of the file to a record.
+func (l *recordLine) record() *roomlog.Record {
+	return &roomlog.Record{Room: l.In, Seq: l.Seq, Epoch: l.Epoch, Kind: l.Kind, Own: l.Own, User: l.User, ID: l.ID, Time: l.Time, Content: l.Content}
+}

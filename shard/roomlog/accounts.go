@@ -1,0 +1,65 @@
+package roomlog
+
+import (
+	"context"
+	"errors"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+)
+
+// Name returns the account entry that a KindName record sets, in the form that accounts.Directory expects. ok is
+// false for other kinds.
+func (r *Record) Name() (fact comms.Fact, ok bool) {
+	if r.Kind != KindName {
+		return fact, false
+	}
+	return r.parseFact()
+}
+
+// ReadNames applies to d the records of accounts.Room that it has not seen yet. partition must be that of
+// accounts.Room. A log of VersionFirst has no accounts.
+func ReadNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
+	err := readNames(ctx, log, partition, d)
+	if err == nil {
+		d.NoteRead()
+	}
+	return err
+}
+
+// readNames implements ReadNames without marking the directory as read.
+func readNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
+	if !d.Given() {
+		version, err := log.Version(ctx)
+		if err != nil || version < VersionFacts {
+			return err
+		}
+		d.Give()
+	}
+	for {
+		known := d.UpTo()
+		// Read the newest known record again. If it is missing or different, the log has lost its tail.
+		page, err := log.Read(ctx, partition, accounts.Room, known.Seq, 1000, 1<<20)
+		if err != nil && !errors.Is(err, ErrNoRoom) {
+			return err
+		}
+		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
+		case lost: // rebuild separately, so that no account looks unregistered meanwhile
+			rebuilt := accounts.New()
+			err := readNames(ctx, log, partition, rebuilt)
+			if err == nil {
+				d.Replace(rebuilt)
+			}
+			return err
+		case known.Seq > 0:
+			page = page[1:]
+		}
+		if len(page) == 0 {
+			return nil
+		}
+		for i := range page {
+			fact, ok := page[i].Name()
+			d.Apply(comms.Position{Seq: page[i].Seq, Epoch: page[i].Epoch}, fact, ok)
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package roomlog
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A write returns nil if it was stored, and otherwise ErrFenced, ErrRefused or ErrUnknown, wrapped with the cause.
+var (
+	// ErrFenced means that the writer's epoch is no longer current. Nothing was stored.
+	ErrFenced = errors.New("fenced: the partition has another owner")
+	// ErrRefused means that nothing was stored (disk full, busy, too large). The write may be retried.
+	ErrRefused = errors.New("refused by the room log")
+	// ErrUnknown means that the write may or may not have been stored. The owner must acquire the partition again and
+	// read the room heads before it assigns sequences or replies.
+	ErrUnknown = errors.New("the room log did not answer: outcome unknown")
+	// ErrNoAnswer accompanies ErrRefused or ErrUnknown if storage was unreachable or timed out. It may recover later.
+	ErrNoAnswer = errors.New("no answer in time")
+	// ErrLostEnd accompanies ErrRefused if the log has lost acknowledged records, so that rooms end earlier than
+	// their owner expects. The owner must acquire the partition again, to give new records a different epoch from the
+	// lost ones, and reload its rooms.
+	ErrLostEnd = errors.New("the room log has lost its end")
+
+	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
+	ErrDamaged = errors.New("what is stored is damaged")
+
+	ErrConflict   = errors.New("the owner record has changed")      // Acquire lost the compare-and-set
+	ErrNoRoom     = errors.New("no such room")                      // from Head, Read and ReadBack
+	ErrRoomExists = errors.New("the room exists")                   // from Append of KindCreated
+	ErrNameTaken  = errors.New("the name is taken by a newer boot") // from Beat: a newer process has the node name
+)
+
+// BlockedError reports that a write is blocked because another process was suspended inside a transaction on the
+// partition. Reads are blocked too if that process was suspended while recovering or closing the file. It wraps
+// ErrRefused.
+type BlockedError struct {
+	Partition int
+	OS        OSProcess     // the process that holds the lock; zero if unknown
+	For       time.Duration // how long OS has held the lock or, if OS is zero, how long it was unavailable
+}
+
+func (e *BlockedError) Error() string {
+	if e.OS.PID == 0 {
+		return fmt.Sprintf("partition %d: write lock held for %s by a process that is not known here", e.Partition, e.For)
+	}
+	return fmt.Sprintf("partition %d: write lock held by process %d for %s", e.Partition, e.OS.PID, e.For)
+}
+
+func (e *BlockedError) Unwrap() error { return ErrRefused }

@@ -1,0 +1,71 @@
+package roomlog
+
+import (
+	"context"
+	"time"
+)
+
+// Process identifies one run of a node. Several nodes may share one operating system process, as in px up.
+type Process struct {
+	Name   string    `json:"name"` // node name, stable across restarts
+	Boot   string    `json:"boot"` // ID of this run; sorts by start time
+	Role   string    `json:"role"` // "shard" or "router"
+	Client string    `json:"client"`
+	OS     OSProcess `json:"os"`
+	Alone  bool      `json:"alone"` // the OS process runs only shards, so it may be killed
+
+	// Version is the newest storage format that the node supports; 0 means VersionFirst.
+	Version int `json:"version,omitempty"`
+}
+
+// OSProcess identifies an operating system process, even after its PID is reused. Unknown fields are zero. Two values
+// are comparable only if Kernel and PIDNS are known and equal.
+type OSProcess struct {
+	Kernel string `json:"kernel"` // boot id of the kernel
+	PIDNS  string `json:"pidns"`  // PID namespace
+	PID    int    `json:"pid"`
+	Start  uint64 `json:"start"` // start time in clock ticks since the kernel's boot
+}
+
+// Entry is one node's entry in the heartbeat registry.
+type Entry struct {
+	Process
+	Beat  uint64 `json:"beat"`            // changes with every heartbeat
+	Wants []int  `json:"wants,omitempty"` // partitions whose live owner this node cannot reach
+}
+
+// heartbeatWait is longer than the heartbeat interval of any node.
+const heartbeatWait = 1500 * time.Millisecond
+
+// Living returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
+// changes while Living waits.
+func Living(ctx context.Context, log Log) (living []Entry, err error) {
+	before, err := log.Entries(ctx)
+	if err != nil {
+		return nil, err
+	}
+	beats := map[string]uint64{}
+	for _, e := range before {
+		switch known, gone := ProcessGone(e.OS); {
+		case !known:
+			beats[e.Boot] = e.Beat
+		case !gone:
+			living = append(living, e)
+		}
+	}
+	if len(beats) == 0 {
+		return living, nil
+	}
+	select { // the rest run on other hosts or in other containers, so wait for their heartbeats
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(heartbeatWait):
+	}
+	after, err := log.Entries(ctx)
+	for _, e := range after {
+		if beat, there := beats[e.Boot]; there && beat != e.Beat {
+			living = append(living, e)
+		}
+	}
+	return living, err
+}
