@@ -60,7 +60,7 @@ func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, err
 			asked = locate
 		}
 		e, err := s.tryQuery(ctx, asked, addr)
-		if err != nil && (addr == "" || !tlsconn.Trouble(err) || time.Since(began) > tlsMismatchTimeout) {
+		if err != nil && (addr == "" || !tlsconn.IsConfigError(err) || time.Since(began) > tlsMismatchTimeout) {
 			return nil, err
 		}
 		switch e := e.(type) {
@@ -131,7 +131,7 @@ func (s *Session) tryQuery(ctx context.Context, q *query, addr string) (comms.Ev
 			return e, nil
 		}
 		refused := (*RefusedError)(nil) // set if the server rejected the hello
-		if tlsconn.Trouble(q.link.err) || errors.As(q.link.err, &refused) && refused.Code == comms.CodeExpired {
+		if tlsconn.IsConfigError(q.link.err) || errors.As(q.link.err, &refused) && refused.Code == comms.CodeExpired {
 			return nil, q.link.err
 		}
 		if refused != nil {

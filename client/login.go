@@ -45,7 +45,7 @@ func (l *login) end(err error) {
 func (s *Session) loginFailed(addr string, err error) {
 	s.opts.Logger.Debug("no login", "addr", addr, "err", err)
 	s.login.lastError, s.login.tried[addr] = err, err
-	hopeless := !slices.ContainsFunc(s.opts.Routers, func(addr string) bool { return !tlsconn.Trouble(s.login.tried[addr]) })
+	hopeless := !slices.ContainsFunc(s.opts.Routers, func(addr string) bool { return !tlsconn.IsConfigError(s.login.tried[addr]) })
 	if refused := (*RefusedError)(nil); errors.As(err, &refused) || hopeless {
 		s.login.end(err)
 	}

@@ -96,7 +96,7 @@ func (s *Session) shardLost(l *link, err error) {
 	for _, r := range s.rooms {
 		switch {
 		case r.shard != l:
-		case tlsconn.Trouble(err) && r.join.caller != nil && time.Since(r.join.began) > tlsMismatchTimeout: // Join is waiting: return the TLS error to it.
+		case tlsconn.IsConfigError(err) && r.join.caller != nil && time.Since(r.join.began) > tlsMismatchTimeout: // Join is waiting: return the TLS error to it.
 			r.drop(err)
 		default:
 			r.connectionLost(err)

@@ -68,7 +68,7 @@ func New(opts Options) (*Cluster, error) {
 		changed: make(chan struct{}, 1), ready: make(chan struct{}), left: make(chan struct{}),
 		refused: map[string]bool{}, foreignStore: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
 		self: meta{version: Version, constants: constantsHash(), logID: opts.LogID, Member: Member{
-			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public, checksStore: opts.Witness != nil,
+			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public, checksStore: opts.StoreCheck != nil,
 		}},
 	}
 	c.table.Store(NewTable(nil))
@@ -249,9 +249,9 @@ func (c *Cluster) Alive(boot string) bool {
 	return false
 }
 
-// Uneasy reports whether this node's recent probes went unanswered, in which case it or another node may soon be
+// ProbesFailing reports whether this node's recent probes went unanswered, in which case it or another node may soon be
 // declared dead. On a node that has lost all its peers, it returns true for at most a minute.
-func (c *Cluster) Uneasy() bool {
+func (c *Cluster) ProbesFailing() bool {
 	if c.list.GetHealthScore() == 0 {
 		return false
 	}

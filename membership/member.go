@@ -40,5 +40,5 @@ type Member struct {
 	Client string // host:port for clients
 	Gossip string // host:port for gossip
 
-	checksStore bool // the node has an Options.Witness
+	checksStore bool // the node has an Options.StoreCheck
 }

@@ -24,7 +24,7 @@ const metaFields = 9
 // total stays below memberlist's limit of 512 bytes.
 //
 // Two flags are encoded so that older versions ignore them. A router is never cut, so its cut field says whether it
-// is public. A leading zero in the version means that the node has an Options.Witness.
+// is public. A leading zero in the version means that the node has an Options.StoreCheck.
 func (m meta) encode() []byte {
 	cut := strconv.FormatBool(m.Cut)
 	if m.Public {

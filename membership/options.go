@@ -19,22 +19,22 @@ const DefaultCluster = "px"
 
 // Options configures a Cluster.
 type Options struct {
-	Cluster   string       // gossip label; empty: DefaultCluster
-	Name      string       // required: stable name
-	Boot      string       // boot ID; generated if empty
-	Role      Role         // required
-	Client    string       // required: advertised client address
-	Public    bool         // see Member.Public
-	Bind      string       // gossip host:port; port 0 means any; "" means 127.0.0.1:7946 or the next free
-	Advertise string       // host at which other nodes reach gossip, if not that of Bind; ignored if Bind is a loopback
-	Join      []string     // gossip addresses of seeds, port 7946 where none is given
-	Dir       string       // data directory; nodes that share one discover each other; may be empty
-	Secret    []byte       // 32 bytes; nil: no encryption, loopback only. SetSecret changes it
-	LogID     string       // storage ID, which must be equal on all nodes; "" is not compared
-	Witness   Witness      // detects nodes that use different storage; nil assumes that there are none
-	Linker    Linker       // connects to shards; if nil, only gossip detects failures
-	Transport Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
-	Logger    *slog.Logger // nil: discards
+	Cluster    string       // gossip label; empty: DefaultCluster
+	Name       string       // required: stable name
+	Boot       string       // boot ID; generated if empty
+	Role       Role         // required
+	Client     string       // required: advertised client address
+	Public     bool         // see Member.Public
+	Bind       string       // gossip host:port; port 0 means any; "" means 127.0.0.1:7946 or the next free
+	Advertise  string       // host at which other nodes reach gossip, if not that of Bind; ignored if Bind is a loopback
+	Join       []string     // gossip addresses of seeds, port 7946 where none is given
+	Dir        string       // data directory; nodes that share one discover each other; may be empty
+	Secret     []byte       // 32 bytes; nil: no encryption, loopback only. SetSecret changes it
+	LogID      string       // storage ID, which must be equal on all nodes; "" is not compared
+	StoreCheck StoreCheck   // detects nodes that use different storage; nil assumes that there are none
+	Linker     Linker       // connects to shards; if nil, only gossip detects failures
+	Transport  Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
+	Logger     *slog.Logger // nil: discards
 }
 
 // resolveTimeout limits a DNS lookup.

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Witness checks whether other nodes use the same storage as this one. A copy of the storage has the same ID as its
+// StoreCheck checks whether other nodes use the same storage as this one. A copy of the storage has the same ID as its
 // source. Without this check, nodes of both could form one cluster, and store some of its messages in the copy.
-type Witness interface {
+type StoreCheck interface {
 	// Uses reports whether the process with the given boot ID writes to this node's storage. known is false until
 	// that can be determined.
 	Uses(ctx context.Context, boot string) (uses, known bool)
@@ -25,12 +25,12 @@ func (e allNodes) Members() []Member { return *e.gossiped.Load() }
 
 // storeCheckLoop checks every other node until it is known to use this node's storage. That result is permanent.
 func (c *Cluster) storeCheckLoop(ctx context.Context) {
-	if c.opts.Witness == nil {
+	if c.opts.StoreCheck == nil {
 		return
 	}
 	eachMember(ctx, allNodes{c}, func(ctx context.Context, m Member) {
 		for m.Boot != c.opts.Boot {
-			uses, known := c.opts.Witness.Uses(ctx, m.Boot)
+			uses, known := c.opts.StoreCheck.Uses(ctx, m.Boot)
 			if known && ctx.Err() == nil {
 				c.setForeignStore(m.Boot, !uses)
 			}
@@ -60,16 +60,16 @@ func (c *Cluster) setForeignStore(boot string, foreign bool) {
 // usesForeignStore reports whether a node uses different storage. known is false until that can be determined. The
 // caller holds c.mu.
 func (c *Cluster) usesForeignStore(m Member) (foreign, known bool) {
-	if c.opts.Witness == nil || m.Boot == c.opts.Boot {
+	if c.opts.StoreCheck == nil || m.Boot == c.opts.Boot {
 		return false, true
 	}
 	foreign, known = c.foreignStore[m.Boot]
 	return foreign && m.State != StateJoining, known // a joining node may not have written yet
 }
 
-// AwaitWitness waits until the storage of every active node has been checked. It returns an error if all of them use
+// AwaitStoreCheck waits until the storage of every active node has been checked. It returns an error if all of them use
 // different storage, and one is too old to detect this and would treat this node as a peer.
-func (c *Cluster) AwaitWitness(ctx context.Context) error {
+func (c *Cluster) AwaitStoreCheck(ctx context.Context) error {
 	changed, stop := c.Watch()
 	defer stop()
 	for {
@@ -84,7 +84,7 @@ func (c *Cluster) AwaitWitness(ctx context.Context) error {
 	}
 }
 
-// checkOthers returns the result of AwaitWitness. known is false if it is not available yet.
+// checkOthers returns the result of AwaitStoreCheck. known is false if it is not available yet.
 func (c *Cluster) checkOthers() (known bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

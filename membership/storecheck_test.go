@@ -34,7 +34,7 @@ func TestMembersOfACopyAreNoMembers(t *testing.T) {
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	var original, copied roll
 	member := func(name string, role Role, r *roll) *Cluster {
-		c := start(t, Options{Name: name, Role: role, Dir: dir, Secret: secret, LogID: "log", Witness: r})
+		c := start(t, Options{Name: name, Role: role, Dir: dir, Secret: secret, LogID: "log", StoreCheck: r})
 		r.add(c.Self().Boot)
 		return c
 	}
@@ -52,7 +52,7 @@ func TestMembersOfACopyAreNoMembers(t *testing.T) {
 	if a.Alive(x.Self().Boot) || !a.Alive(b.Self().Boot) {
 		t.Error("s1 waits for the shard of the copy, or not for s2")
 	}
-	if err := a.AwaitWitness(t.Context()); err != nil {
+	if err := a.AwaitStoreCheck(t.Context()); err != nil {
 		t.Error(err)
 	}
 	original.add(x.Self().Boot)
@@ -72,7 +72,7 @@ func TestACopyBesideMembersThatCannotTellIsRefused(t *testing.T) {
 		roll    *roll
 		refused bool
 	}{{"s1", &original, false}, {"s2", &copied, true}} {
-		m, err := New(Options{Name: c.name, Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir, Secret: secret, LogID: "log", Witness: c.roll})
+		m, err := New(Options{Name: c.name, Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir, Secret: secret, LogID: "log", StoreCheck: c.roll})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func TestACopyBesideMembersThatCannotTellIsRefused(t *testing.T) {
 		ended := make(chan struct{})
 		go func() { defer close(ended); m.Run(ctx) }() //nolint:errcheck // ends with ctx
 		<-m.Ready()
-		if err := m.AwaitWitness(ctx); (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "old") {
+		if err := m.AwaitStoreCheck(ctx); (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "old") {
 			t.Errorf("%s: %v", c.name, err)
 		}
 		cancel()
@@ -93,8 +93,8 @@ func TestAMemberThatGossipLostForAMomentIsBack(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	var log roll
-	a := start(t, Options{Name: "s1", Dir: dir, Secret: secret, LogID: "log", Witness: &log})
-	b := start(t, Options{Name: "s2", Dir: dir, Secret: secret, LogID: "log", Witness: &log})
+	a := start(t, Options{Name: "s1", Dir: dir, Secret: secret, LogID: "log", StoreCheck: &log})
+	b := start(t, Options{Name: "s2", Dir: dir, Secret: secret, LogID: "log", StoreCheck: &log})
 	log.add(b.Self().Boot)
 	both := func() bool { return len(a.Table().Shards()) == 2 }
 	await(t, a, "a table of two shards", both)

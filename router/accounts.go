@@ -60,8 +60,8 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
 		return errNotAccountOwner
 	}
-	if made, counts := map[string]limits.Made{comms.AddCode: limits.MadeCode, comms.SetPhone: limits.MadePhone}[command.Do]; counts {
-		if err := c.router.limiter.Make(made, c.userAddr); err != nil {
+	if made, counts := map[string]limits.Quota{comms.AddCode: limits.DeviceCodeQuota, comms.SetPhone: limits.PushQuota}[command.Do]; counts {
+		if err := c.router.limiter.TakeQuota(made, c.userAddr); err != nil {
 			return *comms.AsError(err)
 		}
 	}
@@ -85,10 +85,10 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	names := c.router.opts.Names
 	switch {
 	case key != "" && command.User == user:
-		return comms.DeviceList{Devices: names.Devices(user, key), Phone: names.Phone(user).String()}
+		return comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String()}
 	case !names.IsOperator(user, key):
 		return errNotAccountOwner
-	case !names.IsTool(command.User):
+	case !names.IsWebhookAccount(command.User):
 		return *accounts.ErrNeedsSecret
 	}
 	return comms.DeviceList{Devices: names.Devices(command.User, "")}
@@ -112,10 +112,10 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 
 // listAudit returns a page of the audit log. It requires an operator.
 func (c *conn) listAudit(command comms.ListActs) comms.Event {
-	if !c.isOperator() || c.router.opts.ReadActs == nil {
+	if !c.isOperator() || c.router.opts.ReadAudit == nil {
 		return *accounts.ErrNotOperator
 	}
-	acts, err := c.router.opts.ReadActs(c.ctx, command.Before, command.Limit)
+	acts, err := c.router.opts.ReadAudit(c.ctx, command.Before, command.Limit)
 	if err != nil {
 		return comms.Error{Code: comms.CodeStorage, Message: "what operators have done cannot be read just now; try again", Retry: 500}
 	}

@@ -24,8 +24,8 @@ func TestDeviceCodesAndPhonesAreLimited(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
 		c := &conn{router: r, ctx: r.ctx, userAddr: &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7)}, user: "ada", key: "K"}
-		for do, made := range map[string]limits.Made{comms.AddCode: limits.MadeCode, comms.SetPhone: limits.MadePhone} {
-			for r.limiter.Make(made, c.userAddr) == nil {
+		for do, made := range map[string]limits.Quota{comms.AddCode: limits.DeviceCodeQuota, comms.SetPhone: limits.PushQuota} {
+			for r.limiter.TakeQuota(made, c.userAddr) == nil {
 			}
 			if e, _ := c.changeAccount(comms.ChangeName{User: "ada", Do: do}).(comms.Error); e.Code != comms.CodeTooMany {
 				t.Errorf("%s: got %+v", do, e)
@@ -126,8 +126,8 @@ func TestNamesThatNobodyCanOwnAreGuests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		r.opts.Names = accounts.Unread()
-		r.opts.Names.NoteRead()
+		r.opts.Names = accounts.NewUnloaded()
+		r.opts.Names.MarkLoaded()
 		_, key, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
 		login := func(user string) comms.Event {
 			nc := meet(t, r).nc
@@ -153,7 +153,7 @@ func TestNamesThatNobodyCanOwnAreGuests(t *testing.T) {
 				t.Errorf("%s gets %+v", name, w)
 			}
 		}
-		r.opts.Names.Give()
+		r.opts.Names.Enable()
 		for _, name := range names {
 			if e, _ := login(name).(comms.Error); e.Code != comms.CodeBadUser {
 				t.Errorf("later, %s gets %+v", name, e)

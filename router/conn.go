@@ -19,7 +19,7 @@ import (
 type conn struct {
 	router     *Router
 	reader     *comms.Reader   // reads the commands
-	out        *fanout.Outlet  // writes the events
+	out        *fanout.Writer  // writes the events
 	ctx        context.Context // ends with the connection, or with the router
 	cancel     context.CancelFunc
 	closed     chan struct{} // closed once the connection is closed
@@ -33,7 +33,7 @@ type conn struct {
 	quit      bool       // the client sent quit
 	pings     int        // number of pings sent since the last command
 	canPark   bool       // idleEntry is usable: the OS can signal incoming data
-	idleEntry idle.Place // entry in idleWatcher while the connection has no reader
+	idleEntry idle.Entry // entry in idleWatcher while the connection has no reader
 
 	from     net.Addr // remote address of the connection
 	userAddr net.Addr // the user's address; differs from the remote address behind a gateway
@@ -61,7 +61,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	}
 	c.ctx, c.cancel = context.WithCancel(r.ctx)
 	if !isRelay {
-		c.leaveLobby = r.lobby.Enter(r.limiter.Source(nc.RemoteAddr()), func(code string) {
+		c.leaveLobby = r.lobby.Enter(r.limiter.LimitedAddr(nc.RemoteAddr()), func(code string) {
 			r.logger.Debug("a connection is ended that never said hello", "code", code)
 			c.cancel()
 		}).Leave
@@ -78,11 +78,11 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 			r.warnUnbound.Do(func() { r.logger.Warn("some clients cannot log in with a key", "err", err) })
 		}
 		if descriptor := fanout.Descriptor(nc); descriptor != nil {
-			c.idleEntry, c.canPark = idle.NewPlace(c, descriptor), true
+			c.idleEntry, c.canPark = idle.NewEntry(c, descriptor), true
 		}
 	}
 	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the lobby limits the time until the hello
-	c.out = r.pool.NewOutlet(nc, func(why error) {
+	c.out = r.pool.NewWriter(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
 			r.logger.Debug("a connection does not read")
 		}
@@ -204,10 +204,10 @@ func (c *conn) rejectIfFull(command comms.Command, tag string) bool {
 	}
 	switch command.(type) {
 	case comms.Hello:
-		c.reply(c.router.limiter.Refuse(c.router.lobby, c.router.logger), tag)
+		c.reply(c.router.limiter.Reject(c.router.lobby, c.router.logger), tag)
 		c.send(comms.Goodbye{Reason: comms.CodeTooMany})
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
-		c.send(c.router.limiter.Refuse(c.router.lobby, c.router.logger))
+		c.send(c.router.limiter.Reject(c.router.lobby, c.router.logger))
 	default:
 		return false
 	}

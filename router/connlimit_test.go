@@ -13,7 +13,7 @@ func TestFullRouterRefusesNewcomers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		r.limiter = limits.NewPlaces(1 << 30)
+		r.limiter = limits.NewConnLimiter(1 << 30)
 		ada := meet(t, r)
 		defer ada.nc.Close()
 		ada.say(hello)
@@ -35,7 +35,7 @@ func TestFullRouterRefusesNewcomers(t *testing.T) {
 				t.Errorf("after %s and its refusal: %s", command, strings.TrimSpace(line))
 			}
 		}
-		if n := r.lobby.TurnedAway(); n != 2 {
+		if n := r.lobby.Rejected(); n != 2 {
 			t.Errorf("%d were counted", n)
 		}
 		ada.say(`{"_ct":"ping","n":7}`)

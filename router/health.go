@@ -92,7 +92,7 @@ func (r *Router) notReadyReason() string {
 	if expired := r.expiredCertificates(shards); expired != "" {
 		return expired
 	}
-	if !r.opts.Names.WasRead() {
+	if !r.opts.Names.Loaded() {
 		return "nobody can use a name, since it is not known to whom names belong"
 	}
 	select {

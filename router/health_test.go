@@ -27,7 +27,7 @@ func TestCertificatesThatKeepEverybodyOut(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			gossip := &fakeGossip{}
 			gossip.set(shardAt("s1", "127.0.0.1:1"), shardAt("s2", "127.0.0.1:2"))
-			r := New(Options{Name: "r1", Gossip: gossip, Keys: comms.NewKeys(make([]byte, 32)), BehindProxy: c.proxy, Health: &health.Board{CertificateEnds: func() time.Time { return c.router }}})
+			r := New(Options{Name: "r1", Gossip: gossip, Keys: comms.NewKeys(make([]byte, 32)), BehindProxy: c.proxy, Health: &health.Registry{CertificateExpiry: func() time.Time { return c.router }}})
 			for boot, ends := range map[string]time.Time{"s1-boot": c.s1, "s2-boot": c.s2} {
 				status := comms.MemberStatus{Boot: boot}
 				if !ends.IsZero() {

@@ -108,15 +108,15 @@ func writeReadError(w http.ResponseWriter, err error, events bool) {
 func (r *Router) authenticateReader(req *http.Request, room string) (comms.Person, error) {
 	if secret, has := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer "); has {
 		key := comms.HookKey(secret)
-		hook, known := r.opts.Names.Hook(key)
+		hook, known := r.opts.Names.Webhook(key)
 		if !known { // the token may be new
 			r.refreshAccounts(req.Context())
-			hook, known = r.opts.Names.Hook(key)
+			hook, known = r.opts.Names.Webhook(key)
 		}
 		switch {
 		case known && hook.Reads && hook.Room == room:
 			return comms.Person{User: hook.User, Key: key}, nil
-		case !known && !r.opts.Names.WasRead():
+		case !known && !r.opts.Names.Loaded():
 			return comms.Person{}, errors.New("it is not known yet which hooks there are")
 		}
 	}

@@ -18,7 +18,7 @@ import (
 
 const (
 	httpReadTimeout  = 10 * time.Second // time for sending a request; package hooks extends it for slow uploads
-	httpDrainTimeout = 5 * time.Second  // how long FinishTools waits for in-flight requests
+	httpDrainTimeout = 5 * time.Second  // how long DrainWebhooks waits for in-flight requests
 
 	maxResponsesPerAddr = 50 // concurrent buffered responses per client address
 )
@@ -87,7 +87,7 @@ func (s *apiServer) start() {
 		if s.TLSConfig != nil {
 			serve = func(ln net.Listener) error { return s.ServeTLS(ln, "", "") }
 		}
-		if err := serve(limitListener{s.router.opts.Hooks, s.router}); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
+		if err := serve(limitListener{s.router.opts.WebhookListener, s.router}); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
 			s.router.logger.Error("tools are not served any more", "err", err)
 		}
 	})
@@ -96,7 +96,7 @@ func (s *apiServer) start() {
 // logExposure tells the operator what the port serves without a token. It is often the only port that is open to the Internet.
 func (s *apiServer) logExposure() {
 	r := s.router
-	addr := r.opts.Hooks.Addr()
+	addr := r.opts.WebhookListener.Addr()
 	if r.opts.NoAnonymousRead {
 		r.logger.Info("the webhook port serves published pages to anyone; posting and reading rooms require a token", "addr", addr.String())
 		return
@@ -108,7 +108,7 @@ func (s *apiServer) logExposure() {
 	r.logger.Log(r.ctx, level, "anyone who reaches the webhook port can read every public room without a token; --anonymous-read off prevents that", "addr", addr.String())
 }
 
-// addOpen adjusts the count of open connections and wakes FinishTools.
+// addOpen adjusts the count of open connections and wakes DrainWebhooks.
 func (s *apiServer) addOpen(by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -137,14 +137,14 @@ func (r *Router) releaseHTTPConn(nc net.Conn) {
 	r.wg.Done()
 }
 
-// FinishTools stops accepting webhook requests and waits for those in flight, because most senders never retry. Call
+// DrainWebhooks stops accepting webhook requests and waits for those in flight, because most senders never retry. Call
 // it during shutdown, while the shards still serve. http.Server.Shutdown is not used because it would drop a request
 // that is still being read.
-func (r *Router) FinishTools() {
+func (r *Router) DrainWebhooks() {
 	if r.api == nil {
 		return
 	}
-	r.opts.Hooks.Close() //nolint:errcheck // it may be closed
+	r.opts.WebhookListener.Close() //nolint:errcheck // it may be closed
 	ctx, cancel := context.WithTimeout(context.Background(), httpDrainTimeout)
 	defer cancel()
 	if !r.api.mu.await(ctx, httpDrainTimeout, func() bool { return r.api.open == 0 }) {
@@ -172,7 +172,7 @@ func (l limitListener) Accept() (net.Conn, error) {
 func (r *Router) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
 		at, _ := netip.ParseAddrPort(req.RemoteAddr) //nolint:errcheck // the server has written it
-		from := r.limiter.Source(net.TCPAddrFromAddrPort(at))
+		from := r.limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
 		if !r.api.acquire(from) {
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, "too many answers are on their way to your address; read them first", http.StatusServiceUnavailable)
@@ -226,6 +226,6 @@ func (r *Router) rejectCrossOrigin(next http.Handler) http.Handler {
 func (r *Router) isOurHost(host string) bool {
 	name := (&url.URL{Host: host}).Hostname()
 	_, err := netip.ParseAddr(name)
-	ours, urlErr := url.Parse(r.opts.HooksURL)
+	ours, urlErr := url.Parse(r.opts.WebhookURL)
 	return err == nil || !strings.Contains(name, ".") || urlErr == nil && strings.EqualFold(name, ours.Hostname())
 }

@@ -20,7 +20,7 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	r := New(Options{Hooks: ln, HooksURL: "http://chat.example.org:8082", Names: accounts.New()})
+	r := New(Options{WebhookListener: ln, WebhookURL: "http://chat.example.org:8082", Names: accounts.New()})
 	defer r.cancel()
 	for _, c := range []struct {
 		request, host string
@@ -64,7 +64,7 @@ func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	r := New(Options{Hooks: ln, Names: accounts.New()})
+	r := New(Options{WebhookListener: ln, Names: accounts.New()})
 	defer r.cancel()
 	ask := func(from string, write http.HandlerFunc) int {
 		req, answer := httptest.NewRequest("GET", "/", nil), httptest.NewRecorder()

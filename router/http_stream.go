@@ -28,8 +28,8 @@ type streamReader struct {
 	feed     *feed           // nil until the reader has joined; used only by relay.run
 
 	nc        net.Conn
-	out       *fanout.Outlet
-	idleEntry idle.Place // watches the parked connection for its end
+	out       *fanout.Writer
+	idleEntry idle.Entry // watches the parked connection for its end
 	canPark   bool       // idleEntry is usable
 }
 
@@ -43,9 +43,9 @@ func (l *streamReader) follow(nc net.Conn) {
 		beneath = secure.NetConn()
 	}
 	if descriptor := rawconn.Of(beneath); descriptor != nil {
-		l.idleEntry, l.canPark = idle.NewPlace(l, descriptor), true
+		l.idleEntry, l.canPark = idle.NewEntry(l, descriptor), true
 	}
-	l.out = r.pool.NewOutlet(nc, func(error) { r.idleWatcher.Wake(&l.idleEntry) })
+	l.out = r.pool.NewWriter(nc, func(error) { r.idleWatcher.Wake(&l.idleEntry) })
 	r.mu.Lock()
 	r.readers[l] = struct{}{}
 	r.mu.Unlock()
@@ -125,7 +125,7 @@ func (l *streamReader) hasToken() bool { return l.user.Key != "" }
 // blocked or deleted, or guests are no longer admitted.
 func (l *streamReader) isRevoked() bool {
 	names := l.router.opts.Names
-	if _, valid := names.Hook(l.user.Key); l.hasToken() && !valid {
+	if _, valid := names.Webhook(l.user.Key); l.hasToken() && !valid {
 		return true
 	}
 	return names.CheckLogin(l.user.User, l.user.Key) != nil

@@ -26,8 +26,8 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		return
 	case command.As != "" && command.As != comms.AsClient:
 		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
-	case !c.router.opts.Names.WasRead() && command.User != "": // a client without a name may still run px status, which reports the cause
-		err = accounts.ErrUnread
+	case !c.router.opts.Names.Loaded() && command.User != "": // a client without a name may still run px status, which reports the cause
+		err = accounts.ErrNotLoaded
 	case proxied:
 		key, err = comms.TicketKey(command.Ticket), c.router.opts.Keys.Check(command.Ticket, comms.AsClient, command.User, time.Now())
 		if err == nil {
@@ -38,7 +38,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		}
 	default:
 		key, err = c.authenticate(command)
-		if names := c.router.opts.Names; names.WasRead() && !names.Given() {
+		if names := c.router.opts.Names; names.Loaded() && !names.Enabled() {
 			err = nil // accounts are not enabled, so every user is a guest
 		}
 	}
@@ -77,7 +77,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	c.reply(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
-		Names: own || router.Names.Given(), // the shard that owns the accounts room is up to a second ahead of the router
+		Names: own || router.Names.Enabled(), // the shard that owns the accounts room is up to a second ahead of the router
 	}, tag)
 }
 
@@ -142,7 +142,7 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	change := comms.ChangeName{User: h.User, Do: comms.ClaimName, Key: h.Key, Device: h.Device}
 	switch claims := h.Key != "" && h.Claim; {
 	case proven:
-		if h.Device != "" && names.Nameless(h.User, h.Key) {
+		if h.Device != "" && names.HasDefaultDeviceName(h.User, h.Key) {
 			c.router.nameDevice(change)
 		}
 		return h.Key, nil
@@ -160,13 +160,13 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 		return c.registerKey(change)
 	}
 	places := c.router.limiter
-	if err := places.Make(limits.MadeName, c.userAddr); err != nil {
+	if err := places.TakeQuota(limits.AccountQuota, c.userAddr); err != nil {
 		return "", err
 	}
 	if key, err = c.registerKey(change); err == nil {
 		return key, nil
 	}
-	places.Unmake(limits.MadeName, c.userAddr)
+	places.RefundQuota(limits.AccountQuota, c.userAddr)
 	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
 		return "", err
 	}

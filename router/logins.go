@@ -69,7 +69,7 @@ func (c *conn) recordLogin(user, key string) {
 	if c.isRelay || user == "" {
 		return
 	}
-	c.router.logins.record(user, loginEntry{at: time.Now(), from: c.router.limiter.Counted(c.userAddr), registered: key != ""})
+	c.router.logins.record(user, loginEntry{at: time.Now(), from: c.router.limiter.CountedAddr(c.userAddr), registered: key != ""})
 }
 
 // listLogins returns this router's recent logins. It requires an operator.

@@ -52,7 +52,7 @@ func TestStrangersDoNotFillTheRouter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		r.lobby = limits.New(3)
+		r.lobby = limits.NewPreLogin(3)
 		come := func() (*rawConn, <-chan struct{}) {
 			ours, theirs := net.Pipe()
 			ended := make(chan struct{})

@@ -59,7 +59,7 @@ func (a *relayRoom) Snapshot() (events []byte) {
 
 // GiveUp implements fanout.Source. It closes the connection, because the client cannot be told that it has missed
 // records.
-func (a *relayRoom) GiveUp(o *fanout.Outlet, err error) {
+func (a *relayRoom) GiveUp(o *fanout.Writer, err error) {
 	room, why := redactRoom(a.room, err)
 	a.relay.router.logger.Warn("a client that is behind is disconnected, as the room's owner does not give what it missed", "room", room, "err", why)
 	o.Close(nil, 0)

@@ -55,7 +55,7 @@ func (f *feed) handleRecord(r comms.Record) {
 // publish appends a record to the ring.
 func (f *feed) publish(r comms.Record) {
 	var event []byte
-	if f.ring.Members() > 0 {
+	if f.ring.Subscribers() > 0 {
 		event = f.encode(nil, r)
 	}
 	f.ring.Append(r.Seq, event)
@@ -128,7 +128,7 @@ func (f *feed) keepAlive() string {
 // releaseIdle releases memory if the room has been idle, and sends the readers a keep-alive.
 func (f *feed) releaseIdle() {
 	if f.idleHead == f.head {
-		f.ring.Forget()
+		f.ring.Invalidate()
 	}
 	f.idleHead = f.head
 	f.ring.Notice([]byte(f.keepAlive()))
@@ -145,7 +145,7 @@ func (f *feed) Records(ctx context.Context, after, upTo uint64, maxBytes int) (e
 func (f *feed) Snapshot() []byte { return nil }
 
 // GiveUp implements fanout.Source. It disconnects the reader, which can resume from its last position.
-func (f *feed) GiveUp(o *fanout.Outlet, err error) {
+func (f *feed) GiveUp(o *fanout.Writer, err error) {
 	room, why := redactRoom(f.room, err)
 	f.relay.router.logger.Warn("a reader by HTTP who is behind is disconnected, as the room's owner does not give what is missing", "room", room, "err", why)
 	o.Close(nil, 0)

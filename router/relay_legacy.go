@@ -146,7 +146,7 @@ func (o *legacyClient) close() {
 	o.mu.await(o.conn.router.ctx, progressTimeout, func() bool { return o.backlog == 0 })
 	ctx, cancel := context.WithTimeout(o.conn.router.ctx, progressTimeout)
 	defer cancel()
-	o.conn.out.Written(ctx) //nolint:errcheck // the connection ends in any case
+	o.conn.out.WaitWritten(ctx) //nolint:errcheck // the connection ends in any case
 	o.mu.Lock()
 	rooms := o.rooms
 	o.rooms = nil

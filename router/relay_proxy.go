@@ -86,7 +86,7 @@ func (v *proxy) handle(command comms.Command, tag string) bool {
 			}
 			made, err := v.relay.session.Create(ctx, v.person, command)
 			if err != nil {
-				v.conn.router.limiter.Unmake(limits.MadeRoom, v.conn.userAddr)
+				v.conn.router.limiter.RefundQuota(limits.RoomQuota, v.conn.userAddr)
 			}
 			return made, err
 		})
@@ -173,7 +173,7 @@ func (v *proxy) awaitAcks() {
 	ctx, cancel := context.WithTimeout(v.conn.ctx, progressTimeout)
 	defer cancel()
 	if v.mu.await(ctx, progressTimeout, func() bool { return v.backlog == 0 }) {
-		v.conn.out.Written(ctx) //nolint:errcheck // the client may not read
+		v.conn.out.WaitWritten(ctx) //nolint:errcheck // the client may not read
 	}
 }
 

@@ -32,7 +32,7 @@ const lateJoinGrace = 10 * time.Second
 // chargeNewRoom charges a new room to the quota of the client's address, or returns a rejection if the quota is used
 // up.
 func (v *proxy) chargeNewRoom() error {
-	if err := v.conn.router.limiter.Make(limits.MadeRoom, v.conn.userAddr); err != nil {
+	if err := v.conn.router.limiter.TakeQuota(limits.RoomQuota, v.conn.userAddr); err != nil {
 		refused := comms.AsError(err)
 		return &client.RefusedError{Code: refused.Code, Message: refused.Message, Retry: time.Duration(refused.Retry) * time.Millisecond}
 	}
@@ -125,7 +125,7 @@ func (s *proxyRoom) left(a *relayRoom, err error) {
 	var refused *client.RefusedError
 	isRefused := errors.As(err, &refused)
 	if s.charged && !answered && isRefused { // the shard has not created the room
-		v.conn.router.limiter.Unmake(limits.MadeRoom, v.conn.userAddr)
+		v.conn.router.limiter.RefundQuota(limits.RoomQuota, v.conn.userAddr)
 	}
 	s.completeJoin()
 	if in {

@@ -310,7 +310,7 @@ func fromOutside(t *testing.T, r *Router) *rawConn {
 
 // newRooms returns how many more rooms may be made from ada's address.
 func newRooms(r *Router) (n int) {
-	for r.limiter.Make(limits.MadeRoom, outsider{}.RemoteAddr()) == nil {
+	for r.limiter.TakeQuota(limits.RoomQuota, outsider{}.RemoteAddr()) == nil {
 		n++
 	}
 	return n
@@ -323,8 +323,8 @@ func TestConversationsThatThereAreAreNotNew(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
 		r.opts.Dial = owner{history: func(*ownerConn, comms.History) []comms.Record { return nil }}.dial(r)
-		var board health.Board
-		r.limiter.Tell(&board, r.logger)
+		var board health.Registry
+		r.limiter.ReportTo(&board, r.logger)
 		ada := fromOutside(t, r)
 		defer ada.nc.Close()
 		for i := range 150 {

@@ -125,10 +125,10 @@ func (a *relayRoom) handleRecord(m client.Message) {
 		a.lastEdit.next = &edit{seqs: seqs}
 		a.lastEdit = a.lastEdit.next
 		a.cache.edits.Add(1)
-		a.records.Forget()
-		a.legacyRing.Forget()
+		a.records.Invalidate()
+		a.legacyRing.Invalidate()
 		for _, f := range a.feeds {
-			f.ring.Forget()
+			f.ring.Invalidate()
 		}
 	}
 	a.line = append(append(a.line[:0], m.Line()...), "\r\n"...)
@@ -168,8 +168,8 @@ func (a *relayRoom) truncate(at uint64) {
 
 // releaseIdle releases memory if the room has been idle.
 func (a *relayRoom) releaseIdle() {
-	a.legacyRing.Rest()
-	a.records.Rest()
+	a.legacyRing.ReleaseIfIdle()
+	a.records.ReleaseIfIdle()
 	for _, f := range a.feeds {
 		f.releaseIdle()
 	}

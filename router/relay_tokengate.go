@@ -68,7 +68,7 @@ func (g *tokenGate) release(n int) {
 	}
 	for _, r := range g.held[:n] {
 		if r.Fields.ChangesMessages() { // The old text may have been held when relayRoom.handleRecord emptied the ring.
-			f.ring.Forget()
+			f.ring.Invalidate()
 		}
 		f.publish(r)
 	}

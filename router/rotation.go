@@ -15,7 +15,7 @@ const maxClosedPerRound = 500
 // cluster returns the ID by which clients recognise the cluster. It returns "" until the accounts have been read,
 // because clients would take a different ID for a different cluster.
 func (r *Router) cluster() string {
-	if !r.opts.Names.WasRead() {
+	if !r.opts.Names.Loaded() {
 		return ""
 	}
 	return cmp.Or(r.opts.Names.Cluster(r.opts.Keys.Secrets()), r.opts.Keys.Cluster())

@@ -15,7 +15,7 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
-		r.opts.Names = accounts.Unread()
+		r.opts.Names = accounts.NewUnloaded()
 		r.wg.Go(func() { r.watchAccounts(r.ctx) })
 		synctest.Wait() // it has noted the secret that will change
 		keys, former, present := r.opts.Keys, make([]byte, 32), []byte("present")
@@ -45,7 +45,7 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 			t.Errorf("before the names are read, ada gets %+v", answer)
 		}
 		early.Close() //nolint:errcheck // it is over
-		r.opts.Names.NoteRead()
+		r.opts.Names.MarkLoaded()
 		ada, _ := enter(guest)
 		defer ada.Close() //nolint:errcheck // never fails
 		overSSH, _ := enter(comms.Hello{Version: comms.Version, User: "bob", From: "192.0.2.7"})

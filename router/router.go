@@ -31,8 +31,8 @@ type Gossip interface {
 type Options struct {
 	Name, Boot, Cluster string
 	Listener, HTTP      net.Listener // for clients, and for health, status and metrics; the Router closes both
-	Hooks               net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
-	HooksURL            string       // public base URL of this or another router's webhook port, without a trailing slash
+	WebhookListener     net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
+	WebhookURL          string       // public base URL of this or another router's webhook port, without a trailing slash
 	TLS                 *tls.Config  // for Listener and Hooks; nil disables TLS
 	Gossip              Gossip
 	Gone                func(boot string) bool // reports whether a shard has really stopped, and is not just suspected
@@ -41,15 +41,15 @@ type Options struct {
 	Keys                comms.Keys
 	Names               *accounts.Directory                                                      // accounts, with their keys and roles; nil allows any name
 	ReadNames           func(context.Context) error                                              // refreshes Names immediately; nil waits for the next poll
-	ReadActs            func(ctx context.Context, before uint64, limit int) ([]comms.Act, error) // reads the audit log for comms.ListActs
-	Places              *limits.Places                                                           // connection limits shared by the process's listeners; nil if there are no others
+	ReadAudit           func(ctx context.Context, before uint64, limit int) ([]comms.Act, error) // reads the audit log for comms.ListActs
+	Limiter             *limits.ConnLimiter                                                      // connection limits shared by the process's listeners; nil if there are no others
 	Rooms               []comms.Room                                                             // from the rooms file: listed first, and assumed to exist until a shard reports their partition
-	Health              *health.Board                                                            // this node's faults; if nil, the Router creates its own
+	Health              *health.Registry                                                         // this node's faults; if nil, the Router creates its own
 	Missing             func() []string                                                          // names of shards that seem to have crashed; may be nil
 	Logger              *slog.Logger
 
-	// ReadSaid returns a page of a user's stored data, for comms.ListSaid.
-	ReadSaid func(ctx context.Context, user string, from comms.Place) (comms.SaidPage, error)
+	// ReadUserData returns a page of a user's stored data, for comms.ListSaid.
+	ReadUserData func(ctx context.Context, user string, from comms.Place) (comms.SaidPage, error)
 
 	// Public is this router's address for clients that cannot reach the shards because of a firewall, proxy or
 	// container. Their rooms are relayed by this or another public router; see the proxy type. If it is empty,
@@ -71,13 +71,13 @@ type Router struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 	ready   chan struct{} // closed once all partitions were reported, as rooms or as failed
-	lobby   *limits.Lobby
-	limiter *limits.Places
+	lobby   *limits.PreLogin
+	limiter *limits.ConnLimiter
 	pool    *fanout.Pool // writes to the connections
 
-	idleWatcher *idle.Lot     // watches idle connections, which have no reader goroutine
+	idleWatcher *idle.Watcher // watches idle connections, which have no reader goroutine
 	relay       func() *relay // returns the relay; the first call starts it
-	api         *apiServer    // serves Options.Hooks; nil without a webhook port
+	api         *apiServer    // serves Options.WebhookListener; nil without a webhook port
 
 	logins recentLogins
 
@@ -112,23 +112,23 @@ func New(opts Options) *Router {
 		opts.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return tlsconn.Dial(ctx, addr, nil) }
 	}
 	if opts.Health == nil {
-		opts.Health = &health.Board{}
+		opts.Health = &health.Registry{}
 	}
 	if opts.Names == nil {
 		opts.Names = accounts.New()
 	}
-	if opts.Places == nil {
-		opts.Places = limits.NewPlaces(0) // reserve no descriptors: a router has no storage
+	if opts.Limiter == nil {
+		opts.Limiter = limits.NewConnLimiter(0) // reserve no descriptors: a router has no storage
 	}
 	r := &Router{
-		opts: opts, logger: opts.Logger, ready: make(chan struct{}), lobby: limits.New(0), limiter: opts.Places,
-		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewLot(), conns: map[*conn]struct{}{}, readers: map[*streamReader]struct{}{},
+		opts: opts, logger: opts.Logger, ready: make(chan struct{}), lobby: limits.NewPreLogin(0), limiter: opts.Limiter,
+		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewWatcher(), conns: map[*conn]struct{}{}, readers: map[*streamReader]struct{}{},
 		reported: map[int][]comms.Room{}, outdated: map[int][]comms.Room{}, failed: map[int]string{}, exportSlot: make(chan struct{}, 1),
 	}
 	r.relay = sync.OnceValue(r.startRelay)
 	r.directory.Store(newDirectory(sortedRooms(opts.Rooms), opts.Rooms))
 	r.ctx, r.cancel = context.WithCancel(context.Background())
-	if opts.Hooks != nil {
+	if opts.WebhookListener != nil {
 		r.api = newAPIServer(r)
 	}
 	return r

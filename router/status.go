@@ -45,7 +45,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members := r.opts.Gossip.Members()
-	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: r.opts.HooksURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
+	report := comms.StatusReport{Cluster: r.opts.Cluster, Hooks: r.opts.WebhookURL, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", r.opts.Gossip.Table().Version()), Members: make([]comms.MemberStatus, len(members))}
 	activities := make([]*comms.Activity, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
@@ -77,13 +77,13 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	for i := range report.Members {
 		if report.Members[i].Boot == r.opts.Boot {
 			report.Members[i].Sessions, report.Members[i].Unknown = sessions, false
-			report.Members[i].TurnedAway = r.lobby.TurnedAway()
+			report.Members[i].TurnedAway = r.lobby.Rejected()
 			r.opts.Health.Describe(&report.Members[i])
 		}
 	}
 	report.Faults = r.faults()
-	report.NoAnonymousRead = r.opts.NoAnonymousRead && r.opts.Hooks != nil
-	if door := r.opts.Names.Door(); door.State != accounts.DoorOpen {
+	report.NoAnonymousRead = r.opts.NoAnonymousRead && r.opts.WebhookListener != nil
+	if door := r.opts.Names.Policy(); door.State != accounts.PolicyOpen {
 		report.Door = door.String()
 	}
 	return report

@@ -11,7 +11,7 @@ func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	c.mu.Lock()
 	isOwner, hasSecret := c.key != "" && c.user == command.User, c.hasSecret
 	c.mu.Unlock()
-	if !isOwner && !hasSecret || c.router.opts.ReadSaid == nil {
+	if !isOwner && !hasSecret || c.router.opts.ReadUserData == nil {
 		return *accounts.ErrNeedsSecret
 	}
 	select {
@@ -20,7 +20,7 @@ func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	case <-c.ctx.Done():
 		return comms.Error{Code: comms.CodeShutdown, Message: "the router ends"}
 	}
-	page, err := c.router.opts.ReadSaid(c.ctx, command.User, command.From)
+	page, err := c.router.opts.ReadUserData(c.ctx, command.User, command.From)
 	if err != nil {
 		c.router.logger.Warn("what is stored of a person cannot be read", "err", err)
 		return comms.Error{Code: comms.CodeStorage, Message: "the store cannot be read just now; try again", Retry: 500}

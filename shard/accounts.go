@@ -36,7 +36,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 	}
 	var former []roomlog.Record
 	if c.Do == comms.DeleteName { // The caller repeats the command if there are more entries.
-		former, err = roomlog.FormerEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
+		former, err = roomlog.RedactAccountEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
 		if err != nil {
 			req.reject(storageError(err, accounts.Room), accounts.Room)
 			return
@@ -48,11 +48,11 @@ func (req request) changeAccount(c comms.ChangeName) {
 		return
 	}
 	defer p.mu.Unlock()
-	known := s.server.opts.Names
+	known := s.server.opts.Accounts
 	p.propose(req.actor, r, roomlog.KindName, &room.Change{
 		Replaced: former,
 		Decide: func(record *roomlog.Record) (bool, error) {
-			if known.UpTo().Seq != r.Head().Seq {
+			if known.LastApplied().Seq != r.Head().Seq {
 				return false, errAccountsStale
 			}
 			if c.Do == comms.NoteAct {
@@ -97,7 +97,7 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 	}
 	switch c.Do {
 	case comms.SetDoor:
-		door, _ := accounts.ParseDoor(c.Value)
+		door, _ := accounts.ParsePolicy(c.Value)
 		if act.Did = "set the door to " + door.State; door.For != 0 {
 			act.Did += " for " + comms.InWords(door.For)
 		}
@@ -111,7 +111,7 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 	case comms.RevokeInvitation:
 		act.Did = "revoked invitation " + accounts.RevokedID(c)
 	case comms.RemoveKey:
-		act.Did = roomlog.TookOff(c.Device, c.User)
+		act.Did = roomlog.DeviceRemovedText(c.Device, c.User)
 	case comms.AddHook:
 		act.Did = "let a tool speak as " + c.User + describeRoom(c.Value)
 	case comms.AddReader:
@@ -128,7 +128,7 @@ func (req request) listDevices(c comms.ListDevices) {
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
-	req.reply(comms.DeviceList{Devices: s.server.opts.Names.Devices(c.User, "")})
+	req.reply(comms.DeviceList{Devices: s.server.opts.Accounts.Devices(c.User, "")})
 }
 
 // errAccountsStale rejects an account change while the account directory is out of date. The caller should retry.
@@ -149,12 +149,12 @@ func (s *Server) enterAccountsRoom(ctx context.Context) (p *partition, r *openRo
 	if err != nil {
 		return nil, nil, storageError(err, accounts.Room)
 	}
-	behind := s.opts.Names.UpTo().Seq != r.Head().Seq
+	behind := s.opts.Accounts.LastApplied().Seq != r.Head().Seq
 	if !behind {
 		return p, r, nil
 	}
 	p.mu.Unlock()
-	if err := roomlog.ReadNames(ctx, s.opts.Log, p.id, s.opts.Names); err != nil {
+	if err := roomlog.ReadAccounts(ctx, s.opts.Log, p.id, s.opts.Accounts); err != nil {
 		return nil, nil, storageError(err, accounts.Room)
 	}
 	if r, err = p.openRoom(ctx, accounts.Room); err != nil {
@@ -199,11 +199,11 @@ func (s *Server) notifyAccountChanges() {
 		var rings []*fanout.Ring
 		for name, r := range p.rooms {
 			if comms.IsPersonal(name) {
-				r.CountPhone(s.opts.Names.Phone(comms.RoomPeople(name)[0]).URL != "")
-				r.EndVisit(s.opts.Names)
+				r.SetPushEnabled(s.opts.Accounts.PushTarget(comms.RoomPeople(name)[0]).URL != "")
+				r.DeleteStaleClientState(s.opts.Accounts)
 				p.scheduleRoom(r)
 			}
-			taken := r.TakenNames(s.opts.Names)
+			taken := r.TakenNames(s.opts.Accounts)
 			if slices.ContainsFunc(taken, func(user string) bool { return !slices.Contains(r.takenNames, user) }) {
 				r.ring.Notice(comms.AppendEvent(nil, comms.NamesTaken{Room: name, Users: taken}))
 				rings = append(rings, r.ring)

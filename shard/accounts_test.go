@@ -37,7 +37,7 @@ func TestNoWayInUnderAnothersName(t *testing.T) {
 	t.Parallel()
 	adas := newKey(t)
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names = accounts.New()
+	opts.Accounts = accounts.New()
 	addr := run(t, opts).opts.Listener.Addr().String()
 	operator, router, bob := operate(t, addr), loginRouter(t, addr, "r1"), login(t, addr, "bob")
 	router.join("go", nil)
@@ -87,7 +87,7 @@ func TestARemovedDeviceIsPutOut(t *testing.T) {
 	t.Parallel()
 	laptops, desks := newKey(t), newKey(t)
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names = accounts.New()
+	opts.Accounts = accounts.New()
 	addr := run(t, opts).opts.Listener.Addr().String()
 	operator, router := operate(t, addr), loginRouter(t, addr, "r1")
 	change := func(c comms.ChangeName) {
@@ -132,7 +132,7 @@ func TestTheVersionIsNotAskedForAgain(t *testing.T) {
 	if code := operator.set("role.ada", comms.RoleMember); code != comms.CodeStorage {
 		t.Errorf("before names are given: %q", code)
 	}
-	opts.Names.Give()
+	opts.Accounts.Enable()
 	if code := operator.set("role.ada", comms.RoleMember); code != "" {
 		t.Errorf("after that: %q", code)
 	}

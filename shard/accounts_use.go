@@ -25,7 +25,7 @@ func (a *actor) accountIsUsed() bool {
 	if a.Key == "" || a.accountUsed.Load() {
 		return true
 	}
-	known := a.session.server.opts.Names.InUse(a.User)
+	known := a.session.server.opts.Accounts.InUse(a.User)
 	a.accountUsed.Store(known)
 	return known
 }
@@ -33,12 +33,12 @@ func (a *actor) accountIsUsed() bool {
 // markAccountUsed marks any user's account as used. key is empty if another user's action causes this, such as
 // granting a role.
 func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
-	if s.opts.ChangeName == nil || s.opts.Names.InUse(user) {
+	if s.opts.ChangeAccount == nil || s.opts.Accounts.InUse(user) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timing.commandTimeout)
 	defer cancel()
-	err := s.opts.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.UseName, Key: key})
+	err := s.opts.ChangeAccount(ctx, comms.ChangeName{User: user, Do: comms.UseName, Key: key})
 	if err != nil && comms.AsError(err).Code == comms.CodeBadField { // An older shard owns the accounts, and never unregisters any.
 		return nil
 	}

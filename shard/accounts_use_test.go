@@ -16,8 +16,8 @@ func TestFirstWordsWhileNobodyDecidesAboutNames(t *testing.T) {
 	t.Parallel()
 	var decided atomic.Bool
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names = accounts.New()
-	opts.ChangeName = func(context.Context, comms.ChangeName) error {
+	opts.Accounts = accounts.New()
+	opts.ChangeAccount = func(context.Context, comms.ChangeName) error {
 		if !decided.Load() {
 			return &comms.Error{Code: comms.CodeNotReady, Retry: 1000}
 		}

@@ -26,7 +26,7 @@ type activityCollector struct {
 func (s *Server) activity(focus comms.Focus) *comms.Activity {
 	v := activityCollector{
 		focus: focus, name: s.opts.Name, now: time.Now(), lags: map[string]map[*session]uint64{}, open: map[int]int{},
-		own: comms.ShardActivity{Boot: s.opts.Boot, Start: s.opts.Start},
+		own: comms.ShardActivity{Boot: s.opts.Boot, Start: s.opts.RestartCommand},
 	}
 	for _, sess := range s.open.allSessions() {
 		v.addLags(sess)
@@ -72,7 +72,7 @@ func (v *activityCollector) addRoom(r *openRoom) {
 	a.Waiting, a.Waited = r.Backlog(v.now.UnixNano())
 	if shown != "" {
 		v.open[a.Partition]++
-		a.Slowed = r.Slowed(maxThrottledListed)
+		a.Slowed = r.Throttled(maxThrottledListed)
 	}
 	v.own.Flow.Add(a.Flow)
 	if v.focus.Shard != "" && v.focus.Shard != v.name {

@@ -46,7 +46,7 @@ func (s *session) actorFor(person comms.Person) *actor {
 
 // newActor returns an actor other than the session's own, such as a relayed client.
 func newActor(s *session, person comms.Person) *actor {
-	a := &actor{session: s, Person: room.Person{User: person.User, Key: person.Key, Client: person.Client, Hook: comms.IsHookKey(person.Key), Standing: s.server.opts.Names}, seat: person.Seat}
+	a := &actor{session: s, Person: room.Person{User: person.User, Key: person.Key, Client: person.Client, Webhook: comms.IsHookKey(person.Key), Standing: s.server.opts.Accounts}, seat: person.Seat}
 	a.Handle = a
 	return a
 }

@@ -20,7 +20,7 @@ import (
 // The audit log is part of accounts.Room, and request.changeAccount writes all its entries. An account change and its
 // audit entry are one record. An action in any other room is stored in another partition, so it needs two notes: one
 // before the action, without which the action is rejected, and one with the outcome. If the second is lost, the log
-// shows the action with an unknown outcome; see roomlog.ReadActs.
+// shows the action with an unknown outcome; see roomlog.ReadAudit.
 
 // audit tracks one SetFact command until its outcome is known.
 type audit struct {
@@ -35,8 +35,8 @@ type audit struct {
 // first note is stored on return.
 func (a *actor) beginAudit(c comms.SetFact) (*audit, error) {
 	s := a.session.server
-	mayModerate := !comms.IsPrivate(c.Room) && !a.Hook && !isEditOrReaction(c)
-	if s.opts.ChangeName == nil || c.Live || !a.Operator && c.Key != comms.FactClosed && !mayModerate {
+	mayModerate := !comms.IsPrivate(c.Room) && !a.Webhook && !isEditOrReaction(c)
+	if s.opts.ChangeAccount == nil || c.Live || !a.Operator && c.Key != comms.FactClosed && !mayModerate {
 		return nil, nil
 	}
 	p, r, _, err := a.enterRoom(c.Room, room.ActSet) // A command that is redirected must leave no note here.
@@ -92,7 +92,7 @@ func (a *audit) record(ctx context.Context, outcome roomlog.Outcome) error {
 		a.id = base64.RawURLEncoding.EncodeToString([]byte(rand.Text()[:12])) // ChangeName.Code must be base64.
 	}
 	s, did := a.actor.session.server, outcome.Label(describeAction(a.command))
-	err := s.opts.ChangeName(ctx, comms.ChangeName{
+	err := s.opts.ChangeAccount(ctx, comms.ChangeName{
 		User: a.actor.User, Do: comms.NoteAct, Device: a.actor.session.device, Did: did, Why: a.command.Why, Code: a.id, Value: string(outcome),
 	})
 	if err != nil && comms.AsError(err).Code == comms.CodeBadField {
@@ -222,11 +222,11 @@ func describePosters(value string) string {
 // listAuditEntries responds with a page of the audit log. It requires the cluster secret or the operator role.
 func (req request) listAuditEntries(c comms.ListActs) {
 	s, a := req.session.server, req.actor
-	if !a.Operator && !s.opts.Names.IsOperator(a.User, a.Key) {
+	if !a.Operator && !s.opts.Accounts.IsOperator(a.User, a.Key) {
 		req.reply(*accounts.ErrNotOperator)
 		return
 	}
-	acts, err := roomlog.ReadActs(req.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
+	acts, err := roomlog.ReadAudit(req.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
 	if err != nil {
 		req.reject(storageError(err, ""), "")
 		return

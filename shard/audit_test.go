@@ -27,7 +27,7 @@ type auditedShard struct {
 func newAuditedShard(t *testing.T) *auditedShard {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	s := &auditedShard{t: t, addr: opts.Listener.Addr().String(), peers: peer.NewPool(keys, "s2", "b2", nil)}
-	opts.Names, opts.ChangeName = accounts.New(), s.changeName
+	opts.Accounts, opts.ChangeAccount = accounts.New(), s.changeName
 	run(t, opts)
 	t.Cleanup(func() { s.peers.Close() })
 	claimNames(t, s.addr, "olga", "ada", "bob")

@@ -13,7 +13,7 @@ import (
 // checkVersion rejects facts while storage is at the format version of the first release. Shards of that release may
 // share the storage, and do not understand facts.
 func (s *Server) checkVersion(ctx context.Context) error {
-	if s.opts.Names.Given() {
+	if s.opts.Accounts.Enabled() {
 		return nil // The version never decreases.
 	}
 	version, err := s.opts.Log.Version(ctx)
@@ -44,16 +44,16 @@ func (a *actor) checkLogin() error {
 	if s.role != comms.AsClient && a == &s.actor {
 		return nil
 	}
-	return s.server.opts.Names.CheckLogin(a.User, a.Key)
+	return s.server.opts.Accounts.CheckLogin(a.User, a.Key)
 }
 
 // checkWebhook returns an error if the actor is a webhook and the action is outside its scope. A webhook is limited
 // to one room, where it either posts and changes its user's messages, or only reads.
-func (a *actor) checkWebhook(name string, action room.Act) error {
-	if !a.Hook || action == room.ActLeave {
+func (a *actor) checkWebhook(name string, action room.Action) error {
+	if !a.Webhook || action == room.ActLeave {
 		return nil
 	}
-	h, _ := a.session.server.opts.Names.Hook(a.Key)
+	h, _ := a.session.server.opts.Accounts.Webhook(a.Key)
 	switch {
 	case h.Room != name:
 		return room.NotAllowed("this hook is not for #" + comms.RoomTitle(name, a.User) + "; px hook makes one that is")
@@ -65,7 +65,7 @@ func (a *actor) checkWebhook(name string, action room.Act) error {
 
 // rejectByName rejects a command for a private room if the names of the room and the user suffice to decide. This
 // stops non-members from making the shard read or open such rooms.
-func (a *actor) rejectByName(name string, action room.Act) error {
+func (a *actor) rejectByName(name string, action room.Action) error {
 	switch {
 	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):
 		return nil
@@ -77,7 +77,7 @@ func (a *actor) rejectByName(name string, action room.Act) error {
 
 // isRegistered reports whether a username has an account. It reloads the accounts before it returns false.
 func (s *Server) isRegistered(ctx context.Context, user string) bool {
-	known := s.opts.Names
+	known := s.opts.Accounts
 	if !known.Claimed(user) {
 		s.refreshAccounts(ctx)
 	}
@@ -86,16 +86,16 @@ func (s *Server) isRegistered(ctx context.Context, user string) bool {
 
 // isDeleted reports whether a user's account was deleted. It reloads the accounts before it returns false.
 func (s *Server) isDeleted(ctx context.Context, user string) bool {
-	known := s.opts.Names
-	if !known.IsGone(user) {
+	known := s.opts.Accounts
+	if !known.IsDeleted(user) {
 		s.refreshAccounts(ctx)
 	}
-	return known.IsGone(user)
+	return known.IsDeleted(user)
 }
 
 // refreshAccounts brings the account directory up to date. It leaves the directory as it is if storage fails.
 func (s *Server) refreshAccounts(ctx context.Context) {
-	if err := roomlog.ReadNames(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Names); err != nil {
+	if err := roomlog.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		s.logger.Debug("read the names", "err", err) // The periodic refresh logs a warning.
 	}
 }

@@ -61,7 +61,7 @@ func (s *session) awaitCommits() {
 // awaitAcks waits briefly until all of the session's messages are stored or rejected and the responses have been
 // written. It runs before the session leaves a room, because the room's own event is the acknowledgement. A client
 // that misses it assumes that the message was not stored.
-func (s *session) awaitAcks() { s.awaitBriefly(s.out.Written) }
+func (s *session) awaitAcks() { s.awaitBriefly(s.out.WaitWritten) }
 
 // awaitBriefly waits, with a timeout, until all of the session's messages are stored or rejected, and then for next.
 // After a timeout, later waits return immediately, so that a session that leaves many rooms does not spend a second

@@ -20,14 +20,14 @@ type appendState struct {
 func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.Record) error {
 	s := p.server
 	err := s.opts.Log.Append(ctx, p.id, epoch, records)
-	s.manager.Refused(err)
-	refuses := errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrLostEnd)
+	s.manager.HandleWriteError(err)
+	refuses := errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrLostTail)
 	gaveUp := ctx.Err() != nil || s.ctx.Err() != nil // Cancelled: err says nothing about storage.
 	if (err == nil || refuses) && !gaveUp {
-		p.appends.rejections.Note(err)
+		p.appends.rejections.Observe(err)
 	}
 	// Records are appended only to open rooms, so a missing room means that the log has lost data.
-	if errors.Is(err, roomlog.ErrLostEnd) || errors.Is(err, roomlog.ErrNoRoom) {
+	if errors.Is(err, roomlog.ErrLostTail) || errors.Is(err, roomlog.ErrNoRoom) {
 		p.reacquire(epoch, err)
 	}
 	return err
@@ -94,7 +94,7 @@ func (p *partition) resolveOutcome(records []roomlog.Record, epoch uint64) (stor
 			s.manager.Fenced(p.id, epoch)
 			return nil
 		}
-		s.outages.outcomes.Note(err, "partition", p.id)
+		s.outages.outcomes.Observe(err, "partition", p.id)
 		select {
 		case <-s.ctx.Done():
 		case <-time.After(resolveInterval):

@@ -87,7 +87,7 @@ func TestRefusedMessagesAreSentAgain(t *testing.T) {
 // partitionOf makes partition 7 of a shard that does not run and logs to said.
 func partitionOf(log roomlog.Log, said *lines) *partition {
 	opts := Options{Log: log, Logger: said.logger(), Gossip: alone{membership.Member{Name: "s1", Boot: membership.NewBoot()}}}
-	opts.Census = ownership.NewCensus(log, roomlog.Process{Name: "s1"}, ownership.CensusOptions{Alive: opts.Gossip.Alive})
+	opts.Monitor = ownership.NewMonitor(log, roomlog.Process{Name: "s1"}, ownership.MonitorOptions{Alive: opts.Gossip.Alive})
 	return newPartition(New(opts), ownership.Holding{Partition: 7, Epoch: 1})
 }
 
@@ -144,7 +144,7 @@ func TestRefusalsThatLastAreToldAgain(t *testing.T) {
 // sessions join again.
 func TestLogThatLostItsEndHasItsRoomsReadAgain(t *testing.T) {
 	for name, answer := range map[string]error{
-		"the end of a room": fmt.Errorf("%w: %w", roomlog.ErrRefused, roomlog.ErrLostEnd),
+		"the end of a room": fmt.Errorf("%w: %w", roomlog.ErrRefused, roomlog.ErrLostTail),
 		"a room":            roomlog.ErrNoRoom,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -97,11 +97,11 @@ func sendUntil(t *testing.T, log roomlog.Log, logger *slog.Logger, is func(comms
 		t.Fatal(err)
 	}
 	gossip := alone{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}
-	census := ownership.NewCensus(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, ownership.CensusOptions{Alive: gossip.Alive})
-	if err := census.Enroll(t.Context()); err != nil {
+	census := ownership.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, ownership.MonitorOptions{Alive: gossip.Alive})
+	if err := census.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Census: census, Keys: keys, Rooms: []comms.Room{{Name: "go"}}, Keeper: ownership.Options{Logger: logger}})
+	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: census, Keys: keys, Rooms: []comms.Room{{Name: "go"}}, Ownership: ownership.Options{Logger: logger}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { server.Run(ctx) }) //nolint:errcheck // ends with ctx

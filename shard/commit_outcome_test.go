@@ -26,7 +26,7 @@ type lostAnswer struct {
 func (e *lostAnswer) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	lose := e.armed.CompareAndSwap(true, false)
 	if lose {
-		e.LoseAnswers(1)
+		e.LoseResponses(1)
 	}
 	err := e.Log.Append(ctx, partition, epoch, records)
 	if lose {
@@ -118,11 +118,11 @@ func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	gossip := &joining{alone: alone{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}, kick: make(chan struct{}, 1)}
-	census := ownership.NewCensus(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, ownership.CensusOptions{Alive: gossip.Alive})
-	if err := census.Enroll(t.Context()); err != nil {
+	census := ownership.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, ownership.MonitorOptions{Alive: gossip.Alive})
+	if err := census.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Census: census, Peers: accepting{}, Keys: keys, Rooms: []comms.Room{{Name: "go"}}})
+	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: census, Peers: accepting{}, Keys: keys, Rooms: []comms.Room{{Name: "go"}}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { server.Run(ctx) }) //nolint:errcheck // ends with ctx

@@ -22,12 +22,12 @@ func TestTheFirstReleaseHoldsNoTalk(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := optionsOn(t, memlog.NewStore().Open())
-			opts.Names, opts.Limits.Talk = firstNames(), ratelimit.Limit{Burst: 10, Every: time.Hour}
+			opts.Accounts, opts.Limits.MessageRate = firstNames(), ratelimit.Limit{Burst: 10, Every: time.Hour}
 			if c.chosen {
-				opts.ChosenLimits = opts.Limits
+				opts.ExplicitLimits = opts.Limits
 			}
 			if c.given {
-				opts.Names.Give()
+				opts.Accounts.Enable()
 			}
 			server := run(t, opts)
 			eve := login(t, opts.Listener.Addr().String(), "eve")
@@ -44,14 +44,14 @@ func TestTheFirstReleaseHoldsNoTalk(t *testing.T) {
 // TestReservedNamesAreFreeInTheFirstRelease. Who uses one is put out once the cluster gives names.
 func TestReservedNamesAreFreeInTheFirstRelease(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names = firstNames()
+	opts.Accounts = firstNames()
 	run(t, opts)
 	bot := login(t, opts.Listener.Addr().String(), comms.NoticeUser)
 	bot.join("go", nil)
 	if seq := bot.say("1", "hello"); seq != 1 {
 		t.Errorf("got %d", seq)
 	}
-	opts.Names.Give()
+	opts.Accounts.Enable()
 	bot.refused(comms.CodeBadUser)
 	if e, ok := bot.next().(comms.Goodbye); !ok || e.Reason != comms.CodeBadUser {
 		t.Errorf("got %+v", e)

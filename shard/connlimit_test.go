@@ -34,7 +34,7 @@ func TestFullShardRefusesClientsAlone(t *testing.T) {
 		"plain": {nil, nil},
 		"TLS":   {certificate.Config(), roots},
 	} {
-		places := limits.NewPlaces(1 << 30)
+		places := limits.NewConnLimiter(1 << 30)
 		for !places.Full() {
 			places.Add()
 		}
@@ -57,7 +57,7 @@ func TestFullShardRefusesClientsAlone(t *testing.T) {
 		if e := ada.next(); e != comms.Event(comms.Goodbye{Reason: comms.CodeTooMany}) {
 			t.Errorf("%s: after the refusal: %+v", name, e)
 		}
-		if n := server.preLogin.TurnedAway(); n != 1 {
+		if n := server.preLogin.Rejected(); n != 1 {
 			t.Errorf("%s: %d were counted", name, n)
 		}
 		if e, ok := come(comms.AsMember).next().(comms.Welcome); !ok {

@@ -33,7 +33,7 @@ func TestDrainReportsWhatItCouldNotGiveUp(t *testing.T) {
 			drained := make(chan struct{})
 			addr := serveOn(t, &fullDisk{memlog.NewStore().Open(), full}, func(s *Server) {
 				s.opts.OnDrained = func() { close(drained) }
-				s.manager = ownership.NewKeeper(s.opts.Log, s.opts.Census, s.opts.Gossip, s.opts.Peers, (*ownershipHooks)(s), ownership.Options{DrainTimeout: 50 * time.Millisecond})
+				s.manager = ownership.NewManager(s.opts.Log, s.opts.Monitor, s.opts.Gossip, s.opts.Peers, (*ownershipHooks)(s), ownership.Options{DrainTimeout: 50 * time.Millisecond})
 			})
 			ada := login(t, addr, "ada")
 			ada.join("go", nil)

@@ -137,7 +137,7 @@ func (p *partition) findFormerTopic(ctx context.Context, r *openRoom, by string,
 			break
 		}
 		for i := len(page) - 1; i >= 0 && !enough; i-- {
-			enough = former.Look(&page[i])
+			enough = former.Examine(&page[i])
 		}
 		before = page[0].Seq
 	}
@@ -146,7 +146,7 @@ func (p *partition) findFormerTopic(ctx context.Context, r *openRoom, by string,
 		if err != nil {
 			return nil, nil, storageError(err, name)
 		}
-		former.Look(&creation)
+		former.Examine(&creation)
 	}
 	copies := former.Copies[:min(len(former.Copies), comms.MaxChanged-len(messages))]
 	return slices.SortedFunc(slices.Values(append(messages, copies...)), func(a, b roomlog.Record) int { return cmp.Compare(a.Seq, b.Seq) }), former, nil

@@ -33,7 +33,7 @@ func (c *talker) say(id, text string) uint64 {
 // talkOn says so much in #go that the room forgets the IDs of all that was said before.
 func (c *talker) talkOn() {
 	c.t.Helper()
-	for range room.RecentSize + 1 {
+	for range room.DedupWindowSize + 1 {
 		c.say(comms.NewSessionID(), "x")
 	}
 }

@@ -26,7 +26,7 @@ func (l slowLog) Inspect(context.Context) roomlog.Health {
 // TestASlowStoreIsAFault while it lasts, and nobody who asks for the status waits for it.
 func TestASlowStoreIsAFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Board{}}}
+		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}}
 		done := make(chan struct{})
 		began := time.Now()
 		go func() {

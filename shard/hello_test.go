@@ -47,7 +47,7 @@ func TestFirstLineIsShort(t *testing.T) {
 // TestConnectionsWithoutHelloDoNotFillTheShard: if there are too many, the oldest is
 // closed. Sessions stay.
 func TestConnectionsWithoutHelloDoNotFillTheShard(t *testing.T) {
-	server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.preLogin = limits.New(2) })
+	server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.preLogin = limits.NewPreLogin(2) })
 	addr := server.opts.Listener.Addr().String()
 	ada := login(t, addr, "ada")
 	first := dial(t, addr)

@@ -53,7 +53,7 @@ func (p *partition) readHistory(ctx context.Context, c comms.History, room roomH
 	records = slices.DeleteFunc(records, newer)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return &historyPage{c, head, room.info.First, p.epoch, p.server.opts.Names, records}, nil
+	return &historyPage{c, head, room.info.First, p.epoch, p.server.opts.Accounts, records}, nil
 }
 
 // isRedundantReaction reports whether record i is a reaction that a message on the same page already includes. The

@@ -15,5 +15,5 @@ func (req request) listInvitations(comms.ListInvitations) {
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
-	req.reply(comms.InvitationList{Invitations: s.server.opts.Names.Invitations("", time.Now())})
+	req.reply(comms.InvitationList{Invitations: s.server.opts.Accounts.Invitations("", time.Now())})
 }

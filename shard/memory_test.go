@@ -40,10 +40,10 @@ func TestSilentSessionIsSmall(t *testing.T) {
 	t.Run("of a guest", func(t *testing.T) { measureSilence(t, serveChanged(t, parkSoon), false, sessionBytes) })
 	t.Run("with a personal room", func(t *testing.T) {
 		opts := optionsOn(t, memlog.NewStore().Open())
-		opts.Names = accounts.New()
+		opts.Accounts = accounts.New()
 		for i := range silentSessions {
 			user := fmt.Sprint("user", i)
-			opts.Names.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: user, Value: ownKey(user)}, true)
+			opts.Accounts.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: user, Value: ownKey(user)}, true)
 		}
 		addr := run(t, opts, parkSoon).opts.Listener.Addr().String()
 		operator, opened := operate(t, addr), map[int]bool{} // personal rooms lie in all partitions, and are few in each here

@@ -32,7 +32,7 @@ func isEditOrReaction(c comms.SetFact) bool {
 // asOperator returns a copy of the actor with operator permissions. It returns nil if the user lacks the operator
 // role, the room is private, or the actor already has these permissions.
 func (a *actor) asOperator(room string) *actor {
-	if a.Operator || comms.IsPrivate(room) || !a.session.server.opts.Names.IsOperator(a.User, a.Key) {
+	if a.Operator || comms.IsPrivate(room) || !a.session.server.opts.Accounts.IsOperator(a.User, a.Key) {
 		return nil
 	}
 	operator := newActor(a.session, comms.Person{User: a.User, Key: a.Key})
@@ -48,7 +48,7 @@ func (a *actor) requireOperatorRole(c *room.Change) {
 	}
 	decide := c.Decide
 	c.Decide = func(record *roomlog.Record) (changes bool, err error) {
-		if changes, err = decide(record); err == nil && !a.session.server.opts.Names.IsOperator(a.User, a.Key) {
+		if changes, err = decide(record); err == nil && !a.session.server.opts.Accounts.IsOperator(a.User, a.Key) {
 			return false, accounts.ErrNotOperator
 		}
 		return changes, err

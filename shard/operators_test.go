@@ -19,8 +19,8 @@ func TestOnlyActsOfOperatorsAreKept(t *testing.T) {
 	var mu sync.Mutex
 	var acts []string
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names = accounts.New()
-	opts.ChangeName = func(_ context.Context, c comms.ChangeName) error {
+	opts.Accounts = accounts.New()
+	opts.ChangeAccount = func(_ context.Context, c comms.ChangeName) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if c.Do == comms.NoteAct && c.Value == string(roomlog.OutcomeDone) {

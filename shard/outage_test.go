@@ -57,7 +57,7 @@ func TestOutageIsLoggedOnceForAllCommands(t *testing.T) {
 	t.Parallel()
 	log, said := &headless{Log: memlog.NewStore().Open()}, &lines{}
 	opts := optionsOn(t, log)
-	opts.Logger, opts.Keeper.Logger = said.logger(), said.logger()
+	opts.Logger, opts.Ownership.Logger = said.logger(), said.logger()
 	c := login(t, run(t, opts).opts.Listener.Addr().String(), "ada")
 	log.away.Store(true)
 	for i := range 5 {

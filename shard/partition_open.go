@@ -154,7 +154,7 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 		}
 	}
 	var visit *roomlog.Record
-	if at := room.VisitAt(head.info); at > 0 {
+	if at := room.ClientStateSeq(head.info); at > 0 {
 		records, err := log.Read(ctx, p.id, name, at, 1, 1)
 		if err != nil {
 			return err
@@ -170,8 +170,8 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 		p.rooms[name] = r
 		delete(p.prefetched.heads, name)
 		delete(p.prefetched.tails, name)
-		r.EndRoles(time.Now()) // Lift expired bans and mutes before any new message.
-		r.EndVisit(p.server.opts.Names)
+		r.ExpireSanctions(time.Now()) // Lift expired bans and mutes before any new message.
+		r.DeleteStaleClientState(p.server.opts.Accounts)
 		p.scheduleRoom(r)
 		p.ensureCommitter()
 	}

@@ -67,7 +67,7 @@ func TestTableOfRights(t *testing.T) {
 	t.Run("later connections", func(t *testing.T) {
 		addr := serveOn(t, memlog.NewStore().Open())
 		people := rightstest.Prepare(t, keys, addr)
-		people.ComeTo(addr)
+		people.Connect(addr)
 		people.Check()
 	})
 	t.Run("after a move", func(t *testing.T) {
@@ -81,7 +81,7 @@ func TestTableOfRights(t *testing.T) {
 		}
 		next := run(t, optionsOf(t, "s2", store.Open()))
 		next.refreshAccounts(t.Context()) // as a member does every second
-		people.ComeTo(addrOf(next))
+		people.Connect(addrOf(next))
 		people.Check()
 	})
 	t.Run("within one batch", func(t *testing.T) {

@@ -25,7 +25,7 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 		if stored != nil {
 			which = stored[at:end]
 		}
-		k, n := r.End(&p.effects, p.commits.records[at:end], which, err)
+		k, n := r.EndBatch(&p.effects, p.commits.records[at:end], which, err)
 		p.applyEffects(r)
 		if k > 0 {
 			r.touch(now)
@@ -51,10 +51,10 @@ func (p *partition) applyEffects(r *openRoom) {
 	for i := range p.effects {
 		effect := &p.effects[i]
 		switch effect.Type {
-		case room.Refused:
+		case room.Rejected:
 			p.reject(effect, r.Name())
-		case room.Repeated: // Only the session's own reader gets here. Holding mu orders the reply before any later edit.
-			actorOf(effect.To).session.out.Queue(room.AppendRecord(nil, effect.Record, p.server.opts.Names))
+		case room.Duplicate: // Only the session's own reader gets here. Holding mu orders the reply before any later edit.
+			actorOf(effect.To).session.out.Queue(room.AppendRecord(nil, effect.Record, p.server.opts.Accounts))
 		case room.Answered:
 			effect.Change.Answer(clientError(effect.Err, r.Name()))
 		case room.Published:
@@ -70,7 +70,7 @@ func (p *partition) applyEffects(r *openRoom) {
 			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room over another connection"})
 		case room.Readmitted:
 			p.reinvite(effect.Record)
-		case room.PutOut:
+		case room.Evicted:
 			r.evict(actorOf(effect.To))
 		}
 		if effect.Bytes != 0 {
@@ -97,12 +97,12 @@ func (p *partition) reject(effect *room.Effect, name string) {
 func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	if effect.Record.Kind == roomlog.KindName {
 		entry, ok := effect.Record.Name()
-		p.server.opts.Names.Apply(comms.Position{Seq: effect.Record.Seq, Epoch: effect.Record.Epoch}, entry, ok)
+		p.server.opts.Accounts.Apply(comms.Position{Seq: effect.Record.Seq, Epoch: effect.Record.Epoch}, entry, ok)
 	}
 	if fact, _ := effect.Record.Fact(); fact.Key == comms.FactKeeps {
 		p.retention.next = time.Time{}
 	}
-	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Names)
+	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Accounts)
 	r.ring.Append(effect.Record.Seq, p.commits.event)
 	r.countStored(p.commits.endedAt, effect.Accepted, len(effect.Record.Content), len(p.commits.event)*len(r.subscribers))
 	p.notifyRecipients(r, effect.Record)

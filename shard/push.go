@@ -20,7 +20,7 @@ const (
 	recheckTimeout = 10 * time.Second
 	// recheckRetryDelay is how long a push notification waits after those reads have failed.
 	recheckRetryDelay = 10 * time.Second
-	// probePush names delivery failures of push notifications on the shard's health.Board.
+	// probePush names delivery failures of push notifications on the shard's health.Registry.
 	probePush = "push"
 )
 
@@ -28,7 +28,7 @@ const (
 // Usually there are none. The caller holds mu.
 func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 	s, text := p.server, rec.Content
-	if !s.opts.Names.HasPhones() || rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
+	if !s.opts.Accounts.HasPushTargets() || rec.Kind != roomlog.KindMessage && rec.Kind != roomlog.KindAnswer {
 		return
 	}
 	if rec.Kind == roomlog.KindAnswer {
@@ -36,15 +36,15 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 	}
 	people := comms.RoomPeople(r.Name())
 	if people == nil {
-		people = s.opts.Names.Called(text)
+		people = s.opts.Accounts.PushCandidates(text)
 	}
 	for _, user := range people {
-		if user == rec.User || s.opts.Names.Phone(user).URL == "" || !mayBeNotified(r.Facts(), user) {
+		if user == rec.User || s.opts.Accounts.PushTarget(user).URL == "" || !mayBeNotified(r.Facts(), user) {
 			continue
 		}
 		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
 		s.wg.Go(func() {
-			if call.Text = phone.Beginning(text); isFor(user, call.Room, text) {
+			if call.Text = phone.Preview(text); isFor(user, call.Room, text) {
 				s.sendCall(call)
 			}
 		})
@@ -54,10 +54,10 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 // sendCall sends a push request to the shard of the user's personal room. A request that cannot be delivered is
 // dropped.
 func (s *Server) sendCall(call comms.Call) {
-	if s.opts.Call == nil {
+	if s.opts.SendPush == nil {
 		return
 	}
-	if err := s.opts.Call(s.ctx, call); err != nil {
+	if err := s.opts.SendPush(s.ctx, call); err != nil {
 		s.logger.Debug("a phone does not hear of a message", "user", call.User, "err", err)
 	}
 }
@@ -92,24 +92,24 @@ func (req request) handleCall(c comms.Call) {
 }
 
 // pushQueue returns a user's pending push notifications. The caller holds mu.
-func (p *partition) pushQueue(user string) *phone.Calls {
+func (p *partition) pushQueue(user string) *phone.Queue {
 	if p.pushQueues[user] == nil {
-		p.pushQueues[user] = &phone.Calls{}
+		p.pushQueues[user] = &phone.Queue{}
 	}
 	return p.pushQueues[user]
 }
 
 // recordUserActive records that a client has reported what its user is reading. The caller holds mu.
 func (p *partition) recordUserActive(user string) {
-	if p.server.opts.Names.Phone(user).URL != "" {
-		p.pushQueue(user).Looked(time.Now())
+	if p.server.opts.Accounts.PushTarget(user).URL != "" {
+		p.pushQueue(user).MarkActive(time.Now())
 	}
 }
 
 // pushDue posts the notifications whose delay has passed. The caller holds mu.
 func (p *partition) pushDue(now time.Time) {
 	for user, calls := range p.pushQueues {
-		if due := calls.Due(now, p.server.opts.PhonePause); len(due) > 0 {
+		if due := calls.Due(now, p.server.opts.PushDelay); len(due) > 0 {
 			p.server.wg.Go(func() { p.push(user, due) })
 		}
 		if calls.IsIdle(now) {
@@ -125,17 +125,17 @@ func (p *partition) push(user string, calls []comms.Call) {
 	defer cancel()
 	current, err := s.recheckCalls(ctx, user, calls)
 	if err != nil {
-		s.outages.push.Note(err)
-		p.updatePushQueue(user, func(c *phone.Calls) { c.Retry(calls, time.Now().Add(recheckRetryDelay)) })
+		s.outages.push.Observe(err)
+		p.updatePushQueue(user, func(c *phone.Queue) { c.Retry(calls, time.Now().Add(recheckRetryDelay)) })
 		return
 	}
-	to := s.opts.Names.Phone(user)
+	to := s.opts.Accounts.PushTarget(user)
 	if len(current) == 0 || to.URL == "" {
 		return
 	}
-	failure, retryAt := s.post(to, phone.Notice(current, to.Text))
-	p.updatePushQueue(user, func(c *phone.Calls) {
-		if s.opts.Names.Phone(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
+	failure, retryAt := s.post(to, phone.Notification(current, to.Text))
+	p.updatePushQueue(user, func(c *phone.Queue) {
+		if s.opts.Accounts.PushTarget(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
 			p.recordPushResult(user, failure)
 		}
 		if !retryAt.IsZero() {
@@ -146,8 +146,8 @@ func (p *partition) push(user string, calls []comms.Call) {
 
 // post posts a notification. It returns why that failed, or "", and when to retry, or zero.
 func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt time.Time) {
-	err := s.opts.Phones.Post(s.ctx, to.URL, notice)
-	s.outages.push.Note(err)
+	err := s.opts.Push.Post(s.ctx, to.URL, notice)
+	s.outages.push.Observe(err)
 	if failed, is := errors.AsType[*phone.Failure](err); is {
 		return failed.Summary(), failed.RetryAt
 	}
@@ -155,7 +155,7 @@ func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt ti
 }
 
 // updatePushQueue calls update with mu held. If the partition has moved, it forwards the result to the new owner.
-func (p *partition) updatePushQueue(user string, update func(*phone.Calls)) {
+func (p *partition) updatePushQueue(user string, update func(*phone.Queue)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	update(p.pushQueue(user))
@@ -206,7 +206,7 @@ func (s *Server) checkPushURL(value string) error {
 	if err != nil || to.URL == "" {
 		return err
 	}
-	return s.opts.Phones.Check(to.URL)
+	return s.opts.Push.Check(to.URL)
 }
 
 // sendTestPush posts a test notification to the URL that a user has just set, and reports the result to the shard of
@@ -214,7 +214,7 @@ func (s *Server) checkPushURL(value string) error {
 func (s *Server) sendTestPush(user string) {
 	s.wg.Go(func() {
 		result := comms.Call{User: user}
-		if to := s.opts.Names.Phone(user); to.URL != "" {
+		if to := s.opts.Accounts.PushTarget(user); to.URL != "" {
 			result.Failure, _ = s.post(to, "px tells you here when somebody mentions "+user+", or writes to "+user+" alone.")
 		}
 		s.sendCall(result)

@@ -18,7 +18,7 @@ import (
 // Calls wait before they are posted, and meanwhile messages, rights and accounts may change. The rooms may belong to other
 // shards, so their state is read from storage.
 func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Call) (current []comms.Call, err error) {
-	if err := roomlog.ReadNames(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Names); err != nil {
+	if err := roomlog.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		return nil, fmt.Errorf("read accounts: %w", err)
 	}
 	personal, err := s.storedFacts(ctx, comms.PersonalRoom(user))
@@ -34,7 +34,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 			}
 			readable[call.Room] = mayBeNotified(facts.At(time.Now()), user)
 		}
-		if !readable[call.Room] || s.opts.Names.IsBlocked(call.By) || !phone.Wants(personal.Set, call) {
+		if !readable[call.Room] || s.opts.Accounts.IsBlocked(call.By) || !phone.Wants(personal.Set, call) {
 			continue
 		}
 		if call.Seq == 0 { // An older shard sent the call. Its text cannot be verified, so it is left out.
@@ -47,7 +47,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 			return nil, err
 		}
 		if text != "" && isFor(user, call.Room, text) {
-			call.Text = phone.Beginning(text)
+			call.Text = phone.Preview(text)
 			current = append(current, call)
 		}
 	}

@@ -44,13 +44,13 @@ func newPushRig(t *testing.T) *pushRig {
 	t.Cleanup(func() { pool.Close() })
 	hosts, _ := phone.ParseHosts([]string{strings.TrimPrefix(mock.URL, "http://")})
 	opts := optionsOn(t, memlog.NewStore().Open())
-	rig.addr, opts.Phones, opts.PhonePause = opts.Listener.Addr().String(), phone.NewPoster(hosts), time.Hour
-	opts.Call = func(ctx context.Context, call comms.Call) error {
+	rig.addr, opts.Push, opts.PushDelay = opts.Listener.Addr().String(), phone.NewPoster(hosts), time.Hour
+	opts.SendPush = func(ctx context.Context, call comms.Call) error {
 		if rig.dropsSeq.Load() {
 			call.Seq = 0
 		}
 		defer func() { rig.calls <- call }()
-		return pool.Tell(ctx, func() string { return rig.addr }, call)
+		return pool.RequestPush(ctx, func() string { return rig.addr }, call)
 	}
 	rig.server = run(t, opts)
 	claimNames(t, rig.addr, "ada", "bob", "cy")

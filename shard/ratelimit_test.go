@@ -14,7 +14,9 @@ import (
 )
 
 // talkAt limits how fast people speak.
-func talkAt(l ratelimit.Limit) func(*Server) { return func(s *Server) { s.opts.Limits.Talk = l } }
+func talkAt(l ratelimit.Limit) func(*Server) {
+	return func(s *Server) { s.opts.Limits.MessageRate = l }
+}
 
 // flood says n messages as fast as the network takes them.
 func (c *talker) flood(room string, n int) {
@@ -89,7 +91,7 @@ func TestHeldTalkIsStoredBeforeAMove(t *testing.T) {
 func TestHeldTalkOfABlockedUserIsNotStored(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names, opts.Limits.Talk = accounts.New(), ratelimit.Limit{Burst: 10, Every: time.Hour}
+	opts.Accounts, opts.Limits.MessageRate = accounts.New(), ratelimit.Limit{Burst: 10, Every: time.Hour}
 	server := run(t, opts)
 	addr := server.opts.Listener.Addr().String()
 	ada, eve := login(t, addr, "ada"), login(t, addr, "eve")

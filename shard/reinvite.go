@@ -58,7 +58,7 @@ func (req request) storeReinvitation(c comms.SetFact) {
 	p.propose(newActor(req.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" back to #"+comms.RoomTitle(fact.PrivateRoom(), invited), fact)
-			takes, displaced := r.Facts().TakesInvitation(c.Value, fact.PrivateRoom(), s.opts.Names.Since)
+			takes, displaced := r.Facts().AcceptsInvitation(c.Value, fact.PrivateRoom(), s.opts.Accounts.Since)
 			return takes && displaced == "" && !r.Facts().Closed(), nil
 		},
 		Answer: func(err error) { req.replyToChange(err, c.Room) },

@@ -13,8 +13,8 @@ import (
 func TestAnswersKeepWhatTheyAnswer(t *testing.T) {
 	for _, newer := range []bool{true, false} {
 		opts := optionsOn(t, memlog.NewStore().Open())
-		if opts.Names = firstNames(); newer {
-			opts.Names.Give()
+		if opts.Accounts = firstNames(); newer {
+			opts.Accounts.Enable()
 		}
 		addr := run(t, opts).opts.Listener.Addr().String()
 		ada := login(t, addr, "ada")

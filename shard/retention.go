@@ -80,7 +80,7 @@ func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	if facts.Closed() { // Its text is already deleted.
 		return 0
 	}
-	return facts.Keeps(s.roomLimits())
+	return facts.Retention(s.roomLimits())
 }
 
 // hasRetention reports whether any room of a partition has a retention period.

@@ -36,7 +36,7 @@ func TestRetentionFreesALogThatIsTooFullToAcquire(t *testing.T) {
 	t.Parallel()
 	log := &fullLog{Log: logOfDays(t)}
 	server := serverOn(t, log, runsFor(2*time.Hour), func(s *Server) {
-		s.opts.Limits.Keeps, s.timing.eraseQuiet, s.timing.commandTimeout = 10*aDay, 10*time.Millisecond, 200*time.Millisecond
+		s.opts.Limits.Retention, s.timing.eraseQuiet, s.timing.commandTimeout = 10*aDay, 10*time.Millisecond, 200*time.Millisecond
 	})
 	for deadline := time.Now().Add(time.Minute); server.findPartition(membership.Partition("go")) == nil; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {

@@ -22,7 +22,7 @@ const commandTimeout = time.Second
 // On success it returns with p.mu held. For room.ActHistory and room.ActCreate it only looks the room up in the log,
 // and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
 // records are unreadable. For room.ActCreate the room need not exist.
-func (a *actor) enterRoom(name string, action room.Act) (p *partition, r *openRoom, head roomHead, err error) {
+func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *openRoom, head roomHead, err error) {
 	s := a.session
 	if action != room.ActLeave && action != room.ActSend {
 		if err := s.server.checkWithRefresh(s.ctx, a.Key, a.checkLogin); err != nil {
@@ -81,11 +81,11 @@ func (s *Server) holdPartition(ctx context.Context, id int) (*partition, error) 
 			var p *partition
 			p, err = s.openPartition(ctx, h)
 			if err == nil {
-				s.outages.opening.Note(nil)
+				s.outages.opening.Observe(nil)
 				return p, nil
 			}
 			if !errors.Is(err, errEnded) {
-				s.outages.opening.Note(err, "partition", id)
+				s.outages.opening.Observe(err, "partition", id)
 				return nil, &comms.Error{Code: comms.CodeStorage, Message: "the room's store cannot be read just now; try again", Retry: 500}
 			}
 		}

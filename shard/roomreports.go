@@ -79,7 +79,7 @@ func (w *roomReporter) run(s *Server) {
 		if w.session.ctx.Err() != nil {
 			return
 		}
-		s.outages.listing.Note(err, "partitions", len(due))
+		s.outages.listing.Observe(err, "partitions", len(due))
 		var retry <-chan time.Time
 		if err != nil {
 			retry = time.After(reportRetry)

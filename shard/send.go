@@ -50,8 +50,8 @@ func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 			}
 		}
 		seen = r.SeenBy(&a.Person, seen)
-		upTo := r.KnowsAfter()
-		search := p.enqueue(a, r, rec, room.Repeat{Again: again, Seen: seen})
+		upTo := r.DedupCompleteAfter()
+		search := p.enqueue(a, r, rec, room.Resend{Again: again, Seen: seen})
 		if search == nil {
 			return
 		}
@@ -67,7 +67,7 @@ func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 			return
 		case found != nil:
 			search.update(found)
-			r.Found(&p.effects, &a.Person, &rec, found)
+			r.HandleFound(&p.effects, &a.Person, &rec, found)
 			p.applyEffects(r)
 			p.mu.Unlock()
 			return
@@ -118,9 +118,9 @@ func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 // enqueue passes a record to the room, which queues it, rejects it, or acknowledges it as a duplicate. If the log
 // must first be searched for a duplicate, enqueue begins a read and returns it. The caller holds p.mu, and enqueue
 // releases it.
-func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat room.Repeat) (search *pendingRead) {
+func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat room.Resend) (search *pendingRead) {
 	defer p.mu.Unlock()
-	verdict := r.Say(&p.effects, &a.Person, rec, repeat, a.session.idle.lastCommand.Load())
+	verdict := r.Submit(&p.effects, &a.Person, rec, repeat, a.session.idle.lastCommand.Load())
 	p.applyEffects(r)
 	switch verdict {
 	case room.Search:
@@ -160,7 +160,7 @@ func (a *actor) rejectUnqueued(err error, rec roomlog.Record, again bool) {
 	var to *ownership.RedirectError
 	if errors.As(err, &to) || comms.Retryable(comms.AsError(err).Code) {
 		if p, r := a.lockJoinedRoom(rec.Room); r != nil {
-			r.Refuse(&p.effects, &a.Person, rec.ID, again, err)
+			r.Reject(&p.effects, &a.Person, rec.ID, again, err)
 			p.applyEffects(r)
 			p.mu.Unlock()
 			return
@@ -177,7 +177,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 		return
 	}
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindMessage, User: a.User, ID: c.ID, Content: c.Content}
-	if c.Answers != 0 && a.session.server.opts.Names.Given() { // Storage may contain kinds that the first release does not support.
+	if c.Answers != 0 && a.session.server.opts.Accounts.Enabled() { // Storage may contain kinds that the first release does not support.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, comms.Answer{Seq: c.Answers}.Fields())
 	}
 	a.submit(rec, c.Again, c.Seen)

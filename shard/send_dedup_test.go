@@ -35,7 +35,7 @@ func TestManyRepeatsReadTheLogOnce(t *testing.T) {
 	addr := serveOn(t, log)
 	before, ada := login(t, addr, "ada"), login(t, addr, "ada")
 	before.join("go", nil)
-	for i := range 2 * room.RecentSize {
+	for i := range 2 * room.DedupWindowSize {
 		before.send(comms.SendMessage{Room: "go", ID: fmt.Sprint("n", i), Content: "x"})
 		before.message()
 	}
@@ -83,7 +83,7 @@ func TestRepeatBeforeTheCutIsRead(t *testing.T) {
 		e := again.next()
 		if got, ok := e.(comms.UserMessage); ok && got.ID == "once" && got.Seq != stored.Seq {
 			t.Fatalf("stored as %d, and again as %d", stored.Seq, got.Seq)
-		} else if ok && got.Seq == stored.Seq+room.RecentSize+1 {
+		} else if ok && got.Seq == stored.Seq+room.DedupWindowSize+1 {
 			break
 		}
 	}

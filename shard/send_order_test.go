@@ -33,7 +33,7 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 			addr := serveOn(t, log)
 			ada, other := login(t, addr, "ada"), login(t, addr, "bob")
 			ada.join("go", nil)
-			for i := range uint64(room.RecentSize + 2) { // the room has forgotten the first
+			for i := range uint64(room.DedupWindowSize + 2) { // the room has forgotten the first
 				ada.send(comms.SendMessage{Room: "go", Content: "x", ID: fmt.Sprint("n", i)})
 				ada.message()
 			}
@@ -57,7 +57,7 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 			ada.refused(comms.CodeOutOfOrder)
 			ada.send(c.first, three)
 			for i, want := range []string{"two", "three"} {
-				if m := ada.message(); m.Content != want || m.Seq != uint64(room.RecentSize+3+i) {
+				if m := ada.message(); m.Content != want || m.Seq != uint64(room.DedupWindowSize+3+i) {
 					t.Errorf("got %+v, want %s", m, want)
 				}
 			}

@@ -25,7 +25,7 @@ func TestSessionsGetGoodbyeWhenTheShardEnds(t *testing.T) {
 	ada := login(t, server.opts.Listener.Addr().String(), "ada")
 	server.open.mu.Lock()
 	for sess := range server.open.sessions {
-		sess.out.Written(t.Context()) //nolint:errcheck // ends with the test
+		sess.out.WaitWritten(t.Context()) //nolint:errcheck // ends with the test
 	} // the writer of the welcome has ended: the shard does not wait long for it
 	server.open.mu.Unlock()
 	cancel()

@@ -13,7 +13,7 @@ import (
 func TestAHookSpeaksUnseen(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Names = accounts.New()
+	opts.Accounts = accounts.New()
 	addr := run(t, opts).opts.Listener.Addr().String()
 	operator, router, ada := operate(t, addr), loginRouter(t, addr, "r1"), login(t, addr, "ada")
 	hook, reader := comms.Person{User: "alerts", Key: comms.HookKey("s"), Client: "r1"}, comms.Person{User: "alerts", Key: comms.HookKey("r")}

@@ -43,16 +43,16 @@ func splitPoints(text string, limit int) (ends []int) {
 		if i := strings.LastIndexByte(text[at:at+limit], '\n'); i >= limit/2 {
 			at += i + 1
 		} else {
-			at += Within(text[at:], limit)
+			at += SplitPoint(text[at:], limit)
 		}
 		ends = append(ends, at)
 	}
 	return append(ends, len(text))
 }
 
-// Within returns the offset at which to split a text longer than limit, so that the first part has at most limit
+// SplitPoint returns the offset at which to split a text longer than limit, so that the first part has at most limit
 // bytes. It splits after whitespace if possible, and otherwise between grapheme clusters.
-func Within(text string, limit int) int {
+func SplitPoint(text string, limit int) int {
 	if i := strings.LastIndexAny(text[:limit], " \t"); i >= limit/2 {
 		return i + 1
 	}

@@ -78,7 +78,7 @@ func Defaults() Config {
 // ParseConfig parses a configuration that does not come from a file. On failure it returns the defaults.
 func ParseConfig(text string) (Config, error) {
 	c, err := parseConfig("your settings", text)
-	c.file.path, c.file.text = "your settings", text // Keep invalid text too, or SetHere would discard it.
+	c.file.path, c.file.text = "your settings", text // Keep invalid text too, or SetInMemory would discard it.
 	return c, err
 }
 

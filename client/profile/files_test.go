@@ -37,7 +37,7 @@ func TestWithoutAHomeNothingIsKept(t *testing.T) {
 			p, noProfile := Open("ada@x")
 			t.Cleanup(func() { p.Close() }) //nolint:errcheck // what it has kept is counted below
 			for what, err := range map[string]error{
-				"key": noKey, "profile": noProfile, "name": KeepUser("ada", false), "place": SetPlace("x", routers, "C"),
+				"key": noKey, "profile": noProfile, "name": SaveUser("ada", false), "place": SetPlace("x", routers, "C"),
 			} {
 				if errors.Is(err, errNoHome) == c.kept || c.kept && err != nil {
 					t.Errorf("%s: %v", what, err)

@@ -14,7 +14,7 @@ import (
 
 // Keys are stored per user and router address, and are only used at that address. They are not selected by cluster
 // ID: without TLS any server could claim that ID, and use the resulting signature to log in to the real cluster. At a
-// new address the user must therefore confirm which cluster it leads to. KnownKey then finds the key, and KeepKey
+// new address the user must therefore confirm which cluster it leads to. KnownKey then finds the key, and SaveKey
 // stores it for the new address too.
 
 // keyPath returns the path of a user's key for a router address.
@@ -61,15 +61,15 @@ func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
 	if _, key, err = ed25519.GenerateKey(nil); err != nil {
 		return nil, err
 	}
-	if err := KeepKey(user, routers, key); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := SaveKey(user, routers, key); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	return Key(user, routers) // Another process may have created one concurrently.
 }
 
-// KeepKey stores a key for each of the routers, in files that only the user can read. If an address already has a
+// SaveKey stores a key for each of the routers, in files that only the user can read. If an address already has a
 // different key, that key is kept and an error is returned.
-func KeepKey(user string, routers []string, key ed25519.PrivateKey) error {
+func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 	dir := filepath.Dir(keyPath(user, ""))
 	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("key: %w", err)

@@ -9,7 +9,7 @@ import (
 )
 
 // TestAKeyIsUsedWhereItsUserWantsIt: at the addresses that it was made for. Another one that
-// claims to be of the same cluster gets it only with KeepKey.
+// claims to be of the same cluster gets it only with SaveKey.
 func TestAKeyIsUsedWhereItsUserWantsIt(t *testing.T) {
 	home(t)
 	here, there := []string{"localhost:8080", "10.0.0.1:8080"}, []string{"10.0.0.2:8080"}
@@ -34,7 +34,7 @@ func TestAKeyIsUsedWhereItsUserWantsIt(t *testing.T) {
 	if !known.Equal(made) || at != "127.0.0.1:8080" && at != "10.0.0.1:8080" {
 		t.Errorf("known is %v at %q", known, at)
 	}
-	if err := KeepKey("ada", there, known); err != nil {
+	if err := SaveKey("ada", there, known); err != nil {
 		t.Fatal(err)
 	}
 	if key, err := Key("ada", there); !key.Equal(made) || err != nil {
@@ -84,10 +84,10 @@ func TestKeysNeedNoHardLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := KeepKey("ada", routers, other); !errors.Is(err, os.ErrExist) {
+	if err := SaveKey("ada", routers, other); !errors.Is(err, os.ErrExist) {
 		t.Errorf("another key in its place: %v", err)
 	}
-	if err := KeepKey("ada", routers, made); err != nil {
+	if err := SaveKey("ada", routers, made); err != nil {
 		t.Errorf("the same again: %v", err)
 	}
 	if key, err := Key("ada", routers); !key.Equal(made) || err != nil {

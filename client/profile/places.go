@@ -118,7 +118,7 @@ func SetPlace(place string, routers []string, cluster string) error {
 
 func lastRoutersPath() string { return filepath.Join(stateHome(), "routers") }
 
-// LastRouters returns the comma-separated router addresses and the trust setting saved by KeepRouters. Both are empty
+// LastRouters returns the comma-separated router addresses and the trust setting saved by SaveRouters. Both are empty
 // if nothing was saved.
 func LastRouters() (routers, trust string) {
 	b, _ := os.ReadFile(lastRoutersPath()) //nolint:errcheck // a missing file means no routers
@@ -126,16 +126,16 @@ func LastRouters() (routers, trust string) {
 	return strings.TrimSpace(routers), strings.TrimSpace(trust)
 }
 
-// KeepRouters saves the routers of a successful login for the next start. trust is the path of a CA certificate file,
+// SaveRouters saves the routers of a successful login for the next start. trust is the path of a CA certificate file,
 // TrustSystem, or "" for no TLS.
-func KeepRouters(routers []string, trust string) error {
+func SaveRouters(routers []string, trust string) error {
 	if err := makeDir(stateHome()); err != nil {
 		return err
 	}
 	return os.WriteFile(lastRoutersPath(), []byte(strings.Join(routers, ",")+"\n"+trust+"\n"), 0o600)
 }
 
-// TrustSystem selects the system's CA certificates; see KeepRouters.
+// TrustSystem selects the system's CA certificates; see SaveRouters.
 const TrustSystem = "system"
 
 // newPlace returns the place for routers that have not been seen before.

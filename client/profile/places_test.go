@@ -82,7 +82,7 @@ func TestAddressLeadsToAnotherCluster(t *testing.T) {
 		if _, err := p.Load(); err != nil {
 			t.Fatal(err)
 		}
-		p.Belong(cluster)
+		p.SetCluster(cluster)
 		if err := errors.Join(p.Save(state.Saved{Active: "go"}), SetPlace(got, addr, cluster)); err != nil {
 			t.Fatal(err)
 		}
@@ -160,7 +160,7 @@ func TestTheLastRoutersAreKept(t *testing.T) {
 		t.Errorf("at first: %q, %q", routers, trust)
 	}
 	for _, want := range []string{"", TrustSystem, "/etc/a place/ca.pem"} {
-		if err := KeepRouters([]string{"one:8080", "[::1]:2"}, want); err != nil {
+		if err := SaveRouters([]string{"one:8080", "[::1]:2"}, want); err != nil {
 			t.Fatal(err)
 		}
 		if routers, trust := LastRouters(); routers != "one:8080,[::1]:2" || trust != want {

@@ -88,9 +88,9 @@ func (p *Profile) Save(s state.Saved) error {
 	return writeJSON(p.statePath(), stateFile{version, p.cluster, s})
 }
 
-// Belong assigns the profile to the cluster with the given ID, unless it already has one, and reports whether it did.
+// SetCluster assigns the profile to the cluster with the given ID, unless it already has one, and reports whether it did.
 // The next Save persists the assignment.
-func (p *Profile) Belong(cluster string) bool {
+func (p *Profile) SetCluster(cluster string) bool {
 	if p.cluster != "" {
 		return false
 	}
@@ -163,7 +163,7 @@ func (p *Profile) ForgetRoom(name string) error {
 
 func lastUserPath() string { return filepath.Join(stateHome(), "user") }
 
-// LastUser returns the user name saved by KeepUser, or "" if there is none.
+// LastUser returns the user name saved by SaveUser, or "" if there is none.
 func LastUser() string {
 	b, err := os.ReadFile(lastUserPath())
 	name := strings.TrimSpace(string(b))
@@ -173,9 +173,9 @@ func LastUser() string {
 	return name
 }
 
-// KeepUser saves a user name for the next start. If given is true, the name came from a flag or the configuration and
+// SaveUser saves a user name for the next start. If given is true, the name came from a flag or the configuration and
 // does not replace a saved one, because a second person may be using the machine.
-func KeepUser(name string, given bool) error {
+func SaveUser(name string, given bool) error {
 	if given && LastUser() != "" {
 		return nil
 	}

@@ -89,7 +89,7 @@ func TestCacheOfAnotherCluster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := p.Load(); err != nil || !p.Belong(cluster) {
+		if _, err := p.Load(); err != nil || !p.SetCluster(cluster) {
 			t.Fatal("not a new profile:", err)
 		}
 		return p

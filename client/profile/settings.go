@@ -102,8 +102,8 @@ func (c Config) Set(name, typed string) (Config, error) {
 	return next, nil
 }
 
-// SetHere is like Set, but only changes the returned configuration and writes no file.
-func (c Config) SetHere(name, typed string) (Config, error) {
+// SetInMemory is like Set, but only changes the returned configuration and writes no file.
+func (c Config) SetInMemory(name, typed string) (Config, error) {
 	next, _, err := c.change(c.file.path, c.file.text, name, typed)
 	return next, err
 }

@@ -69,7 +69,7 @@ func valueOf(c Config, name string) string {
 func TestSettingsWithoutAFile(t *testing.T) {
 	for text, want := range map[string]string{"": "theme = \"dark\"\n", "bell = false": "bell = false\ntheme = \"dark\"\n", "later = 1": "later = 1"} {
 		config, err := ParseConfig(text)
-		next, setErr := config.SetHere("theme", "dark")
+		next, setErr := config.SetInMemory("theme", "dark")
 		if refused := text == want; (err != nil) != refused || (setErr != nil) != refused || next.Text() != want {
 			t.Errorf("%q: read with %v, set with %v, and then %q", text, err, setErr, next.Text())
 		}

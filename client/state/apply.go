@@ -12,17 +12,17 @@ import (
 func (s State) Apply(e client.Event) State {
 	switch e := e.(type) {
 	case client.Joined:
-		return s.WithOwner(e.Own...).applyJoined(e)
+		return s.WithAccounts(e.Own...).applyJoined(e)
 	case client.Left:
 		return s.applyLeft(e)
 	case client.Message:
 		return s.applyMessage(e)
 	case client.NamesTaken:
-		return s.WithOwner(e.Users...)
+		return s.WithAccounts(e.Users...)
 	case client.Presence:
-		return s.WithOwner(e.Own...).applyPresence(e)
+		return s.WithAccounts(e.Own...).applyPresence(e)
 	case client.People:
-		return s.WithOwner(e.Own...).Update(e.Room, func(r *Room) { r.replaceParticipants(e.Users, e.Count, s.Now) })
+		return s.WithAccounts(e.Own...).Update(e.Room, func(r *Room) { r.replaceParticipants(e.Users, e.Count, s.Now) })
 	case client.Cut:
 		if e.Removed {
 			s = s.forgetExpiredInputs(e.Room, e.At+1)
@@ -101,14 +101,14 @@ func (s State) applyJoined(e client.Joined) State {
 // to send them.
 func (s State) applyLeft(e client.Left) State {
 	if r := s.Room(e.Room); r != nil && r.Joining { // The user is already rejoining; a Joined event will follow.
-		return s.Update(e.Room, (*Room).Out)
+		return s.Update(e.Room, (*Room).ClearJoined)
 	}
 	why := "the room was left before it was sent"
 	if e.Err != nil {
 		why, s = e.Err.Error(), s.forgetRoomInputs(e.Room)
 	}
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
-		r.Out()
+		r.ClearJoined()
 		r.Parted, r.Place = e.Err == nil, 0
 		r.beginAt(r.Read)                             // A later join counts unread messages again.
 		r.Lines, r.Answered, r.ForYou = nil, nil, nil // This client will not see further deletions.

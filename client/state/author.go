@@ -11,14 +11,14 @@ import (
 func (s State) recordAccounts(records ...comms.Record) State {
 	for _, rec := range records {
 		if (rec.Own || rec.Taken) && !s.Owned[rec.User] {
-			s = s.WithOwner(rec.User)
+			s = s.WithAccounts(rec.User)
 		}
 	}
 	return s
 }
 
-// WithOwner records that the names are registered accounts.
-func (s State) WithOwner(names ...string) State {
+// WithAccounts records that the names are registered accounts.
+func (s State) WithAccounts(names ...string) State {
 	if slices.ContainsFunc(names, func(name string) bool { return !s.Owned[name] }) {
 		owned := setOf(names)
 		maps.Copy(owned, s.Owned)

@@ -11,15 +11,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// roleWords maps the actions of OwnerFacts to the role values that they set.
+// roleWords maps the actions of ModerationFacts to the role values that they set.
 var roleWords = map[string]string{
 	"owner": comms.RoleOwner, "member": comms.RoleMember, "none": "",
 	"mute": comms.RoleMuted, "unmute": comms.LiftMute, "ban": comms.RoleBanned, "unban": comms.LiftBan,
 }
 
-// OwnerFacts translates a moderation action, such as ban or speak, and its arguments into room settings, which must
+// ModerationFacts translates a moderation action, such as ban or speak, and its arguments into room settings, which must
 // be set in order. typed is the action as the user typed it, for error messages.
-func OwnerFacts(typed, do string, args []string) (facts []comms.Fact, err error) {
+func ModerationFacts(typed, do string, args []string) (facts []comms.Fact, err error) {
 	role, isRole := roleWords[do]
 	switch {
 	case isRole:
@@ -106,8 +106,8 @@ func retentionFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{{Key: comms.FactKeeps, Value: strconv.FormatInt(keeps.Milliseconds(), 10)}}, nil // "off" sets 0, which overrides the cluster's default.
 }
 
-// Removes returns the warning to confirm before applying a setting that deletes messages, or "" if it deletes none.
-func Removes(fact comms.Fact) string {
+// ExpiryWarning returns the warning to confirm before applying a setting that deletes messages, or "" if it deletes none.
+func ExpiryWarning(fact comms.Fact) string {
 	if fact.Key != comms.FactKeeps || comms.Keeps(fact.Value) == 0 {
 		return ""
 	}
@@ -117,9 +117,9 @@ func Removes(fact comms.Fact) string {
 // runHistory implements /history, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
 func runHistory(p Program, line Parsed) bool {
 	args, confirmed := strings.CutSuffix(line.Args, " yes")
-	facts, err := OwnerFacts("/history", "history", strings.Fields(args))
-	if err == nil && !confirmed && Removes(facts[0]) != "" {
-		err = fmt.Errorf("%s; /history %s yes does it", Removes(facts[0]), args)
+	facts, err := ModerationFacts("/history", "history", strings.Fields(args))
+	if err == nil && !confirmed && ExpiryWarning(facts[0]) != "" {
+		err = fmt.Errorf("%s; /history %s yes does it", ExpiryWarning(facts[0]), args)
 	}
 	if err != nil {
 		p.Say("%v", err)
@@ -154,7 +154,7 @@ func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 // user must have that sanction.
 func runModeration(do, only string) func(Program, Parsed) bool {
 	return func(p Program, line Parsed) bool {
-		facts, err := OwnerFacts("/"+line.Command, do, strings.Fields(line.Args))
+		facts, err := ModerationFacts("/"+line.Command, do, strings.Fields(line.Args))
 		if err != nil {
 			p.Say("%v", err)
 			return false

@@ -34,7 +34,7 @@ func TestOwnersSayWhatTheyWant(t *testing.T) {
 		"sing loudly":        `"/sing loudly" is nothing that can be done to a room`,
 	} {
 		words := strings.Fields(line)
-		facts, err := OwnerFacts("/"+words[0], words[0], words[1:])
+		facts, err := ModerationFacts("/"+words[0], words[0], words[1:])
 		got := []string{}
 		for _, fact := range facts {
 			got = append(got, fact.Key+"="+fact.Value)

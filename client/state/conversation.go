@@ -40,7 +40,7 @@ type Conversation struct {
 
 // trackOwn updates Own if l is the user's newest message.
 func (c *Conversation) trackOwn(l Line) {
-	if l.Mine && l.IsSaid() {
+	if l.Mine && l.IsMessage() {
 		c.Own = max(c.Own, l.Seq)
 	}
 }

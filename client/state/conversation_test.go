@@ -83,8 +83,8 @@ func TestJoinsAndLeavesFold(t *testing.T) {
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve", "mia"}, Count: 4})
 	s = s.Apply(client.Presence{Room: "go", Left: []string{"bob", "eve"}, Count: 2})
 	r := s.Room("go")
-	if n := len(r.Lines); n != 1 || r.Lines[0].Words() != "mia joined · bob left" {
-		t.Errorf("%d lines: %q", n, r.Lines[0].Words())
+	if n := len(r.Lines); n != 1 || r.Lines[0].DisplayText() != "mia joined · bob left" {
+		t.Errorf("%d lines: %q", n, r.Lines[0].DisplayText())
 	}
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"bob"}, Left: []string{"mia"}, Count: 2})
 	if n := len(s.Room("go").Lines); n != 0 {
@@ -95,7 +95,7 @@ func TestJoinsAndLeavesFold(t *testing.T) {
 		many = append(many, fmt.Sprint("u", i))
 	}
 	s = s.Apply(client.Presence{Room: "go", Joined: many, Count: 9})
-	if got := s.Room("go").Lines[0].Words(); got != "7 joined" {
+	if got := s.Room("go").Lines[0].DisplayText(); got != "7 joined" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -49,7 +49,7 @@ func TestWhoHasDeletedWhat(t *testing.T) {
 			var shown []string
 			for i := range s.Current().Lines {
 				if l, ok := s.Current().Shown(i); ok {
-					shown = append(shown, l.Words())
+					shown = append(shown, l.DisplayText())
 				}
 			}
 			if got := strings.Join(shown, "|"); got != test.want {

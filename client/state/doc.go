@@ -16,5 +16,5 @@
 // but only one goroutine may derive new states from it; see State.
 //
 // To add a command, add an entry to CommandGroups. To add a record kind, validate
-// its text in CheckText and format it in Line.Words.
+// its text in CheckText and format it in Line.DisplayText.
 package state

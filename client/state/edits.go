@@ -10,8 +10,8 @@ import (
 
 // An edit or deletion is a separate record that describes the change. The original message is updated in place.
 
-// IsSaid reports whether the line is an undeleted chat message, or the first part of one.
-func (l Line) IsSaid() bool {
+// IsMessage reports whether the line is an undeleted chat message, or the first part of one.
+func (l Line) IsMessage() bool {
 	_, sets := l.Fields.Fact()
 	return l.Kind == comms.KindMessage && !sets && !l.isDeleted() && !isLaterPart(l.ID)
 }
@@ -78,18 +78,18 @@ func (r *Room) updateMessage(seq uint64, changed func(comms.Record) comms.Record
 	}
 }
 
-// ChosenMessage returns the selected message of the active room; ok is false if there is none or it was deleted.
-func (s State) ChosenMessage() (l Line, ok bool) {
+// SelectedMessage returns the selected message of the active room; ok is false if there is none or it was deleted.
+func (s State) SelectedMessage() (l Line, ok bool) {
 	r := s.Current()
 	if i := r.index(s.Chosen); s.Chosen > 0 && i >= 0 {
 		l = r.Beginning(r.Lines[i])
-		return l, l.IsSaid()
+		return l, l.IsMessage()
 	}
 	return l, false
 }
 
 // CanChange reports whether the user can edit and delete the line. Messages sent as a guest cannot be changed.
-func (l Line) CanChange() bool { return l.Mine && l.Own && l.IsSaid() }
+func (l Line) CanChange() bool { return l.Mine && l.Own && l.IsMessage() }
 
 // cutNumber splits a leading message number, as in "#1234 text", from a command's arguments. seq is 0 if there is
 // none.

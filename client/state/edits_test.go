@@ -20,7 +20,7 @@ func changed(user string, fact comms.Fact, seq uint64) client.Message {
 // texts returns what the lines of the active room say, and whether they have changed.
 func texts(s State) (all []string) {
 	for _, l := range s.Current().Lines {
-		if l.IsSaid() || l.Fields.Change() != "" {
+		if l.IsMessage() || l.Fields.Change() != "" {
 			all = append(all, l.Content+l.Fields.Change())
 		}
 	}
@@ -82,7 +82,7 @@ func TestDeletedSpamIsNoNews(t *testing.T) {
 			var shown []string
 			for i := range r.Lines {
 				if l, ok := r.Shown(i); ok {
-					shown = append(shown, l.Words())
+					shown = append(shown, l.DisplayText())
 				}
 			}
 			if want := []string{"tea?", "zoe deleted 8 messages", "milk?"}; !slices.Equal(shown, want) {
@@ -123,7 +123,7 @@ func TestEditsAreSeenAtTheMessage(t *testing.T) {
 		var told []string
 		for i := range r.Lines {
 			if l, shown := r.Shown(i); shown {
-				told = append(told, l.Words())
+				told = append(told, l.DisplayText())
 			}
 		}
 		if want := []string{"4 messages deleted"}; !slices.Equal(told, want) {
@@ -175,7 +175,7 @@ func TestOldInputsAreForgotten(t *testing.T) {
 		"edited":              {s.Apply(changed("ada", comms.ChangeOf(3, "cream"), far-1)), []string{"/edit #1 a secret", "/msg #go a key", "in tea"}},
 		"after a restart":     {again.Apply(changed("ada", comms.DeletionOf(1), far-1)), []string{"milk", "/msg #go a key", "in tea"}},
 		"seen in a page":      {again.WithHistory("go", page), []string{"/edit #1 a secret", "milk", "in tea"}},
-		"found out later":     {again.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: far}}).SentBefore("go", page.Records), []string{"/edit #1 a secret", "milk", "in tea"}},
+		"found out later":     {again.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: far}}).PruneInputs("go", page.Records), []string{"/edit #1 a secret", "milk", "in tea"}},
 	} {
 		if got := c.s.Inputs(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", when, got, c.want)

@@ -70,9 +70,9 @@ func (t Typed) SentTo(room string) (seqs []uint64) {
 	return slices.Compact(seqs)
 }
 
-// SentBefore removes history entries whose messages have since been edited or deleted, given those messages' current
+// PruneInputs removes history entries whose messages have since been edited or deleted, given those messages' current
 // versions.
-func (s State) SentBefore(room string, messages []comms.Record) State {
+func (s State) PruneInputs(room string, messages []comms.Record) State {
 	return s.forgetInputs(room, messages...)
 }
 
@@ -135,7 +135,7 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 	for _, rec := range records {
 		seqs, text := changedBy(rec)
 		for _, seq := range seqs {
-			if i := r.index(seq); i >= 0 && r.Lines[i].Mine && r.Lines[i].IsSaid() {
+			if i := r.index(seq); i >= 0 && r.Lines[i].Mine && r.Lines[i].IsMessage() {
 				former[r.Lines[i].Text()] = true
 			}
 			for _, line := range s.Sent {

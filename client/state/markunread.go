@@ -55,7 +55,7 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 // lastOfOthers returns the sequence number of the newest loaded message by another user, or 0.
 func (s State) lastOfOthers(r *Room) uint64 {
 	for _, l := range slices.Backward(r.Lines) {
-		if !l.Mine && l.IsSaid() && !s.Personal.Hides(l) {
+		if !l.Mine && l.IsMessage() && !s.Personal.Hides(l) {
 			return l.Seq
 		}
 	}

@@ -161,15 +161,15 @@ func (r *Room) MessageOf(seq uint64) (l Line, ok bool) {
 	return r.Lines[i], true
 }
 
-// ToldBefore reports whether rec is a later part that needs no notification: the first part already announced the
+// AlreadyNotified reports whether rec is a later part that needs no notification: the first part already announced the
 // message, and an earlier part already had any mention.
-func (r *Room) ToldBefore(rec comms.Record, mentions bool) bool {
+func (r *Room) AlreadyNotified(rec comms.Record, mentions bool) bool {
 	first := r.firstPart(rec)
 	return first != rec.Seq && (!mentions || slices.ContainsFunc(r.ForYou, func(l Line) bool { return l.Seq == first }))
 }
 
-// LacksRest reports whether the last part of l's message is missing. Its author may have disconnected.
-func (r *Room) LacksRest(l Line) bool {
+// IsIncomplete reports whether the last part of l's message is missing. Its author may have disconnected.
+func (r *Room) IsIncomplete(l Line) bool {
 	all := r.partsOf(l)
 	if len(all) == 0 {
 		return false

@@ -72,14 +72,14 @@ func TestALongMessageIsWhole(t *testing.T) {
 		t.Errorf("messages begin at %d; the first has %d of %d bytes", got, len(r.Whole(r.Lines[0]).Text()), len(longText))
 	}
 	if s.Chosen = 1; true {
-		l, ok := s.ChosenMessage()
+		l, ok := s.SelectedMessage()
 		if !ok || l.Seq != 1 {
 			t.Errorf("chosen is %d, %t", l.Seq, ok)
 		}
 	}
 	deleted := s.Apply(changed("eve", comms.DeletionOf(2, 3, 5), 6))
 	r = deleted.Current()
-	if got, want := r.Whole(r.Lines[0]), parts.Cut(longText)[0]; got.Text() != want || !got.IsSaid() {
+	if got, want := r.Whole(r.Lines[0]), parts.Cut(longText)[0]; got.Text() != want || !got.IsMessage() {
 		t.Errorf("without its later parts it says %d of %d bytes", len(got.Text()), len(want))
 	}
 	deleted = s.Apply(changed("eve", comms.DeletionOf(1, 2, 3, 5), 6))
@@ -153,8 +153,8 @@ func TestALongMessageWaitsAsOne(t *testing.T) {
 	first.ID, first.Mine = records[0].ID, true
 	half := s.Apply(first)
 	for how, s := range map[string]State{"nothing is stored": s, "a part is stored": half} {
-		if s.Unsent() != 1 || s.Save().Written(Saved{}) != "1 message that was not sent" {
-			t.Errorf("%s: %d messages wait; %s", how, s.Unsent(), s.Save().Written(Saved{}))
+		if s.Unsent() != 1 || s.Save().DescribeUnsaved(Saved{}) != "1 message that was not sent" {
+			t.Errorf("%s: %d messages wait; %s", how, s.Unsent(), s.Save().DescribeUnsaved(Saved{}))
 		}
 	}
 	r := half.Current()

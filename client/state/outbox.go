@@ -48,9 +48,9 @@ func (s State) FailUnposted(room, reason string) State {
 	})
 }
 
-// FailTaken marks the records that Saved.Inherit copies to another user name as failed, so that they are not sent
+// FailInherited marks the records that Saved.Inherit copies to another user name as failed, so that they are not sent
 // under both names. They may already be stored.
-func (s State) FailTaken(reason string) State {
+func (s State) FailInherited(reason string) State {
 	for _, r := range s.Rooms {
 		if comms.IsPrivate(r.Name) {
 			continue
@@ -91,7 +91,7 @@ func (s State) LoggedOut() State {
 	s.Login, s.Personal = Login{Since: s.Now}, Personal{}
 	for _, r := range s.Rooms {
 		s = s.Update(r.Name, func(r *Room) {
-			r.Out()
+			r.ClearJoined()
 			r.Joining = false
 			r.updateWaiting(func(l *Line) { l.Posted = false })
 		})
@@ -99,8 +99,8 @@ func (s State) LoggedOut() State {
 	return s
 }
 
-// Waits reports whether any room has a record that is awaiting acknowledgement.
-func (s State) Waits() bool {
+// HasPending reports whether any room has a record that is awaiting acknowledgement.
+func (s State) HasPending() bool {
 	return slices.ContainsFunc(s.Rooms, func(r *Room) bool {
 		return slices.ContainsFunc(r.Waiting, func(l Line) bool { return l.Mark != Failed })
 	})

@@ -74,7 +74,7 @@ func matchingChoices(query string, all []Choice, signs string) (found []Choice) 
 // roomChoices returns all rooms in list order.
 func (s State) roomChoices() (all []Choice) {
 	for _, r := range s.Rooms {
-		all = append(all, Choice{Name: s.Sign(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()})
+		all = append(all, Choice{Name: s.DisplayName(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()})
 	}
 	return all
 }
@@ -109,7 +109,7 @@ func (s State) userChoices() (all []Choice) {
 			if rooms[u] == nil {
 				names = append(names, u)
 			}
-			rooms[u] = append(rooms[u], s.Sign(r.Name))
+			rooms[u] = append(rooms[u], s.DisplayName(r.Name))
 		}
 	}
 	for _, u := range names {

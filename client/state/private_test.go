@@ -20,7 +20,7 @@ func TestWhoIsPutOutKeepsNothing(t *testing.T) {
 	s = s.Remember("sent to go").Remember("/msg #" + board + " sent to the board").Remember("sent to the board")
 	s.Sent[0].Room, s.Sent[1].Room = "go", "go"
 	s = s.Posted(client.Pending{Room: board, ID: "x.1", Content: "unsent"}).Edit(func(in Input) Input { return in.Insert("a draft") })
-	s = s.PutOut(board)
+	s = s.Evict(board)
 	if s.Room(board) != nil || s.Active != "go" || !slices.Equal(s.Inputs(), []string{"sent to go"}) {
 		t.Errorf("in %s, with %q, %+v", s.Active, s.Inputs(), s.Room(board))
 	}
@@ -35,7 +35,7 @@ func TestWhoIsPutOutKeepsNoShortNames(t *testing.T) {
 	for _, typed := range []string{"/msg #board a secret", "/msg #go tea", "the board is full", "/msg bob board"} {
 		s = s.Remember(typed)
 	}
-	if s = s.PutOut(board); !slices.Equal(s.Inputs(), []string{"/msg #go tea", "the board is full", "/msg bob board"}) {
+	if s = s.Evict(board); !slices.Equal(s.Inputs(), []string{"/msg #go tea", "the board is full", "/msg bob board"}) {
 		t.Errorf("kept is %q", s.Inputs())
 	}
 }
@@ -130,8 +130,8 @@ func TestPeopleStandBelowTheRooms(t *testing.T) {
 		for _, r := range s.Mine() {
 			labels = append(labels, s.Label(r.Name))
 		}
-		if got := strings.Join(labels, " "); got != want || s.Correspondents() != people {
-			t.Errorf("got %s, people from %d on", got, s.Correspondents())
+		if got := strings.Join(labels, " "); got != want || s.FirstDirect() != people {
+			t.Errorf("got %s, people from %d on", got, s.FirstDirect())
 		}
 	}
 	check(s, "#go #board ada mia", 2)
@@ -147,7 +147,7 @@ func TestPeopleStandBelowTheRooms(t *testing.T) {
 // TestOneLeavesRoomsAndNotPeople: a conversation is closed until somebody writes again.
 func TestOneLeavesRoomsAndNotPeople(t *testing.T) {
 	for room, want := range map[string]string{"go": "you have left #go", board: "you have left #board", "ada+bob": "your conversation with ada is closed"} {
-		if got := (State{User: "bob"}).HasLeft(room); got != want {
+		if got := (State{User: "bob"}).LeftNotice(room); got != want {
 			t.Errorf("%s: %q, want %q", room, got, want)
 		}
 	}
@@ -243,7 +243,7 @@ func TestIgnoredPeopleAreKnownBeforeTheClusterTellsThem(t *testing.T) {
 func TestAPrivateRoomLooksPrivate(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "ada+bob"})
 	for room, want := range map[string]string{board: "[board]", "go": "#go", "ada+bob": "bob"} {
-		if got := s.Sign(room); got != want {
+		if got := s.DisplayName(room); got != want {
 			t.Errorf("%s stands as %s, want %s", room, got, want)
 		}
 	}

@@ -30,7 +30,7 @@ func (l Line) reaction() (to comms.Reaction, ok bool) {
 
 // react applies the reaction recorded in by, unless the line already includes it.
 func (l *Line) react(to comms.Reaction, by Line) {
-	if reacted := l.Fields.Reacted(); by.Seq > reacted && l.IsSaid() {
+	if reacted := l.Fields.Reacted(); by.Seq > reacted && l.IsMessage() {
 		l.Record, _ = l.WithReaction(to, by.User, by.Own, reacted)
 	}
 }
@@ -171,7 +171,7 @@ func printReactions(p Program, l Line) bool {
 // newest one by another user when the user began typing. On failure, refused is the explanation for the user.
 func (s State) reactTarget(seq uint64) (l Line, refused string) {
 	r := s.Current()
-	if chosen, ok := s.ChosenMessage(); ok && seq == 0 {
+	if chosen, ok := s.SelectedMessage(); ok && seq == 0 {
 		return chosen, ""
 	}
 	if l, loaded := r.MessageOf(seq); seq > 0 && loaded {
@@ -180,7 +180,7 @@ func (s State) reactTarget(seq uint64) (l Line, refused string) {
 		return l, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
 	}
 	for _, l := range slices.Backward(r.Lines) {
-		if !l.Mine && l.IsSaid() && !s.Personal.Ignores(l.User) && (r.CommandAt == 0 || l.Seq <= r.CommandAt) {
+		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (r.CommandAt == 0 || l.Seq <= r.CommandAt) {
 			l, _ = r.MessageOf(l.Seq)
 			return l, ""
 		}

@@ -154,7 +154,7 @@ func TestABriefPageLeavesNoHole(t *testing.T) {
 
 func TestReactTakesWhatPeopleType(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reacted("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
-	s = s.WithOwner("ada")
+	s = s.WithAccounts("ada")
 	for typed, want := range map[string]string{
 		"/react :thumbs":          "m.1+👍",
 		"/react #2 :thumbsup:":    "m.2+👍",
@@ -198,7 +198,7 @@ func TestAReactionToALongMessageIsToItsFirstPart(t *testing.T) {
 }
 
 func TestReactionsNameGuestsAsSuch(t *testing.T) {
-	s := in("go").WithOwner("eve")
+	s := in("go").WithAccounts("eve")
 	s.Personal.facts = map[string]comms.Fact{"ignore.sue": {Key: "ignore.sue", Value: "yes"}}
 	l := Line{Record: comms.Record{Kind: comms.KindMessage, Fields: `"reactions":{"👍":["bob?","eve?","sue"],"👀":["sue?"]}`}}
 	if got := fmt.Sprint(s.Reactions(l)); got != "[{👍 [bob eve?]}]" {

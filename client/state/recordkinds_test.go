@@ -53,8 +53,8 @@ func TestARecordOfANewKindShowsItsWords(t *testing.T) {
 	poll := said("go", "bob", "ada: tea or coffee?", 1)
 	poll.Fields = `"kind":"poll","ends":5`
 	s := in("go").Open("tea").Apply(poll)
-	if r := s.Room("go"); r.Mentions() != 1 || r.Lines[0].Words() != "ada: tea or coffee?" {
-		t.Errorf("%d mentions, %q", r.Mentions(), r.Lines[0].Words())
+	if r := s.Room("go"); r.Mentions() != 1 || r.Lines[0].DisplayText() != "ada: tea or coffee?" {
+		t.Errorf("%d mentions, %q", r.Mentions(), r.Lines[0].DisplayText())
 	}
 	records := s.Room("go").Records(10)
 	file, err := json.Marshal(records)

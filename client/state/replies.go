@@ -19,9 +19,9 @@ func (l Line) Text() string {
 	return text
 }
 
-// AnsweredBy returns the message that l replies to; ok is false if l is not a reply. If loaded is false, only the
+// RepliedTo returns the message that l replies to; ok is false if l is not a reply. If loaded is false, only the
 // original's author and sequence number are set.
-func (c *Conversation) AnsweredBy(l Line) (original Line, loaded, ok bool) {
+func (c *Conversation) RepliedTo(l Line) (original Line, loaded, ok bool) {
 	to, _, ok := l.Answer()
 	if !ok {
 		return original, false, false
@@ -41,14 +41,14 @@ func (c *Conversation) fetchedIndex(seq uint64) int {
 	return slices.IndexFunc(c.Answered, func(l Line) bool { return l.Seq == seq })
 }
 
-// LacksAnswered reports whether the message that l replies to is neither loaded nor requested.
-func (c *Conversation) LacksAnswered(l Line) (seq uint64, lacks bool) {
-	original, loaded, ok := c.AnsweredBy(l)
+// NeedsOriginal reports whether the message that l replies to is neither loaded nor requested.
+func (c *Conversation) NeedsOriginal(l Line) (seq uint64, lacks bool) {
+	original, loaded, ok := c.RepliedTo(l)
 	return original.Seq, ok && !loaded && c.fetchedIndex(original.Seq) < 0
 }
 
-// WithAnswered adds a message that another one replies to. While it is being fetched, rec has only a sequence number.
-func (s State) WithAnswered(room string, rec comms.Record) State {
+// WithOriginal adds a message that another one replies to. While it is being fetched, rec has only a sequence number.
+func (s State) WithOriginal(room string, rec comms.Record) State {
 	return s.Update(room, func(r *Room) {
 		r.Answered = slices.Clone(r.Answered)
 		if i := r.fetchedIndex(rec.Seq); i >= 0 {
@@ -104,7 +104,7 @@ func (s State) replyTarget(seq uint64) (original Line, refused string) {
 // the other user. It returns the zero Line if none is loaded.
 func (s State) lastToUser() Line {
 	for _, l := range slices.Backward(s.Current().Lines) {
-		if !l.Mine && l.IsSaid() && !s.Personal.Ignores(l.User) && (IsConversation(s.Active) || s.Mentioned(l.Content)) {
+		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (IsConversation(s.Active) || s.Mentioned(l.Content)) {
 			return l
 		}
 	}

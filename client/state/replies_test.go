@@ -88,7 +88,7 @@ func TestChangesReachWhatIsAnswered(t *testing.T) {
 	answer := answering("ada", "yes", far, to)
 	s := in("go").WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{answer.Record}})
 	original := func(s State) string {
-		l, loaded, ok := s.Current().AnsweredBy(s.Current().Lines[0])
+		l, loaded, ok := s.Current().RepliedTo(s.Current().Lines[0])
 		if !ok || l.User != "bob" || l.Seq != 2 {
 			t.Errorf("answered is %+v, %v", l, ok)
 		}
@@ -97,16 +97,16 @@ func TestChangesReachWhatIsAnswered(t *testing.T) {
 		}
 		return l.Text()
 	}
-	if seq, lacks := s.Current().LacksAnswered(s.Current().Lines[0]); seq != 2 || !lacks || original(s) != "?" {
+	if seq, lacks := s.Current().NeedsOriginal(s.Current().Lines[0]); seq != 2 || !lacks || original(s) != "?" {
 		t.Errorf("before it is loaded: #%d, %v", seq, lacks)
 	}
-	asked := s.WithAnswered("go", comms.Record{Seq: 2})
-	if _, lacks := asked.Current().LacksAnswered(asked.Current().Lines[0]); lacks || original(asked) != "?" {
+	asked := s.WithOriginal("go", comms.Record{Seq: 2})
+	if _, lacks := asked.Current().NeedsOriginal(asked.Current().Lines[0]); lacks || original(asked) != "?" {
 		t.Errorf("it is asked for twice")
 	}
-	loaded := asked.WithAnswered("go", said("go", "bob", "lunch?", 2).Record)
+	loaded := asked.WithOriginal("go", said("go", "bob", "lunch?", 2).Record)
 	edited := loaded.Apply(changed("bob", comms.ChangeOf(2, "dinner?"), far+1))
-	late := asked.Apply(changed("bob", comms.DeletionOf(2), far+1)).WithAnswered("go", said("go", "bob", "lunch?", 2).Record)
+	late := asked.Apply(changed("bob", comms.DeletionOf(2), far+1)).WithOriginal("go", said("go", "bob", "lunch?", 2).Record)
 	for _, c := range []struct {
 		st   State
 		want string

@@ -93,7 +93,7 @@ type Service struct {
 	Held      string          // why the shard is temporarily rejecting messages, if it is
 }
 
-// Out clears the state that is only valid while the room is joined or being joined.
-func (r *Room) Out() {
+// ClearJoined clears the state that is only valid while the room is joined or being joined.
+func (r *Room) ClearJoined() {
 	r.Joined, r.Participants, r.Service = false, Participants{}, Service{}
 }

@@ -4,10 +4,10 @@ package state
 // hard limit is 1,000.
 const softRoomLimit = 950
 
-// MakesSpace returns the direct conversation to leave before joining a new one, or "" if there is no need or no
+// RoomToEvict returns the direct conversation to leave before joining a new one, or "" if there is no need or no
 // candidate. It picks the least recently active one with no unread, unsent or draft messages. That conversation
 // reopens with its next message.
-func (s State) MakesSpace() (room string) {
+func (s State) RoomToEvict() (room string) {
 	rooms, since := 0, int64(0)
 	for _, r := range s.Rooms {
 		if !r.In() {

@@ -36,7 +36,7 @@ func TestAQuietConversationMakesSpace(t *testing.T) {
 			}
 			s.Rooms = append(s.Rooms, r)
 		}
-		if room := s.MakesSpace(); room != c.leaves {
+		if room := s.RoomToEvict(); room != c.leaves {
 			t.Errorf("%s: the user leaves %q, want %q", name, room, c.leaves)
 		}
 	}

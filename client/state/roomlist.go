@@ -136,8 +136,8 @@ func (r *Room) group() int {
 	return 0
 }
 
-// Correspondents returns the index in Mine at which the direct conversations start.
-func (l RoomList) Correspondents() int { return firstDirect(l.Mine()) }
+// FirstDirect returns the index in Mine at which the direct conversations start.
+func (l RoomList) FirstDirect() int { return firstDirect(l.Mine()) }
 
 // firstDirect returns the index of the first direct conversation, or len(rooms) if there is none.
 func firstDirect(rooms []*Room) int {

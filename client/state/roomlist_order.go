@@ -65,5 +65,5 @@ func runMove(s Screen, place string) bool {
 	return true
 }
 
-// PlaceOfOpen returns the active room's position, as passed to Move.
-func (l RoomList) PlaceOfOpen() int { return slices.Index(l.mine(), l.Current()) + 1 }
+// ActivePosition returns the active room's position, as passed to Move.
+func (l RoomList) ActivePosition() int { return slices.Index(l.mine(), l.Current()) + 1 }

@@ -68,7 +68,7 @@ func TestRoomsWithNewsFirst(t *testing.T) {
 func TestAStepMovesTheRoomInTheOwnOrder(t *testing.T) {
 	st := listed().Apply(said("music", "bob", "hello", 1)).Open("general")
 	st.NewFirst = true
-	st = st.Move(st.PlaceOfOpen() + 1)
+	st = st.Move(st.ActivePosition() + 1)
 	if st.NewFirst = false; names(st.RoomList) != "go general music tea ada+bob ada+mia" {
 		t.Errorf("the order is %s", names(st.RoomList))
 	}

@@ -70,9 +70,9 @@ type SavedMessage struct {
 	Unsure  bool   `json:"unsure,omitempty"` // it failed, but may have been stored anyway
 }
 
-// Written describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
+// DescribeUnsaved describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
 // not saved. It returns "" if there are none.
-func (s Saved) Written(before Saved) string {
+func (s Saved) DescribeUnsaved(before Saved) string {
 	var parts []string
 	unsent := 0
 	for i, m := range s.Outbox {

@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// Within encodes s as JSON of at most most bytes, which must be at least 1,000, and also returns what was kept. To
+// EncodeWithin encodes s as JSON of at most most bytes, which must be at least 1,000, and also returns what was kept. To
 // fit, it drops the oldest input history first, then the longest drafts and unsent messages, and finally all rooms
 // except the active one.
-func (s Saved) Within(most int) (text string, kept Saved) {
+func (s Saved) EncodeWithin(most int) (text string, kept Saved) {
 	for {
 		b, err := json.Marshal(s)
 		if err != nil {
@@ -60,9 +60,9 @@ func (s Saved) shrink(bytes int) Saved {
 	return s
 }
 
-// Done returns a comparable fingerprint of the parts of s that only the user's actions on this client change. The
+// Fingerprint returns a comparable fingerprint of the parts of s that only the user's actions on this client change. The
 // rest also changes when messages arrive or another client is used.
-func (s Saved) Done() string {
+func (s Saved) Fingerprint() string {
 	done := Saved{Active: s.Active, Outbox: s.Outbox, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Settings: s.Settings, Rooms: map[string]SavedRoom{}}
 	for name, r := range s.Rooms {
 		if one := (SavedRoom{Draft: r.Draft, Aside: r.Aside, Parted: r.Parted, Level: r.Level}); !reflect.ValueOf(one).IsZero() {

@@ -20,7 +20,7 @@ func TestWhatFallsAwayFirst(t *testing.T) {
 		most int
 		want string // letters of what is there: the first and the last line, the drafts of go and tea, the messages
 	}{{5000, "flgt12"}, {2900, "lgt12"}, {2000, "gt12"}, {1500, "gt1"}, {1000, "g1"}} {
-		text, kept := saved.Within(c.most)
+		text, kept := saved.EncodeWithin(c.most)
 		got := ""
 		for _, part := range []struct{ letter, text string }{{"f", `"first"`}, {"l", `"last"`}, {"g", "a draft"}, {"t", `"draft":"xxx`}, {"1", "hello"}, {"2", "x!"}} {
 			if strings.Contains(text, part.text) {
@@ -28,7 +28,7 @@ func TestWhatFallsAwayFirst(t *testing.T) {
 			}
 		}
 		var read Saved
-		if err := json.Unmarshal([]byte(text), &read); err != nil || read.Done() != kept.Done() || got != c.want || len(text) > c.most {
+		if err := json.Unmarshal([]byte(text), &read); err != nil || read.Fingerprint() != kept.Fingerprint() || got != c.want || len(text) > c.most {
 			t.Errorf("of %d bytes: %s, want %s; %v", c.most, got, c.want, err)
 		}
 	}
@@ -42,7 +42,7 @@ func TestEveryVisitFits(t *testing.T) {
 			saved.Rooms[name] = SavedRoom{Draft: rapid.String().Draw(t, "draft"), Read: 5, Visited: true}
 			saved.Outbox = append(saved.Outbox, SavedMessage{Room: name, ID: name + ".1", Text: rapid.String().Draw(t, "text")})
 		}
-		if text, _ := saved.Within(1000); len(text) > 1000 {
+		if text, _ := saved.EncodeWithin(1000); len(text) > 1000 {
 			t.Fatalf("%d bytes: %s", len(text), text)
 		}
 	})

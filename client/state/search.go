@@ -36,8 +36,8 @@ type SearchPart struct {
 	Failed     string // why the room could not be searched, if it failed
 }
 
-// Question returns the next request for the room's shard, for at most limit matches no older than since.
-func (p *SearchPart) Question(limit int, since int64) comms.SearchRoom {
+// Request returns the next request for the room's shard, for at most limit matches no older than since.
+func (p *SearchPart) Request(limit int, since int64) comms.SearchRoom {
 	return comms.SearchRoom{Room: p.Room, Text: p.Text, Before: p.From, Since: since, Limit: limit}
 }
 
@@ -142,9 +142,9 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 	return true
 }
 
-// Rest returns how long to pause after a request that lasted took. Without pauses, a search of many rooms would
+// PauseAfter returns how long to pause after a request that lasted took. Without pauses, a search of many rooms would
 // occupy a server CPU needed for messages and for other users' searches.
-func (s *Search) Rest(took time.Duration) time.Duration {
+func (s *Search) PauseAfter(took time.Duration) time.Duration {
 	if len(s.parts) < 2 {
 		return 0
 	}

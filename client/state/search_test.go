@@ -64,7 +64,7 @@ func TestASearchFindsWhatIsInAllRooms(t *testing.T) {
 		for part := search.Next(); part != nil; part = search.Next() {
 			final := slices.Clone(search.Found[:search.Final()])
 			if !search.TakeLoaded(part, s.Room(part.Room), 2) {
-				search.Take(part, searchPage(logs[part.Room], part.Question(2, 0), rapid.IntRange(1, 5).Draw(t, "looked at")))
+				search.Take(part, searchPage(logs[part.Room], part.Request(2, 0), rapid.IntRange(1, 5).Draw(t, "looked at")))
 			}
 			for i, m := range final {
 				if got := search.Found[i]; got.Room != m.Room || got.Seq != m.Seq {

@@ -47,7 +47,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		switch missing := to - from + 1; {
 		case missing >= LargeHole:
 			add(rankHole, fmt.Sprintf("%d messages between are not loaded", missing), fmt.Sprintf("%d not loaded", missing))
-		case s.Asks(r):
+		case s.CanFetch(r):
 			add(rankHole, fmt.Sprintf("%s missing, asking for them", plural(int(missing), "message")), fmt.Sprintf("%d missing, asking", missing))
 		default:
 			add(rankHole, fmt.Sprintf("%s not loaded", plural(int(missing), "message")), fmt.Sprintf("%d not loaded", missing))
@@ -126,8 +126,8 @@ func (s State) countUnsent(r *Room) (waiting, failed int) {
 	return waiting, failed
 }
 
-// Asks reports whether the client can currently fetch a room's missing records.
-func (s State) Asks(r *Room) bool { return s.Offline == "" && r.Joined }
+// CanFetch reports whether the client can currently fetch a room's missing records.
+func (s State) CanFetch(r *Room) bool { return s.Offline == "" && r.Joined }
 
 // dropCost returns the cost of shortening the segment, or of dropping it if it is already short. All segments that
 // report problems are shortened before any of them is dropped.
@@ -171,7 +171,7 @@ func fitParts(parts []statusPart, width int) string {
 func (s State) Title() string {
 	title := "px"
 	if s.Active != "" {
-		title = s.Sign(s.Active) + " · px"
+		title = s.DisplayName(s.Active) + " · px"
 	}
 	unread, mentions, _ := s.Totals()
 	switch {

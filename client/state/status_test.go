@@ -23,7 +23,7 @@ func TestEveryRecordIsKept(t *testing.T) {
 		if got := s.Room("go").Records(10); !slices.Equal(got, p.Records) {
 			t.Errorf("%s keeps\n%+v\nwant\n%+v", name, got, p.Records)
 		}
-		if got := s.Room("go").Lines[1].Words(); got != "bob set the topic: Tea at four" {
+		if got := s.Room("go").Lines[1].DisplayText(); got != "bob set the topic: Tea at four" {
 			t.Errorf("%s shows %q", name, got)
 		}
 	}

@@ -97,7 +97,7 @@ func (e accessInfo) local(user, flags string) (commands []string) {
 // instructions returns the text that explains how other users connect.
 func (e accessInfo) instructions() string {
 	if e.opts.Demo != nil {
-		return e.opts.Demo.HowIn
+		return e.opts.Demo.AccessInstructions
 	}
 	var sentences []string
 	remote := e.remote(anyUser, "")
@@ -109,7 +109,7 @@ func (e accessInfo) instructions() string {
 	}
 	_, port, _ := net.SplitHostPort(e.routers) //nolint:errcheck // px up listens there
 	// A certificate is only valid for certain addresses.
-	if host := externalAddress(e.own); len(remote) == 0 && e.opts.Serves && host != "" && e.opts.Trust == "" {
+	if host := externalAddress(e.own); len(remote) == 0 && e.opts.RunsCluster && host != "" && e.opts.Trust == "" {
 		there := net.JoinHostPort(host, port)
 		sentences = append(sentences, "For other computers, start "+cmp.Or(e.opts.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
 	}

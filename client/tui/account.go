@@ -89,7 +89,7 @@ func (a *app) Unclaim() {
 	case !s.Own():
 		a.Say("%s is not your own name; /connect asks for another", name)
 		return
-	case a.st.Waits():
+	case a.st.HasPending():
 		a.Say("%s stays yours: a message is on its way under it", name)
 		return
 	}
@@ -254,7 +254,7 @@ func (a *app) confirmKnownCluster(yes bool) {
 	}
 	routers, err := client.ParseRouters(page.Router.String())
 	if err == nil {
-		err = profile.KeepKey(page.Taken, routers, a.login.knownKey)
+		err = profile.SaveKey(page.Taken, routers, a.login.knownKey)
 	}
 	if err != nil {
 		page.Error = err.Error()

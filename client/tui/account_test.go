@@ -20,7 +20,7 @@ func visit(t *testing.T, f *fakeServer, home string, keys ...string) (a *app, sh
 		t.Setenv(v, home)
 	}
 	a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada"), Field: state.FieldName}}
-	a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.Serves = "", []string{f.addr()}, f.dial, f.own
+	a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = "", []string{f.addr()}, f.dial, f.own
 	settled := func() bool {
 		return a.session != nil && a.st.Current().Joined && a.login.listed || a.st.Page == state.PageConnect && !a.st.Connect.Busy
 	}

@@ -33,7 +33,7 @@ func inRooms(t *testing.T, f *fakeServer, rooms ...string) (a *app, until func(w
 // told reports whether some line of a room that only its reader sees has text.
 func (a *app) told(room, text string) bool {
 	for _, l := range a.st.Room(room).Lines {
-		if l.Seq == 0 && strings.Contains(l.Words(), text) {
+		if l.Seq == 0 && strings.Contains(l.DisplayText(), text) {
 			return true
 		}
 	}

@@ -62,7 +62,7 @@ func (a *app) editField(change func(state.Input) state.Input) {
 // connectFields returns the number of fields on the connect page. The server field is omitted for px up, which uses
 // its own server, and for remote users, who must not make this process dial arbitrary addresses.
 func (a *app) connectFields() int {
-	if a.opts.Serves || a.opts.Terminal != nil {
+	if a.opts.RunsCluster || a.opts.Terminal != nil {
 		return state.FieldName + 1
 	}
 	return state.FieldServer + 1
@@ -181,7 +181,7 @@ func window(in state.Input, width int) (text string, cursor int) {
 // the name and cluster for which they were written.
 func (a *app) Connect(server string) bool {
 	switch {
-	case server != "" && a.opts.Serves:
+	case server != "" && a.opts.RunsCluster:
 		return a.refuse("this client is at its own server; px client, in another terminal, goes to others")
 	case server != "" && a.opts.Terminal != nil:
 		return a.refuse("there is one server here; px client, on your own computer, goes to others")

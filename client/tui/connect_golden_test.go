@@ -19,7 +19,7 @@ func connectPages() map[string]state.State {
 		return st
 	}
 	taken := func(c *state.Connect) { c.Taken, c.Error = "ada", "the name ada belongs to somebody" }
-	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: newAccessInfo(Options{Serves: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")}).instructions()}}
+	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: newAccessInfo(Options{RunsCluster: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")}).instructions()}}
 	welcome = welcome.Apply(client.Joined{Room: "general", Users: []string{"ada"}, Count: 1, Description: "Everything and nothing"}).WithRooms([]comms.Room{{Name: "go"}, {Name: "music"}}).Open("general")
 	return map[string]state.State{
 		"welcome":     welcome,

@@ -19,8 +19,8 @@ func TestAnAlarmIsRed(t *testing.T) {
 }
 
 func TestADemoSaysItselfHowOthersComeIn(t *testing.T) {
-	demo := &Demo{HowIn: "come in", HowToWatch: "watch"}
-	if got := newAccessInfo(Options{Serves: true, Demo: demo}, "127.0.0.1:1", nil).instructions(); got != demo.HowIn {
+	demo := &Demo{AccessInstructions: "come in", MonitorInstructions: "watch"}
+	if got := newAccessInfo(Options{RunsCluster: true, Demo: demo}, "127.0.0.1:1", nil).instructions(); got != demo.AccessInstructions {
 		t.Errorf("/invite says %q", got)
 	}
 	closed := strings.Join(demo.welcome(), ", ")

@@ -19,7 +19,7 @@ type loginRequest struct {
 	claim   bool   // register the name even if it was used as a guest name before
 	persist bool   // retry until the login succeeds or is rejected, instead of timing out
 
-	minTimeout time.Duration // Options.Patience
+	minTimeout time.Duration // Options.MinTimeout
 	logIn      logIn         // Options.LogIn
 }
 

@@ -124,7 +124,7 @@ func (a *app) resumeTerminal() bool {
 	a.canvas.invalidate()
 	if err := a.screen.Resume(); err != nil {
 		a.opts.Logger.Error("the screen, taken back", "err", err)
-		a.quitting.wanted, a.opts.Serves = true, false // quitting cannot be confirmed without a screen
+		a.quitting.wanted, a.opts.RunsCluster = true, false // quitting cannot be confirmed without a screen
 		return false
 	}
 	return true

@@ -15,7 +15,7 @@ type effects struct {
 	sync.WaitGroup
 	ctx        context.Context // cancels the goroutines
 	results    chan func()     // unbuffered, because a buffered result that never ran would leak its session
-	minTimeout time.Duration   // Options.Patience
+	minTimeout time.Duration   // Options.MinTimeout
 }
 
 // start runs wait in a new goroutine, and its result in the UI goroutine.

@@ -29,4 +29,4 @@ func (a *app) lineAbove(r *state.Room, i int) *state.Line {
 }
 
 // isSelectable reports whether a line is a message that can be selected and copied.
-func (a *app) isSelectable(l state.Line) bool { return l.IsSaid() && !a.st.Personal.Hides(l) }
+func (a *app) isSelectable(l state.Line) bool { return l.IsMessage() && !a.st.Personal.Hides(l) }

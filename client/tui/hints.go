@@ -12,9 +12,9 @@ import (
 // knowing the address at which users reach them.
 var routerCommand = regexp.MustCompile(`\bpx (?:room|people|status|where|create|delete)\b`)
 
-// CommandsAt rewrites the px commands in a notice so that they work as printed: program is how px is started on this
+// RewriteCommands rewrites the px commands in a notice so that they work as printed: program is how px is started on this
 // machine, and routers and trust are as in Options.
-func CommandsAt(program, routers, trust, notice string) string {
+func RewriteCommands(program, routers, trust, notice string) string {
 	return routerCommand.ReplaceAllStringFunc(notice, func(command string) string {
 		return commandAt(routers, trust, cmp.Or(program, "px")+strings.TrimPrefix(command, "px"))
 	})

@@ -19,11 +19,11 @@ func TestCommandsInNoticesReachTheCluster(t *testing.T) {
 		{"h", "/my ca.pem", "px room --router h --tls-ca '/my ca.pem' general"},
 		{"[::1]:8080,two:1", "/etc/ca.pem", "px room --router [::1]:8080,two:1 --tls-ca /etc/ca.pem general"},
 	} {
-		if got := CommandsAt("", c.routers, c.trust, notice); !strings.Contains(got, c.want) || strings.Contains(c.want, "--router") != strings.Contains(got, "--router") {
+		if got := RewriteCommands("", c.routers, c.trust, notice); !strings.Contains(got, c.want) || strings.Contains(c.want, "--router") != strings.Contains(got, "--router") {
 			t.Errorf("%s: %s", c.routers, got)
 		}
 	}
-	if got, want := CommandsAt("./px", "h:1", "", "use px people on"), "use ./px people --router h:1 on"; got != want {
+	if got, want := RewriteCommands("./px", "h:1", "", "use px people on"), "use ./px people --router h:1 on"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

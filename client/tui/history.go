@@ -106,7 +106,7 @@ func (a *app) checkSent(room string, before uint64) {
 			}
 			messages = append(messages, page.Records...)
 		}
-		return func() { a.st = a.st.SentBefore(room, messages) }
+		return func() { a.st = a.st.PruneInputs(room, messages) }
 	})
 }
 
@@ -159,16 +159,16 @@ func (a *app) loadReplyTargets() {
 		return
 	}
 	for _, l := range r.Lines[max(0, len(r.Lines)-r.Scroll-a.drawn.lines) : len(r.Lines)-r.Scroll] {
-		seq, lacks := a.st.Current().LacksAnswered(l)
+		seq, lacks := a.st.Current().NeedsOriginal(l)
 		if !lacks {
 			continue
 		}
-		a.st = a.st.WithAnswered(r.Name, comms.Record{Seq: seq})
+		a.st = a.st.WithOriginal(r.Name, comms.Record{Seq: seq})
 		a.effects.start(func(ctx context.Context) func() {
 			page, err := s.History(ctx, comms.History{Room: r.Name, From: seq, Limit: 1})
 			return func() {
 				if err == nil && len(page.Records) == 1 && page.Records[0].Seq == seq && a.st.Room(r.Name) != nil {
-					a.st = a.st.WithAnswered(r.Name, page.Records[0])
+					a.st = a.st.WithOriginal(r.Name, page.Records[0])
 				}
 			}
 		})

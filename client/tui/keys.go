@@ -71,8 +71,8 @@ func (a *app) keyOf(name string) string {
 	return a.firstKeys[name]
 }
 
-// Sample returns the commented sample configuration, including all action names.
-func Sample() string {
+// SampleConfig returns the commented sample configuration, including all action names.
+func SampleConfig() string {
 	var names strings.Builder
 	names.WriteString("\n# Actions and the keys they have:\n")
 	for _, act := range actions() {

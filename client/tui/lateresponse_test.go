@@ -43,7 +43,7 @@ func TestALateAnswerMakesNoRoom(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a := inTwoRooms(t)
 			ask(a)
-			a.st = a.st.PutOut("tea")
+			a.st = a.st.Evict("tea")
 			if a.settle(); a.st.Room("tea") != nil {
 				t.Errorf("%s makes the room again", what)
 			}

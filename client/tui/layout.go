@@ -36,7 +36,7 @@ type cachedLayout struct {
 
 // layOut returns the rows of a message. For a multipart message, text is that of the first part.
 func (a *app) layOut(r *state.Room, l state.Line, text string, how layout) [][]cell {
-	how.incomplete = a.st.Now.Sub(l.At()) >= partsTimeout && r.LacksRest(l)
+	how.incomplete = a.st.Now.Sub(l.At()) >= partsTimeout && r.IsIncomplete(l)
 	var parts []string
 	for _, part := range r.Parts(l) {
 		parts = append(parts, part.Content)

@@ -88,7 +88,7 @@ func (a *app) logInAs(router string, request loginRequest) {
 		return
 	}
 	a.login.abandon()
-	request.minTimeout, request.logIn = a.opts.Patience, a.opts.LogIn
+	request.minTimeout, request.logIn = a.opts.MinTimeout, a.opts.LogIn
 	number := a.login.number
 	ctx, cancel := context.WithCancel(a.effects.ctx)
 	a.login.cancel = cancel
@@ -132,7 +132,7 @@ func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 	a.updateAccessInstructions()
 	a.st.LoggedIn, a.st.User, a.st.Since, a.st.HasNames = true, s.User(), a.opts.Now(), s.HasNames()
 	if s.Own() {
-		a.st = a.st.WithOwner(s.User())
+		a.st = a.st.WithAccounts(s.User())
 	}
 	if a.opts.Terminal != nil {
 		a.openRemoteState(name)
@@ -175,14 +175,14 @@ func (a *app) openRemoteState(name string) {
 
 // profileFor opens the profile that a user has at a cluster, unless it is open already.
 func (a *app) profileFor(cluster string, routers []string, name string) {
-	if err := profile.KeepRouters(routers, a.opts.Trust); err != nil {
+	if err := profile.SaveRouters(routers, a.opts.Trust); err != nil {
 		a.opts.Logger.Warn("keep the routers", "err", err)
 	}
 	if name == "" {
 		a.leaveProfile() //nolint:errcheck // it shows its own errors; guests have no profile, since their name changes
 		return
 	}
-	if err := profile.KeepUser(name, name == a.opts.User); err != nil {
+	if err := profile.SaveUser(name, name == a.opts.User); err != nil {
 		a.opts.Logger.Warn("keep the name", "err", err)
 	}
 	place := profile.Place(name, routers, cluster)
@@ -192,7 +192,7 @@ func (a *app) profileFor(cluster string, routers []string, name string) {
 		a.openProfileOf(place, name)
 	}
 	a.persist.refused = ""
-	if a.persist.profile != nil && a.persist.profile.Belong(cluster) {
+	if a.persist.profile != nil && a.persist.profile.SetCluster(cluster) {
 		a.persist.savedText = "" // force a save, to record the cluster
 	}
 	if err := profile.SetPlace(place, routers, cluster); err != nil && a.persist.blocked == nil { // otherwise a more serious error is already shown
@@ -243,13 +243,13 @@ func (a *app) openFirst() {
 	}
 }
 
-// probeFallback suggests the server at Options.Beside if it responds. It is called when the last used server does
+// probeFallback suggests the server at Options.FallbackRouter if it responds. It is called when the last used server does
 // not, since that one may be gone permanently.
 func (a *app) probeFallback(last string) {
-	if a.opts.Beside == "" || a.opts.Beside == last || last != strings.Join(a.opts.Routers, ",") { // do not second-guess an address that the user typed
+	if a.opts.FallbackRouter == "" || a.opts.FallbackRouter == last || last != strings.Join(a.opts.Routers, ",") { // do not second-guess an address that the user typed
 		return
 	}
-	opts, request := client.Options{Routers: []string{a.opts.Beside}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{minTimeout: a.opts.Patience}
+	opts, request := client.Options{Routers: []string{a.opts.FallbackRouter}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{minTimeout: a.opts.MinTimeout}
 	a.effects.start(func(ctx context.Context) func() {
 		s, err := request.newSession(ctx, opts)
 		if err != nil {
@@ -261,10 +261,10 @@ func (a *app) probeFallback(last string) {
 			switch {
 			case a.session != nil:
 			case a.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
-				page.Router = state.NewInput(a.opts.Beside)
-				page.Error = "No server answers at " + last + ", where you were last. One does at " + a.opts.Beside + ": Enter goes there."
+				page.Router = state.NewInput(a.opts.FallbackRouter)
+				page.Error = "No server answers at " + last + ", where you were last. One does at " + a.opts.FallbackRouter + ": Enter goes there."
 			case a.st.Page == state.PageChat:
-				a.Tell("No server answers at " + last + ", where you were last. One does at " + a.opts.Beside + ": /connect " + a.opts.Beside + " goes there.")
+				a.Tell("No server answers at " + last + ", where you were last. One does at " + a.opts.FallbackRouter + ": /connect " + a.opts.FallbackRouter + " goes there.")
 			}
 		}
 	})

@@ -23,7 +23,7 @@ func TestNameGivenForOnceIsNotKept(t *testing.T) {
 				a, until := visiting(t, "go", f.addr())
 				a.opts.Dial = f.dial
 				if c.kept != "" {
-					if err := profile.KeepUser(c.kept, false); err != nil {
+					if err := profile.SaveUser(c.kept, false); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -63,7 +63,7 @@ func (a *app) nameTaken(name string, reason error) {
 		a.forgetPrivate()
 	case key == nil && atLogin && a.login.knownKey == nil: // otherwise the user has already answered
 		a.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)
-		if page.Known != "" && a.opts.Serves && slices.Equal(routers, a.opts.Routers) {
+		if page.Known != "" && a.opts.RunsCluster && slices.Equal(routers, a.opts.Routers) {
 			a.confirmKnownCluster(true) // the cluster runs in this process, as with px up on another --listen address
 		}
 	}
@@ -73,7 +73,7 @@ func (a *app) nameTaken(name string, reason error) {
 func (a *app) forgetPrivate() {
 	for _, r := range a.st.Rooms {
 		if comms.IsPrivate(r.Name) {
-			a.st = a.st.PutOut(r.Name)
+			a.st = a.st.Evict(r.Name)
 		}
 	}
 	a.persist.savedAt = time.Time{} // save immediately
@@ -85,7 +85,7 @@ func (a *app) openProfileOf(place, name string) {
 	before, refusedHere := a.st.Save(), false
 	before.User, refusedHere = strings.CutSuffix(a.persist.refused, "@"+place)
 	if refusedHere {
-		a.st = a.st.FailTaken("you took it along as " + name)
+		a.st = a.st.FailInherited("you took it along as " + name)
 	}
 	a.openProfile(place, name)
 	if refusedHere {

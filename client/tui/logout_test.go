@@ -80,7 +80,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	f := serve(t, "go")
 	a, until := visiting(t, "go", f.addr())
-	a.st.Connect, a.opts.Serves = state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada")}, true
+	a.st.Connect, a.opts.RunsCluster = state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada")}, true
 	a.logIn(f.addr(), "ada", true)
 	until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
 	if a.typed("who wants tea? "); a.shouldQuit() {

@@ -34,7 +34,7 @@ func (a *app) mouse(e *tcell.EventMouse) {
 		a.Open(rooms[y])
 	case b&tcell.Button1 != 0 && x >= a.drawn.columns.rooms && x < w-a.drawn.columns.side && y < len(a.drawn.chosen):
 		a.selectMessage(a.drawn.chosen[y])
-		if _, ok := a.st.ChosenMessage(); !ok {
+		if _, ok := a.st.SelectedMessage(); !ok {
 			a.selectMessage(0)
 		}
 	}

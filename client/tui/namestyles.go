@@ -94,7 +94,7 @@ func (a *app) updateNameWidth(r *state.Room) {
 	}
 	looks.width = max(looks.width, minNames, textWidth(a.st.User)) // lower bound, which lets the loop skip short names
 	for i := max(0, len(r.Lines)-nameWidthLines); i < len(r.Lines); i++ {
-		if l := &r.Lines[i]; len(l.User)+len("?") > looks.width && l.IsSaid() && !a.st.Personal.Hides(*l) {
+		if l := &r.Lines[i]; len(l.User)+len("?") > looks.width && l.IsMessage() && !a.st.Personal.Hides(*l) {
 			looks.width = max(looks.width, textWidth(oneLine(a.st.Author(*l))))
 		}
 	}

@@ -37,7 +37,7 @@ func (a *app) alerts(before state.State, m client.Message) (ring, show bool) {
 		return false, false
 	}
 	mention := before.Mentioned(m.Content) || state.IsConversation(m.Room)
-	if r.ToldBefore(m.Record, mention) {
+	if r.AlreadyNotified(m.Record, mention) {
 		return false, false
 	}
 	return mention, mention || before.Blurred && r.Level != state.NotifyMentions

@@ -25,7 +25,7 @@ func wasHere(t *testing.T, addr, cluster string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Belong(cluster)
+	p.SetCluster(cluster)
 	if err := errors.Join(
 		p.Save(state.Saved{
 			User: "ada", Active: "go", Rooms: map[string]state.SavedRoom{"go": {Joined: true, Place: 1, Draft: "so "}},

@@ -24,8 +24,8 @@ type Outage struct {
 	unserved map[string]string // by room, the reason why no shard serves it
 }
 
-// Note updates the outage from a session event.
-func (o *Outage) Note(e client.Event) {
+// Observe updates the outage from a session event.
+func (o *Outage) Observe(e client.Event) {
 	switch e := e.(type) {
 	case client.RouterLink:
 		o.noRouter = !e.Up

@@ -52,7 +52,7 @@ func TestAnOutageIsToldOnce(t *testing.T) {
 					}
 				}
 				for _, e := range c.events {
-					o.Note(e)
+					o.Observe(e)
 					listen(time.After(2 * time.Second))
 				}
 				listen(time.After(time.Hour))

@@ -135,7 +135,7 @@ func (a *app) save(end bool) (err error) {
 	if d.blocked == nil && d.profile != nil {
 		a.saveCache(end)
 	}
-	if written := saved.Written(d.lastSaved); end && failed != nil && written != "" {
+	if written := saved.DescribeUnsaved(d.lastSaved); end && failed != nil && written != "" {
 		return fmt.Errorf("%s could not be kept: %w", written, failed)
 	}
 	return nil
@@ -153,7 +153,7 @@ func (a *app) reportSave(failed error) {
 		if d.failure = ""; strings.HasPrefix(a.st.Notice, notSaved) {
 			a.st.Notice = ""
 		}
-	case errors.Is(failed, errNoSpace) && a.st.Waits() && a.st.Unsent() == 0:
+	case errors.Is(failed, errNoSpace) && a.st.HasPending() && a.st.Unsent() == 0:
 	case failed.Error() != d.failure:
 		d.failure = failed.Error()
 		a.Say("%s%s", notSaved, d.failure)
@@ -173,7 +173,7 @@ func (a *app) saved() state.Saved {
 func (a *app) unsentText() string {
 	next := "px client"
 	switch {
-	case a.opts.Serves:
+	case a.opts.RunsCluster:
 		next = "px up"
 	case a.opts.Terminal != nil:
 		next = "visit"

@@ -15,7 +15,7 @@ import (
 const (
 	remoteSaveIdle        = 3 * time.Second  // idle time after which a remote user's state is stored
 	remoteSaveMaxDelay    = 30 * time.Second // store after this long even if the user never pauses
-	remoteSaveExitTimeout = time.Second      // wait for the final store at exit, which then continues in Options.Later
+	remoteSaveExitTimeout = time.Second      // wait for the final store at exit, which then continues in Options.RunDetached
 )
 
 // errNoSpace reports that drafts or unsent messages do not fit into the personal room's fact.
@@ -66,7 +66,7 @@ func (v *remoteState) Load() (state.Saved, error) {
 
 // Save implements saver. It only buffers the state; storeRemoteState sends it.
 func (v *remoteState) Save(s state.Saved) error {
-	now, done := time.Now(), s.Done() != v.seen.Done()
+	now, done := time.Now(), s.Fingerprint() != v.seen.Fingerprint()
 	switch {
 	case !done && v.superseded:
 		return nil
@@ -76,9 +76,9 @@ func (v *remoteState) Save(s state.Saved) error {
 	case done:
 		v.doneAt = now
 	}
-	text, kept := s.Within(comms.MaxContent)
+	text, kept := s.EncodeWithin(comms.MaxContent)
 	v.text, v.seen, v.superseded = text, s, false
-	if left := s.Written(kept); left != "" {
+	if left := s.DescribeUnsaved(kept); left != "" {
 		return fmt.Errorf("%w for %s", errNoSpace, left)
 	}
 	return v.failure
@@ -149,7 +149,7 @@ func (a *app) closeSession() (stored <-chan error) {
 		result <- nil
 	}
 	store := v.store(s)
-	a.opts.Later(func(ctx context.Context) {
+	a.opts.RunDetached(func(ctx context.Context) {
 		err := store(ctx)
 		s.Close() //nolint:errcheck // never fails
 		result <- err

@@ -20,22 +20,22 @@ var ErrNotSent = errors.New("not everything was sent")
 
 // PlainOptions configures Plain.
 type PlainOptions struct {
-	Session *client.Session // logged in; Plain does not close it
-	Room    string          // the initial room
-	Named   bool            // the user chose Room explicitly; otherwise it is the default room
-	In      io.Reader       // lines to send, and commands
-	Out     io.Writer       // receives messages and notices
+	Session        *client.Session // logged in; Plain does not close it
+	Room           string          // the initial room
+	RoomIsExplicit bool            // the user chose Room explicitly; otherwise it is the default room
+	In             io.Reader       // lines to send, and commands
+	Out            io.Writer       // receives messages and notices
 	// Script means that In is not interactive. If a room cannot be joined or created, Plain stops with an error,
 	// because the following lines were meant only for that room. A failure to join the initial room is tolerated
 	// unless Named is set.
 	Script bool
 
-	Patience time.Duration // as in Options
+	MinTimeout time.Duration // as in Options
 
-	Backlog    uint64         // how many earlier records are printed when a room is opened
-	Zone       *time.Location // used unless the account has a time zone; nil: the system's zone
-	HowIn      string         // the output of /invite in a public room; may be empty
-	HowToClaim string         // how to register the user's name; empty: px people claim
+	Backlog            uint64         // how many earlier records are printed when a room is opened
+	Zone               *time.Location // used unless the account has a time zone; nil: the system's zone
+	AccessInstructions string         // the output of /invite in a public room; may be empty
+	RegisterHint       string         // how to register the user's name; empty: px people claim
 }
 
 // Plain runs the line-mode client, for screen readers and pipes. It prints messages as they arrive, and sends input
@@ -46,8 +46,8 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
 	defer cancel()
 	p := &plainClient{
-		PlainOptions: opts, invitations: invitations{}, effects: effects{ctx: ctx, results: make(chan func()), minTimeout: opts.Patience},
-		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.HowIn}},
+		PlainOptions: opts, invitations: invitations{}, effects: effects{ctx: ctx, results: make(chan func()), minTimeout: opts.MinTimeout},
+		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.AccessInstructions}},
 		systemZone: newSystemZone(),
 	}
 	lines := make(chan InputLine)
@@ -58,7 +58,7 @@ func Plain(ctx context.Context, opts PlainOptions) error {
 	}()
 	p.join(opts.Room)
 	p.joinPersonal()
-	for !p.ended || p.st.Waits() {
+	for !p.ended || p.st.HasPending() {
 		var input <-chan InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {
 			input = lines
@@ -135,7 +135,7 @@ func (p *plainClient) join(room string) {
 				p.opening = ""
 			}
 			if err != nil {
-				p.outage.Note(client.Left{Room: room}) // a room that was never joined produces no Left event
+				p.outage.Observe(client.Left{Room: room}) // a room that was never joined produces no Left event
 				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
 			}
 			switch {
@@ -178,7 +178,7 @@ func (p *plainClient) backlogStart(ctx context.Context, room string) *comms.Posi
 func (p *plainClient) joinFailed(room string, err error) {
 	p.first = nil
 	isFirst := p.st.Active == ""
-	if p.Script && (p.Named || !isFirst) {
+	if p.Script && (p.RoomIsExplicit || !isFirst) {
 		p.endScript(room, err)
 		return
 	}
@@ -219,7 +219,7 @@ func (p *plainClient) apply(e client.Event) {
 	before := p.st
 	p.st = p.st.Apply(e)
 	p.invitations.inviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
-	p.outage.Note(e)
+	p.outage.Observe(e)
 	switch e := e.(type) {
 	case client.Joined:
 		shareJoined(p.st.Personal, e.Room, &p.effects, p.Session)
@@ -277,7 +277,7 @@ func (p *plainClient) printJoined(e client.Joined) {
 		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
 		return
 	}
-	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.OpenedBy(e.Room), p.st.Label(target))
+	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.ReopenCommand(e.Room), p.st.Label(target))
 }
 
 // printRecord prints a message, or a description of any other record.
@@ -287,7 +287,7 @@ func (p *plainClient) printRecord(m client.Message) {
 	case p.st.Personal.Silences(m.Record), p.isOld(m):
 		return
 	case m.Kind != comms.KindMessage:
-		p.Say("%s: %s", p.st.Label(m.Room), line.Words())
+		p.Say("%s: %s", p.st.Label(m.Room), line.DisplayText())
 		return
 	}
 	text := m.Content
@@ -308,7 +308,7 @@ func (p *plainClient) isOld(m client.Message) bool {
 // handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
 // discarded, because the user may have been typing it for the old room.
 func (p *plainClient) handleLeft(e client.Left) {
-	text := p.st.HasLeft(e.Room)
+	text := p.st.LeftNotice(e.Room)
 	switch {
 	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom): // the room may still exist for other users
 		text = p.st.NotIn(e.Room) + " any more"

@@ -102,7 +102,7 @@ func (p *plainClient) Help(about string) {
 
 // Quit stops reading input. Plain returns once every message is acknowledged.
 func (p *plainClient) Quit() {
-	if !p.Script && p.st.Waits() {
+	if !p.Script && p.st.HasPending() {
 		p.Say("waiting until all your messages are stored; Ctrl-C quits at once")
 	}
 	p.ended = true

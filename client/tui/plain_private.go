@@ -82,7 +82,7 @@ func (p *plainClient) followFact(fact comms.Fact, after *comms.Position) {
 // Write switches to a direct conversation, and posts a record there once it is joined.
 func (p *plainClient) Write(record client.Pending) bool {
 	if !p.Session.Own() {
-		p.Say("%s", ForOwners(cmp.Or(p.HowToClaim, "px people claim "+p.st.User)))
+		p.Say("%s", AccountRequiredText(cmp.Or(p.RegisterHint, "px people claim "+p.st.User)))
 		return false
 	}
 	if r := p.st.Room(record.Room); r != nil && r.In() {

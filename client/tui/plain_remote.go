@@ -46,8 +46,8 @@ func RemotePlain(ctx context.Context, opts RemotePlainOptions) error {
 	}
 	notice("you are " + s.User() + ", in line mode; /help lists the commands")
 	err = Plain(ctx, PlainOptions{
-		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: loadZone(strings.TrimPrefix(opts.TZ, ":")), Backlog: remoteBacklog, HowToClaim: "logging in with an SSH key",
-		HowIn: newAccessInfo(Options{Terminal: &Terminal{}, SSH: opts.SSH}, "", nil).instructions(),
+		Session: s, Room: state.General, In: in, Out: opts.Out, Zone: loadZone(strings.TrimPrefix(opts.TZ, ":")), Backlog: remoteBacklog, RegisterHint: "logging in with an SSH key",
+		AccessInstructions: newAccessInfo(Options{Terminal: &Terminal{}, SSH: opts.SSH}, "", nil).instructions(),
 	})
 	return errors.Join(err, s.Close())
 }

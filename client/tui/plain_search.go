@@ -93,7 +93,7 @@ func (p *plainClient) continueSearch() {
 				ctx, stop = context.WithTimeout(p.effects.ctx, timeout)
 				defer stop()
 			}
-			page, err := p.Session.Search(ctx, part.Question(searchPage, since))
+			page, err := p.Session.Search(ctx, part.Request(searchPage, since))
 			if err != nil {
 				silent.recordFailure(s.Search, part.Room, shard, err)
 			} else {

@@ -77,7 +77,7 @@ func TestPlainGoesOnWithoutItsFirstRoom(t *testing.T) {
 				f := serveInBubble(t, "tea")
 				ctx, s := f.session(t)
 				var out strings.Builder
-				err := Plain(ctx, PlainOptions{Session: s, Room: "typo", Named: c.named, In: strings.NewReader(c.in), Out: &out, Script: c.script})
+				err := Plain(ctx, PlainOptions{Session: s, Room: "typo", RoomIsExplicit: c.named, In: strings.NewReader(c.in), Out: &out, Script: c.script})
 				if !strings.HasPrefix(out.String(), c.want) || fmt.Sprint(err) != cmp.Or(c.err, "<nil>") {
 					t.Errorf("ended with %v, got\n%s", err, out.String())
 				}

@@ -24,7 +24,7 @@ func (i invitations) inviteIfAbsent(st state.State, e client.Event, effects *eff
 	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
 		delete(i, room)
 	}
-	user := st.Correspondent(e)
+	user := st.UserToInvite(e)
 	if user == "" || i[room] {
 		return
 	}
@@ -62,7 +62,7 @@ func (a *app) trimConversations(joined string) {
 	if !state.IsConversation(joined) || a.st.Personal.IsIn(joined) {
 		return
 	}
-	if quiet := a.st.MakesSpace(); quiet != "" && quiet != joined {
+	if quiet := a.st.RoomToEvict(); quiet != "" && quiet != joined {
 		a.leaveRoom(quiet)
 	}
 }
@@ -238,7 +238,7 @@ func (a *app) evict(room string) {
 		a.endSearch()
 	}
 	shareLeft(a.st.Personal, room, &a.effects, a.session)
-	a.st = a.st.PutOut(room)
+	a.st = a.st.Evict(room)
 	a.persist.savedAt = time.Time{} // save immediately
 	if a.st.Active != active {
 		a.join(a.st.Active)
@@ -261,7 +261,7 @@ func (a *app) abortConversation(room, reason string) {
 		written = append(written, draft)
 	}
 	line := "/msg " + comms.RoomTitle(room, a.st.User) + " " + strings.Join(written, "\n")
-	a.st = a.st.PutOut(room)
+	a.st = a.st.Evict(room)
 	if a.st.Current().Draft.Empty() {
 		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set(line) })
 	} else {
@@ -275,15 +275,17 @@ func (a *app) abortConversation(room, reason string) {
 // accountRequired starts the notice that denies a guest a private room. The remedy follows it.
 const accountRequired = "private rooms are for people whose names are their own: "
 
-// ForOwners returns the notice that private rooms require an account. claim is the command that registers one.
-func ForOwners(claim string) string { return accountRequired + claim + " makes this one yours" }
+// AccountRequiredText returns the notice that private rooms require an account. claim is the command that registers one.
+func AccountRequiredText(claim string) string {
+	return accountRequired + claim + " makes this one yours"
+}
 
-// accountRequiredText is like ForOwners for the current user. A name assigned by the router cannot be registered.
+// accountRequiredText is like AccountRequiredText for the current user. A name assigned by the router cannot be registered.
 func (a *app) accountRequiredText() string {
 	if a.persist.saver == nil {
 		return accountRequired + "/connect asks for one"
 	}
-	return ForOwners("/claim")
+	return AccountRequiredText("/claim")
 }
 
 // Write opens a direct conversation and posts a record there.

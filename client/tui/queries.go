@@ -73,7 +73,7 @@ func (a *app) Create(name, description string) bool {
 		return a.orShowError(err, func() {
 			a.st = a.st.WithRooms([]comms.Room{{Name: name, Description: description}})
 			if a.attention.keys != keys {
-				a.Say("%s is created; %s opens it", a.st.Label(name), a.st.OpenedBy(name))
+				a.Say("%s is created; %s opens it", a.st.Label(name), a.st.ReopenCommand(name))
 				return
 			}
 			a.Open(name)

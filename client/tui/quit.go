@@ -38,9 +38,9 @@ func (a *app) interrupt() {
 func (a *app) shouldQuit() bool {
 	q := &a.quitting
 	q.sawChat = q.sawChat || a.st.Page == state.PageChat
-	if q.wanted && (a.opts.Serves && q.sawChat || q.interrupted) && a.opts.Now().Sub(q.askedAt) > noticeDuration {
+	if q.wanted && (a.opts.RunsCluster && q.sawChat || q.interrupted) && a.opts.Now().Sub(q.askedAt) > noticeDuration {
 		q.wanted, q.askedAt, q.question = false, a.opts.Now(), quitStopsCluster
-		if !a.opts.Serves {
+		if !a.opts.RunsCluster {
 			q.question = a.keyOf("interrupt") + " again quits"
 		}
 		a.Say("%s", q.question)

@@ -16,7 +16,7 @@ func TestQuittingWhereOthersAreServed(t *testing.T) {
 	a, s := showing(t, 80, 24, chat())
 	defer s.Fini()
 	now := noon
-	a.opts.Now, a.opts.Serves = func() time.Time { return now }, true
+	a.opts.Now, a.opts.RunsCluster = func() time.Time { return now }, true
 	quits := func() bool {
 		a.st.Notice, a.quitting.wanted = "", true // as Ctrl-C does
 		return a.shouldQuit()
@@ -45,7 +45,7 @@ func TestQuittingWhereOthersAreServed(t *testing.T) {
 	if quits() {
 		t.Error("it ends though its user has gone on talking")
 	}
-	a.opts.Serves = false
+	a.opts.RunsCluster = false
 	if !quits() {
 		t.Error("a client alone asks")
 	}

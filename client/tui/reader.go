@@ -75,7 +75,7 @@ type lineReader struct {
 func (l *lineReader) next() (text string, more bool, err error) {
 	for {
 		if len(l.text) > comms.MaxContent {
-			at := parts.Within(string(l.text), comms.MaxContent)
+			at := parts.SplitPoint(string(l.text), comms.MaxContent)
 			text = string(l.text[:at])
 			l.text = append(l.text[:0], l.text[at:]...)
 			return text, true, nil

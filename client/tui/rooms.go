@@ -135,10 +135,10 @@ func (a *app) handleLeft(name string) {
 	}
 	if next != "" {
 		a.openRoom(next)
-		a.Say("%s", a.st.HasLeft(name))
+		a.Say("%s", a.st.LeftNotice(name))
 		return
 	}
-	a.printIn(name, fmt.Sprintf("%s; %s opens it again", a.st.HasLeft(name), a.st.OpenedBy(name))+a.hint(", ", "palette", "finds others"))
+	a.printIn(name, fmt.Sprintf("%s; %s opens it again", a.st.LeftNotice(name), a.st.ReopenCommand(name))+a.hint(", ", "palette", "finds others"))
 }
 
 // dropTyping drops keys until Enter if the active room has changed since before without the user asking, because the
@@ -158,7 +158,7 @@ func (a *app) rejectIfLeft(name string) bool {
 	if !a.st.Room(name).Parted {
 		return false
 	}
-	a.Say("%s: %s first", a.st.HasLeft(name), a.st.OpenedBy(name))
+	a.Say("%s: %s first", a.st.LeftNotice(name), a.st.ReopenCommand(name))
 	return true
 }
 
@@ -173,12 +173,12 @@ func (a *app) handleJoinError(name string, err error) {
 		a.readPersonal()
 	}
 	defer a.dropTyping(a.st)
-	a.st = a.st.Update(name, (*state.Room).Out)
+	a.st = a.st.Update(name, (*state.Room).ClearJoined)
 	var refused *client.RefusedError
 	switch {
 	case !errors.As(err, &refused):
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && a.st.Room(name).Visited && a.session != nil && !a.session.Own():
-		a.Say("%s", ForOwners("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
+		a.Say("%s", AccountRequiredText("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		a.evict(name)
@@ -219,7 +219,7 @@ func roomErrorText(label string, err error) string {
 
 // moveRoom returns an action that moves the active room within the room list.
 func moveRoom(by int) func(*app) {
-	return func(a *app) { a.st = a.st.Move(a.st.PlaceOfOpen() + by) }
+	return func(a *app) { a.st = a.st.Move(a.st.ActivePosition() + by) }
 }
 
 // Leave leaves a room at the user's request.

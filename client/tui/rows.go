@@ -41,7 +41,7 @@ type row struct {
 func (a *app) lineRows(r *state.Room, i int, c columns) (rows []row) {
 	if from, to, gap := r.Gap(i); gap {
 		what := "missing, asking for them"
-		if !a.st.Asks(r) {
+		if !a.st.CanFetch(r) {
 			what = "not loaded"
 		} else if to-from+1 >= state.LargeHole {
 			what = "more between, loading as you scroll"
@@ -95,7 +95,7 @@ func (a *app) separatorRows(r *state.Room, l state.Line, above *state.Line, c co
 func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns) []row {
 	rows, when := a.separatorRows(r, l, above, c)
 	if l.Kind == state.LineCut {
-		return append(rows, row{rule: Clean(l.Words()), style: a.theme.warn})
+		return append(rows, row{rule: Clean(l.DisplayText()), style: a.theme.warn})
 	}
 	name, text, style := a.lineText(l)
 	one, search := row{record: l.Seq}, a.st.Search
@@ -123,7 +123,7 @@ func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns
 		add(cells)
 	}
 	rows[first].name, rows[first].named = name, name != ""
-	if first == 0 && name == one.author && above.IsSaid() && !isAction(*above) && a.st.Author(*above) == a.st.Author(l) {
+	if first == 0 && name == one.author && above.IsMessage() && !isAction(*above) && a.st.Author(*above) == a.st.Author(l) {
 		rows[first].name, rows[first].named = nextSign, false
 	}
 	rows[begin].begins = l.Seq
@@ -139,7 +139,7 @@ func (a *app) textRows(r *state.Room, l state.Line, above *state.Line, c columns
 // text. A change to the room, such as a ban, is styled unlike any message, so that users cannot imitate it.
 func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	if l.Kind != comms.KindMessage && (!l.Mine || l.Seq != 0) {
-		return "", oneLine(l.Words()), a.theme.dim
+		return "", oneLine(l.DisplayText()), a.theme.dim
 	}
 	name, text, style = oneLine(a.st.Author(l)), Clean(l.Text()), a.theme.plain
 	what, isMe := strings.CutPrefix(text, "/me ")
@@ -147,7 +147,7 @@ func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 	case changesRoom(l):
 		name, text, style = "", name+" "+oneLine(text), a.theme.dim
 	case l.Kind != comms.KindMessage:
-		name, text, style = "*", Clean(l.Words()), a.theme.plain.Italic(true)
+		name, text, style = "*", Clean(l.DisplayText()), a.theme.plain.Italic(true)
 	case isMe:
 		name, text, style = "*", name+" "+what, a.theme.plain.Italic(true)
 	case strings.TrimSpace(text) == "":
@@ -174,7 +174,7 @@ func (a *app) lineText(l state.Line) (name, text string, style tcell.Style) {
 
 // quote returns the author and start of the message to which a line replies, or "" if it is not a reply.
 func (a *app) quote(r *state.Room, l state.Line) string {
-	original, loaded, ok := r.AnsweredBy(l)
+	original, loaded, ok := r.RepliedTo(l)
 	switch {
 	case !ok:
 		return ""

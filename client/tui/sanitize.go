@@ -13,9 +13,9 @@ func Clean(s string) string { return markup.Clean(s) }
 // oneLine sanitizes s and replaces its newlines with spaces, for names, topics and notices.
 func oneLine(s string) string { return strings.ReplaceAll(Clean(s), "\n", " ") }
 
-// Signed sanitizes a message and prefixes every line with its time and author, so that a continuation line cannot
+// FormatMessage sanitizes a message and prefixes every line with its time and author, so that a continuation line cannot
 // impersonate another user.
-func Signed(at time.Time, user, text string) string {
+func FormatMessage(at time.Time, user, text string) string {
 	return formatWithPrefix(at.Format("15:04 "), user, text)
 }
 

@@ -17,7 +17,7 @@ func TestSigned(t *testing.T) {
 		"/mean":            "02:38 ada: /mean",
 		"so\n/me pretends": "02:38 ada: so\n02:38 ada: /me pretends",
 	} {
-		if got := Signed(at, "ada", text); got != want {
+		if got := FormatMessage(at, "ada", text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

@@ -75,7 +75,7 @@ func (a *app) requestMatches(part *state.SearchPart) {
 	}
 	ctx, stop := context.WithTimeout(a.effects.ctx, timeout)
 	m.stop = stop
-	asked, question, rest := a.st, part.Question(searchPage, m.since), m.delay
+	asked, question, rest := a.st, part.Request(searchPage, m.since), m.delay
 	a.effects.start(func(context.Context) func() {
 		select {
 		case <-time.After(rest):
@@ -86,7 +86,7 @@ func (a *app) requestMatches(part *state.SearchPart) {
 		took := time.Since(began)
 		stop()
 		return func() {
-			m.stop, m.delay = nil, m.Rest(took)
+			m.stop, m.delay = nil, m.PauseAfter(took)
 			if err != nil {
 				m.timedOut.recordFailure(m.Search, part.Room, shard, err)
 			} else {

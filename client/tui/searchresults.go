@@ -33,8 +33,8 @@ func (a *app) layoutMatches(w, bottom int) matchList {
 	}
 	var signs []string
 	for _, room := range m.rooms {
-		signs = append(signs, a.st.Sign(room))
-		l.room = max(l.room, textWidth(a.st.Sign(room)))
+		signs = append(signs, a.st.DisplayName(room))
+		l.room = max(l.room, textWidth(a.st.DisplayName(room)))
 	}
 	if l.room = min(l.room, maxMatchRoom); w < oneRowMatch {
 		l.rows = 2
@@ -200,9 +200,9 @@ func (a *app) unsearchedText(width int) string {
 	if len(failed) == 0 || a.search.matches.scope == inRoom {
 		return ""
 	}
-	text := "not searched: " + a.st.Sign(failed[0])
+	text := "not searched: " + a.st.DisplayName(failed[0])
 	for i, room := range failed[1:] {
-		longer, rest := text+", "+a.st.Sign(room), fmt.Sprintf(" and %d more", len(failed)-1-i)
+		longer, rest := text+", "+a.st.DisplayName(room), fmt.Sprintf(" and %d more", len(failed)-1-i)
 		if textWidth(longer+rest) > width {
 			return text + rest
 		}

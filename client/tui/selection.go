@@ -79,7 +79,7 @@ func (a *app) scrollToSelected(by int) {
 // actionableSelection returns the selected message, and reports whether keys act on it. They do while the input line
 // is blank and no overlay is open.
 func (a *app) actionableSelection() (l state.Line, actionable bool) {
-	l, ok := a.st.ChosenMessage()
+	l, ok := a.st.SelectedMessage()
 	return l, ok && a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && comms.IsBlank(a.st.Current().Draft.String())
 }
 
@@ -87,7 +87,7 @@ func (a *app) actionableSelection() (l state.Line, actionable bool) {
 // delete it.
 func (a *app) fetchRole() {
 	r, s := a.st.Current(), a.session
-	if l, ok := a.st.ChosenMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
+	if l, ok := a.st.SelectedMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
 		return
 	}
 	setRole := func(role string) {

@@ -51,7 +51,7 @@ func (a *app) Set(args string) bool {
 	}
 	set, until := a.opts.Config.Set, ", also for later"
 	if a.opts.Terminal != nil {
-		set = a.opts.Config.SetHere
+		set = a.opts.Config.SetInMemory
 	}
 	if a.persist.saver == nil {
 		until = " until you leave"

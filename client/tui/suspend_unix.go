@@ -23,7 +23,7 @@ func continued() chan os.Signal {
 
 // suspend stops the process and returns to the shell until the user types fg.
 func (a *app) suspend() {
-	if a.continued == nil || a.opts.Serves || signal.Ignored(syscall.SIGTSTP) {
+	if a.continued == nil || a.opts.RunsCluster || signal.Ignored(syscall.SIGTSTP) {
 		a.Say("px is not stopped: others talk through it")
 		return
 	}

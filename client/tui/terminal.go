@@ -11,8 +11,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// KnowsTerminal reports whether the full-screen client supports a TERM value.
-func KnowsTerminal(name string) bool {
+// SupportsTerminal reports whether the full-screen client supports a TERM value.
+func SupportsTerminal(name string) bool {
 	_, err := tcell.LookupTerminfo(name)
 	return err == nil
 }

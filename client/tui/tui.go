@@ -21,21 +21,21 @@ import (
 
 // Options configures Run.
 type Options struct {
-	Routers []string    // router addresses
-	TLS     *tls.Config // nil: no TLS
-	Trust   string      // the trust root for TLS, in the form that profile.KeepRouters accepts
-	User    string      // empty: the last username, or else the connect page asks
-	Room    string      // the initial room; empty: the last active room, or else that of Config
-	Ask     bool        // show the connect page first
-	Serves  bool        // the process also runs the cluster, so quitting needs confirmation
-	Public  string      // router address for other machines; empty: that of Routers
-	Beside  string      // fallback server to suggest if Routers do not respond; may be empty
-	Command string      // the command that starts px, such as ./px; empty: px
-	SSH     string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
+	Routers         []string    // router addresses
+	TLS             *tls.Config // nil: no TLS
+	Trust           string      // the trust root for TLS, in the form that profile.SaveRouters accepts
+	User            string      // empty: the last username, or else the connect page asks
+	Room            string      // the initial room; empty: the last active room, or else that of Config
+	ShowConnectPage bool        // show the connect page first
+	RunsCluster     bool        // the process also runs the cluster, so quitting needs confirmation
+	Public          string      // router address for other machines; empty: that of Routers
+	FallbackRouter  string      // fallback server to suggest if Routers do not respond; may be empty
+	Command         string      // the command that starts px, such as ./px; empty: px
+	SSH             string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
 
 	Demo *Demo // non-nil under px demo
 
-	Patience time.Duration // minimum timeout for logins and requests; 0: the defaults of a few seconds
+	MinTimeout time.Duration // minimum timeout for logins and requests; 0: the defaults of a few seconds
 
 	// BecomeOperator grants the operator role to the session's user. It is nil unless the user runs the cluster.
 	BecomeOperator func(ctx context.Context, s *client.Session) error
@@ -47,9 +47,9 @@ type Options struct {
 	// other than User, with a device code, or with Claim set for an unregistered name, in which case its error
 	// explains why registration failed.
 	LogIn func(ctx context.Context, opts client.Options) (*client.Session, error)
-	// Later runs work that may outlive the client: saving a remote user's state while the cluster is unavailable. It
+	// RunDetached runs work that may outlive the client: saving a remote user's state while the cluster is unavailable. It
 	// must return immediately; the work ends when its ctx does. If Later is nil, the work gets one second.
-	Later func(work func(ctx context.Context))
+	RunDetached func(work func(ctx context.Context))
 
 	Config  profile.Config   // keys, theme and notifications; a remote user's saved settings replace it
 	NoColor string           // the value of NO_COLOR, if ServeTerminals has unset it
@@ -64,17 +64,17 @@ type Options struct {
 
 // Demo replaces the welcome text under px demo, where accounts and rooms do not outlive the client.
 type Demo struct {
-	HowIn      string // how other users connect
-	HowToWatch string // how to monitor the cluster
-	IsOpen     bool   // other machines can connect
+	AccessInstructions  string // how other users connect
+	MonitorInstructions string // how to monitor the cluster
+	IsOpen              bool   // other machines can connect
 }
 
 // welcome returns the demo's welcome text.
 func (d *Demo) welcome() []string {
 	if d.IsOpen {
-		return []string{d.HowIn, d.HowToWatch}
+		return []string{d.AccessInstructions, d.MonitorInstructions}
 	}
-	return []string{d.HowToWatch}
+	return []string{d.MonitorInstructions}
 }
 
 // Run runs the full-screen client until the user quits or ctx ends.
@@ -141,7 +141,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	a.st.Connect = state.Connect{Router: state.NewInput(router), Name: state.NewInput(name)}
 	a.st.Connect.GoTo(state.FieldName)
 	switch {
-	case opts.Ask:
+	case opts.ShowConnectPage:
 	case opts.Terminal != nil:
 		a.connect()
 	case name != "":

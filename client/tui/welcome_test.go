@@ -21,19 +21,19 @@ func TestHowOthersComeIn(t *testing.T) {
 		own     []net.Addr
 		want    string
 	}{
-		"px up": {Options{Serves: true}, "127.0.0.1:8080", own,
+		"px up": {Options{RunsCluster: true}, "127.0.0.1:8080", own,
 			"On this computer, others come in with px client --user NAME · For other computers, start px up --listen 192.168.1.5:8080 here, and there px client --router 192.168.1.5:8080"},
-		"px up without a network":         {Options{Serves: true}, "127.0.0.1:8080", own[:2], "On this computer, others come in with px client --user NAME"},
-		"px up at another port":           {Options{Serves: true, Command: "./px"}, "127.0.0.1:9000", nil, "On this computer, others come in with ./px client --user NAME --router 127.0.0.1:9000"},
-		"px up for other computers":       {Options{Serves: true}, "192.168.1.5:8080", own, "Others come in with px client --router 192.168.1.5:8080"},
-		"px up --public":                  {Options{Serves: true, Public: "chat.example.org:80"}, "127.0.0.1:8080", own, "Others come in with px client --router chat.example.org:80"},
-		"with a certificate":              {Options{Serves: true, Trust: profile.TrustSystem}, "chat.example.org:80", own, "Others come in with px client --router chat.example.org:80 --tls"},
+		"px up without a network":         {Options{RunsCluster: true}, "127.0.0.1:8080", own[:2], "On this computer, others come in with px client --user NAME"},
+		"px up at another port":           {Options{RunsCluster: true, Command: "./px"}, "127.0.0.1:9000", nil, "On this computer, others come in with ./px client --user NAME --router 127.0.0.1:9000"},
+		"px up for other computers":       {Options{RunsCluster: true}, "192.168.1.5:8080", own, "Others come in with px client --router 192.168.1.5:8080"},
+		"px up --public":                  {Options{RunsCluster: true, Public: "chat.example.org:80"}, "127.0.0.1:8080", own, "Others come in with px client --router chat.example.org:80"},
+		"with a certificate":              {Options{RunsCluster: true, Trust: profile.TrustSystem}, "chat.example.org:80", own, "Others come in with px client --router chat.example.org:80 --tls"},
 		"with a certificate of one's own": {Options{Trust: "/etc/px/ca.pem"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80 --tls-ca ca.pem, and a copy of /etc/px/ca.pem as ca.pem"},
-		"certificates on this computer":   {Options{Serves: true, Trust: "/ca.pem"}, "localhost:8080", own, "On this computer, others come in with px client --user NAME --tls-ca /ca.pem"},
+		"certificates on this computer":   {Options{RunsCluster: true, Trust: "/ca.pem"}, "localhost:8080", own, "On this computer, others come in with px client --user NAME --tls-ca /ca.pem"},
 		"px client":                       {Options{Command: "go run ./cmd/px"}, "localhost", own, "On this computer, others come in with go run ./cmd/px client --user NAME"},
-		"px up --ssh":                     {Options{Serves: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", own, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
-		"SSH on all addresses":            {Options{Serves: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5 · On this computer, others come in with px client --user NAME"},
-		"SSH on loopback":                 {Options{Serves: true, SSH: "127.0.0.1:2222"}, "127.0.0.1:8080", nil, "On this computer, others come in with ssh -p 2222 NAME@127.0.0.1 or px client --user NAME"},
+		"px up --ssh":                     {Options{RunsCluster: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", own, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
+		"SSH on all addresses":            {Options{RunsCluster: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5 · On this computer, others come in with px client --user NAME"},
+		"SSH on loopback":                 {Options{RunsCluster: true, SSH: "127.0.0.1:2222"}, "127.0.0.1:8080", nil, "On this computer, others come in with ssh -p 2222 NAME@127.0.0.1 or px client --user NAME"},
 		"over SSH":                        {Options{Terminal: &Terminal{}, SSH: "[::1]:2222"}, "10.0.0.7:80", own, "Others come in with ssh -p 2222 NAME@::1"},
 		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80"},
 		"some of several":                 {Options{}, "localhost:1,s2:8080", own, "Others come in with px client --router localhost:1,s2:8080"},
@@ -78,11 +78,11 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 		for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 			t.Setenv(v, home)
 		}
-		a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.Beside = "", []string{last.addr()}, f.dial, f.addr()
+		a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.FallbackRouter = "", []string{last.addr()}, f.dial, f.addr()
 		a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(last.addr()), Name: state.NewInput("ada")}}
 		a.start(last.addr(), "ada")
 		isNamed := func() bool {
-			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.Words(), "/connect "+f.addr()+" goes there") })
+			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "/connect "+f.addr()+" goes there") })
 		}
 		a.until(t, "it is named", isNamed)
 		a.st.Page = state.PageConnect // as for somebody who was never there

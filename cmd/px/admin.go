@@ -171,7 +171,7 @@ func (o *operator) grantOperator(ctx context.Context, s *client.Session) error {
 // running cluster than the reported one. A copy of a data directory has the same secret, so an operator who
 // experiments with a copy and forgets --router would otherwise change the original cluster.
 func checkDataDirCluster(c *cli.Context, report comms.StatusReport) error {
-	entries, err := sqlitelog.ReadRoll(c.String("data"))
+	entries, err := sqlitelog.ReadRegistry(c.String("data"))
 	if err != nil || hasExplicitSecret(c) || len(report.Members) == 0 {
 		return nil
 	}

@@ -39,7 +39,7 @@ func runClient(c *cli.Context) error {
 		return err
 	}
 	if c.Bool("print-config") {
-		fmt.Print(tui.Sample())
+		fmt.Print(tui.SampleConfig())
 		return nil
 	}
 	room := "" // empty: the last open room, or the configured one
@@ -66,7 +66,7 @@ func runClient(c *cli.Context) error {
 		fmt.Println("the configuration is fine")
 		return nil
 	}
-	opts := tui.Options{Ask: c.Bool("connect"), Command: selfCommand(), Patience: clientTimeout()}
+	opts := tui.Options{ShowConnectPage: c.Bool("connect"), Command: selfCommand(), MinTimeout: clientTimeout()}
 	warn := func(err error) { // The client still starts.
 		opts.Warning = strings.TrimPrefix(opts.Warning+"; "+err.Error(), "; ")
 	}
@@ -76,7 +76,7 @@ func runClient(c *cli.Context) error {
 	if config, err = config.With(c.String("profile")); err != nil {
 		warn(err)
 		configErr = errors.Join(configErr, err)
-		opts.Ask = true // The profile would have supplied the user and the router.
+		opts.ShowConnectPage = true // The profile would have supplied the user and the router.
 	}
 	config.Room = strings.TrimPrefix(config.Room, "#")
 	if c.IsSet("router") {
@@ -99,7 +99,7 @@ func runClient(c *cli.Context) error {
 			return err
 		}
 		if !c.Bool("tls") && c.String("tls-ca") == "" {
-			opts.Beside = defaultRouter
+			opts.FallbackRouter = defaultRouter
 		}
 	}
 	plain := c.Bool("plain")
@@ -157,7 +157,7 @@ func whyNoScreen() string {
 		return "input or output is no terminal"
 	case runtime.GOOS != "windows" && tui.IsLineTerminal(name):
 		return fmt.Sprintf("the terminal cannot be drawn on (TERM=%q)", name)
-	case runtime.GOOS != "windows" && !tui.KnowsTerminal(name):
+	case runtime.GOOS != "windows" && !tui.SupportsTerminal(name):
 		return fmt.Sprintf("the terminal is not known here (TERM=%q; xterm-256color may do)", name)
 	}
 	return ""
@@ -167,7 +167,7 @@ func whyNoScreen() string {
 func clientOptions(c *cli.Context, router string) tui.Options {
 	trust, _ := trustSource(c) //nolint:errcheck // the members have read the file
 	config, err := profile.LoadConfig("")
-	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: selfCommand(), Patience: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
+	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: selfCommand(), MinTimeout: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
 	if opts.User == "" {
 		opts.User = config.User
 	}

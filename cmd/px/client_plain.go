@@ -42,11 +42,11 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if interactive && user != "" {
-		if err := profile.KeepUser(user, user == config.User); err != nil {
+		if err := profile.SaveUser(user, user == config.User); err != nil {
 			fmt.Fprintln(os.Stderr, "px: the name is not kept:", err)
 		}
 	}
-	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, Named: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, Patience: clientTimeout(), HowToClaim: registerCommandLine(c, config.Router, s.User())})
+	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return errInterrupted
 	}
@@ -59,7 +59,7 @@ func registerCommandLine(c *cli.Context, routers, user string) string {
 	if err != nil {
 		trust = c.String("tls-ca")
 	}
-	return tui.CommandsAt(selfCommand(), routers, trust, "px people claim "+user)
+	return tui.RewriteCommands(selfCommand(), routers, trust, "px people claim "+user)
 }
 
 // registerAndConnect registers the name that the user typed on the first run, and logs in. If the key cannot be saved

@@ -68,7 +68,7 @@ func runDemo(c *cli.Context) (err error) {
 		neverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {
 		becomeService(c.Context, func() {})
-		opts.Said = func(text string) { fmt.Println(tui.Clean(text)) }
+		opts.OnReport = func(text string) { fmt.Println(tui.Clean(text)) }
 	}
 	fmt.Fprintln(os.Stderr, "px: starting five shards, a router and simulated people")
 	d, err := demo.Start(c.Context, program, opts)
@@ -78,7 +78,7 @@ func runDemo(c *cli.Context) (err error) {
 	defer func() { err = errors.Join(err, d.Close()) }()
 	hints := demoHints(d, selfCommand())
 	if !withClient {
-		fmt.Printf("ready demo client=%s data=%s\n%s\n%s\n", d.Router, d.Data, hints.HowIn, hints.HowToWatch)
+		fmt.Printf("ready demo client=%s data=%s\n%s\n%s\n", d.Router, d.Data, hints.AccessInstructions, hints.MonitorInstructions)
 		return d.Run(c.Context)
 	}
 	ctx, cancel := context.WithCancel(c.Context)
@@ -102,12 +102,12 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 		ways = append(ways, tui.SSHCommand(publicSSH(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
 	}
 	hints := tui.Demo{
-		HowIn:      "Friends come in with " + strings.Join(ways, ", or with "),
-		HowToWatch: fmt.Sprintf("Watch in a second terminal: %s top --router %s --data %s", px, d.Router, d.Data),
-		IsOpen:     len(ways) > 0,
+		AccessInstructions:  "Friends come in with " + strings.Join(ways, ", or with "),
+		MonitorInstructions: fmt.Sprintf("Watch in a second terminal: %s top --router %s --data %s", px, d.Router, d.Data),
+		IsOpen:              len(ways) > 0,
 	}
 	if !hints.IsOpen {
-		hints.HowIn = fmt.Sprintf("On this computer, people come in with %s client --router %s --room %s. For friends, start %[1]s demo with --listen or --ssh", px, d.Router, demo.Room)
+		hints.AccessInstructions = fmt.Sprintf("On this computer, people come in with %s client --router %s --room %s. For friends, start %[1]s demo with --listen or --ssh", px, d.Router, demo.Room)
 	}
 	return hints
 }
@@ -117,7 +117,7 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Demo) error {
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
-		Config: config, Routers: []string{d.Router}, Room: demo.Room, Serves: true, Demo: &hints, Public: d.Public, SSH: publicSSH(d.SSH, d.Public),
+		Config: config, Routers: []string{d.Router}, Room: demo.Room, RunsCluster: true, Demo: &hints, Public: d.Public, SSH: publicSSH(d.SSH, d.Public),
 		Command: selfCommand(), NoColor: os.Getenv("NO_COLOR"),
 		User: cmp.Or(user, config.User, profile.LastUser(), loginName()),
 	}

@@ -101,7 +101,7 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	if errors.As(err, &refused) {
 		return nil, refused
 	}
-	if tlsconn.Trouble(err) {
+	if tlsconn.IsConfigError(err) {
 		return nil, fmt.Errorf("router %s: %w", strings.Join(opts.Routers, ","), err)
 	}
 	var unreachable *client.UnreachableError
@@ -271,7 +271,7 @@ func fatalSessionError(e client.Event) error {
 // recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
 // a command without a timeout would wait silently.
 func recordOutage(c *cli.Context, outage *tui.Outage, e client.Event) {
-	outage.Note(e)
+	outage.Observe(e)
 	if held, is := e.(client.Held); is {
 		printRefusal(c, held.Room, held.Err)
 	}

@@ -63,7 +63,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		return err
 	}
 	notice := time.AfterFunc(drainNoticeDelay, func() {
-		fmt.Fprintf(os.Stderr, "px: %s has said nothing for %s; waiting up to %s\n", name, drainNoticeDelay, app.DrainSilent)
+		fmt.Fprintf(os.Stderr, "px: %s has said nothing for %s; waiting up to %s\n", name, drainNoticeDelay, app.DrainIdleTimeout)
 	})
 	defer notice.Stop()
 	fate := "may drain all the same"

@@ -34,7 +34,7 @@ func exportCommand() *cli.Command {
 				if err := requireRooms(ctx, log); err != nil {
 					return transfer.Summary{}, err
 				}
-				opts.LeaveOut = c.IntSlice("leave-out")
+				opts.Skip = c.IntSlice("leave-out")
 				var sum transfer.Summary
 				var err error
 				if path == "-" {

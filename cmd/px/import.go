@@ -49,7 +49,7 @@ func endImport(c *cli.Context) error {
 		return err
 	}
 	return runImport(c, "imported, without the rest:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
-		return transfer.EndWithoutRest(ctx, log, opts)
+		return transfer.AbortImport(ctx, log, opts)
 	})
 }
 

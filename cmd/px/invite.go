@@ -85,8 +85,8 @@ func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
 // createInvitation prints a code with which new users can register while registration is restricted.
 func createInvitation(c *cli.Context) error {
 	places := c.Int("places")
-	if places < 1 || places > accounts.MaxPlaces {
-		return usagef("--places is 1 to %d", accounts.MaxPlaces)
+	if places < 1 || places > accounts.MaxInvitationUses {
+		return usagef("--places is 1 to %d", accounts.MaxInvitationUses)
 	}
 	code := comms.NewDeviceCode()
 	err := changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: places})

@@ -22,7 +22,7 @@ func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const rate, slowed = 50, 600
-	const atOnce, lines = rate * app.TalkBurst, rate*app.TalkBurst + slowed
+	const atOnce, lines = rate * app.BurstSeconds, rate*app.BurstSeconds + slowed
 	startShard(t, dir, "s1", "--talk-rate", fmt.Sprint(rate))
 	router := startRouter(t, dir)
 	ada := connectTo(t, "ada", router.addr("client"))
@@ -91,13 +91,13 @@ func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
 	defer original.Close()
 	go io.Copy(io.Discard, bufio.NewReader(original)) //nolint:errcheck // it ends with the connection
 	fmt.Fprintln(original, `{"_ct":"join_room","r":"general"}`)
-	for range 4 * app.TalkBurst {
+	for range 4 * app.BurstSeconds {
 		fmt.Fprintln(original, `{"_ct":"send_message","r":"general","c":"faster"}`)
 		if _, err := eve.Post("general", "faster"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	await(t, "eve is slowed", func() bool { return len(eve.Unacknowledged()) < 2*app.TalkBurst })
+	await(t, "eve is slowed", func() bool { return len(eve.Unacknowledged()) < 2*app.BurstSeconds })
 	for range 10 {
 		start := time.Now()
 		if _, err := ada.Send(t.Context(), "general", "hello"); err != nil {

@@ -25,7 +25,7 @@ func connectAccount(ctx context.Context, c *cli.Context, opts client.Options) (*
 		if remoteUserFrom(ctx) != nil {
 			return nil, errGuest
 		}
-		return nil, errors.New(tui.ForOwners("px people claim " + opts.User))
+		return nil, errors.New(tui.AccountRequiredText("px people claim " + opts.User))
 	}
 	return s, err
 }

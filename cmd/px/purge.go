@@ -42,7 +42,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *purge)
 	}
 	defer log.Close() //nolint:errcheck // only read
 	p := &purge{operator: operator, log: log, names: accounts.New(), since: since}
-	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), p.names); err != nil {
+	if err := roomlog.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), p.names); err != nil {
 		return err
 	}
 	if p.session, err = operator.connect(); err != nil {
@@ -171,18 +171,18 @@ func (p *purge) block(ctx context.Context, names map[string]bool) (rejected []er
 
 // purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
 // closed.
-func purgeFacts(d roomlog.Deeds) []comms.Fact {
-	if d.Alone {
+func purgeFacts(d roomlog.UserActivity) []comms.Fact {
+	if d.SoleAuthor {
 		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	}
-	return d.Undoing()
+	return d.UndoFacts()
 }
 
 // describeClosedRooms returns a clause with the number of rooms that purgeFacts closes.
-func describeClosedRooms(activity []roomlog.Deeds) string {
+func describeClosedRooms(activity []roomlog.UserActivity) string {
 	n := 0
 	for _, d := range activity {
-		if d.Alone {
+		if d.SoleAuthor {
 			n++
 		}
 	}
@@ -190,16 +190,16 @@ func describeClosedRooms(activity []roomlog.Deeds) string {
 }
 
 // describeActivity summarizes how much a purge or deletion removes.
-func describeActivity(activity []roomlog.Deeds) string {
+func describeActivity(activity []roomlog.UserActivity) string {
 	messages, rooms, reactions, invitations, reports := 0, 0, 0, 0, 0
 	for _, d := range activity {
-		if d.Made {
+		if d.HasInitialTopic {
 			messages++
 		}
-		if len(d.Said) > 0 || d.Made {
+		if len(d.Messages) > 0 || d.HasInitialTopic {
 			rooms++
 		}
-		messages, reactions, invitations = messages+len(d.Said), reactions+len(d.Reactions), invitations+len(d.Invitations)
+		messages, reactions, invitations = messages+len(d.Messages), reactions+len(d.Reactions), invitations+len(d.Invitations)
 		reports += len(d.Reports)
 	}
 	sum := fmt.Sprintf("%s in %s, %s, %s", count(messages, "message"), count(rooms, "room"), count(reactions, "reaction"), count(invitations, "invitation"))

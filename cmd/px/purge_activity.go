@@ -23,12 +23,12 @@ const (
 )
 
 // findActivity returns the activity of the named users, with one entry per room.
-func (p *purge) findActivity(ctx context.Context, names map[string]bool) ([]roomlog.Deeds, error) {
+func (p *purge) findActivity(ctx context.Context, names map[string]bool) ([]roomlog.UserActivity, error) {
 	return p.findActivityIn(ctx, names, func(int) bool { return true })
 }
 
 // findActivityIn is like findActivity, but only searches the partitions for which searches returns true.
-func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.Deeds, err error) {
+func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.UserActivity, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
 	var tasks []func() error
@@ -37,7 +37,7 @@ func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 			continue
 		}
 		tasks = append(tasks, func() error {
-			return roomlog.FindDeeds(ctx, p.log, partition, by, p.since.Add(-maxClockSkew), func(d roomlog.Deeds) {
+			return roomlog.FindUserActivity(ctx, p.log, partition, by, p.since.Add(-maxClockSkew), func(d roomlog.UserActivity) {
 				mu.Lock()
 				defer mu.Unlock()
 				all = append(all, d)
@@ -50,7 +50,7 @@ func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 
 // undo reverts the activity of users who have just been blocked, by setting the facts that factsFor returns. It makes
 // a second pass once all nodes know of the block.
-func (p *purge) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.Deeds) []comms.Fact) error {
+func (p *purge) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.UserActivity) []comms.Fact) error {
 	known := time.Now().Add(blockPropagation)
 	hasReactions := map[int]bool{} // keyed by partition
 	for isLast := false; ; isLast = true {

@@ -31,8 +31,8 @@ func runRegistration(c *cli.Context) error {
 			return err
 		})
 	}
-	door := accounts.Door{State: c.Args().Get(1), Young: c.Duration("young"), For: c.Duration("for")}
-	if _, ok := accounts.ParseDoor(door.String()); !ok || c.Args().Len() != 2 || door.Young <= 0 {
+	door := accounts.Policy{State: c.Args().Get(1), MinAge: c.Duration("young"), For: c.Duration("for")}
+	if _, ok := accounts.ParsePolicy(door.String()); !ok || c.Args().Len() != 2 || door.MinAge <= 0 {
 		return usagef("px people door takes open, known, invited or shut; px people --help says what they mean")
 	}
 	return changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.SetDoor, Value: door.String()})
@@ -40,13 +40,13 @@ func runRegistration(c *cli.Context) error {
 
 // describeRegistration formats the registration policy in comms.StatusReport.Door for display.
 func describeRegistration(text string) string {
-	door, known := accounts.ParseDoor(text)
+	door, known := accounts.ParsePolicy(text)
 	if !known {
-		return accounts.DoorOpen
+		return accounts.PolicyOpen
 	}
 	words := door.State
-	if door.State != accounts.DoorShut {
-		words += fmt.Sprintf(" (names are new until they are %s old)", shortDuration(door.Young))
+	if door.State != accounts.PolicyClosed {
+		words += fmt.Sprintf(" (names are new until they are %s old)", shortDuration(door.MinAge))
 	}
 	if !door.Until.IsZero() {
 		words += ", open again " + door.Until.Format("2006-01-02 15:04")

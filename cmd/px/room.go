@@ -62,7 +62,7 @@ func roomCommand() *cli.Command {
 				}
 				return showRoom(c, room)
 			}
-			facts, err := state.OwnerFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
+			facts, err := state.ModerationFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
 			if err != nil {
 				return usagef("%s; px room --help lists what can be done", err)
 			}
@@ -194,7 +194,7 @@ const roomDryRuns = "close and history TIME"
 // confirmRoomChange calls confirm if setting the fact deletes messages.
 func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	var effect string
-	switch removes := state.Removes(fact); {
+	switch removes := state.ExpiryWarning(fact); {
 	case fact.Key == comms.FactClosed:
 		effect = "this closes #" + room + " permanently and deletes all its messages"
 	case removes != "":

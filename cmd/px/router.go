@@ -62,7 +62,7 @@ func printRouter(r *app.Router) {
 		public = " public=" + m.Client
 	}
 	hooks := ""
-	if url := r.HooksURL(); url != "" {
+	if url := r.WebhookURL(); url != "" {
 		hooks = " hooks=" + url
 	}
 	fmt.Printf("ready router client=%s http=%s gossip=%s%s%s\n", r.Addr(), cmp.Or(r.HTTPAddr(), "none"), m.Gossip, public, hooks)

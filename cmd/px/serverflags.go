@@ -30,8 +30,8 @@ func nodeFlags() []cli.Flag {
 		flag("gossip", "", "`ADDR` for gossip (default: 127.0.0.1:7946 or the next free port)"),
 		&cli.StringSliceFlag{Name: "join", Usage: "gossip `ADDR` of a member of the cluster to join; may be repeated", EnvVars: []string{env("join")}},
 		flag("rooms", "", "JSON `FILE` with the rooms that a new cluster has (default: 24 rooms that come with px)"),
-		&cli.IntFlag{Name: "talk-rate", Value: app.TalkRate, Usage: fmt.Sprintf("`N` messages a second that one person may say in a room, after %d times as many at once; 0: no limit", app.TalkBurst), EnvVars: []string{env("talk-rate")}},
-		&cli.IntFlag{Name: "crowd", Value: app.Crowd, Usage: "with `N` people in a room, name only its last speakers to them, and count the others; 0: always name all", EnvVars: []string{env("crowd")}},
+		&cli.IntFlag{Name: "talk-rate", Value: app.DefaultRateLimit, Usage: fmt.Sprintf("`N` messages a second that one person may say in a room, after %d times as many at once; 0: no limit", app.BurstSeconds), EnvVars: []string{env("talk-rate")}},
+		&cli.IntFlag{Name: "crowd", Value: app.DefaultPresenceLimit, Usage: "with `N` people in a room, name only its last speakers to them, and count the others; 0: always name all", EnvVars: []string{env("crowd")}},
 		flag("history", "", "`TIME` after which all rooms remove messages for ever, such as 30d, but private ones and those whose owners have set another (default: never)"),
 		&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, as behind a proxy, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{env("shared-address")}},
 		flag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
@@ -55,7 +55,7 @@ func pushFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{env("phones")}},
 		flag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
-		&cli.DurationFlag{Name: "phone-pause", Value: app.PhonePause, Usage: "`TIME` for which a message waits to be seen before a phone hears of it", EnvVars: []string{env("phone-pause")}},
+		&cli.DurationFlag{Name: "phone-pause", Value: app.DefaultPushDelay, Usage: "`TIME` for which a message waits to be seen before a phone hears of it", EnvVars: []string{env("phone-pause")}},
 	}
 }
 
@@ -76,9 +76,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 			return app.Config{}, err
 		}
 	}
-	cfg.Hooks, cfg.HooksURL = c.String("hooks"), strings.TrimRight(c.String("hooks-url"), "/")
-	if u, err := url.Parse(cfg.HooksURL); cfg.HooksURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		return app.Config{}, usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.HooksURL)
+	cfg.WebhookListen, cfg.WebhookURL = c.String("hooks"), strings.TrimRight(c.String("hooks-url"), "/")
+	if u, err := url.Parse(cfg.WebhookURL); cfg.WebhookURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
+		return app.Config{}, usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.WebhookURL)
 	}
 	switch value := c.String("anonymous-read"); value {
 	case "", "on": // Shards do not have the flag.
@@ -87,34 +87,34 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	default:
 		return app.Config{}, usagef("--anonymous-read %q: use on or off", value)
 	}
-	cfg.TalkRate, err = limitFlagValue(c, "talk-rate")
+	cfg.RateLimit, err = limitFlagValue(c, "talk-rate")
 	if err == nil {
-		cfg.Crowd, err = limitFlagValue(c, "crowd")
+		cfg.PresenceLimit, err = limitFlagValue(c, "crowd")
 	}
 	if err != nil {
 		return app.Config{}, err
 	}
 	if keeps := c.String("history"); keeps != "" {
-		facts, err := state.OwnerFacts("--history", "history", []string{keeps})
+		facts, err := state.ModerationFacts("--history", "history", []string{keeps})
 		if err != nil {
 			return app.Config{}, usagef("%s", err)
 		}
-		cfg.History = comms.Keeps(facts[0].Value)
+		cfg.Retention = comms.Keeps(facts[0].Value)
 	}
-	if cfg.Shared, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {
+	if cfg.LimitExempt, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {
 		return app.Config{}, err
 	}
 	var bad string
-	if cfg.Phones, bad = phone.ParseHosts(c.StringSlice("phones")); bad != "" {
+	if cfg.PushHosts, bad = phone.ParseHosts(c.StringSlice("phones")); bad != "" {
 		return app.Config{}, usagef("--phones %q: give a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
 	}
 	if path := c.String("push-token-file"); path != "" {
-		if err := readPushTokens(path, &cfg.Phones); err != nil {
+		if err := readPushTokens(path, &cfg.PushHosts); err != nil {
 			return app.Config{}, err
 		}
 	}
-	if cfg.PhonePause = c.Duration("phone-pause"); cfg.PhonePause < 0 {
-		return app.Config{}, usagef("--phone-pause %s: it cannot be below 0", cfg.PhonePause)
+	if cfg.PushDelay = c.Duration("phone-pause"); cfg.PushDelay < 0 {
+		return app.Config{}, usagef("--phone-pause %s: it cannot be below 0", cfg.PushDelay)
 	}
 	cfg.TLS, cfg.NoFenceKill, cfg.BehindProxy = secure, c.Bool("no-fence-kill"), c.Bool("behind-proxy")
 	cfg.Logger = logger

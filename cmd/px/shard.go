@@ -27,8 +27,8 @@ func shardCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			cfg.Name, cfg.Listen, cfg.Alone = c.String("name"), c.String("listen"), true
-			cfg.Start = restartCommand(commandLine(c, cfg.Place()))
+			cfg.Name, cfg.Listen, cfg.ShardsOnly = c.String("name"), c.String("listen"), true
+			cfg.RestartCommand = restartCommand(commandLine(c, cfg.StoreLocation()))
 			log, err := app.OpenLog(cfg)
 			if err != nil {
 				return ignoreCanceled(c.Context, err)

@@ -51,12 +51,12 @@ func runSSH(c *cli.Context) error {
 	}
 	becomeService(c.Context, func() {})
 	debug.SetGCPercent(sshGCPercent)
-	opts := gateway.Options{Places: c.Int("places"), Public: c.String("advertise")}
-	if opts.Places < 1 {
-		return usagef("--places %d: at least one person has to have a place", opts.Places)
+	opts := gateway.Options{MaxSessions: c.Int("places"), Public: c.String("advertise")}
+	if opts.MaxSessions < 1 {
+		return usagef("--places %d: at least one person has to have a place", opts.MaxSessions)
 	}
 	var err error
-	if opts.Shared, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {
+	if opts.LimitExempt, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {
 		return err
 	}
 	if opts.Logger, err = loggerTo(c, os.Stderr); err != nil {
@@ -175,7 +175,7 @@ func startEmbeddedSSH(ctx context.Context, c *cli.Context, cfg app.Config, route
 		return "", nil, err
 	}
 	server, err := newSSHServer(c, c.String("ssh"), gateway.Options{
-		Routers: []string{router}, Dial: dialLocalRouter(dial, cfg.Public, router), Places: defaultSSHSessions, Shared: cfg.Shared, Logger: cfg.Logger,
+		Routers: []string{router}, Dial: dialLocalRouter(dial, cfg.Public, router), MaxSessions: defaultSSHSessions, LimitExempt: cfg.LimitExempt, Logger: cfg.Logger,
 	})
 	if err != nil {
 		return "", nil, err

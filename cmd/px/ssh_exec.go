@@ -143,4 +143,4 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 }
 
 // errGuest is returned when an SSH user without an account tries to use a private room.
-var errGuest = errors.New(tui.ForOwners("a login with a key"))
+var errGuest = errors.New(tui.AccountRequiredText("a login with a key"))

@@ -42,7 +42,7 @@ func storeFlags() []cli.Flag {
 // storeConfig returns the configuration that storeFlags select.
 func storeConfig(c *cli.Context) app.Config {
 	return app.Config{
-		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), Starting: c.Context,
+		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), StartContext: c.Context,
 		NATS: app.NATS{
 			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
 			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"),

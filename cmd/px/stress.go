@@ -33,7 +33,7 @@ func stressCommand() *cli.Command {
 func profileLines() string {
 	var lines []string
 	for _, p := range stress.Profiles() {
-		lines = append(lines, "  "+p.Name+strings.Repeat(" ", 10-len(p.Name))+p.Words())
+		lines = append(lines, "  "+p.Name+strings.Repeat(" ", 10-len(p.Name))+p.Describe())
 	}
 	return strings.Join(lines, "\n")
 }
@@ -126,7 +126,7 @@ func runStress(c *cli.Context) error {
 		opts.Flood = px
 	}
 	if p.Original {
-		original := stress.Original{Px: px}
+		original := stress.Legacy{Px: px}
 		dialect, servers, opts.Guests = original, original.Addrs, px
 	}
 	if len(opts.Pids) == 0 {

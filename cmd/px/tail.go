@@ -300,7 +300,7 @@ func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r co
 	case r.Kind == comms.KindTopic:
 		_, err = fmt.Fprintf(c.App.Writer, "%s%s * %s set the topic: %s\n", prefix, at.Format("15:04"), author, tui.Clean(r.Content))
 	default:
-		_, err = fmt.Fprintln(c.App.Writer, prefix+strings.ReplaceAll(tui.Signed(at, author, r.Content), "\n", "\n"+prefix))
+		_, err = fmt.Fprintln(c.App.Writer, prefix+strings.ReplaceAll(tui.FormatMessage(at, author, r.Content), "\n", "\n"+prefix))
 	}
 	return err
 }

@@ -47,7 +47,7 @@ func runTop(c *cli.Context) error {
 			return err
 		}
 		defer s.Close() //nolint:errcheck // never fails
-		opts.Look = func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+		opts.Fetch = func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
 			ctx, cancel := context.WithTimeout(ctx, topTimeout())
 			defer cancel()
 			return requireActivity(s.Activity(ctx, focus))
@@ -58,7 +58,7 @@ func runTop(c *cli.Context) error {
 			return err
 		}
 		w := &topAdmin{c: c, routers: routers}
-		opts.Look, opts.Drain = w.fetch, w.drain
+		opts.Fetch, opts.Drain = w.fetch, w.drain
 	}
 	switch {
 	case c.Bool("json"):
@@ -140,7 +140,7 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 			err = errOldRouter
 		case refused != nil:
 			err = explainSecret(w.c, "the router at "+addr, err)
-		case tlsconn.Trouble(err):
+		case tlsconn.IsConfigError(err):
 			err = fmt.Errorf("router %s: %w", addr, err)
 		case w.reached:
 			err = fmt.Errorf("no router answers at %s", w.c.String("router"))

@@ -184,7 +184,7 @@ func TestStartCommandHasNoPasswords(t *testing.T) {
 	var got string
 	app := newApp()
 	app.Command("shard").Before = nil
-	app.Command("shard").Action = func(c *cli.Context) error { got = commandLine(c, storeConfig(c).Place()); return nil }
+	app.Command("shard").Action = func(c *cli.Context) error { got = commandLine(c, storeConfig(c).StoreLocation()); return nil }
 	args := "px shard --name s1 --data /d --no-fence-kill --join a:1 --join b:1 --log nats://hunter2@n1,u:hunter2@n2 --nats-monitor http://u:hunter2@n1:8222"
 	if err := app.Run(strings.Fields(args)); err != nil {
 		t.Fatal(err)

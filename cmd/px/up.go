@@ -58,8 +58,8 @@ func runUp(c *cli.Context) error {
 		return err
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerName(""), c.String("listen"), c.String("http")
-	cfg.Start = "it is a part of px up: end that, and start it again"
-	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.Place()) // The log may go to a file that the user does not see.
+	cfg.RestartCommand = "it is a part of px up: end that, and start it again"
+	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.StoreLocation()) // The log may go to a file that the user does not see.
 	defer notice.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))
 	if err != nil {
@@ -112,7 +112,7 @@ func runUp(c *cli.Context) error {
 	if !withClient {
 		return ignoreCanceled(c.Context, <-done)
 	}
-	opts.Serves, opts.SSH = true, sshAddress
+	opts.RunsCluster, opts.SSH = true, sshAddress
 	opts.BecomeOperator = func(ctx context.Context, s *client.Session) error {
 		self, err := newOperator(c) // Reread the secret, which may have been rotated.
 		if err != nil {

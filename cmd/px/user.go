@@ -141,7 +141,7 @@ func useKnownKey(name string, routers []string, known string) error {
 	if key == nil {
 		return cmp.Or(err, fmt.Errorf("this computer has no key for %s at %s", name, known))
 	}
-	return profile.KeepKey(name, routers, key)
+	return profile.SaveKey(name, routers, key)
 }
 
 // changeName sends an account or registration change, as --user or with the cluster secret.
@@ -169,25 +169,25 @@ func listUsers(c *cli.Context) error {
 	}
 	defer log.Close() //nolint:errcheck // only read
 	directory := accounts.New()
-	if err := roomlog.ReadNames(c.Context, log, membership.Partition(accounts.Room), directory); err != nil {
+	if err := roomlog.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), directory); err != nil {
 		return err
 	}
 	return printTable(os.Stdout, func(w io.Writer) {
 		for _, e := range directory.All() {
 			var notes []string
-			if e.Claimed && !e.Tool {
+			if e.Claimed && !e.WebhookOnly {
 				notes = append(notes, count(len(e.Devices), "key"))
 			}
-			if e.Tool || len(e.Hooks) > 0 {
-				notes = append(notes, count(len(e.Hooks), "hook"))
+			if e.WebhookOnly || len(e.Webhooks) > 0 {
+				notes = append(notes, count(len(e.Webhooks), "hook"))
 			}
 			if e.Keyless {
 				notes = append(notes, "kept for programs without a key")
 			}
-			if e.Leaves != 0 {
-				notes = append(notes, "asks to be deleted since "+time.UnixMilli(e.Leaves).Format("2006-01-02 15:04"))
+			if e.DeletionRequested != 0 {
+				notes = append(notes, "asks to be deleted since "+time.UnixMilli(e.DeletionRequested).Format("2006-01-02 15:04"))
 			}
-			if until := time.UnixMilli(e.Closed); e.Gone {
+			if until := time.UnixMilli(e.BlockedUntil); e.Deleted {
 				notes = []string{"deleted"}
 			} else if e.Blocked {
 				notes = append(notes, "blocked")

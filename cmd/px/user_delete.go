@@ -69,7 +69,7 @@ func (p *purge) deleteUser(ctx context.Context, name string) error {
 		return err
 	}
 	effects := []string{fmt.Sprintf("this deletes %s for ever, with all computers, hooks and roles, and %s, those of guests under that name, too; "+deleteLeftovers, name, describeActivity(activity))}
-	if entry.Leaves == 0 && !entry.Gone {
+	if entry.DeletionRequested == 0 && !entry.Deleted {
 		effects = append(effects, name+" has not asked for it")
 	}
 	if err := logAndConfirm(p.operator.c, "Do it?", effects...); err != nil {
@@ -78,7 +78,7 @@ func (p *purge) deleteUser(ctx context.Context, name string) error {
 	if err := p.deleteAccount(ctx, name); err != nil {
 		return err
 	}
-	if err := p.undo(ctx, names, func(d roomlog.Deeds) []comms.Fact { return append(d.Undoing(), d.Roles...) }); err != nil {
+	if err := p.undo(ctx, names, func(d roomlog.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }); err != nil {
 		return err
 	}
 	if err := p.closePersonalRoom(ctx, name); err != nil {
@@ -101,7 +101,7 @@ func (p *purge) deleteAccount(ctx context.Context, name string) error {
 		if err := p.operator.change(ctx, p.session, change); err != nil {
 			return err
 		}
-		left, err := roomlog.FormerEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
+		left, err := roomlog.RedactAccountEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
 		if err != nil || len(left) == 0 {
 			return err
 		}

@@ -28,7 +28,7 @@ func enableAccounts(c *cli.Context) error {
 	}
 	done := "names can be claimed here already"
 	if version < roomlog.VersionFacts {
-		if err := roomlog.CheckMembers(c.Context, log, roomlog.VersionFacts); err != nil {
+		if err := roomlog.CheckNodeVersions(c.Context, log, roomlog.VersionFacts); err != nil {
 			return err
 		}
 		if err := printReservedAuthors(c, log); err != nil {
@@ -44,7 +44,7 @@ func enableAccounts(c *cli.Context) error {
 	}
 	// A node of the first release may have started just before the upgrade; none can start afterwards. The upgrade is
 	// not rolled back in that case, because other nodes may already have stored an account.
-	if err := roomlog.CheckMembers(c.Context, log, roomlog.VersionFacts); err != nil {
+	if err := roomlog.CheckNodeVersions(c.Context, log, roomlog.VersionFacts); err != nil {
 		return err
 	}
 	fmt.Println(done)

@@ -28,7 +28,7 @@ func (p *purge) lostLogins(ctx context.Context, known routerLogins) (recent []re
 		if e.Claimed || e.Keyless {
 			delete(guests, e.Name)
 		}
-		if _, recorded := known.byName[e.Name]; !recorded && e.Claimed && !e.Tool && !e.Gone && !e.Operator && !e.Keyless && e.Since >= p.since.UnixMilli() {
+		if _, recorded := known.byName[e.Name]; !recorded && e.Claimed && !e.WebhookOnly && !e.Deleted && !e.Operator && !e.Keyless && e.Since >= p.since.UnixMilli() {
 			recent = append(recent, recentLogin{Arrival: comms.Arrival{User: e.Name, Time: e.Since, Own: true}, invitedBy: e.InvitedBy, since: e.Since, lost: true})
 		}
 	}
@@ -76,7 +76,7 @@ func (p *purge) eachRecent(ctx context.Context, partition int, visit func(*rooml
 			continue
 		}
 		recent := timeline.Recent[roomlog.Record]{Since: p.since.UnixMilli()}
-		for r, err := range roomlog.EachBack(ctx, p.log, partition, room.Name, comms.MaxSeq) {
+		for r, err := range roomlog.EachRecordBackward(ctx, p.log, partition, room.Name, comms.MaxSeq) {
 			if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 				return err
 			}

@@ -163,14 +163,14 @@ func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err err
 	began, search := time.Now(), state.State{}.Find(state.Query{Text: text}, smallRooms())
 	for part := search.Next(); part != nil && search.Final() < screen; part = search.Next() {
 		asked := time.Now()
-		page, err := searchPage(conn, part.Question(screen, 0))
+		page, err := searchPage(conn, part.Request(screen, 0))
 		if err != nil {
 			return 0, 0, err
 		}
 		if search.Take(part, page); first == 0 && len(search.Found) > 0 {
 			first = time.Since(began)
 		}
-		time.Sleep(search.Rest(time.Since(asked)))
+		time.Sleep(search.PauseAfter(time.Since(asked)))
 	}
 	if first == 0 {
 		return 0, 0, fmt.Errorf("%q was not found", text)

@@ -45,7 +45,7 @@ func TestSameLoadOnNATS(t *testing.T) {
 			if p.Ramp > 0 {
 				p.Ramp, p.Every = 200*time.Millisecond, 100*time.Millisecond
 			}
-			opts := stress.Options{Patience: 2 * time.Minute}
+			opts := stress.Options{DrainTimeout: 2 * time.Minute}
 			r, err := stress.Run(t.Context(), nats{addr}, p, opts)
 			// On a busy machine, the time may be over before anybody speaks.
 			for tries := 1; err == nil && name != "idle" && r.Sent == 0 && tries < 6; tries++ {

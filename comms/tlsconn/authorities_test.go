@@ -38,7 +38,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 		}
 		return err
 	}
-	if err := dial(); err == nil || !Trouble(err) {
+	if err := dial(); err == nil || !IsConfigError(err) {
 		t.Fatalf("an authority nobody named: %v", err)
 	}
 	save(t, other.CA, mine)

@@ -86,12 +86,12 @@ func (c *Certificate) Check(trusted []*Authorities, hosts ...string) error {
 	return s.verifyErr
 }
 
-// Refused returns why peers would reject the current certificate, by the criteria of the last Check. It returns nil
+// VerifyError returns why peers would reject the current certificate, by the criteria of the last Check. It returns nil
 // if they accept it until it expires.
-func (c *Certificate) Refused() error { return c.get().verifyErr }
+func (c *Certificate) VerifyError() error { return c.get().verifyErr }
 
-// Ends returns when the current certificate or its chain expires.
-func (c *Certificate) Ends() time.Time { return c.get().expires }
+// Expires returns when the current certificate or its chain expires.
+func (c *Certificate) Expires() time.Time { return c.get().expires }
 
 // Config returns a server configuration that uses this certificate, with TLS 1.2 or later.
 func (c *Certificate) Config() *tls.Config {

@@ -47,7 +47,7 @@ func newRenewal(t *testing.T) *renewal {
 // under returns an authority whose certificate the root signs.
 func (r *renewal) under(until time.Time) *testcert.Authority {
 	r.t.Helper()
-	a, err := r.root.Between(until)
+	a, err := r.root.Intermediate(until)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -133,16 +133,16 @@ func TestRenewal(t *testing.T) {
 			if !r.shown().Equal(before) {
 				t.Error("it is used")
 			}
-			if err := r.certificate.Unused(); err == nil || !strings.Contains(err.Error(), c.want) {
+			if err := r.certificate.ReloadError(); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("it is not used: %v; want %q", err, c.want)
 			}
 			r.save(cert, key)
-			if err := r.certificate.Unused(); err != nil {
+			if err := r.certificate.ReloadError(); err != nil {
 				t.Errorf("after the former one was put back: %s", err)
 			}
 			r.between.From = time.Time{}
 			r.sign(r.between, soon, "127.0.0.1")
-			if err := r.certificate.Unused(); err != nil || r.shown().Equal(before) {
+			if err := r.certificate.ReloadError(); err != nil || r.shown().Equal(before) {
 				t.Errorf("a good one is not used: %v", err)
 			}
 		})
@@ -162,7 +162,7 @@ func TestWhatOthersRefuseGivesWay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Check([]*Authorities{trusted}); err == nil || c.Refused() == nil {
+	if err := c.Check([]*Authorities{trusted}); err == nil || c.VerifyError() == nil {
 		t.Fatal("nobody trusts its authority, and it is accepted")
 	}
 	if otherFiles, err = other.Sign(time.Now().Add(time.Hour), "127.0.0.1"); err != nil {
@@ -175,7 +175,7 @@ func TestWhatOthersRefuseGivesWay(t *testing.T) {
 		}
 		save(t, to, text)
 	}
-	if err := c.Refused(); err != nil {
+	if err := c.VerifyError(); err != nil {
 		t.Error(err)
 	}
 }
@@ -185,7 +185,7 @@ func TestEndsWithItsChain(t *testing.T) {
 	r := newRenewal(t)
 	soon := time.Now().Add(time.Minute).Truncate(time.Second)
 	r.sign(r.under(soon), soon.Add(time.Hour), "127.0.0.1")
-	if ends := r.certificate.Ends(); !ends.Equal(soon) {
+	if ends := r.certificate.Expires(); !ends.Equal(soon) {
 		t.Errorf("it ends at %s, want %s", ends, soon)
 	}
 }

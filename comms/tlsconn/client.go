@@ -28,8 +28,8 @@ func (e *Error) Error() string { return e.Reason }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Trouble reports whether err is a TLS configuration problem: an *Error, or a comms.CodeTLS error.
-func Trouble(err error) bool {
+// IsConfigError reports whether err is a TLS configuration problem: an *Error, or a comms.CodeTLS error.
+func IsConfigError(err error) bool {
 	var ours *Error
 	var theirs *comms.Error
 	return errors.As(err, &ours) || errors.As(err, &theirs) && theirs.Code == comms.CodeTLS

@@ -18,8 +18,8 @@ type Conn struct {
 	transport *transport
 }
 
-// Beneath returns the underlying TCP connection, to which the result of Seal must be written.
-func (c *Conn) Beneath() net.Conn { return c.transport.Conn }
+// Underlying returns the underlying TCP connection, to which the result of Seal must be written.
+func (c *Conn) Underlying() net.Conn { return c.transport.Conn }
 
 // Seal encrypts b and appends it to dst, after any data that TLS itself needs to send. After the first call, Conn
 // itself writes nothing to the underlying connection except the close_notify alert.

@@ -18,7 +18,7 @@ func pemParts(t testing.TB) (leaf, middle, root, key string) {
 	t.Helper()
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err == nil {
-		authority, err = authority.Between(time.Now().Add(time.Hour))
+		authority, err = authority.Intermediate(time.Now().Add(time.Hour))
 	}
 	if err != nil {
 		t.Fatal(err)

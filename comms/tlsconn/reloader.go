@@ -103,8 +103,8 @@ func (f *reloader[T]) replace(stamps []fileStamp) error {
 	return nil
 }
 
-// Unused returns the error that prevents the latest files from being used, or nil if they are in use.
-func (f *reloader[T]) Unused() error {
+// ReloadError returns the error that prevents the latest files from being used, or nil if they are in use.
+func (f *reloader[T]) ReloadError() error {
 	f.get()
 	f.mu.Lock()
 	defer f.mu.Unlock()

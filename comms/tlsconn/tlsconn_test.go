@@ -153,7 +153,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 			switch {
 			case (err == nil) != (c.want == ""):
 				t.Errorf("got %v, want %q", err, c.want)
-			case err != nil && (!Trouble(err) || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), addr) || strings.Contains(err.Error(), "\n")):
+			case err != nil && (!IsConfigError(err) || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), addr) || strings.Contains(err.Error(), "\n")):
 				t.Errorf("got %q, want a line with %q and %s", err, c.want, addr)
 			}
 		})
@@ -174,7 +174,7 @@ func TestPlainClientIsTold(t *testing.T) {
 			t.Fatal(err)
 		}
 		e, err := comms.NewClientConn(nc).ReadEvent()
-		if told, ok := e.(comms.Error); !ok || told.Code != comms.CodeTLS || !strings.Contains(told.Message, "the router speaks TLS: use --tls or --tls-ca") || !Trouble(&told) {
+		if told, ok := e.(comms.Error); !ok || told.Code != comms.CodeTLS || !strings.Contains(told.Message, "the router speaks TLS: use --tls or --tls-ca") || !IsConfigError(&told) {
 			t.Errorf("told %+v, %v", e, err)
 		}
 		nc.Close() //nolint:errcheck // it was only read
@@ -191,7 +191,7 @@ func TestEndsThatReadTLSInPlain(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go io.WriteString(theirs, first) //nolint:errcheck // the read tells
 		_, err := comms.NewClientConn(ours).ReadEvent()
-		if !Trouble(err) || !strings.Contains(err.Error(), "speaks TLS") {
+		if !IsConfigError(err) || !strings.Contains(err.Error(), "speaks TLS") {
 			t.Errorf("%s: %v", name, err)
 		}
 		ours.Close()   //nolint:errcheck // a pipe
@@ -237,7 +237,7 @@ func TestHandshakeHasADeadline(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go io.Copy(io.Discard, theirs) //nolint:errcheck // until it ends
 		start = time.Now()
-		if _, err := Client(t.Context(), ours, "px.test:1", client); err == nil || Trouble(err) || time.Since(start) != comms.DialTimeout {
+		if _, err := Client(t.Context(), ours, "px.test:1", client); err == nil || IsConfigError(err) || time.Since(start) != comms.DialTimeout {
 			t.Errorf("silent server: %v after %s", err, time.Since(start))
 		}
 
@@ -301,7 +301,7 @@ func TestSealed(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				if _, err := c.Beneath().Write(b); err != nil {
+				if _, err := c.Underlying().Write(b); err != nil {
 					return err
 				}
 			}

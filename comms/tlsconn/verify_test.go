@@ -41,7 +41,7 @@ func TestOtherHosts(t *testing.T) {
 			if err == nil {
 				nc.Close() //nolint:errcheck // nothing was said
 			}
-			if (err == nil) != (c.want == "") || err != nil && (!Trouble(err) || !strings.Contains(err.Error(), c.want)) {
+			if (err == nil) != (c.want == "") || err != nil && (!IsConfigError(err) || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})

@@ -91,7 +91,7 @@ func (r *alertRoom) startRouter(t *testing.T) func(status string, hosts ...strin
 		if err == nil {
 			ctx, cancel := context.WithTimeout(t.Context(), storeTimeout)
 			defer cancel()
-			err = h.postAlerts(ctx, &caller{Hook: accounts.Hook{User: "alerts"}}, n)
+			err = h.postAlerts(ctx, &caller{Webhook: accounts.Webhook{User: "alerts"}}, n)
 		}
 		if err != nil {
 			t.Error(err)
@@ -160,7 +160,7 @@ func TestRestartedRouterLooksBackByMessages(t *testing.T) {
 
 func TestBoardMemoryIsBounded(t *testing.T) {
 	for _, mark := range []string{"✅", "🔥"} {
-		b := &alertTracker{from: &caller{Hook: accounts.Hook{User: "alerts"}}}
+		b := &alertTracker{from: &caller{Webhook: accounts.Webhook{User: "alerts"}}}
 		b.apply(comms.Record{Seq: 1, User: "alerts", ID: alertIDPrefix + "old.x", Content: "🔥 a disk"})
 		text := mark + strings.Repeat("x", 10_000)
 		for seq := range uint64(1000) {

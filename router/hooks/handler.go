@@ -99,7 +99,7 @@ func (h *Handler) quotaOf(name string) *userQuota {
 
 // caller is the webhook that a request has authenticated as.
 type caller struct {
-	accounts.Hook
+	accounts.Webhook
 	*userQuota
 	key string // comms.HookKey of the token
 }
@@ -265,7 +265,7 @@ func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error)
 	for try := range 2 {
 		for _, secret := range secrets {
 			key := comms.HookKey(secret)
-			switch hook, ok := h.Names.Hook(key); {
+			switch hook, ok := h.Names.Webhook(key); {
 			case ok && hook.Reads:
 				return nil, errReadOnly
 			case ok:
@@ -276,7 +276,7 @@ func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error)
 			h.ReadNames(req.Context())
 		}
 	}
-	if !h.Names.WasRead() {
+	if !h.Names.Loaded() {
 		return nil, errAccountsUnread
 	}
 	return nil, errNoHook

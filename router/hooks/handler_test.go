@@ -38,7 +38,7 @@ func TestNoToolKeepsOthersFromPosting(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			names.Apply(comms.Position{Seq: names.UpTo().Seq + 1}, fact, true)
+			names.Apply(comms.Position{Seq: names.LastApplied().Seq + 1}, fact, true)
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup

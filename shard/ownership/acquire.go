@@ -30,7 +30,7 @@ const (
 
 // Hold returns this shard's ownership of a partition, acquiring it on first use. The error is a *RedirectError,
 // ErrNotReady, or one that wraps roomlog.ErrRefused.
-func (k *Keeper) Hold(ctx context.Context, partition int) (Holding, error) {
+func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	s := &k.slots[partition]
 	h := s.held.Load()
 	if h != nil && k.Fresh(partition, h.Epoch) {
@@ -64,14 +64,14 @@ func (k *Keeper) Hold(ctx context.Context, partition int) (Holding, error) {
 		k.killBlocker(ctx, blocked)
 		return Holding{}, ErrNotReady
 	case !errors.As(err, &to) && !errors.Is(err, ErrNotReady):
-		k.recordOutage.Note(err, "partition", partition)
+		k.recordOutage.Observe(err, "partition", partition)
 	}
 	return got, err
 }
 
 // ownerInstead returns the shard that the table assigns a partition to, if this shard cannot reach storage and
 // another should serve the partition. Clients are redirected there immediately instead of waiting for storage.
-func (k *Keeper) ownerInstead(partition int) (where Where, ok bool) {
+func (k *Manager) ownerInstead(partition int) (where Where, ok bool) {
 	self := k.gossip.Self()
 	if !self.Cut {
 		return Where{}, false
@@ -82,7 +82,7 @@ func (k *Keeper) ownerInstead(partition int) (where Where, ok bool) {
 
 // acquireByRules follows decide for a partition that this shard does not own, until the partition is acquired or an
 // error occurs. The caller holds the slot's lock.
-func (k *Keeper) acquireByRules(ctx context.Context, partition int) (Holding, error) {
+func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, error) {
 	for range 4 {
 		v, err := k.gatherView(ctx, partition)
 		if err != nil {
@@ -115,7 +115,7 @@ func (k *Keeper) acquireByRules(ctx context.Context, partition int) (Holding, er
 }
 
 // gatherView collects the inputs of decide for a partition.
-func (k *Keeper) gatherView(ctx context.Context, partition int) (view, error) {
+func (k *Manager) gatherView(ctx context.Context, partition int) (view, error) {
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil {
 		return view{}, err
@@ -138,7 +138,7 @@ func (k *Keeper) gatherView(ctx context.Context, partition int) (view, error) {
 
 // askHolder asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
 // this shard's heartbeats advertise that it wants the partition.
-func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
+func (k *Manager) askHolder(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
 	age, wanted := k.monitor.wants.age(partition)
 	if wanted && age < wantDelay {
 		return ErrNotReady
@@ -170,7 +170,7 @@ func (k *Keeper) askHolder(ctx context.Context, partition int, holder roomlog.Ow
 }
 
 // acquire takes a partition by compare-and-swap on the owner record in v. The caller holds the slot's lock.
-func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, error) {
+func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, error) {
 	start := k.monitor.now()
 	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
 	s := &k.slots[partition]
@@ -199,7 +199,7 @@ func (k *Keeper) acquire(ctx context.Context, partition int, v view) (Holding, e
 
 // Reacquire acquires an owned partition again under a new epoch. After an append with an unknown outcome, this fences
 // off any delayed write from the old epoch.
-func (k *Keeper) Reacquire(ctx context.Context, partition int, epoch uint64) (Holding, error) {
+func (k *Manager) Reacquire(ctx context.Context, partition int, epoch uint64) (Holding, error) {
 	s := &k.slots[partition]
 	if err := s.changing.lock(ctx); err != nil {
 		return Holding{}, err
@@ -213,7 +213,7 @@ func (k *Keeper) Reacquire(ctx context.Context, partition int, epoch uint64) (Ho
 		return Holding{}, roomlog.ErrFenced
 	}
 	h, err := k.acquire(ctx, partition, v)
-	k.Refused(err)
+	k.HandleWriteError(err)
 	if now := s.held.Load(); errors.Is(err, ErrNotReady) && now != nil && now.Epoch > epoch {
 		// The partition was acquired, but so slowly that this shard may have been replaced since. The caller still
 		// needs the new epoch, and responds only with what it then reads from the log.

@@ -14,10 +14,10 @@ import (
 // killed.
 const killBlockerAfter = 500 * time.Millisecond
 
-// Refused inspects the error of a storage write, which may be nil. If another process blocked the write, the Keeper
+// HandleWriteError inspects the error of a storage write, which may be nil. If another process blocked the write, the Keeper
 // kills that process where permitted. It may be a shard that lost the race for the partition and froze inside its
 // transaction.
-func (k *Keeper) Refused(err error) {
+func (k *Manager) HandleWriteError(err error) {
 	if err == nil {
 		return
 	}
@@ -29,13 +29,13 @@ func (k *Keeper) Refused(err error) {
 
 // killBlocker kills the process that holds a partition's storage lock, if it is a shard that is gone and nothing else
 // runs in that process.
-func (k *Keeper) killBlocker(ctx context.Context, b *roomlog.BlockedError) {
+func (k *Manager) killBlocker(ctx context.Context, b *roomlog.BlockedError) {
 	if b.For < killBlockerAfter || b.OS.PID == os.Getpid() {
 		return
 	}
 	forcer, ok := k.log.(roomlog.Forcer)
 	if !ok || k.opts.NoFenceKill || b.OS.PID == 0 {
-		k.lockOutage.Note(b, "pid", b.OS.PID)
+		k.lockOutage.Observe(b, "pid", b.OS.PID)
 		return
 	}
 	entries, _ := k.log.Entries(ctx)
@@ -45,15 +45,15 @@ func (k *Keeper) killBlocker(ctx context.Context, b *roomlog.BlockedError) {
 			continue
 		}
 		if listed = true; !e.Alone || !k.monitor.Gone(e.Boot) {
-			k.lockOutage.Note(b, "pid", b.OS.PID, "member", e.Name)
+			k.lockOutage.Observe(b, "pid", b.OS.PID, "member", e.Name)
 			return
 		}
 	}
 	if !listed {
-		k.lockOutage.Note(b, "pid", b.OS.PID, "member", "on no roll")
+		k.lockOutage.Observe(b, "pid", b.OS.PID, "member", "on no roll")
 		return
 	}
 	if err := forcer.End(ctx, b); err != nil {
-		k.lockOutage.Note(fmt.Errorf("end it: %w", err), "partition", b.Partition, "pid", b.OS.PID)
+		k.lockOutage.Observe(fmt.Errorf("end it: %w", err), "partition", b.Partition, "pid", b.OS.PID)
 	}
 }

@@ -20,7 +20,7 @@ var errStorageUnreachable = errors.New("the room log does not answer")
 //
 // An error reports what is still owned at the end. The caller should shut down regardless: other shards take those
 // partitions once this shard's registry entry is removed or stalls.
-func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
+func (k *Manager) Drain(ctx context.Context, progress func(held int)) error {
 	var reporting sync.Mutex // Moves run in parallel, but calls of progress must not.
 	report := func() {
 		reporting.Lock()
@@ -51,7 +51,7 @@ func (k *Keeper) Drain(ctx context.Context, progress func(held int)) error {
 
 // releaseAll releases all remaining partitions without announcements. It calls released after each attempt, and
 // returns the reason for the last failure.
-func (k *Keeper) releaseAll(ctx context.Context, released func()) error {
+func (k *Manager) releaseAll(ctx context.Context, released func()) error {
 	ctx, stop := context.WithTimeout(ctx, finalReleaseTimeout)
 	defer stop()
 	failure := errStorageUnreachable

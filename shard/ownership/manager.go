@@ -29,11 +29,11 @@ type Options struct {
 	DrainTimeout time.Duration // 0 means 8 s
 }
 
-// Keeper manages this shard's partitions. It acquires them on first use, moves them to other shards, and detects when
+// Manager manages this shard's partitions. It acquires them on first use, moves them to other shards, and detects when
 // another shard has taken them.
-type Keeper struct {
+type Manager struct {
 	log     roomlog.Log
-	monitor *Census
+	monitor *Monitor
 	gossip  Gossip
 	peers   Peers
 	rooms   Rooms
@@ -80,15 +80,15 @@ func (l ctxLock) lock(ctx context.Context) error {
 
 func (l ctxLock) unlock() { <-l }
 
-// NewKeeper returns a Keeper. Its loops do not start until Run is called.
-func NewKeeper(log roomlog.Log, monitor *Census, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Keeper {
+// NewManager returns a Keeper. Its loops do not start until Run is called.
+func NewManager(log roomlog.Log, monitor *Monitor, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Manager {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
 	if opts.DrainTimeout == 0 {
 		opts.DrainTimeout = 8 * time.Second
 	}
-	k := &Keeper{
+	k := &Manager{
 		log: log, monitor: monitor, gossip: gossip, peers: peers, rooms: rooms, opts: opts, logger: opts.Logger,
 		movesDue:     make(chan struct{}, 1),
 		recordOutage: roomlog.NewOutage(opts.Logger, "the owner records cannot be read or written; the log is asked again", "the owner records are read again"),
@@ -103,7 +103,7 @@ func NewKeeper(log roomlog.Log, monitor *Census, gossip Gossip, peers Peers, roo
 
 // Run rereads the owner records of partitions with open rooms, moves the partitions that the table assigns to other
 // shards, and releases those that other shards want. It returns after ctx and all its goroutines have ended.
-func (k *Keeper) Run(ctx context.Context) error {
+func (k *Manager) Run(ctx context.Context) error {
 	defer k.background.end()
 	changed, stop := k.gossip.Watch()
 	defer stop()
@@ -120,7 +120,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 			return ctx.Err()
 		case <-changed:
 			signal(k.movesDue)
-		case <-k.monitor.RollRead():
+		case <-k.monitor.RegistryRead():
 			k.serveWants(ctx)
 		case <-tick.C:
 			now := time.Now()
@@ -134,19 +134,19 @@ func (k *Keeper) Run(ctx context.Context) error {
 
 // Fresh reports whether this shard may serve a partition under epoch without rereading the owner record. It takes no
 // lock and does not allocate.
-func (k *Keeper) Fresh(partition int, epoch uint64) bool {
+func (k *Manager) Fresh(partition int, epoch uint64) bool {
 	c := k.monitor
 	return k.Holds(partition, epoch) && mayServe(c.sinceBeat(), c.own.unbrokenSince.Load(), k.slots[partition].confirmedAt.Load())
 }
 
 // Holds reports whether this shard currently owns a partition under epoch. It does no I/O.
-func (k *Keeper) Holds(partition int, epoch uint64) bool {
+func (k *Manager) Holds(partition int, epoch uint64) bool {
 	h := k.slots[partition].held.Load()
 	return h != nil && h.Epoch == epoch
 }
 
 // Held returns the partitions that this shard currently owns.
-func (k *Keeper) Held() []Holding {
+func (k *Manager) Held() []Holding {
 	var held []Holding
 	for p := range k.slots {
 		if h := k.slots[p].held.Load(); h != nil {
@@ -157,11 +157,11 @@ func (k *Keeper) Held() []Holding {
 }
 
 // Outage returns the tracker of failures to access owner records. No room can be opened during such an outage.
-func (k *Keeper) Outage() *roomlog.Outage { return k.recordOutage }
+func (k *Manager) Outage() *roomlog.Outage { return k.recordOutage }
 
 // storageStateLoop tells gossip when storage becomes unreachable and when it recovers. It is separate from Run's loop
 // because SetCut blocks until gossip has the change.
-func (k *Keeper) storageStateLoop(ctx context.Context) {
+func (k *Manager) storageStateLoop(ctx context.Context) {
 	wait := storageCheckInterval
 	for {
 		select {
@@ -180,7 +180,7 @@ func (k *Keeper) storageStateLoop(ctx context.Context) {
 // storageUnreachable reports whether heartbeats have been failing for so long that no partition can be acquired or
 // released. It is false before the first heartbeat, while the shard is registering. Time during which no heartbeat
 // was attempted does not count, because the process or machine was suspended.
-func (k *Keeper) storageUnreachable() bool {
+func (k *Manager) storageUnreachable() bool {
 	c := k.monitor
 	tried := c.own.triedSince.Load()
 	return c.own.lastBeat.Load() != nil && c.sinceBeat() > unreachableAfter && tried != nil && c.since(*tried) > unreachableAfter/2

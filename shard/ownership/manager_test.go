@@ -34,7 +34,7 @@ func TestYieldOfAnUnusedPartitionIsAtOnce(t *testing.T) {
 		p := 0
 		a.mustHold(p, 0)
 		b := w.boot("b")
-		if err := b.census.Enroll(t.Context()); err != nil {
+		if err := b.census.Register(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		b.run()
@@ -117,7 +117,7 @@ func TestLostAnswerToAnAcquire(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
-		a.log.LoseAnswers(1)
+		a.log.LoseResponses(1)
 		if _, err := a.keeper.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
@@ -128,7 +128,7 @@ func TestLostAnswerToAnAcquire(t *testing.T) {
 		// And if it should be another's by then, that one gets it.
 		q := a.partitionOf(b)
 		a.setTable(a.Self())
-		a.log.LoseAnswers(1)
+		a.log.LoseResponses(1)
 		if _, err := a.keeper.Hold(t.Context(), q); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
@@ -371,7 +371,7 @@ func TestNameBelongsToOneBoot(t *testing.T) {
 		twin := w.boot("a")
 		w.nodes["a"], w.nodes["twin"] = a, twin
 		start := time.Now()
-		err := twin.census.Enroll(t.Context())
+		err := twin.census.Register(t.Context())
 		if err == nil || !strings.Contains(err.Error(), `"a"`) {
 			t.Errorf("a twin of a living shard: %v", err)
 		}
@@ -381,7 +381,7 @@ func TestNameBelongsToOneBoot(t *testing.T) {
 		// The first one stands still, and is replaced: waking, it finds the newer.
 		twin.lose(a)
 		a.log.CutOff(true)
-		if err := twin.census.Enroll(t.Context()); err != nil {
+		if err := twin.census.Register(t.Context()); err != nil {
 			t.Fatalf("after the first one fell silent: %v", err)
 		}
 		a.log.CutOff(false)

@@ -26,20 +26,20 @@ const (
 // roleShard is the role of shards in the heartbeat registry.
 const roleShard = string(membership.RoleShard)
 
-// CensusOptions configures a Census.
-type CensusOptions struct {
-	Logger *slog.Logger
-	Alive  func(boot string) bool // gossip's view (membership.Cluster.Alive); required
-	Uneasy func() bool            // reports whether gossip is currently missing responses; nil means never
+// MonitorOptions configures a Census.
+type MonitorOptions struct {
+	Logger        *slog.Logger
+	Alive         func(boot string) bool // gossip's view (membership.Cluster.Alive); required
+	ProbesFailing func() bool            // reports whether gossip is currently missing responses; nil means never
 }
 
-// Census maintains this process's entry in the heartbeat registry, and determines which other processes are gone.
+// Monitor maintains this process's entry in the heartbeat registry, and determines which other processes are gone.
 // Every shard and router has one. Processes are identified by their boot ID, which is unique to each start.
-type Census struct {
+type Monitor struct {
 	log    roomlog.Log
 	self   roomlog.Process
 	alive  func(boot string) bool // CensusOptions.Alive
-	uneasy func() bool            // CensusOptions.Uneasy
+	uneasy func() bool            // CensusOptions.ProbesFailing
 	logger *slog.Logger
 	outage *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
 	clock
@@ -65,16 +65,16 @@ type ownEntry struct {
 	unbrokenSince atomic.Int64
 }
 
-// NewCensus returns a Census for the process p, using the heartbeat registry in log.
-func NewCensus(log roomlog.Log, p roomlog.Process, opts CensusOptions) *Census {
+// NewMonitor returns a Census for the process p, using the heartbeat registry in log.
+func NewMonitor(log roomlog.Log, p roomlog.Process, opts MonitorOptions) *Monitor {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	if opts.Uneasy == nil {
-		opts.Uneasy = func() bool { return false }
+	if opts.ProbesFailing == nil {
+		opts.ProbesFailing = func() bool { return false }
 	}
-	return &Census{
-		log: log, self: p, alive: opts.Alive, uneasy: opts.Uneasy, logger: opts.Logger,
+	return &Monitor{
+		log: log, self: p, alive: opts.Alive, uneasy: opts.ProbesFailing, logger: opts.Logger,
 		outage:       roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
 		clock:        clock{origin: time.Now(), wall: time.Time.UnixNano},
 		own:          ownEntry{writing: newCtxLock()},
@@ -84,17 +84,17 @@ func NewCensus(log roomlog.Log, p roomlog.Process, opts CensusOptions) *Census {
 	}
 }
 
-// Enroll adds this process to the heartbeat registry once no other live process has its name. It waits up to 5 s for
+// Register adds this process to the heartbeat registry once no other live process has its name. It waits up to 5 s for
 // that, and then returns an error that identifies the other process. It waits up to storageStartTimeout for
 // unresponsive storage, whose servers may be starting at the same time.
-func (c *Census) Enroll(ctx context.Context) error {
+func (c *Monitor) Register(ctx context.Context) error {
 	waiting := roomlog.NewOutage(c.logger, "waiting for the room log", "")
 	for deadline := time.Now().Add(storageStartTimeout); ; {
 		err := c.register(ctx)
 		if !errors.Is(err, roomlog.ErrNoAnswer) || time.Now().After(deadline) {
 			return err
 		}
-		waiting.Note(err)
+		waiting.Observe(err)
 		if err := pause(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
@@ -102,7 +102,7 @@ func (c *Census) Enroll(ctx context.Context) error {
 }
 
 // register makes one attempt at Enroll, and fails if storage does not respond.
-func (c *Census) register(ctx context.Context) error {
+func (c *Monitor) register(ctx context.Context) error {
 	deadline := time.Now().Add(nameTimeout)
 	for checks := 1; ; checks++ {
 		holder, err := c.removeDeadEntries(ctx)
@@ -128,7 +128,7 @@ func (c *Census) register(ctx context.Context) error {
 // removeDeadEntries removes two kinds of dead processes from the registry: those with this process's name, and
 // routers killed on this machine, whose random names are never reused. It returns the entry of a live process with
 // this process's name, or nil.
-func (c *Census) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry, err error) {
+func (c *Monitor) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry, err error) {
 	entries, err := c.readRegistry(ctx)
 	if err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (c *Census) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry, 
 			}
 			// Check gossip too, because the system may hide other users' processes.
 			if known, gone := roomlog.ProcessGone(e.OS); known && gone && !c.alive(e.Boot) {
-				c.log.Strike(ctx, e.Boot) //nolint:errcheck // the next process to register tries again
+				c.log.Deregister(ctx, e.Boot) //nolint:errcheck // the next process to register tries again
 			}
 			continue
 		}
@@ -151,7 +151,7 @@ func (c *Census) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry, 
 			holder = &entries[i]
 			continue
 		}
-		if err := c.log.Strike(ctx, e.Boot); err != nil {
+		if err := c.log.Deregister(ctx, e.Boot); err != nil {
 			return nil, err
 		}
 	}
@@ -161,7 +161,7 @@ func (c *Census) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry, 
 // Run writes a heartbeat every 500 ms, which also reads the registry, until ctx ends. It reads the registry more
 // often while gossip is missing responses. If a newer process has taken the name, it returns an error that wraps
 // roomlog.ErrNameTaken, and the caller must exit.
-func (c *Census) Run(ctx context.Context) error {
+func (c *Monitor) Run(ctx context.Context) error {
 	for {
 		due := time.Now().Add(heartbeatInterval)
 		err := c.beat(ctx)
@@ -172,7 +172,7 @@ func (c *Census) Run(ctx context.Context) error {
 		case errors.Is(err, roomlog.ErrNameTaken):
 			return err
 		}
-		c.outage.Note(err)
+		c.outage.Observe(err)
 		if err := c.waitForBeat(ctx, due); err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func (c *Census) Run(ctx context.Context) error {
 
 // waitForBeat returns when the next heartbeat is due, or earlier if a want was added: the registry may be the only
 // way for the partition's owner to learn of it.
-func (c *Census) waitForBeat(ctx context.Context, due time.Time) error {
+func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 	for {
 		left := time.Until(due)
 		if left > fastReadInterval && c.uneasy() {
@@ -215,7 +215,7 @@ func signal(c chan struct{}) {
 
 // beat writes one heartbeat with the partitions that this shard wants, and records the registry entries that storage
 // returns.
-func (c *Census) beat(ctx context.Context) error {
+func (c *Monitor) beat(ctx context.Context) error {
 	if err := c.own.writing.lock(ctx); err != nil {
 		return err
 	}
@@ -240,7 +240,7 @@ func (c *Census) beat(ctx context.Context) error {
 }
 
 // sinceBeat returns how long ago the last successful heartbeat began, or the maximum duration if there was none.
-func (c *Census) sinceBeat() time.Duration {
+func (c *Monitor) sinceBeat() time.Duration {
 	if last := c.own.lastBeat.Load(); last != nil {
 		return c.since(*last)
 	}
@@ -248,7 +248,7 @@ func (c *Census) sinceBeat() time.Duration {
 }
 
 // readRegistry reads the heartbeat registry and records every entry's heartbeat.
-func (c *Census) readRegistry(ctx context.Context) ([]roomlog.Entry, error) {
+func (c *Monitor) readRegistry(ctx context.Context) ([]roomlog.Entry, error) {
 	start := time.Now()
 	entries, err := c.log.Entries(ctx)
 	if err != nil {
@@ -258,8 +258,8 @@ func (c *Census) readRegistry(ctx context.Context) ([]roomlog.Entry, error) {
 	return entries, nil
 }
 
-// RollRead returns a channel that is signalled whenever Run has read the heartbeat registry.
-func (c *Census) RollRead() <-chan struct{} { return c.registryRead }
+// RegistryRead returns a channel that is signalled whenever Run has read the heartbeat registry.
+func (c *Monitor) RegistryRead() <-chan struct{} { return c.registryRead }
 
 // silent reports whether e's process is known not to exist, or its heartbeat did not change between two registry
 // reads that are silenceTimeout apart.
@@ -267,7 +267,7 @@ func (c *Census) RollRead() <-chan struct{} { return c.registryRead }
 // If needOwnBeat is true, one of this process's heartbeats must have succeeded between those reads, and time during
 // which they failed does not count. Other processes' heartbeats may have failed for the same reason, and a storage
 // outage must not make every shard appear gone.
-func (c *Census) silent(e roomlog.Entry, needOwnBeat bool) bool {
+func (c *Monitor) silent(e roomlog.Entry, needOwnBeat bool) bool {
 	if known, gone := roomlog.ProcessGone(e.OS); known && gone {
 		return true
 	}
@@ -275,7 +275,7 @@ func (c *Census) silent(e roomlog.Entry, needOwnBeat bool) bool {
 }
 
 // heartbeatStalled is like silent, but considers only the heartbeat.
-func (c *Census) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
+func (c *Monitor) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
 	s, ok := c.heartbeats.of(e.Boot)
 	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silenceTimeout {
 		return false
@@ -292,7 +292,7 @@ func (c *Census) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
 
 // Gone reports whether a process is gone: gossip considers it dead, and it is silent in the registry, missing from
 // it, or known to have exited. Only a shard that is gone can be replaced without its consent.
-func (c *Census) Gone(boot string) bool {
+func (c *Monitor) Gone(boot string) bool {
 	if c.alive(boot) {
 		return false // classify would agree, but reads the registry first.
 	}
@@ -302,7 +302,7 @@ func (c *Census) Gone(boot string) bool {
 
 // classify reads the registry and reports whether a process is gone, and whether its heartbeat has at least stalled.
 // A stalled shard is unresponsive and may soon be gone.
-func (c *Census) classify(boot string) (gone, stalled bool) {
+func (c *Monitor) classify(boot string) (gone, stalled bool) {
 	entries, err := c.readRegistry(context.Background())
 	if err != nil {
 		return false, false
@@ -317,24 +317,24 @@ func (c *Census) classify(boot string) (gone, stalled bool) {
 }
 
 // isBeatingNow is isBeating after a fresh read of the registry.
-func (c *Census) isBeatingNow(boot string) bool {
+func (c *Monitor) isBeatingNow(boot string) bool {
 	_, err := c.readRegistry(context.Background())
 	return err == nil && c.isBeating(boot)
 }
 
 // isBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
 // the first time does not count, because its process may be dead.
-func (c *Census) isBeating(boot string) bool {
+func (c *Monitor) isBeating(boot string) bool {
 	s, ok := c.heartbeats.of(boot)
 	return ok && s.hasChanged && time.Since(s.changedAt) < heartbeatInterval+heartbeatInterval/2
 }
 
 // Outage returns the tracker of heartbeat failures.
-func (c *Census) Outage() *roomlog.Outage { return c.outage }
+func (c *Monitor) Outage() *roomlog.Outage { return c.outage }
 
 // SilentShards returns the names of the registered shards whose heartbeats have stopped, because they crashed or are
 // frozen. A shard that restarts under the same name removes its old entry.
-func (c *Census) SilentShards() (names []string) {
+func (c *Monitor) SilentShards() (names []string) {
 	for _, e := range c.heartbeats.newest() {
 		if e.Role == roleShard && c.heartbeatStalled(e, false) { // Ignore whether the process exists: it may have deregistered since the read.
 			names = append(names, e.Name)
@@ -343,14 +343,14 @@ func (c *Census) SilentShards() (names []string) {
 	return names
 }
 
-// Strike removes this process from the heartbeat registry, and should be called last. No heartbeat is written
+// Deregister removes this process from the heartbeat registry, and should be called last. No heartbeat is written
 // afterwards, because it would either report the name as taken or restore the entry permanently.
-func (c *Census) Strike(ctx context.Context) error {
+func (c *Monitor) Deregister(ctx context.Context) error {
 	c.own.deregistered.Store(true)
 	if c.own.writing.lock(ctx) == nil { // Otherwise storage is hanging in a heartbeat, and will hang in this call too.
 		defer c.own.writing.unlock()
 	}
-	return c.log.Strike(ctx, c.self.Boot)
+	return c.log.Deregister(ctx, c.self.Boot)
 }
 
 // pause sleeps for d, or returns an error if ctx ends first.

@@ -26,7 +26,7 @@ func (l *counted) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 // shard is gone that it has sent a client to and that the table does not name any more.
 func TestGoneDoesNotReadTheRollForALivingBoot(t *testing.T) {
 	log := &counted{Log: memlog.NewStore().Open()}
-	c := NewCensus(log, roomlog.Process{Name: "r1", Boot: "1"}, CensusOptions{Alive: func(boot string) bool { return boot == "2" }})
+	c := NewMonitor(log, roomlog.Process{Name: "r1", Boot: "1"}, MonitorOptions{Alive: func(boot string) bool { return boot == "2" }})
 	if c.Gone("2") || log.reads != 0 {
 		t.Errorf("one that gossip has alive: the roll was read %d times", log.reads)
 	}
@@ -45,14 +45,14 @@ func TestShardThatHasLeftIsNotMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := memlog.NewStore()
 		for _, name := range []string{"drained", "killed"} {
-			shard := NewCensus(store.Open(), roomlog.Process{Name: name, Boot: name, Role: roleShard, OS: ended}, CensusOptions{})
-			if err := shard.Enroll(t.Context()); err != nil {
+			shard := NewMonitor(store.Open(), roomlog.Process{Name: name, Boot: name, Role: roleShard, OS: ended}, MonitorOptions{})
+			if err := shard.Register(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
-		router := NewCensus(store.Open(), roomlog.Process{Name: "r1", Boot: "1"}, CensusOptions{})
+		router := NewMonitor(store.Open(), roomlog.Process{Name: "r1", Boot: "1"}, MonitorOptions{})
 		router.readRegistry(t.Context()) //nolint:errcheck // it is in memory
-		if err := store.Open().Strike(t.Context(), "drained"); err != nil {
+		if err := store.Open().Deregister(t.Context(), "drained"); err != nil {
 			t.Fatal(err)
 		}
 		if missed := router.SilentShards(); slices.Contains(missed, "drained") {

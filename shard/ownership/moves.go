@@ -19,7 +19,7 @@ const (
 )
 
 // moveLoop moves the partitions that the table assigns to other shards.
-func (k *Keeper) moveLoop(ctx context.Context) {
+func (k *Manager) moveLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -60,7 +60,7 @@ type plannedMove struct {
 
 // moveAll moves every owned partition that the table assigns to another shard, maxParallelMoves at a time. It calls
 // moved, which may be nil, after each move.
-func (k *Keeper) moveAll(ctx context.Context, draining bool, moved func()) {
+func (k *Manager) moveAll(ctx context.Context, draining bool, moved func()) {
 	forEach(ctx, k.planMoves(), maxParallelMoves, func(m plannedMove) {
 		asking, cancel := context.WithTimeout(ctx, peerTimeout)
 		ok, err := k.peers.Offer(asking, m.to.Client, m.partition, draining)
@@ -79,7 +79,7 @@ func (k *Keeper) moveAll(ctx context.Context, draining bool, moved func()) {
 
 // planMoves lists the owned partitions that the table assigns to other shards. Those that were asked for come first,
 // then those with the fewest sessions.
-func (k *Keeper) planMoves() []plannedMove {
+func (k *Manager) planMoves() []plannedMove {
 	var moves []plannedMove
 	self, table := k.gossip.Self(), k.gossip.Table()
 	for _, h := range k.Held() {
@@ -99,7 +99,7 @@ func (k *Keeper) planMoves() []plannedMove {
 
 // move hands one owned partition to another shard. If announce is true, it first notifies the sessions in the
 // partition's rooms.
-func (k *Keeper) move(ctx context.Context, partition int, to membership.Member, announce bool) error {
+func (k *Manager) move(ctx context.Context, partition int, to membership.Member, announce bool) error {
 	s := &k.slots[partition]
 	if announce {
 		if sessions, _ := k.rooms.Load(partition); sessions > 0 {
@@ -130,7 +130,7 @@ func (k *Keeper) move(ctx context.Context, partition int, to membership.Member, 
 	defer s.writing.Store(false)
 	err = k.log.Release(ctx, partition, h.Epoch, roomlog.Release{NextName: to.Name, NextAddr: to.Client, Handover: handover})
 	if err != nil {
-		k.Refused(err)
+		k.HandleWriteError(err)
 		record, readErr := k.log.Owner(ctx, partition)
 		if readErr == nil && (record.Epoch != h.Epoch || record.Released) {
 			s.held.Store(nil)
@@ -168,7 +168,7 @@ func (p *pacer) wait(ctx context.Context) error {
 
 // serveWants releases the partitions that other shards want but cannot ask for directly, provided that no clients of
 // those partitions are reaching this shard either.
-func (k *Keeper) serveWants(ctx context.Context) {
+func (k *Manager) serveWants(ctx context.Context) {
 	self := k.gossip.Self()
 	for _, e := range k.monitor.heartbeats.newest() {
 		if e.Boot == self.Boot {

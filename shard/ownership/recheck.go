@@ -13,7 +13,7 @@ const maxParallelRechecks = 8
 
 // recheckAll rereads the owner records that are due, one at a time. After a suspend, hurry makes it read several at
 // once, so that users of rooms that were taken over are redirected quickly.
-func (k *Keeper) recheckAll(ctx context.Context, hurry bool) {
+func (k *Manager) recheckAll(ctx context.Context, hurry bool) {
 	width := 1
 	if hurry {
 		width = maxParallelRechecks
@@ -26,8 +26,8 @@ func (k *Keeper) recheckAll(ctx context.Context, hurry bool) {
 // other shard takes the partition. If a room is open, an unreadable record or one restored from a backup should still
 // be noticed soon. Otherwise, skipping lets the log close the partition's resources. Nothing is skipped during an
 // outage, because a successful read is what ends it.
-func (k *Keeper) canSkipRecheck(h Holding) bool {
-	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Lasts() {
+func (k *Manager) canSkipRecheck(h Holding) bool {
+	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Active() {
 		return false
 	}
 	readAgo := time.Duration(k.monitor.monotonic(k.monitor.now()) - k.slots[h.Partition].confirmedAt.Load())
@@ -36,11 +36,11 @@ func (k *Keeper) canSkipRecheck(h Holding) bool {
 
 // Recheck rereads a partition's owner record immediately. Call it when a client has seen a later sequence than this
 // shard, which suggests that another shard has taken over.
-func (k *Keeper) Recheck(partition int) { k.recheck(k.background.ctx, partition) }
+func (k *Manager) Recheck(partition int) { k.recheck(k.background.ctx, partition) }
 
 // recheck rereads the owner record of an owned partition, and reports whether this shard still owns it. If the record
 // names another owner, it calls Rooms.Lost.
-func (k *Keeper) recheck(ctx context.Context, partition int) bool {
+func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	s := &k.slots[partition]
 	h := s.held.Load()
 	if h == nil {
@@ -49,10 +49,10 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 	start := k.monitor.now()
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil {
-		k.recordOutage.Note(err, "partition", partition)
+		k.recordOutage.Observe(err, "partition", partition)
 		return false
 	}
-	k.recordOutage.Note(nil)
+	k.recordOutage.Observe(nil)
 	if record.Epoch == h.Epoch && !record.Released {
 		s.confirmedAt.Store(k.monitor.monotonic(start))
 		return k.monitor.since(start) < freshnessWindow // Otherwise this process may have been frozen and replaced after the read.
@@ -70,7 +70,7 @@ func (k *Keeper) recheck(ctx context.Context, partition int) bool {
 
 // recheckBriefly is recheck with a timeout of peerTimeout if this shard is marked as cut off from storage. The record
 // may still be readable then: where the registry is a separate stream, heartbeats can fail on their own.
-func (k *Keeper) recheckBriefly(ctx context.Context, partition int, cut bool) bool {
+func (k *Manager) recheckBriefly(ctx context.Context, partition int, cut bool) bool {
 	if cut {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, peerTimeout)
@@ -90,7 +90,7 @@ func whereFrom(o roomlog.Owner) Where {
 // Fenced handles an append under epoch that storage has fenced off. It calls Rooms.Lost even if this shard owns the
 // partition under another epoch. Otherwise the server would keep using the old epoch, and all its appends would be
 // fenced.
-func (k *Keeper) Fenced(partition int, epoch uint64) {
+func (k *Manager) Fenced(partition int, epoch uint64) {
 	k.background.start(func(ctx context.Context) {
 		k.recheck(ctx, partition)
 		if h := k.slots[partition].held.Load(); h != nil && h.Epoch != epoch {

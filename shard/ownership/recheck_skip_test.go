@@ -27,7 +27,7 @@ func TestPartitionsWithoutPeopleRest(t *testing.T) {
 		a := w.boot("a")
 		log := &countedLog{Log: a.log}
 		a.keeper.log = log
-		if err := a.census.Enroll(t.Context()); err != nil {
+		if err := a.census.Register(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		a.run()

@@ -41,8 +41,8 @@ func TestEnrollStrikesKilledProcessesOffTheRoll(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := NewCensus(log, roomlog.Process{Name: "r9", Boot: "9", OS: roomlog.ThisProcess()}, CensusOptions{Alive: func(string) bool { return false }})
-	if err := c.Enroll(t.Context()); err != nil {
+	c := NewMonitor(log, roomlog.Process{Name: "r9", Boot: "9", OS: roomlog.ThisProcess()}, MonitorOptions{Alive: func(string) bool { return false }})
+	if err := c.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := log.Entries(t.Context())
@@ -72,7 +72,7 @@ func TestNameOfTheDeadIsFreeAfterAStandstill(t *testing.T) {
 			next.roll.frozen.Store(nil)
 			close(wake)
 		})
-		if err := next.census.Enroll(t.Context()); err != nil {
+		if err := next.census.Register(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -98,7 +98,7 @@ func TestEnrollWaitsForTheLog(t *testing.T) {
 		a := w.boot("a")
 		a.log.CutOff(true)
 		enrolled := make(chan error, 1)
-		go func() { enrolled <- a.census.Enroll(t.Context()) }()
+		go func() { enrolled <- a.census.Register(t.Context()) }()
 		time.Sleep(30 * time.Second)
 		if lines := a.said(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for the room log") {
 			t.Errorf("it said %q", lines)

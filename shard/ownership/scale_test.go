@@ -38,8 +38,8 @@ type fleetMember struct {
 	*membership.Cluster
 	fleet  *fleet
 	host   *membershiptest.Host
-	census *Census
-	keeper *Keeper
+	census *Monitor
+	keeper *Manager
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 	given  int // moves that were announced and done; guarded by the fleet's mu
@@ -57,8 +57,8 @@ func (f *fleet) start(name string) *fleetMember {
 		f.t.Fatal(err)
 	}
 	log, self := f.store.Open(), m.Self()
-	m.census = NewCensus(log, roomlog.Process{Name: name, Boot: self.Boot, Role: "shard", Client: self.Client}, CensusOptions{Alive: m.Alive})
-	m.keeper = NewKeeper(log, m.census, m.Cluster, m, m, Options{})
+	m.census = NewMonitor(log, roomlog.Process{Name: name, Boot: self.Boot, Role: "shard", Client: self.Client}, MonitorOptions{Alive: m.Alive})
+	m.keeper = NewManager(log, m.census, m.Cluster, m, m, Options{})
 	f.mu.Lock()
 	f.members[self.Client] = m
 	if len(f.seeds) < 2 {
@@ -70,7 +70,7 @@ func (f *fleet) start(name string) *fleetMember {
 	m.ended.Go(func() { m.Run(ctx) }) //nolint:errcheck // ends with ctx
 	m.ended.Go(func() {
 		<-m.Ready()
-		if err := m.census.Enroll(ctx); err != nil {
+		if err := m.census.Register(ctx); err != nil {
 			f.t.Errorf("%s: %v", name, err)
 			return
 		}

@@ -260,7 +260,7 @@ func TestWantsReachAnOwnerThatDoesNotServe(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
-		a.log.LoseAnswers(1)
+		a.log.LoseResponses(1)
 		if _, err := a.keeper.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
@@ -340,7 +340,7 @@ func TestNoHeartbeatFollowsTheStrike(t *testing.T) {
 		a.roll.slow.Store(&goOn)
 		time.Sleep(2 * heartbeatInterval) // a heartbeat is under way, and stands
 		struck := make(chan error)
-		go func() { struck <- a.census.Strike(t.Context()) }()
+		go func() { struck <- a.census.Deregister(t.Context()) }()
 		time.Sleep(heartbeatInterval)
 		close(goOn)
 		if err := <-struck; err != nil {

@@ -14,9 +14,9 @@ const foreignStoreAfter = 10 * time.Second
 // storeCheckMaxAge is the maximum age of a registry read that Uses relies on.
 const storeCheckMaxAge = 250 * time.Millisecond
 
-// Uses implements membership.Witness. It reports whether a process uses the same storage as this one. A process that
+// Uses implements membership.StoreCheck. It reports whether a process uses the same storage as this one. A process that
 // uses other storage is missing from this registry, and one that uses a copy never renews its entry here.
-func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
+func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
 	if s, ok := c.heartbeats.of(boot); ok && s.isLive() {
 		return true, true
 	}
@@ -44,7 +44,7 @@ func (c *Census) Uses(ctx context.Context, boot string) (uses, known bool) {
 
 // readForStoreCheck reads the registry, unless a heartbeat or another check has just done so. A new node checks all
 // other nodes at once, and one read serves them all.
-func (c *Census) readForStoreCheck(ctx context.Context) error {
+func (c *Monitor) readForStoreCheck(ctx context.Context) error {
 	since := time.Now().Add(-storeCheckMaxAge)
 	if err := c.storeCheckLock.lock(ctx); err != nil {
 		return err

@@ -26,7 +26,7 @@ func TestWhoUsesTheSameLog(t *testing.T) {
 		}
 		register("renewed")
 		register("copied")
-		c := NewCensus(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, CensusOptions{Alive: func(string) bool { return true }})
+		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, MonitorOptions{Alive: func(string) bool { return true }})
 		check := func(when, boot string, uses, known bool) {
 			t.Helper()
 			if u, k := c.Uses(t.Context(), boot); u != uses || k != known {
@@ -38,7 +38,7 @@ func TestWhoUsesTheSameLog(t *testing.T) {
 		check("at first sight", "absent", false, true)
 		time.Sleep(2 * foreignStoreAfter)
 		check("while this process cannot renew its own entry", "copied", false, false)
-		if err := c.Enroll(t.Context()); err != nil {
+		if err := c.Register(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		register("new")
@@ -68,7 +68,7 @@ func (l *slowRoll) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 func TestOneReadingAnswersForAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &slowRoll{Log: memlog.NewStore().Open()}
-		c := NewCensus(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, CensusOptions{Alive: func(string) bool { return true }})
+		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, MonitorOptions{Alive: func(string) bool { return true }})
 		var asking sync.WaitGroup
 		for i := range 100 {
 			asking.Go(func() { c.Uses(t.Context(), fmt.Sprint(i)) })

@@ -35,8 +35,8 @@ type node struct {
 	world  *world
 	log    *memlog.Log
 	roll   *stalled // the same log, for the census
-	keeper *Keeper
-	census *Census
+	keeper *Manager
+	census *Monitor
 	astray atomic.Int64 // by how much its wall clock was set, nanoseconds
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
@@ -87,7 +87,7 @@ func newWorld(t *testing.T) *world {
 func (w *world) start(name string) *node {
 	w.t.Helper()
 	n := w.boot(name)
-	if err := n.census.Enroll(w.t.Context()); err != nil {
+	if err := n.census.Register(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
 	n.run()
@@ -102,10 +102,10 @@ func (w *world) boot(name string) *node {
 	process := roomlog.Process{Name: name, Boot: n.self.Boot, Role: "shard", Client: n.self.Client, Alone: true}
 	n.roll = &stalled{Log: n.log, process: process}
 	logger := slog.New(slog.NewTextHandler(n, nil))
-	n.census = NewCensus(n.roll, process, CensusOptions{Logger: logger, Alive: n.Alive, Uneasy: n.uneasy.Load})
+	n.census = NewMonitor(n.roll, process, MonitorOptions{Logger: logger, Alive: n.Alive, ProbesFailing: n.uneasy.Load})
 	// All clocks say a year before 1970, so that epochs count 1, 2, 3 ...
 	n.census.wall = func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.astray.Load() }
-	n.keeper = NewKeeper(n.log, n.census, n, n, n, Options{Logger: logger})
+	n.keeper = NewManager(n.log, n.census, n, n, n, Options{Logger: logger})
 	w.nodes[name] = n
 	return n
 }
@@ -341,7 +341,7 @@ func inBubble(t *testing.T, f func(*testing.T, *world)) {
 }
 
 // lastBeatTime is when the last successful heartbeat began; zero if none.
-func (c *Census) lastBeatTime() time.Time {
+func (c *Monitor) lastBeatTime() time.Time {
 	if last := c.own.lastBeat.Load(); last != nil {
 		return last.at
 	}

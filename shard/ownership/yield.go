@@ -9,7 +9,7 @@ import (
 )
 
 // Yield handles another shard's request for a partition. The result is one of comms.Yield*.
-func (k *Keeper) Yield(ctx context.Context, partition int, name, boot string) string {
+func (k *Manager) Yield(ctx context.Context, partition int, name, boot string) string {
 	if partition < 0 || partition >= len(k.slots) {
 		return comms.YieldNotHeld
 	}
@@ -44,7 +44,7 @@ func (k *Keeper) Yield(ctx context.Context, partition int, name, boot string) st
 
 // releaseUnserved releases a partition to another shard if the owner record names this shard but this shard does not
 // serve it. That happens when the response to an acquire is lost.
-func (k *Keeper) releaseUnserved(ctx context.Context, partition int, to membership.Member) (released bool, err error) {
+func (k *Manager) releaseUnserved(ctx context.Context, partition int, to membership.Member) (released bool, err error) {
 	s := &k.slots[partition]
 	if err := s.changing.lock(ctx); err != nil {
 		return false, err
@@ -55,12 +55,12 @@ func (k *Keeper) releaseUnserved(ctx context.Context, partition int, to membersh
 		return false, err
 	}
 	err = k.log.Release(ctx, partition, record.Epoch, roomlog.Release{NextName: to.Name, NextAddr: to.Client})
-	k.Refused(err)
+	k.HandleWriteError(err)
 	return err == nil, err
 }
 
 // Offered reports whether this shard would accept a partition that another shard offers.
-func (k *Keeper) Offered(partition int, draining bool) bool {
+func (k *Manager) Offered(partition int, draining bool) bool {
 	self := k.gossip.Self()
 	owner, ok := k.gossip.Table().Owner(partition)
 	if !acceptsOffer(self, draining, ok && owner.Boot == self.Boot) {

@@ -12,8 +12,8 @@ const (
 	maxLines = 10  // lines per notification; ntfy treats more than 4096 bytes as a file
 )
 
-// Beginning returns a one-line preview of a message's text.
-func Beginning(text string) string {
+// Preview returns a one-line preview of a message's text.
+func Preview(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if len(text) <= maxText {
 		return text
@@ -21,8 +21,8 @@ func Beginning(text string) string {
 	return strings.ToValidUTF8(text[:maxText], "") + " …"
 }
 
-// Notice returns the body of the notification for some messages. Identical lines are merged and shown with a count.
-func Notice(calls []comms.Call, withText bool) string {
+// Notification returns the body of the notification for some messages. Identical lines are merged and shown with a count.
+func Notification(calls []comms.Call, withText bool) string {
 	var lines []string
 	times := map[string]int{}
 	for _, call := range calls {

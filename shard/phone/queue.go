@@ -17,8 +17,8 @@ const (
 	maxAge = 2 * maxRetryAfter
 )
 
-// Calls is one user's queue of messages that may need a push notification.
-type Calls struct {
+// Queue is one user's queue of messages that may need a push notification.
+type Queue struct {
 	activeAt time.Time    // when the user was last active in a client
 	since    time.Time    // when the oldest waiting message arrived
 	waiting  []comms.Call // oldest first
@@ -28,7 +28,7 @@ type Calls struct {
 
 // Add queues a message, unless the user has been active in a client since it was stored. The report of that activity
 // may overtake the push request, so the comparison uses the clocks of two shards.
-func (c *Calls) Add(call comms.Call, now time.Time) {
+func (c *Queue) Add(call comms.Call, now time.Time) {
 	if seen := time.UnixMilli(call.Time).Before(c.activeAt); seen || len(c.waiting) == maxCalls {
 		return
 	}
@@ -38,11 +38,11 @@ func (c *Calls) Add(call comms.Call, now time.Time) {
 	c.waiting = append(c.waiting, call)
 }
 
-// Looked records that the user is active in a client, and clears the queue, because the client shows all messages.
-func (c *Calls) Looked(now time.Time) { c.activeAt, c.waiting = now, nil }
+// MarkActive records that the user is active in a client, and clears the queue, because the client shows all messages.
+func (c *Queue) MarkActive(now time.Time) { c.activeAt, c.waiting = now, nil }
 
 // Due removes and returns all queued messages once the oldest has waited for pause.
-func (c *Calls) Due(now time.Time, pause time.Duration) []comms.Call {
+func (c *Queue) Due(now time.Time, pause time.Duration) []comms.Call {
 	if len(c.waiting) == 0 || now.Sub(c.since) < pause || now.Before(c.retryAt) {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (c *Calls) Due(now time.Time, pause time.Duration) []comms.Call {
 
 // Retry puts undelivered calls back, to be due at a later time. It drops those that the user has seen meanwhile, and those
 // older than maxAge.
-func (c *Calls) Retry(calls []comms.Call, at time.Time) {
+func (c *Queue) Retry(calls []comms.Call, at time.Time) {
 	calls = slices.DeleteFunc(slices.Clone(calls), func(call comms.Call) bool {
 		stored := time.UnixMilli(call.Time)
 		return stored.Before(c.activeAt) || at.Sub(stored) > maxAge
@@ -64,24 +64,24 @@ func (c *Calls) Retry(calls []comms.Call, at time.Time) {
 
 // SetFailure records why the last notification failed, or "" for success, and reports whether that is a change. It cancels
 // the delay of Retry, since the user may have switched to another server.
-func (c *Calls) SetFailure(failure string) (changed bool) {
+func (c *Queue) SetFailure(failure string) (changed bool) {
 	changed = failure != c.failure
 	c.failure, c.retryAt = failure, time.Time{}
 	return changed
 }
 
 // Failure returns why the last notification failed, or "".
-func (c *Calls) Failure() string { return c.failure }
+func (c *Queue) Failure() string { return c.failure }
 
 // Take removes and returns all queued messages.
-func (c *Calls) Take() []comms.Call {
+func (c *Queue) Take() []comms.Call {
 	taken := c.waiting
 	c.waiting = nil
 	return taken
 }
 
 // IsIdle reports whether the queue holds no useful state and can be discarded.
-func (c *Calls) IsIdle(now time.Time) bool {
+func (c *Queue) IsIdle(now time.Time) bool {
 	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.activeAt) > maxCallDelay
 }
 

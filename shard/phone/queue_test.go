@@ -25,7 +25,7 @@ func TestWhatAPhoneHears(t *testing.T) {
 		"seen before it was told":     {"0:look 1:late 200:due", nil},
 		"none":                        {"0:due 10:look 100:due", nil},
 	} {
-		calls, heard := Calls{}, []int(nil)
+		calls, heard := Queue{}, []int(nil)
 		for step := range strings.FieldsSeq(c.steps) {
 			after, do, _ := strings.Cut(step, ":")
 			passed, err := time.ParseDuration(after + "s")
@@ -38,7 +38,7 @@ func TestWhatAPhoneHears(t *testing.T) {
 			case "late":
 				calls.Add(comms.Call{Time: now.Add(-2 * time.Second).UnixMilli()}, now)
 			case "look":
-				calls.Looked(now)
+				calls.MarkActive(now)
 			case "due":
 				if due := calls.Due(now, time.Minute); due != nil {
 					heard = append(heard, len(due))
@@ -80,7 +80,7 @@ func TestWhatPeopleWantToHear(t *testing.T) {
 // TestNotices have the texts, and the names of private rooms, only for who wants them, and no text looks like another line.
 func TestNotices(t *testing.T) {
 	call := func(room, by, text string) comms.Call {
-		return comms.Call{User: "ada", Room: room, By: by, Text: Beginning(text)}
+		return comms.Call{User: "ada", Room: room, By: by, Text: Preview(text)}
 	}
 	many := make([]comms.Call, 30)
 	for i := range many {
@@ -102,14 +102,14 @@ func TestNotices(t *testing.T) {
 		},
 		{many, "bob mentioned you in #go (30 times)", ""},
 	} {
-		if got := Notice(c.calls, false); got != c.plain {
+		if got := Notification(c.calls, false); got != c.plain {
 			t.Errorf("without texts:\n%s\nwant\n%s", got, c.plain)
 		}
-		if got := Notice(c.calls, true); c.texts != "" && got != c.texts {
+		if got := Notification(c.calls, true); c.texts != "" && got != c.texts {
 			t.Errorf("with texts:\n%s\nwant\n%s", got, c.texts)
 		}
 	}
-	if got := Notice(many, true); len(got) > 4096 || !strings.HasSuffix(got, "\nand more") || strings.ToValidUTF8(got, "") != got {
+	if got := Notification(many, true); len(got) > 4096 || !strings.HasSuffix(got, "\nand more") || strings.ToValidUTF8(got, "") != got {
 		t.Errorf("%d bytes, ntfy takes 4096: %s", len(got), got)
 	}
 }

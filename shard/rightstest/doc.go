@@ -3,7 +3,7 @@
 // in production. Start with table.go.
 //
 // Prepare connects one user per role to a shard, has them post, and assigns their roles. The test then does something
-// to the shard, such as killing it, and calls ComeTo if the connections did not survive. Check has every user try
+// to the shard, such as killing it, and calls Connect if the connections did not survive. Check has every user try
 // every action, and compares the results with the table.
 //
 // CheckWays checks a second table, for reading and posting through every access method: client, shell, SSH, webhook

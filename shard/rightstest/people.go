@@ -48,7 +48,7 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 			t.Fatalf("create #%s: %s", room, code)
 		}
 	}
-	p.ComeTo(addr)
+	p.Connect(addr)
 	victim := p.connect(addr, "guest")
 	victim.do(comms.JoinRoom{Room: quiet})
 	for _, by := range p.byRole {
@@ -74,8 +74,8 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	return p
 }
 
-// ComeTo connects all users to the shard at addr.
-func (p *People) ComeTo(addr string) {
+// Connect connects all users to the shard at addr.
+func (p *People) Connect(addr string) {
 	p.t.Helper()
 	p.operator = p.connect(addr, "operator")
 	for _, role := range roles() {

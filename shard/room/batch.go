@@ -6,13 +6,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Batch starts a batch. It takes up to most queued records, assigns their sequence numbers, the epoch and the time
+// BeginBatch starts a batch. It takes up to most queued records, assigns their sequence numbers, the epoch and the time
 // now (Unix milliseconds), and appends them to records, which may hold other rooms' records. It rejects records whose
 // authors lack permission.
 //
 // A Change is always a batch of its own, because the permissions for later records depend on whether it is stored.
 // Any messages that it modifies are appended after it.
-func (r *Room) Batch(effects *Effects, records []roomlog.Record, most int, epoch uint64, now int64) []roomlog.Record {
+func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, most int, epoch uint64, now int64) []roomlog.Record {
 	taken := 0
 	for i := range r.queue[:min(most, len(r.queue))] {
 		q := &r.queue[i]
@@ -49,8 +49,8 @@ func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now
 	return append(records, rec)
 }
 
-// Changes reports whether the current batch is a Change. If so, no other room may add to the batch.
-func (r *Room) Changes() bool { return len(r.batch) > 0 && r.batch[0].change != nil }
+// BatchIsChange reports whether the current batch is a Change. If so, no other room may add to the batch.
+func (r *Room) BatchIsChange() bool { return len(r.batch) > 0 && r.batch[0].change != nil }
 
 // decide runs a change's Decide function. If the change is not to be stored, decide adds the response to effects.
 func (r *Room) decide(effects *Effects, q *queued) (store bool) {
@@ -65,10 +65,10 @@ func (r *Room) decide(effects *Effects, q *queued) (store bool) {
 	return true
 }
 
-// End finishes the batch. records are this room's records from Batch, as the log now has them. If err is not nil,
+// EndBatch finishes the batch. records are this room's records from Batch, as the log now has them. If err is not nil,
 // stored marks those that were stored nevertheless; nil means none. End returns how many records were stored and how
 // many were rejected.
-func (r *Room) End(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
+func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
 	r.sequencer.next = 0
 	var unstored []queued
 	for i := range r.batch {
@@ -128,7 +128,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	}
 	for person := range r.seats {
 		if r.facts.Allowed(person, ActJoin) != nil {
-			effects.add(Effect{Type: PutOut, To: person})
+			effects.add(Effect{Type: Evicted, To: person})
 		}
 	}
 }

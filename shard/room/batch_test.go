@@ -8,13 +8,13 @@ import (
 
 // TestAChangeIsABatchOfItsOwn: else a refusal of the change would refuse what is said in other rooms.
 func TestAChangeIsABatchOfItsOwn(t *testing.T) {
-	r, effects, operator := Open("go", Past{}, Limits{}), Effects{}, &Person{Operator: true}
+	r, effects, operator := Open("go", InitialState{}, Limits{}), Effects{}, &Person{Operator: true}
 	r.Propose(&effects, operator, roomlog.KindSet, "1", &Change{Decide: func(*roomlog.Record) (bool, error) { return true, nil }})
 	others := []roomlog.Record{{Room: "tea"}}
-	if got := r.Batch(&effects, others, 10, 1, 0); len(got) != 1 || r.Changes() {
+	if got := r.BeginBatch(&effects, others, 10, 1, 0); len(got) != 1 || r.BatchIsChange() {
 		t.Errorf("it is in a batch with others: %+v", got)
 	}
-	if got := r.Batch(&effects, nil, 10, 1, 0); len(got) != 1 || !r.Changes() {
+	if got := r.BeginBatch(&effects, nil, 10, 1, 0); len(got) != 1 || !r.BatchIsChange() {
 		t.Errorf("it is not in the next one: %+v", got)
 	}
 }

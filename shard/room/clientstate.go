@@ -10,9 +10,11 @@ import (
 // The state belongs to one account: if the name is registered again, the new account can enter the room only after
 // the old state is deleted.
 
-// VisitAt returns the sequence of the record that holds the saved client state (comms.FactVisit), or 0 if there is
+// ClientStateSeq returns the sequence of the record that holds the saved client state (comms.FactVisit), or 0 if there is
 // none.
-func VisitAt(info roomlog.RoomInfo) uint64 { return comms.ParseVisit(info.Facts[comms.FactVisit]).Seq }
+func ClientStateSeq(info roomlog.RoomInfo) uint64 {
+	return comms.ParseVisit(info.Facts[comms.FactVisit]).Seq
+}
 
 // trackClientState remembers a stored record if it sets comms.FactVisit.
 func (f *Facts) trackClientState(fact comms.Fact, r *roomlog.Record) {
@@ -56,8 +58,8 @@ func (f *Facts) hasStaleClientState(names Standing) bool {
 	return visit.Seq != 0 && visit.Since != names.Since(comms.RoomPeople(f.Room)[0])
 }
 
-// EndVisit queues the deletion of any client state from an earlier account with the same name.
-func (r *Room) EndVisit(names Standing) {
+// DeleteStaleClientState queues the deletion of any client state from an earlier account with the same name.
+func (r *Room) DeleteStaleClientState(names Standing) {
 	if !r.stateDeletionQueued && r.facts.hasStaleClientState(names) {
 		r.stateDeletionQueued = true
 		r.queue = append(r.queue, r.systemRecord(&r.stateDeletionQueued, func() string {

@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// RecentSize is the size of a room's deduplication window: the number of stored messages that it recognizes by
+	// DedupWindowSize is the size of a room's deduplication window: the number of stored messages that it recognizes by
 	// ID.
-	RecentSize = 1024
+	DedupWindowSize = 1024
 	// maxKeptText is the longest text in bytes that the deduplication window keeps. To save memory, a longer text is
 	// replaced by its hash once the message is older than TailRecords.
 	maxKeptText = 256
@@ -84,9 +84,9 @@ func (m *Message) dropText() bool {
 // add marks a message in byID as stored, and drops the oldest message if the window is full.
 func (r *dedupWindow) add(m *Message) {
 	r.stored = append(r.stored, m)
-	if oldest := len(r.stored) - 1 - RecentSize; oldest >= 0 {
+	if oldest := len(r.stored) - 1 - DedupWindowSize; oldest >= 0 {
 		r.forget(oldest)
-		if oldest == RecentSize { // Compact only occasionally, because it moves every entry.
+		if oldest == DedupWindowSize { // Compact only occasionally, because it moves every entry.
 			r.stored = slices.Delete(r.stored, 0, oldest+1)
 		}
 	}
@@ -156,9 +156,9 @@ func (m *Message) ackFor(repeat *roomlog.Record) *roomlog.Record {
 	return &answer
 }
 
-// KnowsAfter returns the sequence after which the deduplication window contains every stored message. Duplicates of
+// DedupCompleteAfter returns the sequence after which the deduplication window contains every stored message. Duplicates of
 // earlier messages can only be found by searching the log.
-func (r *Room) KnowsAfter() uint64 { return r.dedup.completeAfter }
+func (r *Room) DedupCompleteAfter() uint64 { return r.dedup.completeAfter }
 
 // trackPending adds a message that is not stored yet to the deduplication window.
 func (r *Room) trackPending(rec roomlog.Record) *Message {

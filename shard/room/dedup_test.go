@@ -10,14 +10,14 @@ import (
 
 // TestQuietRoomForgetsMostMessages: though it has members.
 func TestQuietRoomForgetsMostMessages(t *testing.T) {
-	r, effects, ada := Open("go", Past{}, Limits{}), Effects{}, &Person{User: "ada"}
+	r, effects, ada := Open("go", InitialState{}, Limits{}), Effects{}, &Person{User: "ada"}
 	r.Enter(&effects, ada)
 	r.Trim(epoch)
-	for i := range RecentSize + 100 {
-		r.Say(&effects, ada, roomlog.Record{User: "ada", ID: fmt.Sprint(i)}, Repeat{}, 0)
-		r.End(&effects, r.Batch(&effects, nil, 1, 1, 0), nil, nil)
+	for i := range DedupWindowSize + 100 {
+		r.Submit(&effects, ada, roomlog.Record{User: "ada", ID: fmt.Sprint(i)}, Resend{}, 0)
+		r.EndBatch(&effects, r.BeginBatch(&effects, nil, 1, 1, 0), nil, nil)
 	}
-	for _, want := range []int{RecentSize, TailRecords} {
+	for _, want := range []int{DedupWindowSize, TailRecords} {
 		r.Trim(epoch)
 		if got := len(r.dedup.byID); got != want {
 			t.Errorf("%d messages are known, want %d", got, want)

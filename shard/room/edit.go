@@ -44,7 +44,7 @@ func (c *changeCount) count(person *Person, now time.Time) bool {
 		c.minute, c.byUser = minute, map[string]int{}
 	}
 	c.byUser[person.User]++
-	if person.Hook {
+	if person.Webhook {
 		return c.byUser[person.User] <= maxWebhookChanges
 	}
 	return c.byUser[person.User] <= MaxChangesAMinute

@@ -27,15 +27,15 @@ type EffectType int
 
 const (
 	Counted    EffectType = iota // only apply Bytes
-	Refused                      // tell To that the message ID was rejected with Err
-	Repeated                     // acknowledge a duplicate by sending To the stored Record
+	Rejected                     // tell To that the message ID was rejected with Err
+	Duplicate                    // acknowledge a duplicate by sending To the stored Record
 	Answered                     // call Change.Answer with Err
 	Published                    // send Shown to all subscribers, including its author
 	Changed                      // discard the old text of Messages, or of the whole room if there are none
 	Reacted                      // the reactions of Messages have changed
 	Listed                       // update the room's entry in room lists
 	Replaced                     // remove To, whose client has rejoined over another connection
-	PutOut                       // evict To, who has lost access to the room
+	Evicted                      // evict To, who has lost access to the room
 	Readmitted                   // Record has lifted the ban on a member of a private room
 )
 

@@ -84,9 +84,9 @@ func (f *Facts) At(now time.Time) *Facts {
 	return &still
 }
 
-// EndRoles queues records that lift the expired bans and mutes. Storing expiry as an ordinary record means that
+// ExpireSanctions queues records that lift the expired bans and mutes. Storing expiry as an ordinary record means that
 // clients do not need a clock to know who is banned.
-func (r *Room) EndRoles(now time.Time) {
+func (r *Room) ExpireSanctions(now time.Time) {
 	if r.expiryQueued {
 		return
 	}

@@ -50,11 +50,11 @@ func (f *Facts) add(r *roomlog.Record) (listed bool) {
 // Closed reports whether the room is closed.
 func (f *Facts) Closed() bool { return f.Set[comms.FactClosed] != "" }
 
-// Keeps returns the room's retention period, or 0 if it keeps messages forever.
-func (f *Facts) Keeps(limits Limits) time.Duration {
+// Retention returns the room's retention period, or 0 if it keeps messages forever.
+func (f *Facts) Retention(limits Limits) time.Duration {
 	own, isSet := f.Set[comms.FactKeeps]
 	if !isSet && !comms.IsPrivate(f.Room) {
-		return limits.Keeps
+		return limits.Retention
 	}
 	return comms.Keeps(own)
 }
@@ -109,7 +109,7 @@ func (f *Facts) isFull(key string) bool {
 // own.
 func (f *Facts) Listed(limits Limits) []comms.Fact {
 	set := f.Set
-	if keeps := f.Keeps(limits); keeps > 0 {
+	if keeps := f.Retention(limits); keeps > 0 {
 		set = maps.Clone(set)
 		set = roomlog.WithFact(set, comms.Fact{Key: comms.FactKeeps, Value: strconv.FormatInt(keeps.Milliseconds(), 10)})
 	}

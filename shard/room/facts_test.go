@@ -29,8 +29,8 @@ func TestForHowLongRoomsKeepWhatIsSaid(t *testing.T) {
 		"the names":                   {"@people", nil, time.Hour, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			facts, limits := StoredFacts(c.room, roomlog.RoomInfo{Facts: c.set}), Limits{Keeps: c.all}
-			if keeps := facts.Keeps(limits); keeps.Hours() != c.hours {
+			facts, limits := StoredFacts(c.room, roomlog.RoomInfo{Facts: c.set}), Limits{Retention: c.all}
+			if keeps := facts.Retention(limits); keeps.Hours() != c.hours {
 				t.Errorf("it keeps messages for %v, want %v hours", keeps, c.hours)
 			}
 			isListed := func(f comms.Fact) bool { return f.Key == comms.FactKeeps && comms.Keeps(f.Value).Hours() == c.hours }

@@ -9,18 +9,18 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Act is an action in a room that requires a permission check.
-type Act int
+// Action is an action in a room that requires a permission check.
+type Action int
 
 const (
-	ActJoin    Act = iota // join the room
-	ActHistory            // read its history
-	ActCreate             // create it
-	actMessage            // send a message
-	actTopic              // set the topic
-	ActSet                // set a fact; see allowedToSet
-	actReact              // react to a message
-	ActInvite             // store an invitation in another user's personal room
+	ActJoin    Action = iota // join the room
+	ActHistory               // read its history
+	ActCreate                // create it
+	actMessage               // send a message
+	actTopic                 // set the topic
+	ActSet                   // set a fact; see allowedToSet
+	actReact                 // react to a message
+	ActInvite                // store an invitation in another user's personal room
 
 	// The remaining actions are only used when the shard looks up a room. They are denied only to non-members of a
 	// private room.
@@ -33,7 +33,7 @@ const (
 // Retry, because the same command would fail again.
 //
 // Allowed runs for every command, and again for every record in a batch, so it must be fast.
-func (f *Facts) Allowed(person *Person, action Act) error {
+func (f *Facts) Allowed(person *Person, action Action) error {
 	room := f.Room
 	if comms.IsPrivate(room) && person.IsStranger(room, f, action) {
 		return comms.NoRoom(room)
@@ -62,7 +62,7 @@ func (f *Facts) Allowed(person *Person, action Act) error {
 }
 
 // allowedToPost checks whether a person who is not an owner may post in the room.
-func (f *Facts) allowedToPost(person *Person, role string, action Act) error {
+func (f *Facts) allowedToPost(person *Person, role string, action Action) error {
 	speaks := f.Set[comms.FactGuests]
 	age, known := comms.SpeaksFrom(speaks)
 	room := "#" + comms.RoomTitle(f.Room, person.User)
@@ -84,17 +84,17 @@ func (f *Facts) allowedToPost(person *Person, role string, action Act) error {
 }
 
 // posts reports whether the action stores content that other users read.
-func (action Act) posts() bool {
+func (action Action) posts() bool {
 	return action == actMessage || action == actTopic || action == actReact
 }
 
 // checkRegistration applies the cluster's registration policy, which may stop new users from posting, creating rooms
 // and inviting. Operators, and the room's owners and members, are exempt.
-func (f *Facts) checkRegistration(person *Person, action Act) error {
+func (f *Facts) checkRegistration(person *Person, action Action) error {
 	if person.Standing == nil || person.Operator || person.Router || !action.posts() && action != ActCreate && action != ActInvite {
 		return nil
 	}
-	err := person.Standing.CheckDoor(person.User, person.Key)
+	err := person.Standing.CheckPolicy(person.User, person.Key)
 	if role := f.roleOf(person); err != nil && (role == comms.RoleOwner || role == comms.RoleMember) {
 		return nil
 	}
@@ -122,9 +122,9 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) erro
 		return &comms.Error{Code: comms.CodeBadField, Message: "only bans end by themselves, and " + ends + " has none"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room): // Older shards would treat the user as a stranger.
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody can be muted in a private room; a ban puts people out"}
-	case TakesOwnName(room, fact) && !claimed && comms.IsPrivate(room):
-		return NotClaimed(user)
-	case TakesOwnName(room, fact) && !claimed:
+	case RequiresAccount(room, fact) && !claimed && comms.IsPrivate(room):
+		return NotRegistered(user)
+	case RequiresAccount(room, fact) && !claimed:
 		return NotAllowed("any guest can use the name " + user + ", which nobody has claimed: whoever is to own the room has to claim it first, with /claim or px people claim " + user)
 	case person.Operator, comms.IsPersonal(room): // Allowed admits only its owner to a personal room.
 		return nil
@@ -151,8 +151,8 @@ func (f *Facts) checkOwnMute(person *Person, fact comms.Fact) error {
 	return nil
 }
 
-// TakesOwnName reports whether a fact grants a role that requires an account.
-func TakesOwnName(room string, fact comms.Fact) bool {
+// RequiresAccount reports whether a fact grants a role that requires an account.
+func RequiresAccount(room string, fact comms.Fact) bool {
 	return strings.HasPrefix(fact.Key, comms.FactRole) && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember && comms.IsPrivate(room))
 }
 
@@ -176,7 +176,7 @@ func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor boo
 // IsStranger reports whether a private room is hidden from the person. If so, every command must get the same
 // response as for a room that does not exist. f holds the room's facts; if it is nil, only the names of the room and
 // the person are considered.
-func (person *Person) IsStranger(room string, f *Facts, action Act) bool {
+func (person *Person) IsStranger(room string, f *Facts, action Action) bool {
 	people := comms.RoomPeople(room)
 	switch {
 	case person.Operator, person.Router:
@@ -194,8 +194,8 @@ func (person *Person) IsStranger(room string, f *Facts, action Act) bool {
 	return role != comms.RoleOwner && role != comms.RoleMember
 }
 
-// NotClaimed returns the error for adding an unregistered name to a private room. Anyone could register that name
+// NotRegistered returns the error for adding an unregistered name to a private room. Anyone could register that name
 // later and read the room.
-func NotClaimed(user string) error {
+func NotRegistered(user string) error {
 	return NotAllowed("nobody has claimed the name " + user + ", and private rooms are for people whose names are their own")
 }

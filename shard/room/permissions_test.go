@@ -90,7 +90,7 @@ func TestFollowedInvitationsTakeNoSpace(t *testing.T) {
 	f := Facts{Set: map[string]string{}}
 	name := func(i int) string { return fmt.Sprintf("r~%08d", i) }
 	for i := range maxFacts {
-		if takes, displaced := f.TakesInvitation("bob", name(i), nil); !takes || displaced != "" {
+		if takes, displaced := f.AcceptsInvitation("bob", name(i), nil); !takes || displaced != "" {
 			t.Fatalf("invitation %d is dropped", i)
 		}
 		f.Set[comms.FactInvited+name(i)], f.Set[comms.FactRoom+name(i)] = "bob", "yes"
@@ -110,7 +110,7 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 			return int64(n)
 		}
 		invite := func(from, room string) {
-			takes, displaced := f.TakesInvitation(from, room, since)
+			takes, displaced := f.AcceptsInvitation(from, room, since)
 			if displaced != "" {
 				open[f.Set[comms.FactInvited+displaced]]--
 				delete(f.Set, comms.FactInvited+displaced)
@@ -212,8 +212,8 @@ func TestThirtyChangesAMinute(t *testing.T) {
 // time.
 func TestNoOwnerEnds(t *testing.T) {
 	facts := map[string]string{"role.ada": comms.RoleOwner, "until.ada": "5", "until.eve": "5"}
-	r := Open("go", Past{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
-	if r.EndRoles(epoch); r.Waits() || r.Facts().At(epoch).role("ada") != comms.RoleOwner {
+	r := Open("go", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
+	if r.ExpireSanctions(epoch); r.HasQueued() || r.Facts().At(epoch).role("ada") != comms.RoleOwner {
 		t.Error("ada is no owner any more")
 	}
 }

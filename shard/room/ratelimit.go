@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Each user may send a burst of messages to a room, and then continues at a steady rate; see Limits.Talk. Records
+// Each user may send a burst of messages to a room, and then continues at a steady rate; see Limits.MessageRate. Records
 // that arrive faster are held, and queued later in order. They are not rejected, so clients need not resend them. The
 // shard keeps reading the connection, for its other rooms, until its limit on uncommitted bytes is reached.
 
@@ -89,7 +89,7 @@ func (d *botLoop) observe(sender *senderLimit, now int64) (begins bool) {
 // hold delays a record if its sender has exceeded the rate limit. Otherwise the caller queues it. now is in Unix
 // nanoseconds.
 func (r *Room) hold(q *queued, seat *seat, now int64) (held bool) {
-	if r.limits.Talk.Every == 0 && len(r.limiter.holding) == 0 && r.slowModeRate(q.from.User).Every == 0 {
+	if r.limits.MessageRate.Every == 0 && len(r.limiter.holding) == 0 && r.slowModeRate(q.from.User).Every == 0 {
 		return false
 	}
 	sender := seat.sender
@@ -107,8 +107,8 @@ func (r *Room) hold(q *queued, seat *seat, now int64) (held bool) {
 	return true
 }
 
-// Slowed returns up to most users who are being rate limited, longest-waiting first.
-func (r *Room) Slowed(most int) (users []string) {
+// Throttled returns up to most users who are being rate limited, longest-waiting first.
+func (r *Room) Throttled(most int) (users []string) {
 	for _, sender := range r.limiter.holding[:min(most, len(r.limiter.holding))] {
 		users = append(users, sender.user)
 	}
@@ -161,7 +161,7 @@ func (t *rateLimiter) senderOf(user string) *senderLimit {
 
 // allowMessage reports whether the sender's next record may be queued now, and if so counts it against the limit.
 func (r *Room) allowMessage(sender *senderLimit, next *roomlog.Record, now int64) bool {
-	limit := &r.limits.Talk
+	limit := &r.limits.MessageRate
 	if r.limiter.botLoop.throttles(sender) {
 		limit = &botLoopRate
 	}
@@ -182,7 +182,7 @@ func (r *Room) allowMessage(sender *senderLimit, next *roomlog.Record, now int64
 
 // allowFact reports whether a person may set another fact now, and if so counts it against the limit.
 func (r *Room) allowFact(person *Person, now time.Time) bool {
-	if r.limits.Talk.Every == 0 || person.Operator {
+	if r.limits.MessageRate.Every == 0 || person.Operator {
 		return true
 	}
 	return r.limiter.senderOf(person.User).facts.Take(&factRate, now.UnixNano())

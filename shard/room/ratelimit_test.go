@@ -13,8 +13,8 @@ import (
 // TestDuetIsSlowed: two users that only answer each other are slowed down until a third one speaks, and
 // the room's owners are mentioned.
 func TestDuetIsSlowed(t *testing.T) {
-	past := Past{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
-	r, effects, now := Open("go", past, Limits{Talk: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch
+	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
+	r, effects, now := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch
 	people := []*Person{{User: "ping"}, {User: "pong"}, {User: "ada"}}
 	for _, who := range people {
 		r.Enter(&effects, who)
@@ -23,7 +23,7 @@ func TestDuetIsSlowed(t *testing.T) {
 	say := func(who *Person) Verdict {
 		turn++
 		now = now.Add(time.Millisecond)
-		return r.Say(&effects, who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: fmt.Sprint(turn)}, Repeat{}, now.UnixNano())
+		return r.Submit(&effects, who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: fmt.Sprint(turn)}, Resend{}, now.UnixNano())
 	}
 	for turn < 2*botLoopTurns && say(people[turn%2]) == Queued {
 	}
@@ -49,12 +49,12 @@ func TestDuetIsSlowed(t *testing.T) {
 
 // TestALongMessageIsOneWhereTalkIsSlow, also if it has to wait. Parts of one that was refused are refused, too.
 func TestALongMessageIsOneWhereTalkIsSlow(t *testing.T) {
-	past := Past{Info: roomlog.RoomInfo{Facts: map[string]string{comms.FactSlow: "60"}}}
-	r, effects, now, eve := Open("go", past, Limits{Talk: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch, &Person{User: "eve"}
+	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{comms.FactSlow: "60"}}}
+	r, effects, now, eve := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch, &Person{User: "eve"}
 	r.Enter(&effects, eve)
 	say := func(want Verdict, id string) {
 		t.Helper()
-		if got := r.Say(&effects, eve, roomlog.Record{Kind: roomlog.KindMessage, User: "eve", ID: id}, Repeat{}, now.UnixNano()); got != want {
+		if got := r.Submit(&effects, eve, roomlog.Record{Kind: roomlog.KindMessage, User: "eve", ID: id}, Resend{}, now.UnixNano()); got != want {
 			t.Errorf("%s: %d, want %d", id, got, want)
 		}
 	}
@@ -83,8 +83,8 @@ func TestALongMessageIsOneWhereTalkIsSlow(t *testing.T) {
 
 // TestFactsAreLimited, but for operators: each costs a sync of the disk.
 func TestFactsAreLimited(t *testing.T) {
-	past := Past{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
-	r := Open("go", past, Limits{Talk: ratelimit.PerSecond(50, 5000)})
+	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
+	r := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)})
 	set := func(who *Person, value string) error {
 		_, err := r.DecideFact(who, comms.Fact{Key: "role.eve", Value: value}, false, epoch, &roomlog.Record{})
 		return err
@@ -105,7 +105,7 @@ func TestFactsAreLimited(t *testing.T) {
 
 // TestFastTalkIsSlowed: all of it is stored once, in its order.
 func TestFastTalkIsSlowed(t *testing.T) {
-	scenes(t, Limits{Talk: ratelimit.Limit{Burst: 2, Every: time.Second}}, map[string][2]string{
+	scenes(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Second}}, map[string][2]string{
 		"others go on":                              {"a1 a2 a3 a4 x5 store second store x6 store second store", "1 2 5 3 6 4"},
 		"the log refuses what came first":           {"a1 a2 a3 batch a4 refused a1+ a2+ minute a3+ a4+ minute store", "a-1 a-2 a-3 a-4 1 2 3 4"},
 		"the author comes back":                     {"a1 a2 a3 a4 store a~ b> b3+ b4+ b5 minute store minute store", "1 2 3 4 5"},
@@ -116,7 +116,7 @@ func TestFastTalkIsSlowed(t *testing.T) {
 
 // TestNobodySpeaksFasterAfterAPause in which the room was empty: it stays open until the limit has recovered.
 func TestNobodySpeaksFasterAfterAPause(t *testing.T) {
-	s := newScene(t, Limits{Talk: ratelimit.Limit{Burst: 2, Every: time.Minute}})
+	s := newScene(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Minute}})
 	s.play("a1 a2 store a<")
 	s.room.Trim(s.now)
 	if s.room.IsIdle() {

@@ -25,7 +25,7 @@ func TestWhoMayReact(t *testing.T) {
 		"to a deleted message":            {nil, said.WithText(""), Person{User: "ada", Key: "k"}, comms.CodeNotAllowed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := Open("go", Past{Info: roomlog.RoomInfo{Name: "go", Facts: test.facts}}, Limits{})
+			r := Open("go", InitialState{Info: roomlog.RoomInfo{Name: "go", Facts: test.facts}}, Limits{})
 			record := roomlog.Record{Kind: roomlog.KindSet}
 			fact := comms.Reaction{Seq: 1, Emoji: "👍"}.Fact()
 			replaced, err := r.DecideChange(&test.who, fact, []roomlog.Record{test.message}, epoch, &record)
@@ -38,7 +38,7 @@ func TestWhoMayReact(t *testing.T) {
 			if to, reacts := record.Reaction(); !reacts || to != (comms.Reaction{Seq: 1, Emoji: "👍"}) || record.Words() != "reacted 👍 to what bob said" {
 				t.Errorf("the record is %+v", record)
 			}
-			if len(replaced) != 1 || len(replaced[0].Reactions()) != 1 || replaced[0].Words() != "lunch?" || !roomlog.OnlyReact(append([]roomlog.Record{record}, replaced...)) {
+			if len(replaced) != 1 || len(replaced[0].Reactions()) != 1 || replaced[0].Words() != "lunch?" || !roomlog.IsReactionOnly(append([]roomlog.Record{record}, replaced...)) {
 				t.Errorf("the message becomes %+v", replaced)
 			}
 			if again, err := r.DecideChange(&test.who, fact, replaced, epoch, &record); again != nil || err != nil {
@@ -49,7 +49,7 @@ func TestWhoMayReact(t *testing.T) {
 }
 
 func TestReactionsHaveLimits(t *testing.T) {
-	r := Open("go", Past{}, Limits{})
+	r := Open("go", InitialState{}, Limits{})
 	message, now := roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "bob", Content: "lunch?"}, epoch
 	react := func(user string, emoji rune, back bool) string {
 		t.Helper()

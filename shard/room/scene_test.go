@@ -37,11 +37,11 @@ type scene struct {
 }
 
 func newScene(t *testing.T, limits Limits) *scene {
-	return &scene{t: t, room: Open("go", Past{}, limits), now: epoch, people: map[byte]*Person{}, entered: map[byte]bool{}, unstored: map[byte]int64{}}
+	return &scene{t: t, room: Open("go", InitialState{}, limits), now: epoch, people: map[byte]*Person{}, entered: map[byte]bool{}, unstored: map[byte]int64{}}
 }
 
-// CheckDoor implements Standing.
-func (s *scene) CheckDoor(name, _ string) error {
+// CheckPolicy implements Standing.
+func (s *scene) CheckPolicy(name, _ string) error {
 	if s.closed && name == "cem" {
 		return NotAllowed("new people read")
 	}
@@ -82,7 +82,7 @@ func (s *scene) play(steps string) string {
 		s.step(step)
 		s.carryOut()
 	}
-	if !s.room.Waits() && len(s.appending) == 0 && len(s.room.limiter.holding) == 0 {
+	if !s.room.HasQueued() && len(s.appending) == 0 && len(s.room.limiter.holding) == 0 {
 		for name, n := range s.unstored {
 			if n != 0 {
 				s.t.Errorf("%s: %d bytes of %c wait, though no message does", steps, n, name)
@@ -95,12 +95,12 @@ func (s *scene) play(steps string) string {
 func (s *scene) step(step string) {
 	switch step {
 	case "batch":
-		s.appending = s.room.Batch(&s.effects, nil, 100, 1, s.now.UnixMilli())
+		s.appending = s.room.BeginBatch(&s.effects, nil, 100, 1, s.now.UnixMilli())
 	case "ok", "refused":
 		s.end(step == "ok")
 	case "store":
-		for s.room.Waits() {
-			s.appending = s.room.Batch(&s.effects, nil, 100, 1, s.now.UnixMilli())
+		for s.room.HasQueued() {
+			s.appending = s.room.BeginBatch(&s.effects, nil, 100, 1, s.now.UnixMilli())
 			s.end(true)
 		}
 	case "second", "minute":
@@ -111,7 +111,7 @@ func (s *scene) step(step string) {
 			}
 			return nil
 		})
-		s.room.EndRoles(s.now)
+		s.room.ExpireSanctions(s.now)
 	case "later":
 		s.now = s.now.Add(time.Second)
 	case "block":
@@ -137,7 +137,7 @@ func (s *scene) end(stored bool) {
 			}
 		}
 	}
-	s.room.End(&s.effects, s.appending, nil, err)
+	s.room.EndBatch(&s.effects, s.appending, nil, err)
 	s.appending = nil
 }
 
@@ -175,7 +175,7 @@ func (s *scene) act(name byte, what string) {
 	id, full := strings.CutSuffix(what, ":full")
 	id, again := strings.CutSuffix(id, "+")
 	id, other := strings.CutSuffix(id, "*")
-	s.say(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Repeat{Again: again || other}, full)
+	s.say(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Resend{Again: again || other}, full)
 }
 
 // change does what request.setFact does.
@@ -203,23 +203,23 @@ func (s *scene) change(who *Person, what string) {
 }
 
 // say does what speaker.submit does.
-func (s *scene) say(who *Person, rec roomlog.Record, repeat Repeat, full bool) {
+func (s *scene) say(who *Person, rec roomlog.Record, repeat Resend, full bool) {
 	if full && !repeat.Again {
 		if s.room.InOrder(&s.effects, who, rec.ID) {
-			s.room.Refuse(&s.effects, who, rec.ID, repeat.Again, roomlog.ErrRefused)
+			s.room.Reject(&s.effects, who, rec.ID, repeat.Again, roomlog.ErrRefused)
 		}
 		return
 	}
-	upTo := s.room.KnowsAfter()
-	if s.room.Say(&s.effects, who, rec, repeat, s.now.UnixNano()) != Search {
+	upTo := s.room.DedupCompleteAfter()
+	if s.room.Submit(&s.effects, who, rec, repeat, s.now.UnixNano()) != Search {
 		return
 	}
 	i := slices.IndexFunc(s.log, func(r roomlog.Record) bool { return r.User == rec.User && r.ID == rec.ID })
 	switch {
 	case full:
-		s.room.Refuse(&s.effects, who, rec.ID, repeat.Again, roomlog.ErrRefused)
+		s.room.Reject(&s.effects, who, rec.ID, repeat.Again, roomlog.ErrRefused)
 	case i >= 0:
-		s.room.Found(&s.effects, who, &rec, &s.log[i])
+		s.room.HandleFound(&s.effects, who, &rec, &s.log[i])
 	default:
 		repeat.Seen = upTo
 		s.say(who, rec, repeat, false)
@@ -235,9 +235,9 @@ func (s *scene) carryOut() {
 			s.unstored[name] += e.Bytes
 		}
 		switch e.Type {
-		case Refused:
+		case Rejected:
 			s.told = append(s.told, string(name)+sign(e.Err)+e.ID)
-		case Repeated:
+		case Duplicate:
 			s.told = append(s.told, string(name)+"="+e.Record.ID)
 		case Answered:
 			if e.Change.Answer != nil {
@@ -252,7 +252,7 @@ func (s *scene) carryOut() {
 			} else {
 				s.told = append(s.told, e.Record.ID)
 			}
-		case Replaced, PutOut:
+		case Replaced, Evicted:
 			s.told = append(s.told, string(name)+" out")
 			s.room.Leave(e.To, s.now.Add(time.Minute))
 		}

@@ -134,15 +134,15 @@ func (r *Room) InOrder(effects *Effects, person *Person, id string) bool {
 	if r.seats[person].accepts(id) {
 		return true
 	}
-	effects.add(Effect{Type: Refused, To: person, ID: id, Err: errOutOfOrder})
+	effects.add(Effect{Type: Rejected, To: person, ID: id, Err: errOutOfOrder})
 	return false
 }
 
-// Refuse rejects a message from a person in the room that the caller cannot queue now, and expects it to be resent.
+// Reject rejects a message from a person in the room that the caller cannot queue now, and expects it to be resent.
 // again tells whether it was already a resend.
-func (r *Room) Refuse(effects *Effects, person *Person, id string, again bool, why error) {
+func (r *Room) Reject(effects *Effects, person *Person, id string, again bool, why error) {
 	r.seats[person].reject(id, again)
-	effects.add(Effect{Type: Refused, To: person, ID: id, Err: why})
+	effects.add(Effect{Type: Rejected, To: person, ID: id, Err: why})
 }
 
 // SeenBy corrects the sequence that a client claims to have seen. The claim is too high if the log has lost records

@@ -5,8 +5,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Repeat holds a client's deduplication hints for a message, as in comms.SendMessage. Again marks a resend.
-type Repeat struct {
+// Resend holds a client's deduplication hints for a message, as in comms.SendMessage. Again marks a resend.
+type Resend struct {
 	Again bool
 	Seen  uint64 // the message is not among the records up to this sequence
 }
@@ -18,7 +18,7 @@ const (
 	Settled Verdict = iota // acknowledged, rejected, or already queued
 	Queued                 // queued for the next batch
 	Held                   // delayed by the rate limit; Release queues it later
-	Search                 // search the log from Seen to KnowsAfter; then call Found, or Say again with the new Seen
+	Search                 // search the log from Seen to DedupCompleteAfter; then call Found, or Say again with the new Seen
 )
 
 var (
@@ -26,25 +26,25 @@ var (
 	errIDConflict = &comms.Error{Code: comms.CodeConflict, Message: "another message has this id; use a new id for other content"}
 )
 
-// Say submits a message or topic from a person in the room. now is in Unix nanoseconds.
-func (r *Room) Say(effects *Effects, person *Person, rec roomlog.Record, repeat Repeat, now int64) Verdict {
+// Submit submits a message or topic from a person in the room. now is in Unix nanoseconds.
+func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repeat Resend, now int64) Verdict {
 	seat := r.seats[person]
 	if seat == nil {
-		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errNotJoined})
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errNotJoined})
 		return Settled
 	}
 	inOrder := seat.accepts(rec.ID)
 	status, known := r.dedup.lookup(&rec)
 	switch {
 	case status == dedupConflict:
-		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errIDConflict})
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errIDConflict})
 		return Settled
 	case status == dedupStored:
 		seat.markAlreadyStored()
-		effects.add(Effect{Type: Repeated, To: person, Record: known.ackFor(&rec)})
+		effects.add(Effect{Type: Duplicate, To: person, Record: known.ackFor(&rec)})
 		return Settled
 	case !inOrder:
-		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errOutOfOrder})
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errOutOfOrder})
 		return Settled
 	case status == dedupPending:
 		r.reassign(effects, known, person)
@@ -53,7 +53,7 @@ func (r *Room) Say(effects *Effects, person *Person, rec roomlog.Record, repeat 
 		return Search
 	}
 	if err := r.checkSlowMode(&rec); err != nil {
-		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: err})
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})
 		return Settled
 	}
 	seat.deferred = nil
@@ -66,16 +66,16 @@ func (r *Room) Say(effects *Effects, person *Person, rec roomlog.Record, repeat 
 	return Queued
 }
 
-// Found responds to a message for which Say returned Search, after the caller has found a record with its ID in the
+// HandleFound responds to a message for which Say returned Search, after the caller has found a record with its ID in the
 // log.
-func (r *Room) Found(effects *Effects, person *Person, rec, found *roomlog.Record) {
+func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog.Record) {
 	if isDuplicate(found, rec) {
 		if seat := r.seats[person]; seat != nil {
 			seat.markAlreadyStored()
 		}
-		effects.add(Effect{Type: Repeated, To: person, Record: found})
+		effects.add(Effect{Type: Duplicate, To: person, Record: found})
 	} else {
-		effects.add(Effect{Type: Refused, To: person, ID: rec.ID, Err: errIDConflict})
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errIDConflict})
 	}
 }
 

@@ -82,7 +82,7 @@ func TestBanInPrivateRoom(t *testing.T) {
 	bob := &Person{User: "bob", Key: "B"}
 	for steps, wantIn := range map[string]bool{"": false, "o=bob:": false, "minute": true, "o=bob:unban": true, "o=bob:member": true} {
 		s := newScene(t, Limits{})
-		s.room = Open("board~k3f9q2x7", Past{}, Limits{})
+		s.room = Open("board~k3f9q2x7", InitialState{}, Limits{})
 		s.play("o=bob:member o=bob:banned o=until.bob:30s store")
 		if err := s.room.Facts().At(s.now.Add(time.Minute)).Allowed(bob, ActHistory); err != nil {
 			t.Errorf("before the expiry is stored: %v", err)
@@ -100,7 +100,7 @@ func TestStatusLeftByOlderShardIsIgnored(t *testing.T) {
 		facts := roomlog.WithFact(nil, comms.Fact{Key: "role.bob", Value: role})
 		facts = roomlog.WithFact(facts, comms.Fact{Key: "status.bob", Value: "banned owner"})
 		s := newScene(t, Limits{})
-		s.room = Open("go", Past{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
+		s.room = Open("go", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
 		if s.play(steps + " store"); len(s.room.Facts().Set) != 0 {
 			t.Errorf("%s: got %v, want no facts", steps, s.room.Facts().Set)
 		}

@@ -42,8 +42,8 @@ func (f *FormerTopic) deletes(text string) bool {
 	return slices.ContainsFunc(f.deleted, func(m roomlog.Record) bool { return m.Content == text })
 }
 
-// Look examines a record, and reports whether the search is complete.
-func (f *FormerTopic) Look(r *roomlog.Record) (enough bool) {
+// Examine examines a record, and reports whether the search is complete.
+func (f *FormerTopic) Examine(r *roomlog.Record) (enough bool) {
 	isTopic := r.Kind == roomlog.KindTopic || r.Kind == roomlog.KindCreated
 	isTheirs := func(m roomlog.Record) bool { return m.User == r.User && r.User != f.by }
 	switch {

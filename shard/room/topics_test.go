@@ -46,10 +46,10 @@ func TestARoomGetsItsDescriptionBack(t *testing.T) {
 			}
 		}
 		newest := records[len(records)-1]
-		r := Open("go", Past{Head: roomlog.Position{Seq: newest.Seq, Epoch: 1}, Info: roomlog.RoomInfo{Description: newest.Content}}, Limits{})
+		r := Open("go", InitialState{Head: roomlog.Position{Seq: newest.Seq, Epoch: 1}, Info: roomlog.RoomInfo{Description: newest.Content}}, Limits{})
 		former := r.FormerTopic(c.by, deleted)
 		for _, rec := range slices.Backward(records) {
-			if former.Look(&rec) {
+			if former.Examine(&rec) {
 				break
 			}
 		}
@@ -61,8 +61,8 @@ func TestARoomGetsItsDescriptionBack(t *testing.T) {
 			return true, err
 		}
 		r.Propose(&effects, &Person{User: c.by}, roomlog.KindSet, "d", change)
-		batch := r.Batch(&effects, nil, 10, 1, 0)
-		r.End(&effects, batch, nil, nil)
+		batch := r.BeginBatch(&effects, nil, 10, 1, 0)
+		r.EndBatch(&effects, batch, nil, nil)
 		got := r.Facts().Topic
 		if len(batch) == 1+len(deleted) {
 			got = unchanged

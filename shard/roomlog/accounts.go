@@ -17,27 +17,27 @@ func (r *Record) Name() (fact comms.Fact, ok bool) {
 	return r.parseFact()
 }
 
-// ReadNames applies to d the records of accounts.Room that it has not seen yet. partition must be that of
+// ReadAccounts applies to d the records of accounts.Room that it has not seen yet. partition must be that of
 // accounts.Room. A log of VersionFirst has no accounts.
-func ReadNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
+func ReadAccounts(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
 	err := readNames(ctx, log, partition, d)
 	if err == nil {
-		d.NoteRead()
+		d.MarkLoaded()
 	}
 	return err
 }
 
-// readNames implements ReadNames without marking the directory as read.
+// readNames implements ReadAccounts without marking the directory as read.
 func readNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
-	if !d.Given() {
+	if !d.Enabled() {
 		version, err := log.Version(ctx)
 		if err != nil || version < VersionFacts {
 			return err
 		}
-		d.Give()
+		d.Enable()
 	}
 	for {
-		known := d.UpTo()
+		known := d.LastApplied()
 		// Read the newest known record again. If it is missing or different, the log has lost its tail.
 		page, err := log.Read(ctx, partition, accounts.Room, known.Seq, 1000, 1<<20)
 		if err != nil && !errors.Is(err, ErrNoRoom) {

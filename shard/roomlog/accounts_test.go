@@ -42,20 +42,20 @@ func TestNamesAreNeverForgotten(t *testing.T) {
 		}
 		return log
 	}
-	if err := roomlog.ReadNames(ctx, store(1, "ada", "bob"), 0, known); err != nil {
+	if err := roomlog.ReadAccounts(ctx, store(1, "ada", "bob"), 0, known); err != nil {
 		t.Fatal(err)
 	}
 	lost := store(2, "ada")
 	for after := range 3 {
-		err := roomlog.ReadNames(ctx, &readsFail{lost, after}, 0, known)
+		err := roomlog.ReadAccounts(ctx, &readsFail{lost, after}, 0, known)
 		if _, taken := known.Check("ada", ""); taken == nil || !errors.Is(err, roomlog.ErrRefused) {
 			t.Errorf("after %d reads that fail with %v, anybody may use ada's name", after, err)
 		}
 	}
-	if err := roomlog.ReadNames(ctx, lost, 0, known); err != nil {
+	if err := roomlog.ReadAccounts(ctx, lost, 0, known); err != nil {
 		t.Fatal(err)
 	}
-	if all := known.All(); len(all) != 1 || all[0].Name != "ada" || known.UpTo() != (comms.Position{Seq: 1, Epoch: 2}) {
-		t.Errorf("got %+v up to %+v", all, known.UpTo())
+	if all := known.All(); len(all) != 1 || all[0].Name != "ada" || known.LastApplied() != (comms.Position{Seq: 1, Epoch: 2}) {
+		t.Errorf("got %+v up to %+v", all, known.LastApplied())
 	}
 }

@@ -31,8 +31,8 @@ func auditContent(fields comms.Fields, act comms.Act) string {
 	return comms.JoinContent(act.Did, fields)
 }
 
-// Act returns the audit entry stored in a record of accounts.Room. ok is false if the record has none.
-func (r *Record) Act() (act comms.Act, ok bool) {
+// AuditEntry returns the audit entry stored in a record of accounts.Room. ok is false if the record has none.
+func (r *Record) AuditEntry() (act comms.Act, ok bool) {
 	words, fields, _ := comms.SplitContent(r.Content)
 	act = comms.Act{Seq: r.Seq, Time: r.Time, By: fields.Text("by"), Device: fields.Text("device"), Did: words, Why: fields.Text("why")}
 	if act.By == "" && r.User == comms.OperatorUser { // written by an older version
@@ -41,40 +41,40 @@ func (r *Record) Act() (act comms.Act, ok bool) {
 	return act, (r.Kind == KindName || r.Kind == KindChanged) && act.By != ""
 }
 
-// TookOff returns the audit text for the removal of a device from an account.
-func TookOff(device, name string) string { return "took " + device + " off the name " + name }
+// DeviceRemovedText returns the audit text for the removal of a device from an account.
+func DeviceRemovedText(device, name string) string { return "took " + device + " off the name " + name }
 
 // WithoutEntry returns a KindName record without its account entry, for use when that user is deleted. The audit
 // entry is kept, except for the name of a removed device.
 func (r Record) WithoutEntry() Record {
-	act, isAct := r.Act()
+	act, isAct := r.AuditEntry()
 	if !isAct {
 		return r.WithText("")
 	}
-	if entry, _ := r.Name(); strings.HasSuffix(act.Did, TookOff("", entry.Key)[len("took "):]) {
-		act.Did = TookOff("a computer", entry.Key)
+	if entry, _ := r.Name(); strings.HasSuffix(act.Did, DeviceRemovedText("", entry.Key)[len("took "):]) {
+		act.Did = DeviceRemovedText("a computer", entry.Key)
 	}
 	r.Kind, r.Content = KindChanged, NameContent(comms.Fact{}, act)
 	return r
 }
 
-// FormerEntries returns replacements, made by WithoutEntry, for up to most records of accounts.Room that still
+// RedactAccountEntries returns replacements, made by WithoutEntry, for up to most records of accounts.Room that still
 // contain an account entry of the deleted user name.
-func FormerEntries(ctx context.Context, log Log, partition int, name string, most int) (former []Record, err error) {
+func RedactAccountEntries(ctx context.Context, log Log, partition int, name string, most int) (former []Record, err error) {
 	for r, err := range EachRecord(ctx, log, partition, accounts.Room, 1) {
 		if err != nil || len(former) == most {
 			return former, err
 		}
-		if entry, ok := r.Name(); ok && entry.Key == name && !accounts.SaysGone(entry) {
+		if entry, ok := r.Name(); ok && entry.Key == name && !accounts.IsTombstone(entry) {
 			former = append(former, r.WithoutEntry())
 		}
 	}
 	return former, nil
 }
 
-// ReadActs returns the newest audit entries with a sequence below before, oldest first; before 0 means no bound.
+// ReadAudit returns the newest audit entries with a sequence below before, oldest first; before 0 means no bound.
 // partition must be that of accounts.Room. An action in a room appears once if it was done or its outcome is unknown.
-func ReadActs(ctx context.Context, log Log, partition int, before uint64, limit int) (acts []comms.Act, err error) {
+func ReadAudit(ctx context.Context, log Log, partition int, before uint64, limit int) (acts []comms.Act, err error) {
 	if before == 0 {
 		before = comms.MaxSeq
 	}
@@ -82,14 +82,14 @@ func ReadActs(ctx context.Context, log Log, partition int, before uint64, limit 
 	if err != nil {
 		return nil, err
 	}
-	for r, err := range EachBack(ctx, log, partition, accounts.Room, before) {
+	for r, err := range EachRecordBackward(ctx, log, partition, accounts.Room, before) {
 		if errors.Is(err, ErrNoRoom) {
 			break
 		}
 		if err != nil {
 			return nil, err
 		}
-		if act, ok := r.Act(); ok && notes.shows(r) {
+		if act, ok := r.AuditEntry(); ok && notes.shows(r) {
 			acts = append(acts, act)
 		}
 		if len(acts) == limit {

@@ -68,9 +68,9 @@ func (r *Record) Reaction() (to comms.Reaction, ok bool) {
 	return fact.Reaction()
 }
 
-// OnlyReact reports whether an append consists only of a reaction and the updated message. The message's text is
+// IsReactionOnly reports whether an append consists only of a reaction and the updated message. The message's text is
 // unchanged, so nothing needs erasing, and losing the append in a power failure is acceptable.
-func OnlyReact(records []Record) bool {
+func IsReactionOnly(records []Record) bool {
 	if len(records) != 2 || records[0].Kind != KindSet {
 		return false
 	}
@@ -100,9 +100,9 @@ func (r Record) WithoutText() Record {
 	return r.WithText("")
 }
 
-// LastingFacts returns the facts of a closed room that survive erasure. The caller then sets comms.FactClosed to
+// FactsAfterErase returns the facts of a closed room that survive erasure. The caller then sets comms.FactClosed to
 // ClosedErased.
-func LastingFacts(room string, facts map[string]string) map[string]string {
+func FactsAfterErase(room string, facts map[string]string) map[string]string {
 	if !comms.IsPersonal(room) {
 		return facts
 	}

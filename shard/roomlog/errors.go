@@ -17,10 +17,10 @@ var (
 	ErrUnknown = errors.New("the room log did not answer: outcome unknown")
 	// ErrNoAnswer accompanies ErrRefused or ErrUnknown if storage was unreachable or timed out. It may recover later.
 	ErrNoAnswer = errors.New("no answer in time")
-	// ErrLostEnd accompanies ErrRefused if the log has lost acknowledged records, so that rooms end earlier than
+	// ErrLostTail accompanies ErrRefused if the log has lost acknowledged records, so that rooms end earlier than
 	// their owner expects. The owner must acquire the partition again, to give new records a different epoch from the
 	// lost ones, and reload its rooms.
-	ErrLostEnd = errors.New("the room log has lost its end")
+	ErrLostTail = errors.New("the room log has lost its end")
 
 	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
 	ErrDamaged = errors.New("what is stored is damaged")

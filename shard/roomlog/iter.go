@@ -57,8 +57,8 @@ func EachRecord(ctx context.Context, log Log, partition int, room string, from u
 	}
 }
 
-// EachBack iterates over a room's records below sequence before, newest first. An error ends the iteration.
-func EachBack(ctx context.Context, log Log, partition int, room string, before uint64) iter.Seq2[*Record, error] {
+// EachRecordBackward iterates over a room's records below sequence before, newest first. An error ends the iteration.
+func EachRecordBackward(ctx context.Context, log Log, partition int, room string, before uint64) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
 		for before = min(before, comms.MaxSeq); before > 1; {
 			page, err := log.ReadBack(ctx, partition, room, before, iterPageSize, 1<<20)

@@ -37,9 +37,9 @@ type Entry struct {
 // heartbeatWait is longer than the heartbeat interval of any node.
 const heartbeatWait = 1500 * time.Millisecond
 
-// Living returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
+// LiveNodes returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
 // changes while Living waits.
-func Living(ctx context.Context, log Log) (living []Entry, err error) {
+func LiveNodes(ctx context.Context, log Log) (living []Entry, err error) {
 	before, err := log.Entries(ctx)
 	if err != nil {
 		return nil, err

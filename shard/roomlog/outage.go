@@ -37,9 +37,9 @@ func NewOutage(logger *slog.Logger, begun, over string) *Outage {
 	return &Outage{logger: logger, failureMsg: begun, recoveryMsg: over}
 }
 
-// Note records the result of a storage call; err is nil on success. Cancelled calls are ignored. about holds
+// Observe records the result of a storage call; err is nil on success. Cancelled calls are ignored. about holds
 // key-value pairs for the log line.
-func (o *Outage) Note(err error, about ...any) {
+func (o *Outage) Observe(err error, about ...any) {
 	if err == nil && !o.failing.Load() || errors.Is(err, context.Canceled) {
 		return
 	}
@@ -66,8 +66,8 @@ func (o *Outage) Note(err error, about ...any) {
 	o.log(level, o.failureMsg, about)
 }
 
-// Lasts reports whether an outage has begun and Note has not yet seen it end.
-func (o *Outage) Lasts() bool { return o.failing.Load() }
+// Active reports whether an outage has begun and Note has not yet seen it end.
+func (o *Outage) Active() bool { return o.failing.Load() }
 
 // Ongoing returns the start time and first error of the current outage. The error is nil if there is no outage, or if
 // nothing has failed recently or since wellSince, when the store was last found healthy.

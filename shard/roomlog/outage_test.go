@@ -20,7 +20,7 @@ func TestOutageThatLasts(t *testing.T) {
 		away := roomlog.NewOutage(slog.New(slog.NewTextHandler(&said, nil)), "cut off", "back")
 		ask := func(err error, d time.Duration) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(500 * time.Millisecond) {
-				away.Note(err, "disk", "d")
+				away.Observe(err, "disk", "d")
 			}
 		}
 		for name, c := range map[string]struct {
@@ -50,9 +50,9 @@ func TestAnOutageIsOngoing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := roomlog.NewOutage(slog.New(slog.DiscardHandler), "", "")
 		first, began := errors.New("disk full"), time.Now()
-		o.Note(first)
+		o.Observe(first)
 		time.Sleep(5 * time.Second)
-		o.Note(errors.New("another"))
+		o.Observe(errors.New("another"))
 		if since, err := o.Ongoing(began); err != first || !since.Equal(began) { //nolint:errorlint // that very one
 			t.Errorf("%v since %s", err, since)
 		}
@@ -64,9 +64,9 @@ func TestAnOutageIsOngoing(t *testing.T) {
 		if _, err := o.Ongoing(began); err != nil {
 			t.Errorf("a minute after the last failure: %v", err)
 		}
-		o.Note(first)
+		o.Observe(first)
 		time.Sleep(4 * time.Second)
-		o.Note(nil)
+		o.Observe(nil)
 		if _, err := o.Ongoing(began); err != nil {
 			t.Errorf("after a success: %v", err)
 		}

@@ -29,8 +29,8 @@ type Record struct {
 	Content string
 }
 
-// OnlySets reports whether Append applies the record's fact or description without storing the record.
-func (r *Record) OnlySets() bool { return r.Seq == 0 && (r.Kind == KindSet || r.Kind == KindTopic) }
+// IsStateOnly reports whether Append applies the record's fact or description without storing the record.
+func (r *Record) IsStateOnly() bool { return r.Seq == 0 && (r.Kind == KindSet || r.Kind == KindTopic) }
 
 // Words returns the human-readable text of a record. For kinds after KindTopic, Content also contains fields: see
 // comms.JoinContent.
@@ -42,9 +42,9 @@ func (r *Record) Words() string {
 	return r.Content
 }
 
-// Lasting reports whether the record's transaction must be synced to disk. Rooms, permissions, accounts and deletions
+// NeedsSync reports whether the record's transaction must be synced to disk. Rooms, permissions, accounts and deletions
 // must survive a power failure.
-func (r *Record) Lasting() bool {
+func (r *Record) NeedsSync() bool {
 	return r.Kind == KindCreated || r.Kind == KindSet || r.Kind == KindName || r.Kind == KindChanged
 }
 

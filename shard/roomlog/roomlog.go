@@ -42,8 +42,8 @@ type Log interface {
 	// Beat records a heartbeat for boot and sets its Entry.Wants. It returns the whole registry as read during the
 	// call, or ErrNameTaken if the registry has a newer boot ID under the same node name.
 	Beat(ctx context.Context, boot string, wants []int) ([]Entry, error)
-	// Strike removes the entry of boot from the heartbeat registry.
-	Strike(ctx context.Context, boot string) error
+	// Deregister removes the entry of boot from the heartbeat registry.
+	Deregister(ctx context.Context, boot string) error
 	// Entries reads the whole heartbeat registry. It skips damaged and foreign entries.
 	Entries(ctx context.Context) ([]Entry, error)
 
@@ -59,7 +59,7 @@ type Log interface {
 	Release(ctx context.Context, partition int, epoch uint64, r Release) error
 	// Append atomically stores records if the partition is held under epoch. The caller assigns the sequences. A
 	// KindCreated record creates its room. Records of KindCreated, KindSet, KindName and KindChanged are synced to
-	// disk before Append returns, unless OnlyReact is true for them.
+	// disk before Append returns, unless IsReactionOnly is true for them.
 	//
 	// A KindChanged record with an existing sequence replaces that record. Its other fields, including Epoch, must be
 	// those of the replaced record, and the same call must add a new record to the room. The replacement is ignored
@@ -67,7 +67,7 @@ type Log interface {
 	//
 	// To support importing truncated rooms, the first record may have any sequence in the call that creates the room.
 	// KindSet and KindTopic records with sequence 0 are not stored, and only set their fact or the topic: see
-	// Record.OnlySets.
+	// Record.IsStateOnly.
 	Append(ctx context.Context, partition int, epoch uint64, records []Record) error
 
 	// Cut truncates a room by removing its records with sequences below before. It always keeps the newest record,
@@ -76,7 +76,7 @@ type Log interface {
 	// and resumes if called again after an error. It fails if AllowCuts does.
 	Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error
 	// Erase overwrites the former text of replaced records on disk, so that it cannot be recovered. It also erases
-	// closed rooms: Record.WithoutText and LastingFacts define what remains, their topics become empty, and
+	// closed rooms: Record.WithoutText and FactsAfterErase define what remains, their topics become empty, and
 	// comms.FactClosed becomes ClosedErased. The partition owner calls it when idle, because it blocks appends, for
 	// seconds in a large partition. It returns quickly if there is nothing to erase, and may be retried after any
 	// error.

@@ -14,11 +14,11 @@ type Search struct {
 	Text   string // not empty; matched by comms.Finder
 	Before uint64 // only records below this sequence
 
-	Limit    int           // maximum number of matches
-	Since    int64         // stop at the first record older than this, in Unix milliseconds
-	MaxBytes int           // approximate maximum content size of the matches
-	Look     int           // maximum number of records to examine
-	For      time.Duration // approximate time limit
+	Limit      int           // maximum number of matches
+	Since      int64         // stop at the first record older than this, in Unix milliseconds
+	MaxBytes   int           // approximate maximum content size of the matches
+	MaxScanned int           // maximum number of records to examine
+	TimeLimit  time.Duration // approximate time limit
 }
 
 // Found is the result of a Search.
@@ -28,9 +28,9 @@ type Found struct {
 	Time    int64    // time of the record at From; 0 if the room has none below Search.Before
 }
 
-// Searching is the state of a search, for implementations of Log.Search. They pass records to Look, newest first,
-// until HasEnough returns true.
-type Searching struct {
+// Searcher is the state of a search, for implementations of Log.Search. They pass records to Look, newest first,
+// until Done returns true.
+type Searcher struct {
 	Found    Found
 	search   Search
 	finder   *comms.Finder
@@ -41,30 +41,30 @@ type Searching struct {
 }
 
 // Begin starts the search.
-func (s Search) Begin() *Searching {
-	return &Searching{Found: Found{From: 1}, search: s, finder: comms.NewFinder(s.Text), began: time.Now()}
+func (s Search) Begin() *Searcher {
+	return &Searcher{Found: Found{From: 1}, search: s, finder: comms.NewFinder(s.Text), began: time.Now()}
 }
 
-// Look reports whether a record matches. Deleted messages and records that change messages never match, because no
+// Match reports whether a record matches. Deleted messages and records that change messages never match, because no
 // user wrote their text. Only Seq, Kind, Time and Content need to be set.
-func (s *Searching) Look(r *Record) bool {
+func (s *Searcher) Match(r *Record) bool {
 	s.Found.From, s.Found.Time = r.Seq, r.Time
 	if s.examined++; s.examined%64 == 0 { // reading the clock costs as much as matching a short message
-		s.timedOut = time.Since(s.began) >= s.search.For
+		s.timedOut = time.Since(s.began) >= s.search.TimeLimit
 	}
 	return s.finder.In(r.Words()) && !r.IsDeleted() && !r.changesMessages()
 }
 
 // Add adds a matching record to the result.
-func (s *Searching) Add(r Record) {
+func (s *Searcher) Add(r Record) {
 	s.Found.Records = append(s.Found.Records, r)
 	s.size += len(r.Content)
 }
 
-// HasEnough reports whether the search has reached one of its limits.
-func (s *Searching) HasEnough() bool {
+// Done reports whether the search has reached one of its limits.
+func (s *Searcher) Done() bool {
 	isOld := s.Found.Time < s.search.Since && !timeline.IsUnset(s.Found.Time, s.search.Since)
-	return s.timedOut || isOld || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.examined >= s.search.Look
+	return s.timedOut || isOld || len(s.Found.Records) >= s.search.Limit || s.size >= s.search.MaxBytes || s.examined >= s.search.MaxScanned
 }
 
 // searchPage is how many records SearchBack reads at once.
@@ -79,10 +79,10 @@ func SearchBack(ctx context.Context, log Log, partition int, room string, q Sear
 			return Found{}, err
 		}
 		for _, r := range slices.Backward(page) {
-			if s.Look(&r) {
+			if s.Match(&r) {
 				s.Add(r)
 			}
-			if s.HasEnough() {
+			if s.Done() {
 				return s.Found, nil
 			}
 		}

@@ -43,7 +43,7 @@ func creationOf(ctx context.Context, log Log, partition int, room string) (made 
 		switch {
 		case err != nil:
 			return made, true, err
-		case r.Seq == 1 && r.Kind == KindSet && r.Words() == MadeWords:
+		case r.Seq == 1 && r.Kind == KindSet && r.Words() == RoomCreatedText:
 			made.User, made.Time = r.User, r.Time
 		case r.Kind == KindTopic && r.User != comms.NoticeUser && r.Content == made.Content:
 			made.User, made.Time = r.User, r.Time
@@ -56,5 +56,5 @@ func creationOf(ctx context.Context, log Log, partition int, room string) (made 
 	return made, true, nil
 }
 
-// MadeWords is the text of a room's first record, which makes its creator the owner.
-const MadeWords = "made the room"
+// RoomCreatedText is the text of a room's first record, which makes its creator the owner.
+const RoomCreatedText = "made the room"

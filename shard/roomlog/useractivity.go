@@ -13,30 +13,30 @@ import (
 	"positivity-exchange/comms/timeline"
 )
 
-// Deeds is the activity of a set of users in one room since a given time.
-type Deeds struct {
-	Room        string
-	Said        []uint64         // sequences of their undeleted messages and topics
-	Made        bool             // they created the room, and its initial topic is still stored
-	Reactions   []comms.Reaction // their reactions, as removals on their behalf
-	Invitations []comms.Fact     // facts that remove their invitations from a personal room
-	Roles       []comms.Fact     // facts that remove their roles and bans
-	Alone       bool             // they created the room, and nobody else has posted in it
-	Reports     []uint64         // sequences of other users' reports that quote their messages
+// UserActivity is the activity of a set of users in one room since a given time.
+type UserActivity struct {
+	Room            string
+	Messages        []uint64         // sequences of their undeleted messages and topics
+	HasInitialTopic bool             // they created the room, and its initial topic is still stored
+	Reactions       []comms.Reaction // their reactions, as removals on their behalf
+	Invitations     []comms.Fact     // facts that remove their invitations from a personal room
+	Roles           []comms.Fact     // facts that remove their roles and bans
+	SoleAuthor      bool             // they created the room, and nobody else has posted in it
+	Reports         []uint64         // sequences of other users' reports that quote their messages
 
 	// ReactionRecords are the sequences of the records that give or remove their reactions. They name the emoji. Delete them
 	// after Reactions, whose removal adds more of them.
 	ReactionRecords []uint64
 }
 
-// Undoing returns the facts that undo the activity, except for Roles, Alone and ReactionRecords.
-func (d *Deeds) Undoing() []comms.Fact {
+// UndoFacts returns the facts that undo the activity, except for Roles, Alone and ReactionRecords.
+func (d *UserActivity) UndoFacts() []comms.Fact {
 	facts := slices.Clone(d.Invitations)
 	for _, reaction := range d.Reactions {
 		facts = append(facts, reaction.Fact())
 	}
-	facts = append(facts, Deletions(slices.Concat(d.Said, d.Reports))...)
-	if d.Made {
+	facts = append(facts, Deletions(slices.Concat(d.Messages, d.Reports))...)
+	if d.HasInitialTopic {
 		facts = append(facts, comms.Fact{Key: comms.FactMade})
 	}
 	return facts
@@ -50,9 +50,9 @@ func Deletions(seqs []uint64) (facts []comms.Fact) {
 	return facts
 }
 
-// FindDeeds calls found for each room of a partition in which the users selected by the function by were active or
+// FindUserActivity calls found for each room of a partition in which the users selected by the function by were active or
 // have a role. It reads each room backwards until since, as timeline.Recent does.
-func FindDeeds(ctx context.Context, log Log, partition int, by func(user string) bool, since time.Time, found func(Deeds)) error {
+func FindUserActivity(ctx context.Context, log Log, partition int, by func(user string) bool, since time.Time, found func(UserActivity)) error {
 	for room, err := range EachRoom(ctx, log, partition, "") {
 		if err != nil {
 			return err
@@ -60,7 +60,7 @@ func FindDeeds(ctx context.Context, log Log, partition int, by func(user string)
 		if room.IsClosed() {
 			continue
 		}
-		d := Deeds{Room: room.Name}
+		d := UserActivity{Room: room.Name}
 		d.findFacts(room.Facts, by)
 		if !comms.IsPersonal(room.Name) {
 			err = d.findRecords(ctx, log, partition, &room, by, since)
@@ -68,7 +68,7 @@ func FindDeeds(ctx context.Context, log Log, partition int, by func(user string)
 		if err != nil && !errors.Is(err, ErrNoRoom) {
 			return err
 		}
-		if len(d.Undoing())+len(d.Roles)+len(d.ReactionRecords) > 0 || d.Alone {
+		if len(d.UndoFacts())+len(d.Roles)+len(d.ReactionRecords) > 0 || d.SoleAuthor {
 			found(d)
 		}
 	}
@@ -76,7 +76,7 @@ func FindDeeds(ctx context.Context, log Log, partition int, by func(user string)
 }
 
 // findFacts collects the users' invitations and roles from the room's facts.
-func (d *Deeds) findFacts(facts map[string]string, by func(user string) bool) {
+func (d *UserActivity) findFacts(facts map[string]string, by func(user string) bool) {
 	for key, value := range facts {
 		user, isRole := strings.CutPrefix(key, comms.FactRole)
 		if name, isStatus := strings.CutPrefix(key, comms.FactStatus); isStatus && facts[comms.FactRole+name] == "" {
@@ -109,10 +109,10 @@ func (r *Record) quotes(by func(user string) bool) bool {
 }
 
 // findRecords collects the users' messages and reactions in the room, and the reports that quote them.
-func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *RoomInfo, by func(user string) bool, since time.Time) error {
+func (d *UserActivity) findRecords(ctx context.Context, log Log, partition int, room *RoomInfo, by func(user string) bool, since time.Time) error {
 	recent := timeline.Recent[activityItem]{Since: since.UnixMilli()}
 	others, topicHasRecord, readAll := false, false, true
-	for r, err := range EachBack(ctx, log, partition, d.Room, comms.MaxSeq) {
+	for r, err := range EachRecordBackward(ctx, log, partition, d.Room, comms.MaxSeq) {
 		if err != nil {
 			return err
 		}
@@ -142,11 +142,11 @@ func (d *Deeds) findRecords(ctx context.Context, log Log, partition int, room *R
 		back.Back = true
 		switch {
 		case found.seq == 0:
-			d.Made, d.Alone = found.hasText, isCreator && !others
+			d.HasInitialTopic, d.SoleAuthor = found.hasText, isCreator && !others
 		case found.isReport:
 			d.Reports = append(d.Reports, found.seq)
 		case found.hasText:
-			d.Said = append(d.Said, found.seq)
+			d.Messages = append(d.Messages, found.seq)
 		default:
 			if !reacted[back] && !found.reaction.Back { // otherwise the reaction was already removed
 				d.Reactions = append(d.Reactions, back)

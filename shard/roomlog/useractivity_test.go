@@ -27,9 +27,9 @@ func logWith(t *testing.T, room string, records ...roomlog.Record) roomlog.Log {
 	return log
 }
 
-func deedsOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found roomlog.Deeds) {
+func deedsOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found roomlog.UserActivity) {
 	t.Helper()
-	if err := roomlog.FindDeeds(t.Context(), log, 0, func(name string) bool { return name == user }, since, func(d roomlog.Deeds) { found = d }); err != nil {
+	if err := roomlog.FindUserActivity(t.Context(), log, 0, func(name string) bool { return name == user }, since, func(d roomlog.UserActivity) { found = d }); err != nil {
 		t.Fatal(err)
 	}
 	return found
@@ -45,10 +45,10 @@ func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
 	log := logWith(t, "go", roomlog.Record{},
 		messageAt("eve", "1", ahead), messageAt("eve", "2", old), messageAt("eve", "3", now), messageAt("bob", "4", old),
 		messageAt("eve", "spam 5", now), messageAt("eve", "6", unset), messageAt("eve", "7", ahead), messageAt("eve", "8", now))
-	if got, want := deedsOf(t, log, "eve", since).Said, []uint64{8, 7, 6, 5, 3}; !slices.Equal(got, want) {
+	if got, want := deedsOf(t, log, "eve", since).Messages, []uint64{8, 7, 6, 5, 3}; !slices.Equal(got, want) {
 		t.Errorf("raid clean-up finds %v, want %v", got, want)
 	}
-	found, err := log.Search(t.Context(), 0, "go", roomlog.Search{Text: "spam", Before: 9, Since: since.UnixMilli(), Limit: 9, MaxBytes: 999, Look: 99, For: time.Hour})
+	found, err := log.Search(t.Context(), 0, "go", roomlog.Search{Text: "spam", Before: 9, Since: since.UnixMilli(), Limit: 9, MaxBytes: 999, MaxScanned: 99, TimeLimit: time.Hour})
 	if err != nil || len(found.Records) != 1 {
 		t.Errorf("the search finds %v, %v; want #5", found.Records, err)
 	}
@@ -58,16 +58,16 @@ func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
 // first description.
 func TestAuthorsInAnExportOfAnEarlierVersion(t *testing.T) {
 	now := time.Now()
-	made := roomlog.Record{Kind: roomlog.KindSet, User: "ada", Time: now.UnixMilli(), Content: roomlog.SetContent(roomlog.MadeWords, comms.Fact{Key: "role.ada", Value: comms.RoleOwner})}
+	made := roomlog.Record{Kind: roomlog.KindSet, User: "ada", Time: now.UnixMilli(), Content: roomlog.SetContent(roomlog.RoomCreatedText, comms.Fact{Key: "role.ada", Value: comms.RoleOwner})}
 	log := logWith(t, "go", roomlog.Record{Content: "ada's"}, made)
-	if d := deedsOf(t, log, "ada", now.Add(-time.Hour)); !d.Made || !d.Alone {
+	if d := deedsOf(t, log, "ada", now.Add(-time.Hour)); !d.HasInitialTopic || !d.SoleAuthor {
 		t.Errorf("of the creator: %+v", d)
 	}
-	if said, err := roomlog.FindSaid(t.Context(), log, 1, "ada", comms.Place{}); err != nil || len(said.Records) == 0 || said.Records[0].Content != "ada's" {
+	if said, err := roomlog.FindUserData(t.Context(), log, 1, "ada", comms.Place{}); err != nil || len(said.Records) == 0 || said.Records[0].Content != "ada's" {
 		t.Errorf("her export has %+v, %v", said.Records, err)
 	}
 	log = logWith(t, "go", roomlog.Record{Content: "bob's"}, made, roomlog.Record{Kind: roomlog.KindTopic, User: "bob", Content: "bob's", Time: now.UnixMilli()})
-	if ada, bob := deedsOf(t, log, "ada", time.Time{}), deedsOf(t, log, "bob", time.Time{}); ada.Made || !bob.Made || bob.Alone {
+	if ada, bob := deedsOf(t, log, "ada", time.Time{}), deedsOf(t, log, "bob", time.Time{}); ada.HasInitialTopic || !bob.HasInitialTopic || bob.SoleAuthor {
 		t.Errorf("the copy of bob's topic: %+v of ada, %+v of bob", ada, bob)
 	}
 }

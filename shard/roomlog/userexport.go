@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	userDataTimeLimit = 500 * time.Millisecond // time limit for one call of FindSaid
+	userDataTimeLimit = 500 * time.Millisecond // time limit for one call of FindUserData
 	userDataMaxBytes  = 128 << 10              // approximate limit on the content that one call returns
 )
 
-// Said is one page of the data that a room stores about a user.
-type Said struct {
+// UserData is one page of the data that a room stores about a user.
+type UserData struct {
 	Room    string       // accounts.Room tells the caller to add the user's account entry
 	Facts   []comms.Fact // facts about the user
 	Records []Record     // the user's records, oldest first
 	Next    comms.Place  // where the next call continues
 }
 
-// FindSaid scans rooms for a user's data, starting at from, until a room has some or the time limit expires. The scan
+// FindUserData scans rooms for a user's data, starting at from, until a room has some or the time limit expires. The scan
 // is complete when Next.Partition equals partitions.
-func FindSaid(ctx context.Context, log Log, partitions int, user string, from comms.Place) (found Said, err error) {
+func FindUserData(ctx context.Context, log Log, partitions int, user string, from comms.Place) (found UserData, err error) {
 	found.Next = from
 	until := time.Now().Add(userDataTimeLimit)
 	if from.Seq > 0 {
@@ -38,7 +38,7 @@ func FindSaid(ctx context.Context, log Log, partitions int, user string, from co
 }
 
 // scanPartition scans the rest of the partition at Next, and stops at the first room with data.
-func (s *Said) scanPartition(ctx context.Context, log Log, user string, until time.Time) error {
+func (s *UserData) scanPartition(ctx context.Context, log Log, user string, until time.Time) error {
 	for room, err := range EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (s *Said) scanPartition(ctx context.Context, log Log, user string, until ti
 
 // readTopics reads the user's topics that are not among the room's records: the initial topic if the user created the
 // room, and the current topic if retention has removed its record.
-func (s *Said) readTopics(ctx context.Context, log Log, room *RoomInfo, user string) error {
+func (s *UserData) readTopics(ctx context.Context, log Log, room *RoomInfo, user string) error {
 	made, isCreation, err := creationOf(ctx, log, s.Next.Partition, room.Name)
 	if err == nil && isCreation && made.User == user && made.Kind == KindCreated && made.Content != "" {
 		made.Kind = KindTopic
@@ -76,7 +76,7 @@ func (s *Said) readTopics(ctx context.Context, log Log, room *RoomInfo, user str
 }
 
 // readRecords collects the user's records in the room at Next, and advances Next.
-func (s *Said) readRecords(ctx context.Context, log Log, user string, until time.Time) error {
+func (s *UserData) readRecords(ctx context.Context, log Log, user string, until time.Time) error {
 	size := 0
 	for r, err := range EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {
 		if err != nil {

@@ -15,9 +15,9 @@ const (
 	NewestVersion = VersionCuts
 )
 
-// CheckMembers returns an error if any live node does not support the given storage format version.
-func CheckMembers(ctx context.Context, log Log, version int) error {
-	living, err := Living(ctx, log)
+// CheckNodeVersions returns an error if any live node does not support the given storage format version.
+func CheckNodeVersions(ctx context.Context, log Log, version int) error {
+	living, err := LiveNodes(ctx, log)
 	for _, e := range living {
 		if e.Version < version {
 			return fmt.Errorf("%s %s is of an earlier version: update it first, then repeat this", e.Role, e.Name)
@@ -41,7 +41,7 @@ func AllowCuts(ctx context.Context, log Log, room string) error {
 	if version < VersionFacts {
 		return fmt.Errorf("%w: run px people on first: rooms lose no records in a store of the first release", ErrRefused)
 	}
-	if err := CheckMembers(ctx, log, VersionCuts); err != nil {
+	if err := CheckNodeVersions(ctx, log, VersionCuts); err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return log.SetVersion(ctx, VersionCuts)

@@ -1,7 +1,7 @@
 // Package top implements px top, the operator's live view of a cluster. It does not connect to the cluster itself:
 // the caller supplies functions that fetch a report and drain a shard.
 //
-// About once a second, Run calls Options.Look, and model.update compares the report with the previous ones to find
+// About once a second, Run calls Options.Fetch, and model.update compares the report with the previous ones to find
 // moved rooms and shards that have joined or left. model.page turns the model into sections, layout divides the rows
 // among them, and draw puts them on the screen. Keys change the view, and opening a shard, room or user requests a
 // new report immediately.

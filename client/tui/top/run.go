@@ -16,8 +16,8 @@ import (
 
 // Options configures access to the cluster, and the first page.
 type Options struct {
-	// Look fetches a report, which must have an Activity. It is never called concurrently.
-	Look func(context.Context, comms.Focus) (comms.StatusReport, error)
+	// Fetch fetches a report, which must have an Activity. It is never called concurrently.
+	Fetch func(context.Context, comms.Focus) (comms.StatusReport, error)
 	// Drain drains a shard from report, and returns once it has left. It is nil if the operator may not drain.
 	Drain func(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error
 
@@ -29,7 +29,7 @@ type Options struct {
 
 // First fetches the first report, and returns it with the focus that opts.Open selects.
 func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, error) {
-	report, err := opts.Look(ctx, *withLimit(comms.Focus{}))
+	report, err := opts.Fetch(ctx, *withLimit(comms.Focus{}))
 	if err != nil || opts.Open == "" {
 		return report, comms.Focus{}, err
 	}
@@ -37,14 +37,14 @@ func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, 
 	p.update(report, comms.Focus{}, time.Now())
 	focus, err := p.parseFocus(opts.Open)
 	if err == nil {
-		report, err = opts.Look(ctx, *withLimit(focus))
+		report, err = opts.Fetch(ctx, *withLimit(focus))
 	}
 	return report, focus, err
 }
 
-// Pause returns the interval between two reports. Each report queries all shards, so the interval grows with the
+// RefreshInterval returns the interval between two reports. Each report queries all shards, so the interval grows with the
 // cluster.
-func Pause(report comms.StatusReport) time.Duration {
+func RefreshInterval(report comms.StatusReport) time.Duration {
 	return max(time.Second, time.Duration(len(report.Members))*time.Second/30)
 }
 
@@ -61,8 +61,8 @@ func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, err
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(Pause(report)):
-			report, err = opts.Look(ctx, *withLimit(focus))
+		case <-time.After(RefreshInterval(report)):
+			report, err = opts.Fetch(ctx, *withLimit(focus))
 		}
 	}
 	return ctx.Err()
@@ -130,7 +130,7 @@ func (s *eventLoop) run(ctx context.Context) error {
 	defer cancel()
 	events := make(chan tcell.Event)
 	s.wg.Go(func() { s.screen.ChannelEvents(events, ctx.Done()) })
-	s.due = time.NewTimer(Pause(s.view.report))
+	s.due = time.NewTimer(RefreshInterval(s.view.report))
 	defer s.due.Stop()
 	for {
 		s.view.width, s.view.height = s.screen.Size()
@@ -186,12 +186,12 @@ func (s *eventLoop) refresh(ctx context.Context) {
 	s.fetching = true
 	v, focus, began := &s.view, s.view.open, time.Now()
 	s.async(ctx, func() func() {
-		report, err := s.opts.Look(ctx, *withLimit(focus))
+		report, err := s.opts.Fetch(ctx, *withLimit(focus))
 		return func() {
 			if s.fetching, v.outage = false, err; err == nil {
 				v.update(report, focus, time.Now())
 			}
-			s.due.Reset(Pause(v.report) - time.Since(began))
+			s.due.Reset(RefreshInterval(v.report) - time.Since(began))
 			if v.open != focus {
 				s.refresh(ctx)
 			}

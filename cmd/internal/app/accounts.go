@@ -39,25 +39,25 @@ type accountCache struct {
 // newAccountCache returns a cache loaded from the snapshot file. The snapshot is not trusted until refresh has
 // checked it against log.
 func newAccountCache(cfg Config, log roomlog.Log) *accountCache {
-	n := &accountCache{Directory: accounts.Unread(), log: log}
+	n := &accountCache{Directory: accounts.NewUnloaded(), log: log}
 	if cfg.Data == "" {
 		return n
 	}
 	n.file = filepath.Join(cfg.Data, "names")
 	if saved, err := os.ReadFile(n.file); err == nil && n.Load(saved, log.Identity()) {
-		n.savedSeq, n.deleted = n.UpTo().Seq, n.Gone()
+		n.savedSeq, n.deleted = n.LastApplied().Seq, n.DeletedCount()
 	}
 	return n
 }
 
 // read applies the account changes stored since the last call.
 func (n *accountCache) read(ctx context.Context) error {
-	return roomlog.ReadNames(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
+	return roomlog.ReadAccounts(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
 }
 
-// readAudit returns audit entries; see roomlog.ReadActs.
+// readAudit returns audit entries; see roomlog.ReadAudit.
 func (n *accountCache) readAudit(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
-	return roomlog.ReadActs(ctx, n.log, membership.Partition(accounts.Room), before, limit)
+	return roomlog.ReadAudit(ctx, n.log, membership.Partition(accounts.Room), before, limit)
 }
 
 // refresh calls read, or returns the previous result if another node of the process has just done so. It writes a
@@ -73,7 +73,7 @@ func (n *accountCache) refresh(ctx context.Context) error {
 		return err
 	}
 	n.readAt, n.readErr = time.Now(), err
-	seq, gone := n.UpTo().Seq, n.Gone()
+	seq, gone := n.LastApplied().Seq, n.DeletedCount()
 	if err == nil && n.file != "" && (seq < n.savedSeq || seq >= n.savedSeq+snapshotAfter || gone != n.deleted) {
 		n.savedSeq, n.deleted = seq, gone
 		os.WriteFile(n.file, n.Save(n.log.Identity()), 0o600) //nolint:errcheck // the file only saves time, and Load refuses half of one
@@ -93,7 +93,7 @@ func (m *node) reinvite(ctx context.Context, invitation comms.SetFact) error {
 
 // call notifies the shard that owns a user's personal room of a message for that user, for push notifications.
 func (m *node) call(ctx context.Context, call comms.Call) error {
-	return m.peers.Tell(ctx, m.ownerOf(comms.PersonalRoom(call.User)), call)
+	return m.peers.RequestPush(ctx, m.ownerOf(comms.PersonalRoom(call.User)), call)
 }
 
 // ownerOf returns a function that returns the address of the room's probable owner, according to the current
@@ -112,7 +112,7 @@ func (m *node) watchAccounts(ctx context.Context) error {
 	for {
 		err := m.accounts.refresh(ctx)
 		if ctx.Err() == nil {
-			outage.Note(err)
+			outage.Observe(err)
 			m.health.Set("names", m.accountsFault(err)...)
 			if err := m.followSecret(ctx); err != nil {
 				return err
@@ -132,7 +132,7 @@ func (m *node) accountsFault(err error) []comms.Fault {
 	switch {
 	case err == nil:
 		return nil
-	case !m.accounts.WasRead():
+	case !m.accounts.Loaded():
 		what = "nobody can use a name"
 	}
 	return []comms.Fault{{What: what + ", since the names cannot be read: " + err.Error(), Remedy: "mend the store; px goes on by itself then"}}

@@ -31,15 +31,15 @@ type Config struct {
 	Secret          string   // hexadecimal or base64 of 32 bytes (PX_SECRET)
 	Listen          string   // host:port for clients
 	HTTP            string   // router only: host:port for health and status; empty: disabled
-	Hooks           string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
-	HooksURL        string   // public URL of Hooks, or of another router's; empty: derived from this router's host
+	WebhookListen   string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
+	WebhookURL      string   // public URL of Hooks, or of another router's; empty: derived from this router's host
 	NoAnonymousRead bool     // reading a room at Hooks requires a token
 	Advertise       string   // host or host:port at which others reach this node, if not Listen
 	Public          string   // router only: public host:port for relayed clients; empty: clients connect to shards directly
 	BehindProxy     bool     // router only: a proxy terminates the clients' TLS
 	Gossip          string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free port
 	Join            []string // gossip addresses of seed nodes
-	Start           string   // shard only: restart instructions shown to operators
+	RestartCommand  string   // shard only: restart instructions shown to operators
 	RoomsFile       string   // rooms file; empty: the embedded one
 
 	Log  string // storage: empty for SQLite below Data, or nats://host[,host...]
@@ -51,55 +51,55 @@ type Config struct {
 	Imports    bool // for imports: mark new storage as unfinished, and accept storage with that mark
 	TLS        TLS  // for clients and between nodes; zero: plaintext
 
-	// TalkRate is the rate limit, in messages per second per user and room, with a burst of TalkBurst seconds. A
+	// RateLimit is the rate limit, in messages per second per user and room, with a burst of BurstSeconds seconds. A
 	// negative value disables it. 0 selects the default, or no limit in a cluster created by the first release.
-	TalkRate int
-	// Crowd is the presence limit: the number of users in a room from which clients no longer receive the full list
+	RateLimit int
+	// PresenceLimit is the presence limit: the number of users in a room from which clients no longer receive the full list
 	// of names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
 	// release.
-	Crowd int
-	// History is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
+	PresenceLimit int
+	// Retention is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
 	// apply to private rooms.
-	History time.Duration
-	// Shared lists the networks that are exempt from per-address limits because many users share them, as behind a
+	Retention time.Duration
+	// LimitExempt lists the networks that are exempt from per-address limits because many users share them, as behind a
 	// proxy. nil means the loopback networks.
-	Shared []netip.Prefix
+	LimitExempt []netip.Prefix
 
-	Phones     phone.Hosts   // hosts to which shards may send push notifications
-	PhonePause time.Duration // how long a message stays unread before it is pushed; 0: PhonePause
+	PushHosts phone.Hosts   // hosts to which shards may send push notifications
+	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: PushDelay
 
-	Sync        string // empty: roomlog.SyncNormal
-	NoFenceKill bool   // never kill a frozen shard process
-	Alone       bool   // this process runs only shards
-	Logger      *slog.Logger
-	Network     Network         // nil: the real network
-	Starting    context.Context // cancels the wait for the storage servers; may be nil
+	Sync         string // empty: roomlog.SyncNormal
+	NoFenceKill  bool   // never kill a frozen shard process
+	ShardsOnly   bool   // this process runs only shards
+	Logger       *slog.Logger
+	Network      Network         // nil: the real network
+	StartContext context.Context // cancels the wait for the storage servers; may be nil
 
-	connLimits *limits.Places // connection limits shared by the nodes of a process; nil: the node creates its own
-	accounts   *accountCache  // shared like the connection limits
+	connLimits *limits.ConnLimiter // connection limits shared by the nodes of a process; nil: the node creates its own
+	accounts   *accountCache       // shared like the connection limits
 }
 
 const (
-	// TalkRate and Crowd are the defaults of the rate limit Config.TalkRate and the presence limit Config.Crowd.
-	TalkRate, Crowd = 50, 1000
-	// TalkBurst is the burst size of the rate limit, in seconds' worth of messages.
-	TalkBurst = 100
+	// DefaultRateLimit and Crowd are the defaults of the rate limit Config.RateLimit and the presence limit Config.PresenceLimit.
+	DefaultRateLimit, DefaultPresenceLimit = 50, 1000
+	// BurstSeconds is the burst size of the rate limit, in seconds' worth of messages.
+	BurstSeconds = 100
 )
 
-// PhonePause is the default of Config.PhonePause, the delay before a push notification.
-const PhonePause = time.Minute
+// DefaultPushDelay is the default of Config.PushDelay, the delay before a push notification.
+const DefaultPushDelay = time.Minute
 
 // limits returns the room limits, with defaults applied.
 func (c Config) limits() room.Limits {
-	limits := roomLimits(cmp.Or(c.TalkRate, TalkRate), cmp.Or(c.Crowd, Crowd))
-	limits.Keeps = c.History
+	limits := roomLimits(cmp.Or(c.RateLimit, DefaultRateLimit), cmp.Or(c.PresenceLimit, DefaultPresenceLimit))
+	limits.Retention = c.Retention
 	return limits
 }
 
-// roomLimits converts a Config.TalkRate and a Config.Crowd to room limits. It applies no defaults: zero, like a
+// roomLimits converts a Config.RateLimit and a Config.PresenceLimit to room limits. It applies no defaults: zero, like a
 // negative value, means no limit.
 func roomLimits(talkRate, crowd int) room.Limits {
-	return room.Limits{Talk: ratelimit.PerSecond(talkRate, TalkBurst*talkRate), Crowd: max(crowd, 0)}
+	return room.Limits{MessageRate: ratelimit.PerSecond(talkRate, BurstSeconds*talkRate), PresenceLimit: max(crowd, 0)}
 }
 
 // NATS configures the connection to the NATS servers of Config.Log.

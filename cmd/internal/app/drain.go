@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// DrainSilent is how long Drain waits for any data from a draining shard. A healthy shard pings an idle connection
+// DrainIdleTimeout is how long Drain waits for any data from a draining shard. A healthy shard pings an idle connection
 // after comms.PingAfter.
-const DrainSilent = 5 * comms.PingAfter / 2
+const DrainIdleTimeout = 5 * comms.PingAfter / 2
 
 // leaveTimeout limits the time from a shard's last progress report until it closes the connection. In that time it
 // leaves the cluster and the heartbeat registry.
@@ -24,7 +24,7 @@ const leaveTimeout = 10 * time.Second
 // last call to progress has Left set.
 func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte, progress func(comms.DrainProgress)) error {
 	conn, stop, err := dialAsOperator(ctx, dial, addr, secret, comms.Drain{Name: name})
-	if tlsconn.Trouble(err) {
+	if tlsconn.IsConfigError(err) {
 		return fmt.Errorf("shard %s: %w", name, err)
 	}
 	if err != nil {
@@ -32,11 +32,11 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 	}
 	defer conn.Close() //nolint:errcheck // it is over either way
 	defer stop()
-	conn.SetIdle(DrainSilent)
+	conn.SetIdle(DrainIdleTimeout)
 	for {
 		e, err := conn.ReadEvent()
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return fmt.Errorf("shard %s has said nothing for %s: the drain may go on, px status shows it", name, DrainSilent)
+			return fmt.Errorf("shard %s has said nothing for %s: the drain may go on, px status shows it", name, DrainIdleTimeout)
 		}
 		if err != nil {
 			return errors.Join(ctx.Err(), fmt.Errorf("shard %s ended before the drain did: %w", name, err))

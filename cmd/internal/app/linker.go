@@ -32,7 +32,7 @@ func (l *linker) Link(ctx context.Context, addr, boot string) (membership.Link, 
 	conn, err := l.pool.Link(ctx, addr, boot)
 	l.reach.record(addr, err)
 	l.report(addr, err)
-	if errors.Is(err, peer.ErrOtherBoot) {
+	if errors.Is(err, peer.ErrBootMismatch) {
 		return nil, fmt.Errorf("%w: %w", membership.ErrOtherBoot, err)
 	}
 	if err != nil {
@@ -46,7 +46,7 @@ func (l *linker) Link(ctx context.Context, addr, boot string) (membership.Link, 
 func configProblem(err error) (problem, advice string) {
 	var refused *comms.Error
 	switch {
-	case tlsconn.Trouble(err):
+	case tlsconn.IsConfigError(err):
 		return err.Error(), "give all of them --tls-cert, --tls-key and --tls-ca"
 	case errors.As(err, &refused) && refused.Code == comms.CodeExpired:
 		return refused.Code, "set the clocks of their machines" // Omit the clock difference, which varies between attempts.

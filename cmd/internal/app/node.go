@@ -24,11 +24,11 @@ type node struct {
 	secure   security
 	peers    *peer.Pool
 	cluster  *membership.Cluster
-	liveness *ownership.Census
+	liveness *ownership.Monitor
 	log      roomlog.Log
 	accounts *accountCache // shared by the nodes of the process
 	linker   *linker
-	health   *health.Board
+	health   *health.Registry
 	logger   *slog.Logger
 
 	// Once the node runs, these fields are only used by join and then by watchAccounts.
@@ -69,12 +69,12 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 			return nil, err
 		}
 	}
-	m.health = &health.Board{Version: Version(), CertificateEnds: m.secure.certificateExpiry, TLS: m.secure.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
-	if cfg.Shared != nil {
-		cfg.connLimits.Share(cfg.Shared)
+	m.health = &health.Registry{Version: Version(), CertificateExpiry: m.secure.certificateExpiry, TLS: m.secure.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
+	if cfg.LimitExempt != nil {
+		cfg.connLimits.SetExempt(cfg.LimitExempt)
 	}
-	cfg.connLimits.Tell(m.health, logger)
-	cfg.connLimits.LimitWhile(m.accounts.Given)
+	cfg.connLimits.ReportTo(m.health, logger)
+	cfg.connLimits.LimitWhile(m.accounts.Enabled)
 	m.peers = peer.NewPool(m.keys, cfg.Name, m.boot, m.secure.dial)
 	m.linker = newLinker(m.peers, logger)
 	others := client // the client address to advertise
@@ -85,7 +85,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	m.cluster, err = membership.New(membership.Options{
 		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: others, Public: public, Boot: m.boot,
 		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
-		Secret: m.secret.Present, LogID: log.Identity(), Witness: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
+		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})
 	if err == nil {
 		err = m.cluster.SetSecret(m.secret)
@@ -93,12 +93,12 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	if err != nil {
 		return nil, errors.Join(err, m.peers.Close())
 	}
-	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.Alone, Version: roomlog.NewestVersion}
-	livenessOpts := ownership.CensusOptions{Logger: logger, Alive: m.cluster.Alive}
+	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly, Version: roomlog.NewestVersion}
+	livenessOpts := ownership.MonitorOptions{Logger: logger, Alive: m.cluster.Alive}
 	if role == membership.RoleShard {
-		livenessOpts.Uneasy = m.cluster.Uneasy // Routers own no partitions that others could want.
+		livenessOpts.ProbesFailing = m.cluster.ProbesFailing // Routers own no partitions that others could want.
 	}
-	m.liveness = ownership.NewCensus(log, process, livenessOpts)
+	m.liveness = ownership.NewMonitor(log, process, livenessOpts)
 	return m, nil
 }
 
@@ -113,7 +113,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := m.liveness.Enroll(ctx); err != nil {
+	if err := m.liveness.Register(ctx); err != nil {
 		return err
 	}
 	g.Go("roll", m.liveness.Run)
@@ -134,7 +134,7 @@ func (m *node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	m.cluster.Leave()
-	if err := m.liveness.Strike(ctx); err != nil {
+	if err := m.liveness.Deregister(ctx); err != nil {
 		m.logger.Warn("strike the entry off the roll", "err", err)
 	}
 }

@@ -64,7 +64,7 @@ func causeOf(err error) string {
 		return lookup.Err
 	case errors.As(err, &call):
 		return call.Err.Error()
-	case errors.Is(err, peer.ErrOtherBoot):
+	case errors.Is(err, peer.ErrBootMismatch):
 		return "another process answers there"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return "no answer"

@@ -29,10 +29,10 @@ type Reseal func(stored string, former membership.Secret, secret []byte) (string
 // revoked, because the backup does not show who has left since.
 func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secret, reseal Reseal) (done Rekeyed, err error) {
 	names := accounts.New()
-	if err := roomlog.ReadNames(ctx, log, membership.Partition(accounts.Room), names); err != nil {
+	if err := roomlog.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {
 		return done, err
 	}
-	if !names.Given() {
+	if !names.Enabled() {
 		return done, ErrNoAccounts
 	}
 	var records []roomlog.Record
@@ -41,7 +41,7 @@ func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secre
 		fact, err := names.Change(change, now)
 		if err == nil && fact.Key != "" {
 			records = append(records, roomlog.Record{
-				Room: accounts.Room, Seq: names.UpTo().Seq + uint64(len(records)) + 1, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(), Time: now.UnixMilli(),
+				Room: accounts.Room, Seq: names.LastApplied().Seq + uint64(len(records)) + 1, Kind: roomlog.KindName, User: comms.OperatorUser, ID: comms.NewSessionID(), Time: now.UnixMilli(),
 				Content: roomlog.NameContent(fact, comms.Act{By: comms.OperatorUser, Device: systemAccount(), Did: did, Why: "restore from a backup"}),
 			})
 		}

@@ -37,14 +37,14 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 		}
 	}
 	var hooks net.Listener
-	if cfg.Hooks != "" {
-		if hooks, cfg.HooksURL, err = cfg.listenWebhooks(addr); err != nil {
+	if cfg.WebhookListen != "" {
+		if hooks, cfg.WebhookURL, err = cfg.listenWebhooks(addr); err != nil {
 			closeAll(ln, web)
 			return nil, err
 		}
 	}
 	if cfg.connLimits == nil {
-		cfg.connLimits = limits.NewPlaces(0) // A router needs no file descriptors for storage.
+		cfg.connLimits = limits.NewConnLimiter(0) // A router needs no file descriptors for storage.
 	}
 	m, err := newNode(cfg, membership.RoleRouter, addr, log)
 	if err != nil {
@@ -53,8 +53,8 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	}
 	r := &Router{node: m, listener: ln, http: web, hooks: hooks, addr: addr, ready: make(chan struct{})}
 	r.router = router.New(router.Options{
-		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Listener: ln, TLS: m.secure.listener, HTTP: web, Hooks: hooks, HooksURL: cfg.HooksURL, Gossip: m.cluster,
-		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.secure.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadActs: m.accounts.readAudit, ReadSaid: m.accounts.readUserData, Places: cfg.connLimits, Rooms: rooms, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
+		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Listener: ln, TLS: m.secure.listener, HTTP: web, WebhookListener: hooks, WebhookURL: cfg.WebhookURL, Gossip: m.cluster,
+		Gone: m.liveness.Gone, Peers: m.peers, Dial: m.secure.dial, Keys: m.keys, Names: m.accounts.Directory, ReadNames: m.accounts.read, ReadAudit: m.accounts.readAudit, ReadUserData: m.accounts.readUserData, Limiter: cfg.connLimits, Rooms: rooms, Logger: m.logger, Public: cfg.Public, BehindProxy: cfg.BehindProxy,
 		NoAnonymousRead: cfg.NoAnonymousRead, Health: m.health, Missing: m.liveness.SilentShards,
 	})
 	return r, nil
@@ -78,12 +78,12 @@ func (r *Router) HTTPAddr() string {
 	return r.http.Addr().String()
 }
 
-// HooksURL returns the URL of this router's webhook listener, or "" if it has none.
-func (r *Router) HooksURL() string {
-	if r.hooks == nil { // Config.HooksURL then refers to another router, and is only passed on to clients.
+// WebhookURL returns the URL of this router's webhook listener, or "" if it has none.
+func (r *Router) WebhookURL() string {
+	if r.hooks == nil { // Config.WebhookURL then refers to another router, and is only passed on to clients.
 		return ""
 	}
-	return r.cfg.HooksURL
+	return r.cfg.WebhookURL
 }
 
 func closeAll(listeners ...net.Listener) {
@@ -111,7 +111,7 @@ func (r *Router) Run(ctx context.Context) error {
 		return g.cause()
 	case <-ctx.Done():
 	}
-	r.router.FinishTools()
+	r.router.DrainWebhooks()
 	r.leave()
 	return g.cause()
 }

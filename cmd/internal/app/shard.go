@@ -37,7 +37,7 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 		return nil, err
 	}
 	if cfg.connLimits == nil {
-		cfg.connLimits = shard.PlacesBeside(log)
+		cfg.connLimits = shard.NewConnLimiter(log)
 	}
 	m, err := newNode(cfg, membership.RoleShard, public, log)
 	if err != nil {
@@ -46,9 +46,9 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 	}
 	s := &Shard{node: m, drained: make(chan struct{}), ready: make(chan struct{})}
 	s.server = shard.New(shard.Options{
-		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, Start: cfg.Start, Listener: ln, TLS: m.secure.listener, Log: log, Gossip: m.cluster,
-		Census: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Names: m.accounts.Directory, ChangeName: m.changeName, Reinvite: m.reinvite, Call: m.call, Phones: phone.NewPoster(cfg.Phones), PhonePause: cmp.Or(cfg.PhonePause, PhonePause), Places: cfg.connLimits, Rooms: rooms, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ChosenLimits: roomLimits(cfg.TalkRate, cfg.Crowd),
-		Keeper:    ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
+		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, RestartCommand: cfg.RestartCommand, Listener: ln, TLS: m.secure.listener, Log: log, Gossip: m.cluster,
+		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory, ChangeAccount: m.changeName, Reinvite: m.reinvite, SendPush: m.call, Push: phone.NewPoster(cfg.PushHosts), PushDelay: cmp.Or(cfg.PushDelay, DefaultPushDelay), Limiter: cfg.connLimits, Rooms: rooms, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ExplicitLimits: roomLimits(cfg.RateLimit, cfg.PresenceLimit),
+		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
 		OnDrained: sync.OnceFunc(func() { close(s.drained) }),
 	})
 	return s, nil

@@ -88,7 +88,7 @@ func (c *cluster) launch(name string) *simulated {
 	c.t.Helper()
 	host := c.network.Host()
 	m := &simulated{host: host, log: c.store.Open()}
-	cfg := Config{Name: name, Secret: hex.EncodeToString(make([]byte, 32)), Listen: host.IP() + ":0", HTTP: host.IP() + ":0", Gossip: host.GossipAddr(), Join: c.seeds, Alone: true, Network: host}
+	cfg := Config{Name: name, Secret: hex.EncodeToString(make([]byte, 32)), Listen: host.IP() + ":0", HTTP: host.IP() + ":0", Gossip: host.GossipAddr(), Join: c.seeds, ShardsOnly: true, Network: host}
 	log := tallyingLog{m.log, &c.calls}
 	var run func(context.Context) error
 	if strings.HasPrefix(name, "s") {
@@ -329,7 +329,7 @@ func TestAcquireWhoseAnswerWasLost(t *testing.T) {
 		s := c.connect("ada", "r1")
 		drain(s)
 		for _, m := range c.members {
-			m.log.LoseAnswers(1)
+			m.log.LoseResponses(1)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()

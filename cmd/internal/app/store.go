@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// Place returns the storage location for display: the data directory, or the NATS URL without credentials.
-func (c Config) Place() string {
+// StoreLocation returns the storage location for display: the data directory, or the NATS URL without credentials.
+func (c Config) StoreLocation() string {
 	if c.Log == "" {
 		return c.Data
 	}
@@ -30,7 +30,7 @@ func OpenLog(cfg Config) (roomlog.Log, error) {
 	return jetstreamlog.Open(jetstreamlog.Options{
 		URL: cfg.Log, Cluster: cluster, Partitions: membership.Partitions,
 		Replicas: n.Replicas, Existing: n.Existing, Imports: cfg.Imports, Sync: cfg.Sync, Monitor: n.Monitor,
-		Creds: n.Creds, NKey: n.NKey, CA: n.CA, Cert: n.Cert, Key: n.Key, Logger: cfg.Logger, Opening: cfg.Starting,
+		Creds: n.Creds, NKey: n.NKey, CA: n.CA, Cert: n.Cert, Key: n.Key, Logger: cfg.Logger, Opening: cfg.StartContext,
 		TLSFirst: n.TLSFirst, InboxPrefix: n.InboxPrefix, Domain: n.Domain, StreamSize: n.StreamSize,
 	})
 }

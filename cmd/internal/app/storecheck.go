@@ -6,7 +6,7 @@ import "context"
 // registry.
 type storeCheck struct{ m *node }
 
-// Uses implements membership.Witness.
+// Uses implements membership.StoreCheck.
 func (w storeCheck) Uses(ctx context.Context, boot string) (uses, known bool) {
 	return w.m.liveness.Uses(ctx, boot)
 }
@@ -17,7 +17,7 @@ func (m *node) awaitStoreCheck(ctx context.Context, g *group) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
-	go func() { done <- m.cluster.AwaitWitness(ctx) }()
+	go func() { done <- m.cluster.AwaitStoreCheck(ctx) }()
 	select {
 	case err := <-done:
 		return err

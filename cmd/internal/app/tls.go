@@ -129,7 +129,7 @@ func (s security) certificateExpiry() time.Time {
 	if s.certificate == nil {
 		return time.Time{}
 	}
-	return s.certificate.Ends()
+	return s.certificate.Expires()
 }
 
 // faults lists the problems with the TLS files, and their consequences.
@@ -137,14 +137,14 @@ func (s security) faults() (found []comms.Fault) {
 	if s.authorities == nil {
 		return nil
 	}
-	if err := s.authorities.Unused(); err != nil {
+	if err := s.authorities.ReloadError(); err != nil {
 		found = append(found, comms.Fault{What: "the new authorities of TLS are not used: " + err.Error(), Remedy: "mend the file of --tls-ca"})
 	}
 	if s.certificate == nil {
 		return found
 	}
-	ends := s.certificate.Ends()
-	switch err := s.certificate.Unused(); {
+	ends := s.certificate.Expires()
+	switch err := s.certificate.ReloadError(); {
 	case time.Now().After(ends):
 		expired := comms.Fault{
 			What:   fmt.Sprintf("the TLS certificate has expired, so clients and other members refuse it: it, or one of its chain, ended on %s", ends.UTC().Format(time.DateTime)),
@@ -159,8 +159,8 @@ func (s security) faults() (found []comms.Fault) {
 			What:   "the new TLS certificate is not used: " + err.Error(),
 			Remedy: fmt.Sprintf("mend the files of --tls-cert and --tls-key before %s, when the one in use ends; if they are as they should be, restart px", ends.UTC().Format(time.DateTime)),
 		})
-	case s.certificate.Refused() != nil:
-		found = append(found, comms.Fault{What: "clients may refuse the TLS certificate: " + s.certificate.Refused().Error()})
+	case s.certificate.VerifyError() != nil:
+		found = append(found, comms.Fault{What: "clients may refuse the TLS certificate: " + s.certificate.VerifyError().Error()})
 	}
 	return found
 }

@@ -63,7 +63,7 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 		}
 		return err
 	}
-	if err := reached(); !tlsconn.Trouble(err) {
+	if err := reached(); !tlsconn.IsConfigError(err) {
 		t.Fatalf("before the authority is known: %v", err)
 	}
 	authority, err := os.ReadFile(shard.CA)
@@ -139,7 +139,7 @@ func TestRouterWhoseCertificateNobodyKnows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	between, err := root.Between(time.Now().Add(time.Hour))
+	between, err := root.Intermediate(time.Now().Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}

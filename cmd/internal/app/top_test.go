@@ -22,7 +22,7 @@ func TestCostOfTop(t *testing.T) {
 		host, router := l.network.Host(), l.members[l.routers[0]].client
 		dial := func(ctx context.Context, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }
 		var report comms.StatusReport
-		opts := top.Options{Look: func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
+		opts := top.Options{Fetch: func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
 			answer, err := AskAsOperator(ctx, dial, router, make([]byte, 32), comms.Status{Focus: &focus})
 			report, _ = answer.(comms.StatusReport)
 			return report, err
@@ -33,7 +33,7 @@ func TestCostOfTop(t *testing.T) {
 			}
 		}
 		look()
-		pause := top.Pause(report)
+		pause := top.RefreshInterval(report)
 		spend := func(looks int) time.Duration {
 			end := time.Now().Add(pause)
 			before, _ := stress.UsageOf([]int{os.Getpid()}) //nolint:errcheck // the next call tells

@@ -43,7 +43,7 @@ func NewUp(cfg Config, n int) (up *Up, err error) {
 	if err := cfg.awaitShardNames(log, n); err != nil {
 		return up, err
 	}
-	cfg.connLimits, cfg.accounts = shard.PlacesBeside(log), newAccountCache(cfg, log)
+	cfg.connLimits, cfg.accounts = shard.NewConnLimiter(log), newAccountCache(cfg, log)
 	up.Router, err = NewRouter(cfg, log)
 	if err != nil {
 		return up, err
@@ -109,7 +109,7 @@ func (c Config) checkShardNames(entries []roomlog.Entry, n int) error {
 				join += " --router " + router.Client
 			}
 		}
-		return fmt.Errorf("a %s runs on %s already (pid %d): %s joins it", what, c.Place(), shard.OS.PID, join)
+		return fmt.Errorf("a %s runs on %s already (pid %d): %s joins it", what, c.StoreLocation(), shard.OS.PID, join)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (c Config) upShardConfig() (Config, error) {
 			return c, err
 		}
 	}
-	c.Advertise, c.HTTP, c.Hooks, c.HooksURL = advertiseHost(c.Advertise), "", "", ""
+	c.Advertise, c.HTTP, c.WebhookListen, c.WebhookURL = advertiseHost(c.Advertise), "", "", ""
 	return c, nil
 }
 
@@ -168,7 +168,7 @@ func (u *Up) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(stopping, func() {
-		u.Router.router.FinishTools() // The shards must still be running to store these posts.
+		u.Router.router.DrainWebhooks() // The shards must still be running to store these posts.
 		cancel()
 	})()
 	var shards, rest sync.WaitGroup

@@ -12,13 +12,13 @@ import (
 
 // readUserData returns a page of the data stored about a user; see comms.ListSaid.
 func (n *accountCache) readUserData(ctx context.Context, user string, from comms.Place) (page comms.SaidPage, err error) {
-	found, err := roomlog.FindSaid(ctx, n.log, membership.Partitions, user, from)
+	found, err := roomlog.FindUserData(ctx, n.log, membership.Partitions, user, from)
 	if err != nil {
 		return page, err
 	}
 	page = comms.SaidPage{Room: found.Room, Facts: found.Facts, Records: make([]comms.Record, len(found.Records))}
 	if found.Room == accounts.Room {
-		page.Facts = n.About(user)
+		page.Facts = n.Export(user)
 	}
 	for i := range found.Records {
 		page.Records[i] = room.HistoryRecord(&found.Records[i], n)

@@ -13,18 +13,18 @@ const socketActivation = "systemd"
 // listenWebhooks opens the listener for webhooks and the HTTP API, and returns its public URL. addr is the router's
 // client address.
 func (c Config) listenWebhooks(addr string) (ln net.Listener, url string, err error) {
-	if c.Hooks == socketActivation {
+	if c.WebhookListen == socketActivation {
 		ln, err = systemdListener()
 	} else {
-		ln, err = c.listenOn("--hooks", c.Hooks)
+		ln, err = c.listenOn("--hooks", c.WebhookListen)
 	}
-	if err != nil || c.HooksURL != "" {
-		return ln, c.HooksURL, err
+	if err != nil || c.WebhookURL != "" {
+		return ln, c.WebhookURL, err
 	}
 	host, port, err := net.SplitHostPort(ln.Addr().String())
 	if err != nil {
 		ln.Close()
-		return nil, "", fmt.Errorf("--hooks %s: tools reach no router at %s: add --hooks-url URL", c.Hooks, ln.Addr())
+		return nil, "", fmt.Errorf("--hooks %s: tools reach no router at %s: add --hooks-url URL", c.WebhookListen, ln.Addr())
 	}
 	if isUnspecified(host) {
 		if c.Public != "" {

@@ -14,9 +14,9 @@ type Options struct {
 	// Foreign reports whether an author is outside the test, such as a real user in the same rooms. Such messages may
 	// be edited, so only their sequences and epochs are checked. Nil means that there are no such authors.
 	Foreign func(author string) bool
-	// FewestSends and FewestMoves are the minimum numbers of messages and room moves for a valid run. Zero means 1,
+	// MinSends and MinMoves are the minimum numbers of messages and room moves for a valid run. Zero means 1,
 	// and a negative value means no minimum.
-	FewestSends, FewestMoves int
+	MinSends, MinMoves int
 }
 
 // maxListed is how many breaches are listed per invariant and room. The rest are only counted.

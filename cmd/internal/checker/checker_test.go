@@ -162,7 +162,7 @@ func TestAnEmptyRunIsABreach(t *testing.T) {
 	if len(report.Breaches) != 2 {
 		t.Errorf("want breaches for no messages and no moves: %v", report.Breaches)
 	}
-	if report, _ := checkWith(t, Options{FewestMoves: -1, FewestSends: -1}); report.Breached != 0 {
+	if report, _ := checkWith(t, Options{MinMoves: -1, MinSends: -1}); report.Breached != 0 {
 		t.Errorf("not asked for any: %v", report.Breaches)
 	}
 }
@@ -173,7 +173,7 @@ func TestRoomsOfAPartitionShareTheirEpochs(t *testing.T) {
 		partition func(string) int
 		want      int
 	}{{nil, 0}, {func(string) int { return 7 }, 1}} {
-		report, _ := checkWith(t, Options{PartitionOf: c.partition, FewestMoves: -1, FewestSends: -1}, lines...)
+		report, _ := checkWith(t, Options{PartitionOf: c.partition, MinMoves: -1, MinSends: -1}, lines...)
 		if report.Breached != c.want {
 			t.Errorf("got %v; want %d breaches", report.Breaches, c.want)
 		}
@@ -206,7 +206,7 @@ func TestABreachQuotesItsLines(t *testing.T) {
 }
 
 func TestPauseIsWhatTheEventAdds(t *testing.T) {
-	c := New(Options{FewestMoves: -1})
+	c := New(Options{MinMoves: -1})
 	ms := int64(time.Millisecond)
 	// 20 messages a second for 20 s, each acknowledged after 5 ms; those due
 	// between 10 s and 10.4 s only at 10.4 s, when the room has moved.

@@ -32,8 +32,8 @@ func (c *Checker) Finish() *Report {
 			c.breach(Run, "", nil, "%d %s: a run with less than %d shows nothing", n, what, least)
 		}
 	}
-	fewest(c.report.Sent, c.opts.FewestSends, "messages sent")
-	fewest(int64(c.report.Moves), c.opts.FewestMoves, "moves")
+	fewest(c.report.Sent, c.opts.MinSends, "messages sent")
+	fewest(int64(c.report.Moves), c.opts.MinMoves, "moves")
 	return &c.report
 }
 

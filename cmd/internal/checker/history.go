@@ -54,8 +54,8 @@ func (h *History) Send(e Event, post func() (id string, err error)) (id string, 
 	return id, err
 }
 
-// Ask calls f with the Checker, which f must not retain. The history is locked meanwhile, so f must not block.
-func (h *History) Ask(f func(*Checker)) {
+// Query calls f with the Checker, which f must not retain. The history is locked meanwhile, so f must not block.
+func (h *History) Query(f func(*Checker)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f(h.checker)

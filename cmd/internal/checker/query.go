@@ -5,24 +5,24 @@ import (
 	"time"
 )
 
-// Standing is the state of a room as clients have observed it so far.
-type Standing struct {
+// RoomState is the state of a room as clients have observed it so far.
+type RoomState struct {
 	Acknowledged int    // number of acknowledged messages
 	LastDue      int64  // latest due time of an acknowledged message
 	Owner        string // owner in the newest epoch
 }
 
-// Standing returns the state of a room as clients have observed it so far.
-func (c *Checker) Standing(name string) Standing {
+// RoomState returns the state of a room as clients have observed it so far.
+func (c *Checker) RoomState(name string) RoomState {
 	r := c.rooms[name]
 	if r == nil {
-		return Standing{}
+		return RoomState{}
 	}
-	return Standing{r.acked, r.lastDue, r.owner}
+	return RoomState{r.acked, r.lastDue, r.owner}
 }
 
-// Has returns the sequence of the last record that a reader received in a room, or 0.
-func (c *Checker) Has(name, who string) uint64 {
+// LastReceived returns the sequence of the last record that a reader received in a room, or 0.
+func (c *Checker) LastReceived(name, who string) uint64 {
 	if r := c.rooms[name]; r != nil && r.readers[who] != nil {
 		return r.readers[who].Last()
 	}

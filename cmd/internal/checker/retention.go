@@ -34,5 +34,5 @@ func (c *Checker) removed(r *room, e Event) {
 	at.Stream, at.line = From(e.Seq+1), c.line
 }
 
-// Forgets reports whether a room has a retention period.
-func (c *Checker) Forgets(room string) bool { return c.room(room).retention > 0 }
+// HasRetention reports whether a room has a retention period.
+func (c *Checker) HasRetention(room string) bool { return c.room(room).retention > 0 }

@@ -44,7 +44,7 @@ func TestOnlyWhatIsOldMayBeMissing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			events := slices.Clone(forgets)
 			c.change(events)
-			checker := New(Options{FewestMoves: -1})
+			checker := New(Options{MinMoves: -1})
 			for _, e := range events {
 				event := event(t, e.line)
 				event.Time = int64(e.second * float64(time.Second))

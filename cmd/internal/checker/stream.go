@@ -15,15 +15,15 @@ type Tally struct {
 // Wrong returns how many messages were lost, duplicated, reordered or altered.
 func (t *Tally) Wrong() int64 { return t.Lost + t.Doubled + t.OutOfOrder + t.Altered }
 
-// Place classifies a message relative to those already seen.
-type Place int
+// Verdict classifies a message relative to those already seen.
+type Verdict int
 
 // The classifications. All except Next are errors.
 const (
-	Next  Place = iota // it follows the previous message
-	Early              // earlier messages are missing
-	Late               // later messages arrived first
-	Again              // it is a duplicate
+	Next  Verdict = iota // it follows the previous message
+	Early                // earlier messages are missing
+	Late                 // later messages arrived first
+	Again                // it is a duplicate
 )
 
 // Stream checks that a reader receives consecutively numbered messages. The zero Stream starts at the first message
@@ -43,7 +43,7 @@ func (s *Stream) Begun() bool { return s.next > 0 }
 func (s *Stream) Last() uint64 { return max(s.next, 1) - 1 }
 
 // Take records the arrival of message n. Skipped messages count as lost until they arrive.
-func (s *Stream) Take(n uint64, t *Tally) Place {
+func (s *Stream) Take(n uint64, t *Tally) Verdict {
 	switch {
 	case n == s.next || s.next == 0:
 		s.next = n + 1
@@ -75,7 +75,7 @@ type Order []uint64
 
 // Put records that message n has the sequence seq. Calls may come in any order, because a reader that joined late may
 // be ahead of the others.
-func (o *Order) Put(n int, seq uint64, t *Tally) Place {
+func (o *Order) Put(n int, seq uint64, t *Tally) Verdict {
 	for len(*o) < n {
 		*o = append(*o, 0)
 	}

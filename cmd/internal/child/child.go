@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// StartWithin is how long a process may take to become ready.
-const StartWithin = 30 * time.Second
+// StartTimeout is how long a process may take to become ready.
+const StartTimeout = 30 * time.Second
 
 // Options configures Start. Name and Log are required.
 type Options struct {
@@ -76,9 +76,9 @@ func (p *Process) AwaitReady(ctx context.Context) (line string, err error) {
 		return line, nil
 	case <-p.ended:
 		return "", fmt.Errorf("%s ended with %v before it was ready: %s", p.opts.Name, p.Exit(), p.LastLine())
-	case <-time.After(StartWithin):
+	case <-time.After(StartTimeout):
 		p.Kill()
-		return "", fmt.Errorf("%s was not ready after %s: %s", p.opts.Name, StartWithin, p.LastLine())
+		return "", fmt.Errorf("%s was not ready after %s: %s", p.opts.Name, StartTimeout, p.LastLine())
 	case <-ctx.Done():
 		p.Kill()
 		return "", ctx.Err()

@@ -36,11 +36,11 @@ func (c *simUsers) recordHeal(ctx context.Context, cmd command) (messages int64,
 	c.trafficMu.Lock()
 	defer c.trafficMu.Unlock()
 	err = await(ctx, "messages still wait to be acknowledged", func() (done bool) {
-		c.history.Ask(func(ch *checker.Checker) { done = ch.Unanswered() <= 0 })
+		c.history.Query(func(ch *checker.Checker) { done = ch.Unanswered() <= 0 })
 		return done
 	})
 	c.history.Add(checker.Event{Kind: checker.Heal, Who: string(cmd.Verb)})
-	c.history.Ask(func(ch *checker.Checker) { messages, pause = ch.Tally().Acknowledged, ch.Longest(c.rooms[1]) })
+	c.history.Query(func(ch *checker.Checker) { messages, pause = ch.Tally().Acknowledged, ch.Longest(c.rooms[1]) })
 	return messages, pause, err
 }
 
@@ -58,8 +58,8 @@ func (c *simUsers) reread(ctx context.Context) error {
 		}
 	}
 	err = await(ctx, "a reader still lacks messages", func() (done bool) {
-		c.history.Ask(func(ch *checker.Checker) {
-			done = !slices.ContainsFunc(c.rooms, func(room string) bool { return ch.Has(room, readerName) < heads[room] })
+		c.history.Query(func(ch *checker.Checker) {
+			done = !slices.ContainsFunc(c.rooms, func(room string) bool { return ch.LastReceived(room, readerName) < heads[room] })
 		})
 		return done
 	})
@@ -80,7 +80,7 @@ func (c *simUsers) forgetOld() {
 
 // checkResult returns the checker's findings, with messages as the total.
 func (c *simUsers) checkResult(messages int64) (f checkResult) {
-	c.history.Ask(func(ch *checker.Checker) {
+	c.history.Query(func(ch *checker.Checker) {
 		tally := ch.Tally()
 		first, all := ch.Breaches()
 		f = checkResult{Messages: messages, Lost: ch.Missing() + tally.Lost, Doubled: tally.Doubled, OutOfOrder: tally.OutOfOrder, Breaches: all}

@@ -15,10 +15,10 @@ import (
 
 // Options configures a Demo. With the zero value, it listens only on localhost.
 type Options struct {
-	Listen string            // host:port of an extra router that relays all traffic; empty for none
-	Public string            // public host:port of that router; empty means Listen
-	SSH    string            // host:port of the SSH gateway; empty for none
-	Said   func(text string) // optional; receives the host's reports about the cluster
+	Listen   string            // host:port of an extra router that relays all traffic; empty for none
+	Public   string            // public host:port of that router; empty means Listen
+	SSH      string            // host:port of the SSH gateway; empty for none
+	OnReport func(text string) // optional; receives the host's reports about the cluster
 
 	// For tests.
 	history       io.Writer     // receives the lines of the simulated users' history
@@ -40,8 +40,8 @@ type Demo struct {
 // Start starts a cluster from the px binary at program. It returns once the simulated users have joined their rooms
 // and the host has posted its greeting. The caller must close the Demo.
 func Start(ctx context.Context, program string, opts Options) (*Demo, error) {
-	if opts.Said == nil {
-		opts.Said = func(string) {}
+	if opts.OnReport == nil {
+		opts.OnReport = func(string) {}
 	}
 	if opts.onOutcome == nil {
 		opts.onOutcome = func(outcome) {}

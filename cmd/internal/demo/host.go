@@ -124,6 +124,6 @@ func (h *host) handle(ctx context.Context, c command) {
 	}
 	h.breaches = o.Figures.Breaches
 	h.opts.onOutcome(o)
-	h.opts.Said(o.text())
+	h.opts.OnReport(o.text())
 	h.post(o.text())
 }

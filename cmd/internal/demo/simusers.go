@@ -108,9 +108,9 @@ func (c *simUsers) postLoop(ctx context.Context) {
 		c.trafficMu.Lock()
 		defer c.trafficMu.Unlock()
 		room, round := 2+n%others, n/others
-		c.senderOf(room, round).Say(c.rooms[room], texts[(room+round)%len(texts)], 0)
+		c.senderOf(room, round).Post(c.rooms[room], texts[(room+round)%len(texts)], 0)
 		if chat := n / chatAfter; n%chatAfter == chatAfter/3 {
-			c.senderOf(0, chat).Say(Room, texts[chat%len(texts)], 0)
+			c.senderOf(0, chat).Post(Room, texts[chat%len(texts)], 0)
 		}
 	})
 }
@@ -121,7 +121,7 @@ func (c *simUsers) pulse(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		repeat(ctx, pulseInterval, func(n int) { c.senderOf(1, n).Say(c.rooms[1], "beat", 0) })
+		repeat(ctx, pulseInterval, func(n int) { c.senderOf(1, n).Post(c.rooms[1], "beat", 0) })
 	})
 	return func() {
 		cancel()
@@ -147,9 +147,9 @@ func repeat(ctx context.Context, every time.Duration, f func(n int)) {
 // placement returns the rooms' owners as the users have observed them.
 func (c *simUsers) placement() placement {
 	p := placement{}
-	c.history.Ask(func(ch *checker.Checker) {
+	c.history.Query(func(ch *checker.Checker) {
 		for _, room := range c.rooms {
-			p[room] = ch.Standing(room).Owner
+			p[room] = ch.RoomState(room).Owner
 		}
 	})
 	return p

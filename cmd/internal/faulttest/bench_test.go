@@ -11,7 +11,7 @@ func BenchmarkFaults(b *testing.B) {
 	const seed = 1
 	Execute(b, Plan{
 		Seed: seed, Build: pxWithFailpoints, Load: LoadOptions{Rooms: 23, HotWriters: 3, Every: 50 * time.Millisecond},
-		Phases: Each(seed, "rolling", "rolling", "rolling", "join", "drain", "kill", "zombie", "router"),
+		Phases: SequentialSchedule(seed, "rolling", "rolling", "rolling", "join", "drain", "kill", "zombie", "router"),
 		Replay: "go test ./cmd/internal/faulttest -run - -bench Faults -benchtime 1x -v",
 	})
 	b.ReportMetric(0, "ns/op")

@@ -29,7 +29,7 @@ func TestChosen(t *testing.T) {
 	}
 	plan := Plan{
 		Seed: seed, Build: pxWithFailpoints, Load: LoadOptions{Rooms: 8, HotWriters: 8, Every: 150 * time.Millisecond, Grace: 10 * time.Second},
-		Phases: Each(seed, list...), FewestMoves: -1,
+		Phases: SequentialSchedule(seed, list...), MinMoves: -1,
 		Replay: "PX_FAULT_NEMESES=" + names + " go test ./cmd/internal/faulttest -run TestChosen -v",
 	}
 	if os.Getenv("PX_FAULT_LOG") == "nats" {

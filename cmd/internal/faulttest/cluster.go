@@ -19,8 +19,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// Place describes the host on which a process runs.
-type Place struct {
+// HostConfig describes the host on which a process runs.
+type HostConfig struct {
 	Host string // listen address; "" means 127.0.0.1
 	// Start starts the process, for example in a network namespace. Nil means cmd.Start.
 	Start func(cmd *exec.Cmd) error
@@ -36,7 +36,7 @@ type Options struct {
 	Up      bool               // run all shards in one px up process
 	Beside  bool               // also run a separate shard and router next to px up
 	NATS    []*natstest.Server // storage servers; nil means SQLite
-	Place   func(name string) Place
+	HostFor func(name string) HostConfig
 	Site    *Site // runs processes on its machines; closed by the cluster
 	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
 	DiskSize int64
@@ -69,9 +69,9 @@ func StartCluster(ctx context.Context, opts Options) (*Cluster, error) {
 	}
 	switch {
 	case opts.Site != nil:
-		opts.Place = opts.Site.place
-	case opts.Place == nil:
-		opts.Place = func(string) Place { return Place{} }
+		opts.HostFor = opts.Site.place
+	case opts.HostFor == nil:
+		opts.HostFor = func(string) HostConfig { return HostConfig{} }
 	}
 	c := &Cluster{opts: opts, data: filepath.Join(opts.Dir, "data"), routers: map[string]string{}, claimed: map[string]bool{}}
 	if err := c.start(ctx); err != nil {
@@ -170,7 +170,7 @@ func (c *Cluster) launchOnce(kind, name string, more ...string) (*Process, error
 // spawn starts a process without waiting until it is ready; admit does that. If place is not empty, the process stops
 // the first time it reaches that failpoint.
 func (c *Cluster) spawn(kind, name, place string, more ...string) (*Process, error) {
-	where := c.opts.Place(name)
+	where := c.opts.HostFor(name)
 	if where.Host == "" {
 		where.Host = "127.0.0.1"
 	}
@@ -330,8 +330,8 @@ func (c *Cluster) countLogged(text string) (n int) {
 	return n
 }
 
-// Surprises returns an error for each process that exited unexpectedly.
-func (c *Cluster) Surprises() (errs []error) {
+// UnexpectedExits returns an error for each process that exited unexpectedly.
+func (c *Cluster) UnexpectedExits() (errs []error) {
 	for _, p := range c.All() {
 		p.mu.Lock()
 		mayEnd := p.mayEnd

@@ -26,7 +26,7 @@
 //   - Needs returns the reason why the nemesis cannot run here. The run logs it and skips the nemesis.
 //   - Run returns an error if a requirement beyond the invariants is violated.
 //
-// Options.Place puts processes on separate networks or disks. It returns where a process listens and how to start it,
+// Options.HostFor puts processes on separate networks or disks. It returns where a process listens and how to start it,
 // for example in a network namespace.
 //
 // The driver signals only processes that it started, by process ID.

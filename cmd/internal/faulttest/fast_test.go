@@ -43,8 +43,8 @@ func fast(t *testing.T, plan Plan, nemeses ...string) {
 		plan.Load = small
 	}
 	plan.Between = 2 * time.Second
-	plan.NoFigures = raceEnabled // it slows the writers, not the cluster
-	plan.Build, plan.Phases = pxWithFailpoints, Each(plan.Seed, nemeses...)
+	plan.SkipLimits = raceEnabled // it slows the writers, not the cluster
+	plan.Build, plan.Phases = pxWithFailpoints, SequentialSchedule(plan.Seed, nemeses...)
 	if brief() {
 		plan.Build = px
 	}
@@ -109,7 +109,7 @@ func TestFast(t *testing.T) {
 		})
 		t.Run("up", func(t *testing.T) {
 			t.Parallel()
-			fast(t, Plan{Seed: 5, FewestMoves: -1, Cluster: Options{Up: true}}, "suspend")
+			fast(t, Plan{Seed: 5, MinMoves: -1, Cluster: Options{Up: true}}, "suspend")
 		})
 		t.Run("up-and-shard", func(t *testing.T) {
 			t.Parallel()

@@ -185,19 +185,19 @@ func (l *Load) writersOf(room string) int {
 
 // beat returns the send schedule of the k-th writer of the i-th room. Rooms are staggered; otherwise all would send
 // at the same instant, and pauses would measure queueing in storage.
-func (l *Load) beat(i, k int) people.Beat {
+func (l *Load) beat(i, k int) people.Schedule {
 	n := l.writersOf(l.Rooms()[i])
 	every := l.opts.Every * time.Duration(n)
 	if i == 0 {
 		every /= 4 // the hot room has four times a room's traffic
 	}
-	return people.Beat{Every: every, Offset: l.opts.Every*time.Duration(i)/time.Duration(l.opts.Rooms+1) + every*time.Duration(k)/time.Duration(n)}
+	return people.Schedule{Every: every, Offset: l.opts.Every*time.Duration(i)/time.Duration(l.opts.Rooms+1) + every*time.Duration(k)/time.Duration(n)}
 }
 
 // startWriter makes w post to a room until the writers stop. If again is set, w also restarts every few seconds and
 // resends unacknowledged messages, as a restarted client does.
-func (l *Load) startWriter(w *people.Person, room string, beat people.Beat, rng *rand.Rand, again bool) {
-	l.writers.Go(func() { w.Talk(l.writeCtx, room, beat, rng) })
+func (l *Load) startWriter(w *people.Person, room string, beat people.Schedule, rng *rand.Rand, again bool) {
+	l.writers.Go(func() { w.PostLoop(l.writeCtx, room, beat, rng) })
 	if again {
 		l.startReconnecting(w, people.Stay{Least: time.Second, More: 8 * time.Second}, l.rng(), func() error { return l.joinWithQuietRoom(l.readCtx, w, room) })
 	}
@@ -207,7 +207,7 @@ func (l *Load) startWriter(w *people.Person, room string, beat people.Beat, rng 
 // as faults prevent it.
 func (l *Load) startReconnecting(p *people.Person, stay people.Stay, rng *rand.Rand, enter func() error) {
 	l.writers.Go(func() {
-		p.ComeAndGo(l.writeCtx, stay, rng, func() error { //nolint:errcheck // the run has ended
+		p.ReconnectLoop(l.writeCtx, stay, rng, func() error { //nolint:errcheck // the run has ended
 			for {
 				err := enter()
 				if err == nil || l.readCtx.Err() != nil {
@@ -229,7 +229,7 @@ func (l *Load) joinWithQuietRoom(ctx context.Context, w *people.Person, room str
 	if err := w.Enter(ctx, room, quiet); err != nil {
 		return err
 	}
-	w.Say(quiet, "here is "+w.Name, 0)
+	w.Post(quiet, "here is "+w.Name, 0)
 	return nil
 }
 

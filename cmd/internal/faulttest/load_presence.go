@@ -18,7 +18,7 @@ func (l *Load) listener(name, room string, slow bool, rng *rand.Rand) *people.Pe
 	p.Reads = true
 	l.listeners = append(l.listeners, p)
 	shown := &presenceCheck{load: l, room: room, user: name, slow: slow}
-	p.Saw = func(e client.Event) {
+	p.OnEvent = func(e client.Event) {
 		shown.observe(e)
 		if _, ok := e.(client.Message); ok && slow {
 			l.maybeStall(rng)

@@ -31,8 +31,8 @@ func (l *Load) allRooms() []string {
 	return append(l.Rooms(), l.quiet...)
 }
 
-func (l *Load) standing(room string) (now checker.Standing) {
-	l.history.Ask(func(c *checker.Checker) { now = c.Standing(room) })
+func (l *Load) standing(room string) (now checker.RoomState) {
+	l.history.Query(func(c *checker.Checker) { now = c.RoomState(room) })
 	return now
 }
 
@@ -47,7 +47,7 @@ func (l *Load) Owner(room string) string {
 
 // Moves returns how often rooms have changed their owner.
 func (l *Load) Moves() (n int) {
-	l.history.Ask(func(c *checker.Checker) { n = c.Moves() })
+	l.history.Query(func(c *checker.Checker) { n = c.Moves() })
 	return n
 }
 
@@ -75,8 +75,8 @@ func (l *Load) readersOf(room string) (who []string) {
 // lagging lists the readers of a room that have not reached seq.
 func (l *Load) lagging(room string, seq uint64) []string {
 	who := l.readersOf(room)
-	l.history.Ask(func(c *checker.Checker) {
-		who = slices.DeleteFunc(who, func(user string) bool { return c.Has(room, user) == seq })
+	l.history.Query(func(c *checker.Checker) {
+		who = slices.DeleteFunc(who, func(user string) bool { return c.LastReceived(room, user) == seq })
 	})
 	return who
 }

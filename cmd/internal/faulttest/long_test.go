@@ -28,8 +28,8 @@ func TestLong(t *testing.T) {
 		t.Fatalf("PX_FAULT_MINUTES: %q is no number of minutes", os.Getenv("PX_FAULT_MINUTES"))
 	}
 	// Rooms must move in a run that is to show something, whatever is drawn.
-	drawn := Draw(seed, Nemeses(), time.Duration(minutes*float64(time.Minute)))
-	plan := Plan{Seed: seed, Build: pxWithFailpoints, Phases: append(Each(seed, "drain"), drawn...)}
+	drawn := RandomSchedule(seed, Nemeses(), time.Duration(minutes*float64(time.Minute)))
+	plan := Plan{Seed: seed, Build: pxWithFailpoints, Phases: append(SequentialSchedule(seed, "drain"), drawn...)}
 	log := os.Getenv("PX_FAULT_LOG")
 	switch log {
 	case "sqlite":

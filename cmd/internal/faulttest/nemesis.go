@@ -12,12 +12,12 @@ type Nemesis struct {
 	// Needs returns the reason why the nemesis cannot run with this cluster, machine or system user, or "" if it can.
 	// If Needs is nil, the nemesis can always run.
 	Needs func(c *Cluster) string
-	// Least and Most bound the episode length that a schedule picks.
-	Least, Most time.Duration
+	// MinLength and Most bound the episode length that a schedule picks.
+	MinLength, MaxLength time.Duration
 	// Limits bounds the pauses of rooms on the affected shards, and Others those of all other rooms.
 	Limits, Others Limits
-	// Still means that no room may move to another shard.
-	Still bool
+	// NoMoves means that no room may move to another shard.
+	NoMoves bool
 	// Run injects the fault, waits for e.Length and heals the fault before it returns, even if ctx is cancelled
 	// early. An error fails the run.
 	Run func(ctx context.Context, e *Episode) error

@@ -29,8 +29,8 @@ func appendFailpoints(folder string) (env string) {
 
 func appendNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "refuse", Least: time.Second, Most: 3 * time.Second, Limits: Limits{Max: 5 * time.Second}, Others: bystanderLimits, Still: true, Run: failAppend(armSlow, armRefuse)},
-		{Name: "lose-answer", Least: time.Second, Most: 3 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: failAppend(armLose)},
+		{Name: "refuse", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: Limits{Max: 5 * time.Second}, Others: bystanderLimits, NoMoves: true, Run: failAppend(armSlow, armRefuse)},
+		{Name: "lose-answer", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: failAppend(armLose)},
 	}
 }
 

@@ -18,8 +18,8 @@ func diskNemeses() []Nemesis {
 	// A message sent just before the fault waits for its whole length, plus two seconds.
 	lasts := func(most time.Duration) Limits { return Limits{Max: most + 2*time.Second} }
 	return []Nemesis{
-		{Name: "disk-full", Needs: needsDisk, Least: 3 * time.Second, Most: 8 * time.Second, Limits: lasts(8 * time.Second), Others: lasts(8 * time.Second), Still: true, Run: diskFull},
-		{Name: "disk-stall", Needs: needsDisk, Least: 3 * time.Second, Most: 6 * time.Second, Limits: lasts(7 * time.Second), Others: lasts(7 * time.Second), Run: diskStall},
+		{Name: "disk-full", Needs: needsDisk, MinLength: 3 * time.Second, MaxLength: 8 * time.Second, Limits: lasts(8 * time.Second), Others: lasts(8 * time.Second), NoMoves: true, Run: diskFull},
+		{Name: "disk-stall", Needs: needsDisk, MinLength: 3 * time.Second, MaxLength: 6 * time.Second, Limits: lasts(7 * time.Second), Others: lasts(7 * time.Second), Run: diskStall},
 	}
 }
 
@@ -51,7 +51,7 @@ func diskFull(ctx context.Context, e *Episode) error {
 	// On a busy machine so few messages arrive that the spare space may last for a while.
 	lasts := func() bool {
 		since := time.Since(full)
-		return since < e.Length || len(refused) == 0 && since < e.Nemesis.Most
+		return since < e.Length || len(refused) == 0 && since < e.Nemesis.MaxLength
 	}
 	for ; lasts() && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 		start := time.Now()

@@ -16,14 +16,14 @@ import (
 
 func freezeNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "zombie", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("")},
-		{Name: "zombie-before", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.beforeBegin")},
-		{Name: "zombie-inside", Least: time.Second, Most: 3 * time.Second, Limits: frozenLimits, Others: bystanderLimits, Run: zombie("roomlog.append.inTx")},
-		{Name: "zombie-after", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.afterCommit")},
-		{Name: "zombie-quiet", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombieQuiet},
-		{Name: "zombie-acquiring", Least: 5 * time.Second, Most: 7 * time.Second, Limits: frozenLimits, Needs: needsThree, Run: zombieAcquiring},
-		{Name: "stops", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: longestStop + bystanderLimits.Max}, Others: bystanderLimits, Still: true, Run: briefFreezes},
-		{Name: "slow", Least: 4 * time.Second, Most: 10 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: burnCPU},
+		{Name: "zombie", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("")},
+		{Name: "zombie-before", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.beforeBegin")},
+		{Name: "zombie-inside", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: frozenLimits, Others: bystanderLimits, Run: zombie("roomlog.append.inTx")},
+		{Name: "zombie-after", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.afterCommit")},
+		{Name: "zombie-quiet", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombieQuiet},
+		{Name: "zombie-acquiring", MinLength: 5 * time.Second, MaxLength: 7 * time.Second, Limits: frozenLimits, Needs: needsThree, Run: zombieAcquiring},
+		{Name: "stops", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: longestStop + bystanderLimits.Max}, Others: bystanderLimits, NoMoves: true, Run: briefFreezes},
+		{Name: "slow", MinLength: 4 * time.Second, MaxLength: 10 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: burnCPU},
 	}
 }
 

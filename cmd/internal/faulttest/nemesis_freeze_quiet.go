@@ -49,7 +49,7 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	}
 	defer writer.Leave()
 	for i := range successorAcks {
-		writer.Say(room, fmt.Sprint("quiet ", i), 0)
+		writer.Post(room, fmt.Sprint("quiet ", i), 0)
 	}
 	err = waitFor(ctx, e.takeoverTimeout(), "answer to all messages through the successor", func() bool { return writer.Unanswered() == 0 })
 	if err = errors.Join(err, writer.Err()); err != nil {

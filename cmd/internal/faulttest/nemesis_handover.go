@@ -19,8 +19,8 @@ import (
 func handOverNemeses() (list []Nemesis) {
 	for _, step := range []string{"acquire.inTx", "acquire.afterCommit", "release.inTx", "release.afterCommit"} {
 		list = append(list,
-			Nemesis{Name: "kill-" + step, Needs: needsStep(step), Least: time.Second, Most: 3 * time.Second, Limits: crashLimits, Others: Limits{Max: crashLimits.Max}, Run: interruptHandOver(step, true)},
-			Nemesis{Name: "freeze-" + step, Needs: needsStep(step), Least: time.Second, Most: 3 * time.Second, Limits: frozenLimits, Others: Limits{Max: frozenLimits.Max}, Run: interruptHandOver(step, false)},
+			Nemesis{Name: "kill-" + step, Needs: needsStep(step), MinLength: time.Second, MaxLength: 3 * time.Second, Limits: crashLimits, Others: Limits{Max: crashLimits.Max}, Run: interruptHandOver(step, true)},
+			Nemesis{Name: "freeze-" + step, Needs: needsStep(step), MinLength: time.Second, MaxLength: 3 * time.Second, Limits: frozenLimits, Others: Limits{Max: frozenLimits.Max}, Run: interruptHandOver(step, false)},
 		)
 	}
 	return list

@@ -7,13 +7,13 @@ import (
 
 func killNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "kill", Least: 2 * time.Second, Most: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: kill},
-		{Name: "kill-two", Least: 2 * time.Second, Most: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Needs: needsThree, Run: killTwo},
-		{Name: "kill-again", Least: 2 * time.Second, Most: 6 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAgain},
+		{Name: "kill", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: kill},
+		{Name: "kill-two", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Needs: needsThree, Run: killTwo},
+		{Name: "kill-again", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAgain},
 		killAt("kill-before", "roomlog.append.beforeBegin"),
 		killAt("kill-inside", "roomlog.append.inTx"),
 		killAt("kill-after", "roomlog.append.afterCommit"),
-		{Name: "kill-acquiring", Least: 2 * time.Second, Most: 4 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAcquiring},
+		{Name: "kill-acquiring", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAcquiring},
 	}
 }
 
@@ -71,7 +71,7 @@ func killAgain(ctx context.Context, e *Episode) error {
 
 // killAt returns a nemesis that kills the hot room's owner at an append failpoint.
 func killAt(name, place string) Nemesis {
-	return Nemesis{Name: name, Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: func(ctx context.Context, e *Episode) error {
+	return Nemesis{Name: name, MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: func(ctx context.Context, e *Episode) error {
 		p, err := e.OwnerOf(e.Load.Hot())
 		if err != nil {
 			return err

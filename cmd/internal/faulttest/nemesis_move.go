@@ -11,10 +11,10 @@ const maxShards = 5
 
 func moveNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "join", Least: 2 * time.Second, Most: 6 * time.Second, Limits: plannedLimits, Run: join},
-		{Name: "drain", Least: 2 * time.Second, Most: 6 * time.Second, Limits: plannedLimits, Run: drain},
-		{Name: "drain-command", Least: 2 * time.Second, Most: 6 * time.Second, Limits: plannedLimits, Run: drainByCommand},
-		{Name: "rolling", Least: time.Second, Most: 3 * time.Second, Limits: plannedLimits, Run: rolling},
+		{Name: "join", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: plannedLimits, Run: join},
+		{Name: "drain", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: plannedLimits, Run: drain},
+		{Name: "drain-command", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: plannedLimits, Run: drainByCommand},
+		{Name: "rolling", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: plannedLimits, Run: rolling},
 	}
 }
 

@@ -25,15 +25,15 @@ var changesOnce = Limits{Max: 5 * time.Second}
 
 func netNemeses() []Nemesis {
 	on := func(n Nemesis) Nemesis {
-		n.Needs, n.Least, n.Most = needsNetwork, 4*time.Second, 8*time.Second
+		n.Needs, n.MinLength, n.MaxLength = needsNetwork, 4*time.Second, 8*time.Second
 		if n.Limits == silenceLimits { // the fault must outlast the allowed pause
-			n.Least, n.Most = 7*time.Second, 10*time.Second
+			n.MinLength, n.MaxLength = 7*time.Second, 10*time.Second
 		}
 		return n
 	}
 	return []Nemesis{
-		on(Nemesis{Name: "loss-5", Limits: unaffected, Others: unaffected, Still: true, Run: loss(5)}),
-		on(Nemesis{Name: "loss-20", Limits: unaffected, Others: unaffected, Still: true, Run: loss(20)}),
+		on(Nemesis{Name: "loss-5", Limits: unaffected, Others: unaffected, NoMoves: true, Run: loss(5)}),
+		on(Nemesis{Name: "loss-20", Limits: unaffected, Others: unaffected, NoMoves: true, Run: loss(20)}),
 		on(Nemesis{Name: "loss-50", Limits: unaffected, Others: unaffected, Run: loss(50)}),
 		on(Nemesis{Name: "alone", Limits: silenceLimits, Others: bystanderLimits, Run: isolate}),
 		on(Nemesis{Name: "halves", Limits: unaffected, Others: unaffected, Run: halves}),

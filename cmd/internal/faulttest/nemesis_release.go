@@ -10,8 +10,8 @@ import (
 
 func releaseNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "kill-releasing", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Run: killReleasing},
-		{Name: "zombie-releasing", Least: 5 * time.Second, Most: 7 * time.Second, Limits: frozenLimits, Run: zombieReleasing},
+		{Name: "kill-releasing", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Run: killReleasing},
+		{Name: "zombie-releasing", MinLength: 5 * time.Second, MaxLength: 7 * time.Second, Limits: frozenLimits, Run: zombieReleasing},
 	}
 }
 

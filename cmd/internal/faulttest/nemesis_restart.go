@@ -10,10 +10,10 @@ import (
 
 func restartNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "restart", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restart},
-		{Name: "restart-there", Least: 2 * time.Second, Most: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restartSameAddr},
-		{Name: "restart-frozen", Least: time.Second, Most: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: restartFrozen},
-		{Name: "twin", Least: time.Second, Most: 2 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: duplicateName},
+		{Name: "restart", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restart},
+		{Name: "restart-there", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restartSameAddr},
+		{Name: "restart-frozen", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: restartFrozen},
+		{Name: "twin", MinLength: time.Second, MaxLength: 2 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: duplicateName},
 	}
 }
 

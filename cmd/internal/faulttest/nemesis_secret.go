@@ -12,7 +12,7 @@ import (
 
 func secretNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "secret", Least: 2 * time.Second, Most: 4 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: rotateSecret},
+		{Name: "secret", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: rotateSecret},
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 
 func serverNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "router", Least: 2 * time.Second, Most: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: killRouter},
-		{Name: "routers", Least: 5 * time.Second, Most: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, Still: true, Run: killRouters},
-		{Name: "nats", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATS},
-		{Name: "nats-and-shard", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATSAndShard},
+		{Name: "router", MinLength: 2 * time.Second, MaxLength: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: killRouter},
+		{Name: "routers", MinLength: 5 * time.Second, MaxLength: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: killRouters},
+		{Name: "nats", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATS},
+		{Name: "nats-and-shard", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATSAndShard},
 	}
 }
 

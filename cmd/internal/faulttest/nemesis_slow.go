@@ -21,10 +21,10 @@ func slowNemeses() []Nemesis {
 	return []Nemesis{
 		// A message may wait for the append before it and for its own. A client that
 		// joins waits for the appends that joining needs.
-		{Name: "slow-log", Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 2 * time.Second}, Others: Limits{Max: 2 * time.Second}, Still: true, Run: delayLog},
+		{Name: "slow-log", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 2 * time.Second}, Others: Limits{Max: 2 * time.Second}, NoMoves: true, Run: delayLog},
 		// The pause over such a link depends on the rooms' traffic; other rooms must
 		// not notice.
-		{Name: "slow-link", Needs: needsNetwork, Least: 4 * time.Second, Most: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, Others: bystanderLimits, Run: slowLink},
+		{Name: "slow-link", Needs: needsNetwork, MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, Others: bystanderLimits, Run: slowLink},
 	}
 }
 

@@ -20,7 +20,7 @@ const (
 
 func logNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "log-cut", Needs: needsNetworkStorage, Least: 6 * time.Second, Most: 10 * time.Second, Limits: Limits{Max: storageCutLimit}, Others: bystanderLimits, Run: logCut},
+		{Name: "log-cut", Needs: needsNetworkStorage, MinLength: 6 * time.Second, MaxLength: 10 * time.Second, Limits: Limits{Max: storageCutLimit}, Others: bystanderLimits, Run: logCut},
 	}
 }
 

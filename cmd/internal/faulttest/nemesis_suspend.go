@@ -11,9 +11,9 @@ import (
 
 func suspendNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "suspend", Least: 3 * time.Second, Most: 5 * time.Second, Limits: Limits{Max: 6 * time.Second}, Needs: needsUp(false), Still: true, Run: suspend},
-		{Name: "suspend-beside", Least: time.Second, Most: 3 * time.Second, Limits: Limits{Max: suspendTakeoverLimit}, Needs: needsUp(true), Run: suspendBeside},
-		{Name: "suspend-inside", Least: 4 * time.Second, Most: 6 * time.Second, Needs: needsUp(true), Run: suspendInside},
+		{Name: "suspend", MinLength: 3 * time.Second, MaxLength: 5 * time.Second, Limits: Limits{Max: 6 * time.Second}, Needs: needsUp(false), NoMoves: true, Run: suspend},
+		{Name: "suspend-beside", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: Limits{Max: suspendTakeoverLimit}, Needs: needsUp(true), Run: suspendBeside},
+		{Name: "suspend-inside", MinLength: 4 * time.Second, MaxLength: 6 * time.Second, Needs: needsUp(true), Run: suspendInside},
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // startTimeout is how long a process may take to become ready.
-const startTimeout = child.StartWithin
+const startTimeout = child.StartTimeout
 
 // Process is one px process that the driver owns.
 type Process struct {

@@ -35,10 +35,10 @@ type Plan struct {
 	Load    LoadOptions
 	Phases  []Phase
 	Course  func(ctx context.Context, r *run) // optional steps after the phases
-	// FewestMoves is the minimum number of room moves. Zero means 1, and a negative value means no minimum.
-	FewestMoves int
-	Between     time.Duration // quiet time after each phase; 0 means 3 s
-	NoFigures   bool          // print pauses without checking their limits
+	// MinMoves is the minimum number of room moves. Zero means 1, and a negative value means no minimum.
+	MinMoves   int
+	Between    time.Duration // quiet time after each phase; 0 means 3 s
+	SkipLimits bool          // print pauses without checking their limits
 }
 
 // run is one execution of a Plan.
@@ -103,7 +103,7 @@ func Execute(t testing.TB, plan Plan) {
 	}
 	defer f.Close() //nolint:errcheck // flushed before it is read
 	lines := bufio.NewWriterSize(f, 1<<16)
-	r.history = checker.NewHistory(checker.Options{PartitionOf: membership.Partition, FewestMoves: plan.FewestMoves}, lines)
+	r.history = checker.NewHistory(checker.Options{PartitionOf: membership.Partition, MinMoves: plan.MinMoves}, lines)
 	r.load = newLoad(plan.Load, r.cluster.Routers(), r.history, plan.Seed, t.Logf)
 	var watching sync.WaitGroup
 	watching.Go(func() { r.watchMachine(ctx) })
@@ -153,7 +153,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 			r.t.Error(err)
 			return
 		}
-		still = still && n.Still
+		still = still && n.NoMoves
 		id := fmt.Sprintf("%d-%s", len(r.episodes)+1, n.Name)
 		if n.Needs != nil {
 			if why := n.Needs(r.cluster); why != "" {
@@ -215,7 +215,7 @@ func (r *run) finish(ctx context.Context, began error) (report *checker.Report, 
 		r.t.Error(err)
 	}
 	r.load.stop()
-	for _, err := range append(r.cluster.Surprises(), r.load.errs...) {
+	for _, err := range append(r.cluster.UnexpectedExits(), r.load.errs...) {
 		r.t.Error(err)
 	}
 	usage, errs := checkResources(ctx, r.cluster)

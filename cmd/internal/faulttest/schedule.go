@@ -24,10 +24,10 @@ func (e Entry) String() string {
 	return fmt.Sprintf("%s at %s for %s", e.Nemesis, e.At.Round(time.Millisecond), e.Length.Round(time.Millisecond))
 }
 
-// Draw generates a schedule of about the given length from a seed. Phases in the first half have one episode, and
+// RandomSchedule generates a schedule of about the given length from a seed. Phases in the first half have one episode, and
 // those in the second half two or three that overlap. Nemeses are dealt like cards, so each is used before any
 // repeats.
-func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase) {
+func RandomSchedule(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	var deck []Nemesis
 	deal := func() Nemesis {
@@ -41,7 +41,7 @@ func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase)
 	}
 	entry := func(at time.Duration) Entry {
 		n := deal()
-		return Entry{n.Name, at, n.Least + time.Duration(r.Int64N(int64(n.Most-n.Least)+1)), r.Uint64()}
+		return Entry{n.Name, at, n.MinLength + time.Duration(r.Int64N(int64(n.MaxLength-n.MinLength)+1)), r.Uint64()}
 	}
 	for total := time.Duration(0); total < length; {
 		phase := Phase{entry(0)}
@@ -60,15 +60,15 @@ func Draw(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase)
 	return phases
 }
 
-// Each returns a schedule that runs the named nemeses one after another, each for its minimum length.
-func Each(seed uint64, names ...string) (phases []Phase) {
+// SequentialSchedule returns a schedule that runs the named nemeses one after another, each for its minimum length.
+func SequentialSchedule(seed uint64, names ...string) (phases []Phase) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for _, name := range names {
 		n, err := nemesisByName(name)
 		if err != nil {
 			panic(err) // a test with a misspelled name must not pass
 		}
-		phases = append(phases, Phase{{name, 0, n.Least, r.Uint64()}})
+		phases = append(phases, Phase{{name, 0, n.MinLength, r.Uint64()}})
 	}
 	return phases
 }

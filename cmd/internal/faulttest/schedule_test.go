@@ -11,17 +11,17 @@ import (
 )
 
 func TestASeedReplaysItsSchedule(t *testing.T) {
-	one, two := Draw(7, Nemeses(), 20*time.Minute), Draw(7, Nemeses(), 20*time.Minute)
+	one, two := RandomSchedule(7, Nemeses(), 20*time.Minute), RandomSchedule(7, Nemeses(), 20*time.Minute)
 	if !reflect.DeepEqual(one, two) {
 		t.Error("the same seed draws another schedule")
 	}
-	if reflect.DeepEqual(one, Draw(8, Nemeses(), 20*time.Minute)) {
+	if reflect.DeepEqual(one, RandomSchedule(8, Nemeses(), 20*time.Minute)) {
 		t.Error("another seed draws the same schedule")
 	}
 }
 
 func TestAScheduleHasEveryNemesisAndOverlapsInItsSecondHalf(t *testing.T) {
-	phases := Draw(1, Nemeses(), 20*time.Minute)
+	phases := RandomSchedule(1, Nemeses(), 20*time.Minute)
 	seen := map[string]bool{}
 	overlaps := 0
 	for i, phase := range phases {
@@ -30,8 +30,8 @@ func TestAScheduleHasEveryNemesisAndOverlapsInItsSecondHalf(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if e.Length < n.Least || e.Length > n.Most {
-				t.Errorf("%s has a length outside %s to %s", e, n.Least, n.Most)
+			if e.Length < n.MinLength || e.Length > n.MaxLength {
+				t.Errorf("%s has a length outside %s to %s", e, n.MinLength, n.MaxLength)
 			}
 			seen[e.Nemesis] = true
 		}
@@ -50,7 +50,7 @@ func TestAScheduleHasEveryNemesisAndOverlapsInItsSecondHalf(t *testing.T) {
 func TestNemesesAreWellMade(t *testing.T) {
 	seen := map[string]bool{}
 	for _, n := range Nemeses() {
-		if seen[n.Name] || n.Run == nil || n.Least <= 0 || n.Most < n.Least {
+		if seen[n.Name] || n.Run == nil || n.MinLength <= 0 || n.MaxLength < n.MinLength {
 			t.Errorf("%+v", n)
 		}
 		seen[n.Name] = true

@@ -15,7 +15,7 @@ func TestNewSecret(t *testing.T) {
 	}
 	program := released.Build(t, releasedPeople)
 	Execute(t, Plan{
-		Seed: 1, Build: px, NoFigures: raceEnabled, FewestMoves: -1,
+		Seed: 1, Build: px, SkipLimits: raceEnabled, MinMoves: -1,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 50, Every: 300 * time.Millisecond},
 		Replay: "PX_FAULTS=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
 		Course: func(ctx context.Context, r *run) {

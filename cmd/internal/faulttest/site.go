@@ -72,16 +72,16 @@ func (s *Site) Machine(name string) (*netns.Machine, error) {
 	return m, err
 }
 
-func (s *Site) place(name string) Place {
+func (s *Site) place(name string) HostConfig {
 	m, err := s.Machine(name)
 	if err != nil {
-		return Place{Start: func(*exec.Cmd) error { return err }}
+		return HostConfig{Start: func(*exec.Cmd) error { return err }}
 	}
 	s.mu.Lock()
 	port := gossipPort + s.starts[name]%gossipPorts
 	s.starts[name]++
 	s.mu.Unlock()
-	return Place{Host: m.Addr(), Start: m.Start, Args: []string{"--gossip", fmt.Sprintf("%s:%d", m.Addr(), port)}}
+	return HostConfig{Host: m.Addr(), Start: m.Start, Args: []string{"--gossip", fmt.Sprintf("%s:%d", m.Addr(), port)}}
 }
 
 // addrs returns the IP addresses of processes.

@@ -35,7 +35,7 @@ func TestUpgrade(t *testing.T) {
 
 func upgrade(t *testing.T, old, program string, servers int) {
 	Execute(t, Plan{
-		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, NoFigures: raceEnabled,
+		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, SkipLimits: raceEnabled,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
 		Replay: "PX_FAULTS=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
 		Course: func(ctx context.Context, r *run) {

@@ -34,15 +34,15 @@ const (
 
 // Options configures a Gateway. All fields except Public, Shared and Logger are required.
 type Options struct {
-	Routers []string                 // router addresses
-	Secret  func() membership.Secret // returns the current cluster secret
-	Dial    peer.Dial                // connects to cluster nodes
-	Places  int                      // maximum number of concurrent sessions
-	Public  string                   // public host or host:port of the gateway; empty: each connection's local address
-	Command func(ctx context.Context, s Script) (exit int)
+	Routers     []string                 // router addresses
+	Secret      func() membership.Secret // returns the current cluster secret
+	Dial        peer.Dial                // connects to cluster nodes
+	MaxSessions int                      // maximum number of concurrent sessions
+	Public      string                   // public host or host:port of the gateway; empty: each connection's local address
+	Command     func(ctx context.Context, s Script) (exit int)
 
-	Shared []netip.Prefix // networks exempt from per-address limits; nil: loopback
-	Logger *slog.Logger   // nil: no logging
+	LimitExempt []netip.Prefix // networks exempt from per-address limits; nil: loopback
+	Logger      *slog.Logger   // nil: no logging
 }
 
 // Gateway is an SSH server for chat users.
@@ -51,9 +51,9 @@ type Gateway struct {
 	logger     *slog.Logger
 	terminals  *tui.Terminals
 	sessions   sessionLimiter
-	connLimits *limits.Places // connection limits
-	preLogin   *limits.Lobby  // connections that have not authenticated yet
-	wg         sync.WaitGroup // connections and background work
+	connLimits *limits.ConnLimiter // connection limits
+	preLogin   *limits.PreLogin    // connections that have not authenticated yet
+	wg         sync.WaitGroup      // connections and background work
 }
 
 // New returns a gateway. It modifies the process's environment; see tui.ServeTerminals.
@@ -62,13 +62,13 @@ func New(opts Options) *Gateway {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
 	// Each SSH connection opens further connections to the cluster, so reserve file descriptors as if for storage.
-	places := limits.NewPlaces(math.MaxInt32)
-	if opts.Shared != nil {
-		places.Share(opts.Shared)
+	places := limits.NewConnLimiter(math.MaxInt32)
+	if opts.LimitExempt != nil {
+		places.SetExempt(opts.LimitExempt)
 	}
 	return &Gateway{
-		opts: opts, logger: opts.Logger, terminals: tui.ServeTerminals(), connLimits: places, preLogin: limits.New(0),
-		sessions: sessionLimiter{limit: opts.Places, byAddr: map[netip.Addr]int{}},
+		opts: opts, logger: opts.Logger, terminals: tui.ServeTerminals(), connLimits: places, preLogin: limits.NewPreLogin(0),
+		sessions: sessionLimiter{limit: opts.MaxSessions, byAddr: map[netip.Addr]int{}},
 	}
 }
 
@@ -122,7 +122,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	parts.Go(func() { keepAlive(ctx, conn) })
 	var sessions sync.WaitGroup
 	var open atomic.Int32
-	from := g.connLimits.Source(nc.RemoteAddr())
+	from := g.connLimits.LimitedAddr(nc.RemoteAddr())
 	defer sessions.Wait()
 	for {
 		select {
@@ -170,7 +170,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 
 // handshake runs the SSH handshake, including authentication.
 func (g *Gateway) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
-	defer g.preLogin.Enter(g.connLimits.Source(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
+	defer g.preLogin.Enter(g.connLimits.LimitedAddr(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
 	nc.SetDeadline(time.Now().Add(loginTimeout)) //nolint:errcheck // a connection that is closed says so when it is read
 	defer nc.SetDeadline(time.Time{})            //nolint:errcheck // the same

@@ -177,7 +177,7 @@ func (s *session) chat() func(context.Context) int {
 		g := s.gateway
 		err := tui.Run(ctx, tui.Options{
 			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.user.name, Warning: s.user.notice, Terminal: terminal, SSH: g.address(s.local),
-			LogIn: g.logIn(s.user), Later: s.later,
+			LogIn: g.logIn(s.user), RunDetached: s.later,
 		})
 		return s.exitStatus(err)
 	}

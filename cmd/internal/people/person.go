@@ -18,7 +18,7 @@ type Person struct {
 	Connect func(ctx context.Context, user string) (*client.Session, error)
 	History *checker.History
 	Reads   bool               // read rooms from the start and record every delivery, not only own results
-	Saw     func(client.Event) // optional; called for each event after it is recorded
+	OnEvent func(client.Event) // optional; called for each event after it is recorded
 
 	mu      sync.Mutex
 	session *client.Session // nil while disconnected
@@ -40,8 +40,8 @@ func (p *Person) Enter(ctx context.Context, rooms ...string) error {
 	p.reading.Go(func() {
 		for e := range s.Events() {
 			p.record(e)
-			if p.Saw != nil {
-				p.Saw(e)
+			if p.OnEvent != nil {
+				p.OnEvent(e)
 			}
 		}
 	})
@@ -107,9 +107,9 @@ func (p *Person) In(room string) bool {
 	return slices.Contains(p.rooms, room)
 }
 
-// Say sends a message without waiting for its acknowledgement. due is its scheduled time on the history's clock; 0
+// Post sends a message without waiting for its acknowledgement. due is its scheduled time on the history's clock; 0
 // means now. Say does nothing if the user is not in the room.
-func (p *Person) Say(room, text string, due int64) {
+func (p *Person) Post(room, text string, due int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if slices.Contains(p.rooms, room) {

@@ -42,7 +42,7 @@ func (p *Person) record(e client.Event) {
 		add(checker.Error, e.Room, checker.Event{ID: e.ID, Code: fmt.Sprint(e.Err)})
 		tooOld := false // a resent message that may have expired
 		if refused := (*client.RefusedError)(nil); errors.As(e.Err, &refused) && refused.Code == comms.CodeBadRange {
-			p.History.Ask(func(c *checker.Checker) { tooOld = c.Forgets(e.Room) })
+			p.History.Query(func(c *checker.Checker) { tooOld = c.HasRetention(e.Room) })
 		}
 		if !tooOld {
 			p.fail(fmt.Errorf("a message in #%s was refused for good: %w", e.Room, e.Err))

@@ -10,14 +10,14 @@ import (
 	"positivity-exchange/client"
 )
 
-// Beat is a send schedule: the first message is due after Offset, and the others at intervals of Every.
-type Beat struct{ Every, Offset time.Duration }
+// Schedule is a send schedule: the first message is due after Offset, and the others at intervals of Every.
+type Schedule struct{ Every, Offset time.Duration }
 
-// Talk posts to a room until ctx is done. A message's latency counts from its due time, even if it is sent late.
+// PostLoop posts to a room until ctx is done. A message's latency counts from its due time, even if it is sent late.
 // Occasionally an old message is resent, as by a client that missed the acknowledgement.
-func (p *Person) Talk(ctx context.Context, room string, beat Beat, rng *rand.Rand) {
+func (p *Person) PostLoop(ctx context.Context, room string, beat Schedule, rng *rand.Rand) {
 	for n, due := 1, time.Now().Add(beat.Offset); Pause(ctx, time.Until(due)); n, due = n+1, due.Add(beat.Every) {
-		p.Say(room, fmt.Sprintf("%s %s %d %s", room, p.Name, n, randomText(rng)), p.History.At(due))
+		p.Post(room, fmt.Sprintf("%s %s %d %s", room, p.Name, n, randomText(rng)), p.History.At(due))
 		if rng.IntN(20) == 0 {
 			p.resend(room, rng)
 		}
@@ -52,13 +52,13 @@ func randomText(rng *rand.Rand) string {
 	return string(b)
 }
 
-// Stay configures ComeAndGo. A user stays connected for between Least and Least+More, and disconnected for up to
+// Stay configures ReconnectLoop. A user stays connected for between Least and Least+More, and disconnected for up to
 // Away.
 type Stay struct{ Least, More, Away time.Duration }
 
-// ComeAndGo repeatedly disconnects the user and calls enter, until ctx is done or enter fails. Unless enter fails,
+// ReconnectLoop repeatedly disconnects the user and calls enter, until ctx is done or enter fails. Unless enter fails,
 // the user is connected when it returns.
-func (p *Person) ComeAndGo(ctx context.Context, stay Stay, rng *rand.Rand, enter func() error) error {
+func (p *Person) ReconnectLoop(ctx context.Context, stay Stay, rng *rand.Rand, enter func() error) error {
 	for Pause(ctx, stay.Least+time.Duration(rng.Int64N(int64(stay.More)))) {
 		p.Leave()
 		if stay.Away > 0 {

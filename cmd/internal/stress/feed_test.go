@@ -159,7 +159,7 @@ func TestNextReadsWhatRoutersWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			line := comms.AppendEvent(nil, test.event)
-			d := Original{NewPx(nil, nil)}
+			d := Legacy{NewPx(nil, nil)}
 			for cut := range line {
 				if n, err := d.Next(line[:cut], &Frame{}); n != 0 || err != nil {
 					t.Fatalf("a part of %d bytes was taken for %d, %v", cut, n, err)

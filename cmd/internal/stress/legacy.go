@@ -9,24 +9,24 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Original is the Dialect of legacy clients, which px's routers serve. Each session has one connection, to a router,
+// Legacy is the Dialect of legacy clients, which px's routers serve. Each session has one connection, to a router,
 // for all its rooms.
-type Original struct{ *Px }
+type Legacy struct{ *Px }
 
 // Numbered implements Dialect.
-func (Original) Numbered() bool { return false }
+func (Legacy) Numbered() bool { return false }
 
 // Place implements Dialect. The result is the same for all rooms; Connect picks routers round-robin.
-func (o Original) Place(string) string { return strings.Join(o.routers, ",") }
+func (o Legacy) Place(string) string { return strings.Join(o.routers, ",") }
 
 // Addrs lists the shards that serve the rooms of Prepare, and the routers.
-func (o Original) Addrs() []string { return append(o.Px.Addrs(), o.routers...) }
+func (o Legacy) Addrs() []string { return append(o.Px.Addrs(), o.routers...) }
 
 // Login implements Dialect. Legacy clients have no tickets, and the server assigns their names in the greeting.
-func (Original) Login(context.Context, string) (string, error) { return "", nil }
+func (Legacy) Login(context.Context, string) (string, error) { return "", nil }
 
 // Connect implements Dialect. It reads the greeting.
-func (o Original) Connect(ctx context.Context, _, _, _ string) (net.Conn, error) {
+func (o Legacy) Connect(ctx context.Context, _, _, _ string) (net.Conn, error) {
 	nc, _, err := o.open(ctx, o.nextRouter(), func(conn *comms.Conn) error {
 		_, err := conn.ReadEvent()
 		return err
@@ -35,12 +35,12 @@ func (o Original) Connect(ctx context.Context, _, _, _ string) (net.Conn, error)
 }
 
 // AppendSend implements Dialect.
-func (Original) AppendSend(dst []byte, r *Room, _, content []byte) []byte {
+func (Legacy) AppendSend(dst []byte, r *Room, _, content []byte) []byte {
 	return comms.AppendCommand(dst, comms.SendMessage{Room: r.Name, Content: string(content)})
 }
 
 // Next implements Dialect.
-func (o Original) Next(b []byte, f *Frame) (int, error) {
+func (o Legacy) Next(b []byte, f *Frame) (int, error) {
 	if rest, ok := bytes.CutPrefix(b, messageStart); ok {
 		if rest, ok = plainMessage(rest, f); ok {
 			return len(b) - len(rest), nil

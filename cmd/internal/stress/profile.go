@@ -71,8 +71,8 @@ func Named(name string) (Profile, error) {
 	return list[i], nil
 }
 
-// Words returns a one-line description of the profile.
-func (p Profile) Words() string {
+// Describe returns a one-line description of the profile.
+func (p Profile) Describe() string {
 	who := fmt.Sprintf("%d of each speak", p.Senders)
 	if p.Senders == All {
 		who = "all speak"

@@ -23,8 +23,8 @@ func TestProfilesAreAsDocumented(t *testing.T) {
 		if err := p.Check(); err != nil {
 			t.Errorf("%s: %v", p.Name, err)
 		}
-		if p.Words() != want[p.Name] || p.Size != 21 {
-			t.Errorf("%s: got %q of %d bytes, want %q", p.Name, p.Words(), p.Size, want[p.Name])
+		if p.Describe() != want[p.Name] || p.Size != 21 {
+			t.Errorf("%s: got %q of %d bytes, want %q", p.Name, p.Describe(), p.Size, want[p.Name])
 		}
 		delete(want, p.Name)
 	}

@@ -93,7 +93,7 @@ func (r *Result) Print(to io.Writer) {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	row := func(name, format string, args ...any) { fmt.Fprintf(w, "%s\t%s\n", name, fmt.Sprintf(format, args...)) }
 	p := r.Profile
-	row("profile", "%s: %s", p.Name, p.Words())
+	row("profile", "%s: %s", p.Name, p.Describe())
 	if r.Sent > 0 {
 		r.printTraffic(row)
 	}

@@ -14,13 +14,13 @@ import (
 
 // Options configures a run. All fields may be zero.
 type Options struct {
-	Pids     []int          // server processes whose resource usage is measured
-	Others   []int          // auxiliary server processes; only their CPU time is measured
-	Find     func() []int   // if Pids is nil, finds them after the rooms are created
-	Patience time.Duration  // timeout for outstanding messages after the last send; 0 means 15 s
-	Progress func(Progress) // called once a second
-	Flood    *Px            // the cluster to flood if Profile.Flood is set
-	Guests   *Px            // the cluster to probe with SDK clients during the run; nil disables probes
+	Pids         []int          // server processes whose resource usage is measured
+	Others       []int          // auxiliary server processes; only their CPU time is measured
+	Find         func() []int   // if Pids is nil, finds them after the rooms are created
+	DrainTimeout time.Duration  // timeout for outstanding messages after the last send; 0 means 15 s
+	Progress     func(Progress) // called once a second
+	Flood        *Px            // the cluster to flood if Profile.Flood is set
+	Guests       *Px            // the cluster to probe with SDK clients during the run; nil disables probes
 }
 
 // Progress describes the current state of a run.
@@ -273,7 +273,7 @@ func (r *run) measure(ctx context.Context) error {
 
 // drain waits until all readers have received all messages. Messages that miss the timeout count as lost.
 func (r *run) drain(ctx context.Context) error {
-	timeout := r.opts.Patience
+	timeout := r.opts.DrainTimeout
 	if timeout == 0 {
 		timeout = defaultDrainTimeout
 	}

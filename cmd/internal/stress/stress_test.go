@@ -27,7 +27,7 @@ func quick(messages int) Profile {
 }
 
 // patient lets all messages come, however late they are on a busy machine.
-var patient = Options{Patience: 2 * time.Minute}
+var patient = Options{DrainTimeout: 2 * time.Minute}
 
 // wrongAt names the delivery that the tests spoil: one of a message in the middle. The reader is not the message's
 // sender, for which it is the acknowledgement: the run ends once all messages are acknowledged.
@@ -129,7 +129,7 @@ func TestLostAtTheEnd(t *testing.T) {
 	})
 	p := quick(messages)
 	p.Rooms = 1
-	result, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{Patience: 200 * time.Millisecond})
+	result, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{DrainTimeout: 200 * time.Millisecond})
 	if said := strings.Join(result.Faults, "\n"); !errors.Is(err, ErrWrong) || result.Lost < 1 || !strings.Contains(said, "did not come within") {
 		t.Errorf("got %v, %+v, %s", err, result.Tally, said)
 	}
@@ -309,7 +309,7 @@ func TestEveryKindOfLoad(t *testing.T) {
 func runLoad(t *testing.T, p Profile) Result {
 	t.Helper()
 	s := serve(t, listen(t), honest)
-	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{Pids: []int{os.Getpid()}, Patience: patient.Patience})
+	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{Pids: []int{os.Getpid()}, DrainTimeout: patient.DrainTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 // cmd/px runs those.
 func TestRealCluster(t *testing.T) {
 	t.Parallel()
-	up, err := app.NewUp(app.Config{Name: "r1", Data: t.TempDir(), Listen: "127.0.0.1:0", HTTP: "127.0.0.1:0", Gossip: "127.0.0.1:0", TalkRate: -1}, 3)
+	up, err := app.NewUp(app.Config{Name: "r1", Data: t.TempDir(), Listen: "127.0.0.1:0", HTTP: "127.0.0.1:0", Gossip: "127.0.0.1:0", RateLimit: -1}, 3)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestRealCluster(t *testing.T) {
 			if p.Ramp > 0 {
 				p.Ramp, p.Every = 300*time.Millisecond, 200*time.Millisecond
 			}
-			opts := stress.Options{Flood: px, Patience: 2 * time.Minute}
+			opts := stress.Options{Flood: px, DrainTimeout: 2 * time.Minute}
 			r, err := stress.Run(t.Context(), px, p, opts)
 			timeSufficed := func() bool {
 				came := r.Arrivals >= int64(p.Sessions) || p.Talk > 0 && r.Arrivals > 0

@@ -14,7 +14,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	defer d.mu.RUnlock()
 	before := d.byFolded[Fold(c.User)]
 	e, free := before, before.isAvailable()
-	e.Devices, e.Hooks = slices.Clone(before.Devices), slices.Clone(before.Hooks)
+	e.Devices, e.Webhooks = slices.Clone(before.Devices), slices.Clone(before.Webhooks)
 	if free {
 		e.Name = c.User
 	}
@@ -38,9 +38,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return d.rotateSecret(c), nil
 	case c.User != e.Name:
 		return fact, e.rejection(c.User)
-	case e.Gone && (c.Do == comms.DeleteName || c.Do == comms.BlockName):
+	case e.Deleted && (c.Do == comms.DeleteName || c.Do == comms.BlockName):
 		return fact, nil
-	case e.Gone:
+	case e.Deleted:
 		return fact, e.rejection(c.User)
 	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || addsWebhook) && CheckNotReserved(c.User) != nil:
 		return fact, CheckNotReserved(c.User)
@@ -73,11 +73,11 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		e.addDevice(c.Key, c.Device, now)
 	case c.Do == comms.BlockName && c.Value != "":
 		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // validated by comms.CheckCommand
-		e.Closed, e.codeHash = now.Add(lasts).UnixMilli(), ""
+		e.BlockedUntil, e.codeHash = now.Add(lasts).UnixMilli(), ""
 	case c.Do == comms.BlockName:
 		e.Blocked, e.codeHash = true, ""
 	case c.Do == comms.UnblockName:
-		e.Blocked, e.Closed = false, 0
+		e.Blocked, e.BlockedUntil = false, 0
 	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
 		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " belongs to somebody, whose programs need a key of it"}
 	case c.Do == comms.KeepName:

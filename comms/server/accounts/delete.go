@@ -15,9 +15,9 @@ func (e *Entry) requestDeletion(c comms.ChangeName, now time.Time) error {
 	case e.isBlocked() || !e.Claimed || c.Key != "" && e.deviceIndex(c.Key) < 0:
 		return e.rejection(c.User)
 	case c.Do == comms.StayName:
-		e.Leaves = 0
-	case e.Leaves == 0:
-		e.Leaves = now.UnixMilli()
+		e.DeletionRequested = 0
+	case e.DeletionRequested == 0:
+		e.DeletionRequested = now.UnixMilli()
 	}
 	return nil
 }
@@ -28,25 +28,25 @@ func (e *Entry) delete(invitationIsLive bool) {
 	if !invitationIsLive {
 		e.invitationHash = ""
 	}
-	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Gone: true, invitationHash: e.invitationHash}
+	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true, invitationHash: e.invitationHash}
 }
 
-// IsGone reports whether the account was deleted.
-func (d *Directory) IsGone(name string) bool {
+// IsDeleted reports whether the account was deleted.
+func (d *Directory) IsDeleted(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	e := d.byFolded[Fold(name)]
-	return e.Name == name && e.Gone
+	return e.Name == name && e.Deleted
 }
 
-// SaysGone reports whether a stored entry is the tombstone of a deleted account.
-func SaysGone(entry comms.Fact) bool {
+// IsTombstone reports whether a stored entry is the tombstone of a deleted account.
+func IsTombstone(entry comms.Fact) bool {
 	e := parseEntry(entry.Key, entry.Value)
-	return e.Gone
+	return e.Deleted
 }
 
-// Gone returns the number of deleted accounts.
-func (d *Directory) Gone() (n int) {
+// DeletedCount returns the number of deleted accounts.
+func (d *Directory) DeletedCount() (n int) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.deletedCount

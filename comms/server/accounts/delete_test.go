@@ -48,15 +48,15 @@ func TestPeopleLeave(t *testing.T) {
 		{comms.ChangeName{Do: comms.RecoverCode, Code: "C"}, comms.CodeNameBlocked, false},
 	} {
 		_, code := do(step.change)
-		if e, _ := d.Entry("ada"); code != step.code || (e.Leaves != 0) != step.asks {
-			t.Errorf("step %d, %s: %q, and she asks since %d", i+1, step.change.Do, code, e.Leaves)
+		if e, _ := d.Entry("ada"); code != step.code || (e.DeletionRequested != 0) != step.asks {
+			t.Errorf("step %d, %s: %q, and she asks since %d", i+1, step.change.Do, code, e.DeletionRequested)
 		}
 	}
 	saved := string(d.Save("log"))
-	if strings.Contains(saved, "K") || strings.Contains(saved, "desk") || !d.IsGone("ada") || d.Gone() != 1 {
-		t.Errorf("%d people are gone, and this is left: %s", d.Gone(), saved)
+	if strings.Contains(saved, "K") || strings.Contains(saved, "desk") || !d.IsDeleted("ada") || d.DeletedCount() != 1 {
+		t.Errorf("%d people are gone, and this is left: %s", d.DeletedCount(), saved)
 	}
-	if again := Unread(); !again.Load([]byte(saved), "log") || !again.IsGone("ada") || again.Gone() != 1 {
+	if again := NewUnloaded(); !again.Load([]byte(saved), "log") || !again.IsDeleted("ada") || again.DeletedCount() != 1 {
 		t.Error("the saved names do not know that she is gone")
 	}
 }

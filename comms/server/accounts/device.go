@@ -74,7 +74,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.RemoveKey:
 		return e.removeDevice(c.Device, c.Key)
 	case c.Do == comms.RecoverCode:
-		e.Devices, e.Hooks, e.Phone, e.Operator, e.Leaves = nil, nil, comms.Phone{}, false, 0 // The code's holder is not yet known to be the owner.
+		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0 // The code's holder is not yet known to be the owner.
 		fallthrough
 	case c.Do == comms.AddCode:
 		e.codeHash, e.codeExpires = c.Code, now.Add(comms.DeviceCodeLifetime)
@@ -91,7 +91,7 @@ func (e *Entry) addDevice(key, name string, now time.Time) {
 		e.Devices = append(e.Devices, newDevice(key))
 		e.Devices[i].Added = now.UnixMilli()
 	}
-	e.Tool = false
+	e.WebhookOnly = false
 	if e.Claimed = true; name != "" && !e.Devices[i].hasName() {
 		e.Devices[i].Name = e.uniqueDeviceName(name)
 	}
@@ -101,7 +101,7 @@ func (e *Entry) addDevice(key, name string, now time.Time) {
 func (e *Entry) uniqueDeviceName(name string) string {
 	free := name
 	taken := func() bool {
-		return slices.ContainsFunc(e.Devices, func(d Device) bool { return d.Name == free }) || slices.ContainsFunc(e.Hooks, func(h Hook) bool { return h.Device == free })
+		return slices.ContainsFunc(e.Devices, func(d Device) bool { return d.Name == free }) || slices.ContainsFunc(e.Webhooks, func(h Webhook) bool { return h.Device == free })
 	}
 	for n := 2; taken(); n++ {
 		end := fmt.Sprint("-", n)
@@ -113,7 +113,7 @@ func (e *Entry) uniqueDeviceName(name string) string {
 // removeDevice removes a device or webhook by name. The callerKey is the key with which the owner logged in, or ""
 // for an operator. Only operators can remove the last device.
 func (e *Entry) removeDevice(name, callerKey string) error {
-	e.Hooks = slices.DeleteFunc(e.Hooks, func(h Hook) bool { return h.Device == name })
+	e.Webhooks = slices.DeleteFunc(e.Webhooks, func(h Webhook) bool { return h.Device == name })
 	i := slices.IndexFunc(e.Devices, func(d Device) bool { return d.Name == name })
 	switch {
 	case i < 0: // It was a webhook, or this is a retry after a lost response.
@@ -126,9 +126,9 @@ func (e *Entry) removeDevice(name, callerKey string) error {
 	return nil
 }
 
-// Nameless reports whether the account's device with this key still has a default name, as devices added by older
+// HasDefaultDeviceName reports whether the account's device with this key still has a default name, as devices added by older
 // versions do.
-func (d *Directory) Nameless(name, key string) bool {
+func (d *Directory) HasDefaultDeviceName(name, key string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	e := d.byFolded[Fold(name)]
@@ -158,7 +158,7 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 		for _, known := range e.Devices {
 			devices = append(devices, comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == callerKey})
 		}
-		for _, h := range e.Hooks {
+		for _, h := range e.Webhooks {
 			room := h.Room
 			if callerKey == "" { // Operators must not learn who talks to whom.
 				room = comms.HidePrivateRooms(room)

@@ -14,7 +14,7 @@ func steps(t *testing.T, d *Directory, changes ...comms.ChangeName) (last error)
 	for _, c := range changes {
 		fact, err := d.Change(c, time.UnixMilli(5000))
 		if last = err; fact.Key != "" {
-			d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+			d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 		}
 	}
 	return last

@@ -17,14 +17,14 @@ const Room = "@people"
 // Directory is an in-memory replica of all accounts, invitations and cluster-wide settings. It is safe for concurrent
 // use.
 type Directory struct {
-	enabled atomic.Bool          // see Given
-	policy  atomic.Pointer[Door] // registration policy, or nil if never set; written with mu held
+	enabled atomic.Bool            // see Given
+	policy  atomic.Pointer[Policy] // registration policy, or nil if never set; written with mu held
 
 	mu           sync.RWMutex
 	loading      bool                  // see Unread
 	applied      comms.Position        // last applied record of Room
 	byFolded     map[string]Entry      // keyed by Fold(name)
-	webhooks     map[string]Hook       // keyed by comms.HookKey
+	webhooks     map[string]Webhook    // keyed by comms.HookKey
 	pushUsers    map[string]bool       // set of users with a push notification target
 	operators    map[string]bool       // set of users with the operator role
 	invitations  map[string]invitation // keyed by code hash; includes expired and revoked invitations
@@ -35,45 +35,45 @@ type Directory struct {
 
 // New returns an empty directory that is ready for use, with accounts enabled.
 func New() *Directory {
-	d := Unread()
-	d.NoteRead()
-	d.Give()
+	d := NewUnloaded()
+	d.MarkLoaded()
+	d.Enable()
 	return d
 }
 
-// Unread returns an empty directory that has yet to be loaded. It rejects every name until NoteRead is called,
+// NewUnloaded returns an empty directory that has yet to be loaded. It rejects every name until MarkLoaded is called,
 // because any name might be registered. Accounts are disabled until Give is called.
-func Unread() *Directory {
-	return &Directory{byFolded: map[string]Entry{}, webhooks: map[string]Hook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
+func NewUnloaded() *Directory {
+	return &Directory{byFolded: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
 }
 
-// NoteRead marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
-func (d *Directory) NoteRead() {
+// MarkLoaded marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
+func (d *Directory) MarkLoaded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.loading = false
 }
 
-// WasRead reports whether the directory has been loaded.
-func (d *Directory) WasRead() bool {
+// Loaded reports whether the directory has been loaded.
+func (d *Directory) Loaded() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return !d.loading
 }
 
-// ErrUnread is the retryable error for requests made before the directory is loaded.
-var ErrUnread = &comms.Error{Code: comms.CodeNotReady, Message: "it is not known yet to whom names belong; px status may say why", Retry: 1000}
+// ErrNotLoaded is the retryable error for requests made before the directory is loaded.
+var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "it is not known yet to whom names belong; px status may say why", Retry: 1000}
 
-// Given reports whether accounts are enabled. They are disabled while storage has the format of the first release,
+// Enabled reports whether accounts are enabled. They are disabled while storage has the format of the first release,
 // and the cluster then accepts everything that release did: the later limits and reserved names apply only after
 // Give.
-func (d *Directory) Given() bool { return d.enabled.Load() }
+func (d *Directory) Enabled() bool { return d.enabled.Load() }
 
-// Give enables accounts.
-func (d *Directory) Give() { d.enabled.Store(true) }
+// Enable enables accounts.
+func (d *Directory) Enable() { d.enabled.Store(true) }
 
-// UpTo returns the position of the last applied record, or zero if there is none.
-func (d *Directory) UpTo() comms.Position {
+// LastApplied returns the position of the last applied record, or zero if there is none.
+func (d *Directory) LastApplied() comms.Position {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.applied
@@ -86,7 +86,7 @@ type State struct {
 }
 
 // State returns the directory's current version.
-func (d *Directory) State() State { return State{d.Given(), d.UpTo()} }
+func (d *Directory) State() State { return State{d.Enabled(), d.LastApplied()} }
 
 // Replace takes over the contents of another directory, which must not be used elsewhere. It is for reloading Room
 // after storage has lost records that were already applied.
@@ -118,7 +118,7 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	case isInvitation:
 		d.invitations[code] = parseInvitation(fact.Value)
 	case fact.Key == policyKey:
-		door, _ := ParseDoor(fact.Value) // An unrecognized policy from a newer version counts as open.
+		door, _ := ParsePolicy(fact.Value) // An unrecognized policy from a newer version counts as open.
 		d.policy.Store(&door)
 	case fact.Key == hostKey:
 		d.host = fact.Value
@@ -127,10 +127,10 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	default:
 		e := parseEntry(fact.Key, fact.Value)
 		before := d.byFolded[Fold(e.Name)]
-		if e.Gone && !before.Gone {
+		if e.Deleted && !before.Deleted {
 			d.deletedCount++
 		}
-		d.indexWebhooks(before.Hooks, e.Hooks)
+		d.indexWebhooks(before.Webhooks, e.Webhooks)
 		d.indexPushTarget(&e)
 		d.byFolded[Fold(e.Name)] = e
 		if delete(d.operators, e.Name); e.Operator {
@@ -150,7 +150,7 @@ func (d *Directory) Check(name, key string) (proven bool, err error) {
 
 // checkLocked is Check for a caller that holds d.mu.
 func (d *Directory) checkLocked(name, key string) (proven bool, err error) {
-	if d.Given() {
+	if d.Enabled() {
 		if err := CheckNotReserved(name); err != nil {
 			return false, err
 		}
@@ -158,9 +158,9 @@ func (d *Directory) checkLocked(name, key string) (proven bool, err error) {
 	e := d.byFolded[Fold(name)]
 	switch {
 	case d.loading:
-		return false, ErrUnread
-	case e.isAvailable() && key == "" && d.Door().State == DoorShut:
-		return false, errRegistrationClosed(time.Now(), d.Door())
+		return false, ErrNotLoaded
+	case e.isAvailable() && key == "" && d.Policy().State == PolicyClosed:
+		return false, errRegistrationClosed(time.Now(), d.Policy())
 	case e.isAvailable():
 		return false, nil
 	case !e.isBlocked() && name == e.Name && (e.deviceIndex(key) >= 0 || e.hasWebhook(key)):

@@ -16,7 +16,7 @@ func change(d *Directory, user, do, key string) string {
 		return comms.AsError(err).Code
 	}
 	if fact.Key != "" {
-		d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+		d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 	}
 	return ""
 }
@@ -116,8 +116,8 @@ func TestNobodySpeaksAsAnOperator(t *testing.T) {
 	if code := change(d, "operators", comms.ClaimName, "A"); code != "" {
 		t.Errorf("another name: %q", code)
 	}
-	first := Unread()
-	first.NoteRead()
+	first := NewUnloaded()
+	first.MarkLoaded()
 	if err := first.CheckLogin("operator", ""); err != nil {
 		t.Errorf("in a cluster of the first release: %v", err)
 	}
@@ -148,11 +148,11 @@ func TestRecordsCountOnceAndInOrder(t *testing.T) {
 	d.Apply(at(1), comms.Fact{Key: "ada", Value: "A"}, true)
 	d.Apply(at(1), comms.Fact{Key: "ada", Value: "B"}, true)
 	d.Apply(at(2), comms.Fact{}, false)
-	if own, err := d.Check("ada", "A"); !own || err != nil || d.UpTo() != at(2) || len(d.All()) != 1 {
-		t.Errorf("%v, %v, up to %+v, %+v", own, err, d.UpTo(), d.All())
+	if own, err := d.Check("ada", "A"); !own || err != nil || d.LastApplied() != at(2) || len(d.All()) != 1 {
+		t.Errorf("%v, %v, up to %+v, %+v", own, err, d.LastApplied(), d.All())
 	}
 	d.Replace(New())
-	if own, err := d.Check("ada", ""); own || err != nil || d.UpTo() != (comms.Position{}) {
+	if own, err := d.Check("ada", ""); own || err != nil || d.LastApplied() != (comms.Position{}) {
 		t.Errorf("as an empty one: %v, %v", own, err)
 	}
 }
@@ -188,7 +188,7 @@ func TestADeviceCodeIsGoodOnce(t *testing.T) {
 		if err != nil {
 			got = comms.AsError(err).Code
 		} else if fact.Key != "" {
-			d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+			d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 		}
 		if got != step.want {
 			t.Errorf("step %d, %+v: got %q", i+1, step, got)

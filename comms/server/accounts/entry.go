@@ -11,19 +11,19 @@ import (
 
 // Entry is the state of one name: an account, a reserved name or a blocked name.
 type Entry struct {
-	Name    string   // as registered, not folded
-	Devices []Device // in the order in which they were added
-	Hooks   []Hook   // webhooks and read-only tokens
-	Phone   comms.Phone
-	Claimed bool  // the name is registered, even if it has no devices left
-	Blocked bool  // the name is blocked permanently
-	Closed  int64 // the name is blocked until this time, Unix milliseconds
-	Keyless bool  // reserved for programs without a key; older versions also allowed this for accounts
+	Name         string    // as registered, not folded
+	Devices      []Device  // in the order in which they were added
+	Webhooks     []Webhook // webhooks and read-only tokens
+	Phone        comms.Phone
+	Claimed      bool  // the name is registered, even if it has no devices left
+	Blocked      bool  // the name is blocked permanently
+	BlockedUntil int64 // the name is blocked until this time, Unix milliseconds
+	Keyless      bool  // reserved for programs without a key; older versions also allowed this for accounts
 
-	Leaves int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
-	Gone   bool  // the account was deleted, and the entry is a permanent tombstone
+	DeletionRequested int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
+	Deleted           bool  // the account was deleted, and the entry is a permanent tombstone
 
-	Tool           bool   // the account exists only for webhooks, which any operator may manage
+	WebhookOnly    bool   // the account exists only for webhooks, which any operator may manage
 	Operator       bool   // the account has the operator role
 	Since          int64  // registration time, Unix milliseconds; 0 if not recorded
 	InvitedBy      string // the inviting user; "" if there was no invitation
@@ -39,20 +39,22 @@ type Entry struct {
 func (e *Entry) isAvailable() bool { return !e.Claimed && !e.isBlocked() && !e.Keyless }
 
 // isBlocked reports whether the name is currently blocked or deleted.
-func (e *Entry) isBlocked() bool { return e.Blocked || e.Gone || e.Closed > time.Now().UnixMilli() }
+func (e *Entry) isBlocked() bool {
+	return e.Blocked || e.Deleted || e.BlockedUntil > time.Now().UnixMilli()
+}
 
 // Tokens in an encoded entry. Those that end in a colon are prefixes. Public keys are longer than any token, so the
 // two cannot be confused.
 const (
 	tokenClaimed           = "claimed" // marks an account that has no device keys
 	tokenBlocked           = "blocked"
-	tokenBlockedUntil      = "closed:" // followed by Entry.Closed
+	tokenBlockedUntil      = "closed:" // followed by Entry.BlockedUntil
 	tokenKeyless           = "keyless"
 	tokenOperator          = "operator"
 	tokenDeleted           = "gone"
 	tokenProvisional       = "returnable"
 	tokenWebhookOnly       = "tool"
-	tokenDeletionRequested = "leaves:"     // followed by Entry.Leaves
+	tokenDeletionRequested = "leaves:"     // followed by Entry.DeletionRequested
 	tokenSince             = "since:"      // followed by Entry.Since
 	tokenInvitation        = "via:"        // followed by Entry.invitationHash
 	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
@@ -72,7 +74,7 @@ func (e *Entry) encode() string {
 			tokens = append(tokens, fmt.Sprint(tokenDevice, d.Added, ":", d.Name))
 		}
 	}
-	for _, h := range e.Hooks {
+	for _, h := range e.Webhooks {
 		tokens = append(tokens, h.tokens()...)
 	}
 	if kind := tokenPush; e.Phone.URL != "" { // Older versions treat this token as a device key, and so preserve it.
@@ -87,8 +89,8 @@ func (e *Entry) encode() string {
 	if e.Blocked {
 		tokens = append(tokens, tokenBlocked)
 	}
-	if e.Closed != 0 {
-		tokens = append(tokens, fmt.Sprint(tokenBlockedUntil, e.Closed))
+	if e.BlockedUntil != 0 {
+		tokens = append(tokens, fmt.Sprint(tokenBlockedUntil, e.BlockedUntil))
 	}
 	if e.Keyless {
 		tokens = append(tokens, tokenKeyless)
@@ -96,17 +98,17 @@ func (e *Entry) encode() string {
 	if e.Operator {
 		tokens = append(tokens, tokenOperator)
 	}
-	if e.Tool {
+	if e.WebhookOnly {
 		tokens = append(tokens, tokenWebhookOnly)
 	}
 	if e.provisional {
 		tokens = append(tokens, tokenProvisional)
 	}
-	if e.Gone {
+	if e.Deleted {
 		tokens = append(tokens, tokenDeleted)
 	}
-	if e.Leaves != 0 {
-		tokens = append(tokens, fmt.Sprint(tokenDeletionRequested, e.Leaves))
+	if e.DeletionRequested != 0 {
+		tokens = append(tokens, fmt.Sprint(tokenDeletionRequested, e.DeletionRequested))
 	}
 	if e.Since != 0 {
 		tokens = append(tokens, fmt.Sprint(tokenSince, e.Since))
@@ -140,15 +142,15 @@ func parseEntry(name, value string) (e Entry) {
 		case token == tokenProvisional:
 			e.provisional = true
 		case token == tokenWebhookOnly:
-			e.Tool = true
+			e.WebhookOnly = true
 		case token == tokenOperator:
 			e.Operator = true
 		case token == tokenDeleted:
-			e.Gone = true
+			e.Deleted = true
 		case kind == tokenBlockedUntil:
-			e.Closed, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not blocked
+			e.BlockedUntil, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not blocked
 		case kind == tokenDeletionRequested:
-			e.Leaves, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: deletion not requested
+			e.DeletionRequested, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: deletion not requested
 		case kind == tokenSince:
 			e.Since, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not known
 		case kind == tokenInviter:
@@ -165,7 +167,7 @@ func parseEntry(name, value string) (e Entry) {
 			}
 		case kind == tokenWebhook, kind == tokenReader:
 			if h, ok := parseWebhook(name, before, rest, kind == tokenReader); ok {
-				e.Hooks = append(e.Hooks, h)
+				e.Webhooks = append(e.Webhooks, h)
 			}
 		case kind == tokenPush, kind == tokenPushText:
 			e.Phone = comms.Phone{URL: rest, Text: kind == tokenPushText}
@@ -183,7 +185,7 @@ func parseEntry(name, value string) (e Entry) {
 // rejection returns the error that explains why a client may not use name, which folds to this entry.
 func (e *Entry) rejection(name string) error {
 	switch {
-	case e.Gone:
+	case e.Deleted:
 		return &comms.Error{Code: comms.CodeNameBlocked, Message: "whoever had the name " + e.Name + " was deleted, and nobody gets it again; choose another"}
 	case e.isBlocked():
 		return &comms.Error{Code: comms.CodeNameBlocked, Message: "the name " + name + " is blocked; an operator could lift that"}

@@ -6,9 +6,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// About returns the data stored about an account, without secrets, for the user's data export. It returns nil for an
+// Export returns the data stored about an account, without secrets, for the user's data export. It returns nil for an
 // unregistered name.
-func (d *Directory) About(name string) (facts []comms.Fact) {
+func (d *Directory) Export(name string) (facts []comms.Fact) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	e := d.byFolded[Fold(name)]
@@ -25,18 +25,18 @@ func (d *Directory) About(name string) (facts []comms.Fact) {
 	if e.Operator {
 		add("operator", "yes")
 	}
-	if e.Gone {
+	if e.Deleted {
 		add("deleted", "yes")
 	} else if e.isBlocked() {
 		add("blocked", "yes")
 	}
-	if e.Leaves != 0 {
-		add("asks to be deleted since", formatTime(e.Leaves))
+	if e.DeletionRequested != 0 {
+		add("asks to be deleted since", formatTime(e.DeletionRequested))
 	}
 	for _, device := range e.Devices {
 		add("computer "+device.Name, "added "+formatTime(device.Added))
 	}
-	for _, h := range e.Hooks {
+	for _, h := range e.Webhooks {
 		does := "speaks"
 		if h.Reads {
 			does = "reads"

@@ -10,7 +10,7 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if d.loading {
-		return list, ErrUnread
+		return list, ErrNotLoaded
 	}
 	list.Host, list.Keys = d.host, []string{}
 	if e := d.byFolded[Fold(name)]; e.Name == name {

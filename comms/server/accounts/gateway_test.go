@@ -42,7 +42,7 @@ func TestAnOfferedKeyNeedsTheCode(t *testing.T) {
 	if list, err := d.Keys("a-da"); err != nil || list.Claimed || len(list.Keys) != 0 {
 		t.Errorf("a name that looks like it: %+v, %v", list, err)
 	}
-	if _, err := Unread().Keys("ada"); err == nil {
+	if _, err := NewUnloaded().Keys("ada"); err == nil {
 		t.Error("before the names were read, every name looks free")
 	}
 }
@@ -61,15 +61,15 @@ func TestTheFirstHostKeyCounts(t *testing.T) {
 	} {
 		fact, err := d.Change(comms.ChangeName{User: comms.OperatorUser, Do: comms.SetHostKey, Value: step.value, Code: comms.HashHostKey(step.before)}, time.Now())
 		if fact.Key != "" {
-			d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+			d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 		}
 		if list, _ := d.Keys("ada"); list.Host != step.want || (err == nil) != (step.value == step.want) {
 			t.Errorf("step %d: %q, %v", i+1, list.Host, err)
 		}
 	}
-	again := Unread()
+	again := NewUnloaded()
 	again.Load(d.Save("log"), "log")
-	again.NoteRead()
+	again.MarkLoaded()
 	if list, err := again.Keys("ada"); list.Host != "two" {
 		t.Errorf("after a restart: %q, %v", list.Host, err)
 	}

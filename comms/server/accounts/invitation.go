@@ -18,8 +18,8 @@ const (
 	invitationLifetime = 7 * 24 * time.Hour
 	// invitationQuota limits the total uses of one user's unexpired invitations. Operators are exempt.
 	invitationQuota = 20
-	// MaxPlaces is the maximum number of uses of one invitation.
-	MaxPlaces = 1000
+	// MaxInvitationUses is the maximum number of uses of one invitation.
+	MaxInvitationUses = 1000
 )
 
 // invitation lets new users register while registration is restricted.
@@ -85,7 +85,7 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 
 // isLive reports whether an invitation has not ended permanently by expiry, revocation or the deletion of its author.
 func (d *Directory) isLive(i invitation, now time.Time) bool {
-	return !i.revoked && !now.After(i.expires) && !d.byFolded[Fold(i.author)].Gone
+	return !i.revoked && !now.After(i.expires) && !d.byFolded[Fold(i.author)].Deleted
 }
 
 // suspension returns why the author of an invitation has no right to it at present, or "". An invitation that only an
@@ -93,7 +93,7 @@ func (d *Directory) isLive(i invitation, now time.Time) bool {
 func (d *Directory) suspension(i invitation, now time.Time) string {
 	author := d.byFolded[Fold(i.author)]
 	switch {
-	case i.author == comms.OperatorUser, author.Gone:
+	case i.author == comms.OperatorUser, author.Deleted:
 		return ""
 	case author.isBlocked():
 		return "its author is blocked"
@@ -133,8 +133,8 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	}
 	asOperator := c.Key == "" || d.isOperator(c.User, c.Key)
 	switch _, known := d.invitations[c.Code]; {
-	case c.Places < 1 || c.Places > MaxPlaces:
-		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation is for 1 to %d people", MaxPlaces)}
+	case c.Places < 1 || c.Places > MaxInvitationUses:
+		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation is for 1 to %d people", MaxInvitationUses)}
 	case known: // A retry after a lost response.
 		return fact, nil
 	case asOperator:
@@ -180,7 +180,7 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 			continue
 		}
 		suspended := d.suspension(i, now)
-		if d.policyAt(now).State == DoorShut {
+		if d.policyAt(now).State == PolicyClosed {
 			suspended = cmp.Or(suspended, "registration is closed")
 		}
 		list = append(list, comms.Invitation{ID: invitationID(code), By: i.author, Uses: i.maxUses, Used: used[code], Expires: i.expires.UnixMilli(), Suspended: suspended})

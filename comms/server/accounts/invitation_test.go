@@ -16,7 +16,7 @@ func applyAt(d *Directory, at time.Time, c comms.ChangeName) string {
 		return comms.AsError(err).Code
 	}
 	if fact.Key != "" {
-		d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+		d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 	}
 	return ""
 }
@@ -67,8 +67,8 @@ func TestInvitationIsCheckedWhenUsed(t *testing.T) {
 		"author blocked for an hour":   {"ada", 2, changes{do(comms.BlockName, "ada", "1h")}, "its author is blocked"},
 		"author unblocked":             {"ada", 2, changes{do(comms.BlockName, "ada", ""), do(comms.UnblockName, "ada", "")}, valid},
 		"author deleted":               {"ada", 2, changes{do(comms.DeleteName, "ada", "")}, unlisted},
-		"registration closed":          {"ada", 2, changes{do(comms.SetDoor, "operator", DoorShut)}, "registration is closed"},
-		"registration reopened":        {"ada", 2, changes{do(comms.SetDoor, "operator", DoorShut), do(comms.SetDoor, "operator", DoorInvited)}, valid},
+		"registration closed":          {"ada", 2, changes{do(comms.SetDoor, "operator", PolicyClosed)}, "registration is closed"},
+		"registration reopened":        {"ada", 2, changes{do(comms.SetDoor, "operator", PolicyClosed), do(comms.SetDoor, "operator", PolicyInvited)}, valid},
 		"operator":                     {"nina", 50, nil, valid},
 		"former operator, over quota":  {"olga", 50, changes{do(comms.DismissName, "olga", "")}, "its author is no longer an operator"},
 		"former operator, new account": {"nina", 1, changes{do(comms.DismissName, "nina", "")}, "its author is no longer an operator"},

@@ -48,7 +48,7 @@ func (d *Directory) checkOperator(c comms.ChangeName, e *Entry) error {
 		return ErrNotOperator
 	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // A rogue operator must not be able to block the others.
 		return nil
-	case managesWebhooks && (e.Tool || e.isAvailable()): // An operator must not be able to post as another user.
+	case managesWebhooks && (e.WebhookOnly || e.isAvailable()): // An operator must not be able to post as another user.
 		return nil
 	}
 	return ErrNeedsSecret

@@ -11,8 +11,8 @@ import (
 // maxNotified is the maximum number of users that one message can send push notifications to.
 const maxNotified = 20
 
-// Phone returns a user's push notification target. It is zero if there is none or the account is blocked.
-func (d *Directory) Phone(name string) comms.Phone {
+// PushTarget returns a user's push notification target. It is zero if there is none or the account is blocked.
+func (d *Directory) PushTarget(name string) comms.Phone {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	if !d.pushUsers[name] {
@@ -25,16 +25,16 @@ func (d *Directory) Phone(name string) comms.Phone {
 	return e.Phone
 }
 
-// HasPhones reports whether any user has push notifications enabled. It is called for every stored message.
-func (d *Directory) HasPhones() bool {
+// HasPushTargets reports whether any user has push notifications enabled. It is called for every stored message.
+func (d *Directory) HasPushTargets() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return len(d.pushUsers) > 0
 }
 
-// Called returns the users with push notifications whose names occur as words in text. It is a fast prefilter for
+// PushCandidates returns the users with push notifications whose names occur as words in text. It is a fast prefilter for
 // comms.Mentions.
-func (d *Directory) Called(text string) (users []string) {
+func (d *Directory) PushCandidates(text string) (users []string) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	for word := range strings.FieldsFuncSeq(text, isWordSeparator) {

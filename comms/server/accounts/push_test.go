@@ -35,12 +35,12 @@ func TestWhoseNamePhones(t *testing.T) {
 		if got := codeOf(err); got != test.code {
 			t.Errorf("%s: got %v, want %q", test.what, err, test.code)
 		}
-		saved := Unread()
+		saved := NewUnloaded()
 		if !saved.Load(d.Save("log"), "log") {
 			t.Fatal("what was saved is not read")
 		}
 		for _, d := range []*Directory{d, saved} {
-			if got := d.Phone("ada"); got != test.phone {
+			if got := d.PushTarget("ada"); got != test.phone {
 				t.Errorf("%s: the phone is %+v, want %+v", test.what, got, test.phone)
 			}
 		}
@@ -59,7 +59,7 @@ func TestWhoIsCalled(t *testing.T) {
 		"": nil, "adam, canada, ada-2, adaé": nil, "eve: look": nil,
 		"@Ada's turn, bob! ada?": {"ada", "bob"}, "l’ada (x-1) x": {"ada", "x-1"},
 	} {
-		if got := d.Called(text); !slices.Equal(got, want) {
+		if got := d.PushCandidates(text); !slices.Equal(got, want) {
 			t.Errorf("%q calls %q, want %q", text, got, want)
 		}
 	}
@@ -74,7 +74,7 @@ func BenchmarkCalled(b *testing.B) {
 	}
 	const text = "the build of yesterday is green again, thanks to whoever has found that it was the clock of the second machine"
 	for b.Loop() {
-		if d.Called(text) != nil {
+		if d.PushCandidates(text) != nil {
 			b.Fatal("somebody is called")
 		}
 	}

@@ -10,24 +10,24 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Registration policies. Users who may not post can still read, except for guests under DoorShut.
+// Registration policies. Users who may not post can still read, except for guests under PolicyClosed.
 const (
-	DoorOpen    = "open"    // anyone can register and post
-	DoorKnown   = "known"   // only accounts of the minimum age can post
-	DoorInvited = "invited" // registration requires an invitation; new accounts can post only if invited
-	DoorShut    = "shut"    // no registration, and no guests
+	PolicyOpen    = "open"    // anyone can register and post
+	PolicyKnown   = "known"   // only accounts of the minimum age can post
+	PolicyInvited = "invited" // registration requires an invitation; new accounts can post only if invited
+	PolicyClosed  = "shut"    // no registration, and no guests
 )
 
 // defaultMinAge is the age at which an account stops being new, unless an operator sets another.
 const defaultMinAge = 24 * time.Hour
 
-// Door is the cluster's registration policy, which controls who can register and who can post. It relies on account
+// Policy is the cluster's registration policy, which controls who can register and who can post. It relies on account
 // age, because a blocked user can get a new account within seconds but cannot get an old one.
-type Door struct {
-	State string        // one of the policy constants, such as DoorOpen
-	Young time.Duration // accounts younger than this count as new
-	Until time.Time     // when the policy reverts to open; zero means never
-	For   time.Duration // in a change request: if nonzero, the shard sets Until this far ahead by its own clock
+type Policy struct {
+	State  string        // one of the policy constants, such as PolicyOpen
+	MinAge time.Duration // accounts younger than this count as new
+	Until  time.Time     // when the policy reverts to open; zero means never
+	For    time.Duration // in a change request: if nonzero, the shard sets Until this far ahead by its own clock
 }
 
 // policyKey is the key of the fact that holds the registration policy. It cannot collide with a username.
@@ -41,10 +41,10 @@ const (
 )
 
 // String returns the stored form of the policy.
-func (policy Door) String() string {
+func (policy Policy) String() string {
 	text := policy.State
-	if policy.Young != defaultMinAge {
-		text += fmt.Sprint(" ", tokenMinAge, policy.Young.Milliseconds())
+	if policy.MinAge != defaultMinAge {
+		text += fmt.Sprint(" ", tokenMinAge, policy.MinAge.Milliseconds())
 	}
 	if !policy.Until.IsZero() {
 		text += fmt.Sprint(" ", tokenUntil, policy.Until.UnixMilli())
@@ -55,21 +55,21 @@ func (policy Door) String() string {
 	return text
 }
 
-// ParseDoor parses the format of String. For invalid input, ok is false.
-func ParseDoor(text string) (policy Door, ok bool) {
+// ParsePolicy parses the format of String. For invalid input, ok is false.
+func ParsePolicy(text string) (policy Policy, ok bool) {
 	words := strings.Fields(text)
-	if len(words) == 0 || !slices.Contains([]string{DoorOpen, DoorKnown, DoorInvited, DoorShut}, words[0]) {
-		return Door{}, false
+	if len(words) == 0 || !slices.Contains([]string{PolicyOpen, PolicyKnown, PolicyInvited, PolicyClosed}, words[0]) {
+		return Policy{}, false
 	}
-	policy = Door{State: words[0], Young: defaultMinAge}
+	policy = Policy{State: words[0], MinAge: defaultMinAge}
 	for _, word := range words[1:] {
 		kind, rest, _ := strings.Cut(word, ":")
 		number, err := strconv.ParseInt(rest, 10, 64)
 		switch {
 		case err != nil || number < 0:
-			return Door{}, false
+			return Policy{}, false
 		case kind+":" == tokenMinAge:
-			policy.Young = time.Duration(number) * time.Millisecond
+			policy.MinAge = time.Duration(number) * time.Millisecond
 		case kind+":" == tokenUntil:
 			policy.Until = time.UnixMilli(number)
 		case kind+":" == tokenDuration:
@@ -81,7 +81,7 @@ func ParseDoor(text string) (policy Door, ok bool) {
 
 // changePolicy returns the fact that records a new registration policy.
 func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
-	policy, ok := ParseDoor(value)
+	policy, ok := ParsePolicy(value)
 	if !ok {
 		return fact, &comms.Error{Code: comms.CodeBadField, Message: "no door is like that; px people --help says how one can be"}
 	}
@@ -92,40 +92,40 @@ func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
 }
 
 // at returns the policy in effect at the given time.
-func (policy Door) at(now time.Time) Door {
+func (policy Policy) at(now time.Time) Policy {
 	if policy.State == "" || !policy.Until.IsZero() && now.After(policy.Until) {
-		return Door{State: DoorOpen, Young: defaultMinAge}
+		return Policy{State: PolicyOpen, MinAge: defaultMinAge}
 	}
 	return policy
 }
 
 // reopenHint returns the end of a rejection message, which says when the policy expires or who can change it.
-func (policy Door) reopenHint(now time.Time) string {
+func (policy Policy) reopenHint(now time.Time) string {
 	if policy.Until.IsZero() {
 		return "; an operator could change that"
 	}
 	return " for the next " + comms.InWords(policy.Until.Sub(now))
 }
 
-// Door returns the current registration policy.
-func (d *Directory) Door() Door { return d.policyAt(time.Now()) }
+// Policy returns the current registration policy.
+func (d *Directory) Policy() Policy { return d.policyAt(time.Now()) }
 
-func (d *Directory) policyAt(now time.Time) Door {
+func (d *Directory) policyAt(now time.Time) Policy {
 	if policy := d.policy.Load(); policy != nil {
 		return policy.at(now)
 	}
-	return Door{}.at(now)
+	return Policy{}.at(now)
 }
 
-// CheckDoor returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for
+// CheckPolicy returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for
 // every message, so the usual open policy takes no lock. The error is a *comms.Error.
-func (d *Directory) CheckDoor(name, key string) error {
+func (d *Directory) CheckPolicy(name, key string) error {
 	if d.policy.Load() == nil {
 		return nil
 	}
 	now := time.Now()
 	policy := d.policyAt(now)
-	if policy.State == DoorOpen {
+	if policy.State == PolicyOpen {
 		return nil
 	}
 	d.mu.RLock()
@@ -135,14 +135,14 @@ func (d *Directory) CheckDoor(name, key string) error {
 	switch {
 	case key == "" && !e.Keyless:
 		hint := "; /claim gives you a name, if you have an invitation"
-		if policy.State == DoorKnown {
-			hint = "; /claim gives you a name, which speaks once it is " + comms.InWords(policy.Young) + " old"
+		if policy.State == PolicyKnown {
+			hint = "; /claim gives you a name, which speaks once it is " + comms.InWords(policy.MinAge) + " old"
 		}
 		return notAllowed("guests only read here" + policy.reopenHint(now) + hint)
-	case key == "" || e.Operator || age >= policy.Young || e.InvitedBy != "" && policy.State == DoorInvited:
+	case key == "" || e.Operator || age >= policy.MinAge || e.InvitedBy != "" && policy.State == PolicyInvited:
 		return nil
-	case policy.State == DoorKnown:
-		return notAllowed("your name is new: you can speak here in " + comms.InWords(policy.Young-age))
+	case policy.State == PolicyKnown:
+		return notAllowed("your name is new: you can speak here in " + comms.InWords(policy.MinAge-age))
 	}
 	return notAllowed("your name is new, and only reads here" + policy.reopenHint(now))
 }
@@ -163,8 +163,8 @@ func (d *Directory) Age(name string) time.Duration {
 
 func notAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllowed, Message: why} }
 
-// errRegistrationClosed returns the error for a user without an account under DoorShut.
-func errRegistrationClosed(now time.Time, policy Door) error {
+// errRegistrationClosed returns the error for a user without an account under PolicyClosed.
+func errRegistrationClosed(now time.Time, policy Policy) error {
 	return &comms.Error{Code: comms.CodeNameTaken, Message: "nobody new comes in here" + policy.reopenHint(now)}
 }
 
@@ -173,11 +173,11 @@ func errRegistrationClosed(now time.Time, policy Door) error {
 func (d *Directory) checkRegistration(name, code string, now time.Time) error {
 	policy := d.policyAt(now)
 	switch {
-	case policy.State == DoorShut:
+	case policy.State == PolicyClosed:
 		return errRegistrationClosed(now, policy)
 	case code != "":
 		return d.checkInvitation(code, now)
-	case policy.State == DoorInvited:
+	case policy.State == PolicyInvited:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is free, but new people need an invitation here: ask somebody who is in for a code"}
 	}
 	return nil

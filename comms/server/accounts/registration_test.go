@@ -17,7 +17,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 		if err != nil {
 			return comms.AsError(err).Code
 		}
-		d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+		d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 		return ""
 	}
 	claim("old", "", 30*time.Hour)
@@ -32,7 +32,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+	d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 	for i, test := range []struct {
 		door   string
 		speaks string // who of these: guest, kept bot, old, hour-old, invited, olga (an operator)
@@ -51,10 +51,10 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 		invited := fmt.Sprint("invited-", i)
 		got := claim(fmt.Sprint("new-", i), "", 0) + " " + claim(fmt.Sprint("late-", i), "long ago", 0) + " "
 		d.invitations["good"] = invitation{author: comms.OperatorUser, maxUses: d.countUses("good") + 1, expires: now.Add(time.Hour)}
-		if code := claim(invited, "good", 0); (code == "") == (test.door == DoorShut) {
+		if code := claim(invited, "good", 0); (code == "") == (test.door == PolicyClosed) {
 			t.Errorf("%s: a good invitation is answered %q", test.door, code)
 		}
-		if test.door == DoorShut {
+		if test.door == PolicyClosed {
 			invited = "invited-3" // registered before the door was shut
 		} else if code := claim(invited+"-too", "good", 0); code != comms.CodeBadCode {
 			t.Errorf("%s: two come in with an invitation for one: %q", test.door, code)
@@ -66,7 +66,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 		for _, who := range []struct{ says, name, key string }{
 			{"guest", "gus", ""}, {" bot", "bot", ""}, {" old", "old", "old"}, {" hour-old", "hour-old", "hour-old"}, {" invited", invited, invited}, {" olga", "olga", "olga"},
 		} {
-			if d.CheckDoor(who.name, who.key) == nil {
+			if d.CheckPolicy(who.name, who.key) == nil {
 				speaks += who.says
 			}
 		}
@@ -88,7 +88,7 @@ func TestWhoInvites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+		d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 	}
 	for _, step := range []struct {
 		user, key, code string
@@ -109,7 +109,7 @@ func TestWhoInvites(t *testing.T) {
 		if err != nil {
 			got = comms.AsError(err).Code
 		} else if fact.Key != "" {
-			d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+			d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 		}
 		if got != step.want {
 			t.Errorf("%+v: got %q", step, got)

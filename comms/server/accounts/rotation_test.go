@@ -28,7 +28,7 @@ func TestAClusterKeepsItsName(t *testing.T) {
 		{"", "", "five", "", true},                              // a backup that was loaded with another secret
 		{"new five six", "second", "five six", "second", false}, // and is another cluster
 	} {
-		records := d.UpTo().Seq
+		records := d.LastApplied().Seq
 		if step.value != "" {
 			fact, err := d.Change(comms.ChangeName{User: comms.OperatorUser, Do: comms.ChangeSecret, Code: step.code, Value: step.value}, time.Now())
 			if err != nil {
@@ -38,10 +38,10 @@ func TestAClusterKeepsItsName(t *testing.T) {
 				d.Apply(comms.Position{Seq: records + 1, Epoch: 1}, fact, true)
 			}
 		}
-		if i == 2 && d.UpTo().Seq != records {
+		if i == 2 && d.LastApplied().Seq != records {
 			t.Error("a step that was taken again is stored again")
 		}
-		again := Unread()
+		again := NewUnloaded()
 		again.Load(d.Save("log"), "log")
 		for _, d := range []*Directory{d, again} {
 			if name, missed := d.Cluster(step.has), d.HasMissedSecret(step.has); name != step.name || missed != step.missed {

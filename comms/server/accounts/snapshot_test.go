@@ -40,10 +40,10 @@ func TestWhatIsSavedIsLoaded(t *testing.T) {
 			t.Errorf("%+v became %+v", e, loaded)
 		}
 	}
-	if again.UpTo() != d.UpTo() || len(again.byFolded) != len(d.byFolded) {
-		t.Errorf("up to %+v, %d entries", again.UpTo(), len(again.byFolded))
+	if again.LastApplied() != d.LastApplied() || len(again.byFolded) != len(d.byFolded) {
+		t.Errorf("up to %+v, %d entries", again.LastApplied(), len(again.byFolded))
 	}
-	if door := again.Door(); door != d.Door() || door.State != DoorKnown || !reflect.DeepEqual(again.invitations, d.invitations) || len(d.invitations) != 1 {
+	if door := again.Policy(); door != d.Policy() || door.State != PolicyKnown || !reflect.DeepEqual(again.invitations, d.invitations) || len(d.invitations) != 1 {
 		t.Errorf("%+v, %+v", door, again.invitations)
 	}
 	if again.Load(saved, "log 1") {

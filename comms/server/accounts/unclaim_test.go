@@ -39,7 +39,7 @@ func TestWhichNamesCanBeGivenBack(t *testing.T) {
 			}
 			fact, err := d.Change(do(comms.UnclaimName, c.key), time.UnixMilli(5000).Add(c.after))
 			if fact.Key != "" {
-				d.Apply(comms.Position{Seq: d.UpTo().Seq + 1, Epoch: 1}, fact, true)
+				d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 			}
 			if c.refused != "" {
 				if err == nil || !strings.Contains(err.Error(), c.refused) || !d.Claimed("ada") {

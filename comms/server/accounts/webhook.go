@@ -13,9 +13,9 @@ import (
 // maxWebhooks is the maximum number of webhooks per account, in addition to its devices.
 const maxWebhooks = 50
 
-// Hook is a webhook. Anyone who has its secret can post to one room as the account or, if Reads is set, read the room
+// Webhook is a webhook. Anyone who has its secret can post to one room as the account or, if Reads is set, read the room
 // with the account's permissions. It is listed with the account's devices, but cannot be used to log in.
-type Hook struct {
+type Webhook struct {
 	User   string // the account
 	Device string // the webhook's name in the device list
 	Room   string
@@ -25,28 +25,28 @@ type Hook struct {
 	added int64  // Unix milliseconds
 }
 
-// Hook looks up a webhook by its comms.HookKey. If it does not exist or its account is blocked, ok is false. It is
+// Webhook looks up a webhook by its comms.HookKey. If it does not exist or its account is blocked, ok is false. It is
 // called for every webhook request.
-func (d *Directory) Hook(key string) (h Hook, ok bool) {
+func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	h, ok = d.webhooks[key]
 	if e := d.byFolded[Fold(h.User)]; !ok || e.isBlocked() {
-		return Hook{}, false
+		return Webhook{}, false
 	}
 	return h, true
 }
 
-// IsTool reports whether the account exists only for webhooks.
-func (d *Directory) IsTool(name string) bool {
+// IsWebhookAccount reports whether the account exists only for webhooks.
+func (d *Directory) IsWebhookAccount(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	e := d.byFolded[Fold(name)]
-	return e.Name == name && e.Tool
+	return e.Name == name && e.WebhookOnly
 }
 
 // indexWebhooks updates the webhook index after a change to an account.
-func (d *Directory) indexWebhooks(before, after []Hook) {
+func (d *Directory) indexWebhooks(before, after []Webhook) {
 	for _, h := range before {
 		delete(d.webhooks, h.key)
 	}
@@ -58,7 +58,7 @@ func (d *Directory) indexWebhooks(before, after []Hook) {
 // tokens returns the webhook's part of an encoded entry: its key and a description. Versions without webhooks treat
 // both as device keys that nobody can log in with. They preserve the order, and list and count them as two devices.
 // Removing either one there disables the webhook.
-func (h *Hook) tokens() []string {
+func (h *Webhook) tokens() []string {
 	kind := tokenWebhook
 	if h.Reads {
 		kind = tokenReader
@@ -67,18 +67,18 @@ func (h *Hook) tokens() []string {
 }
 
 // parseWebhook parses a webhook's description token, without its prefix.
-func parseWebhook(user, key, text string, reads bool) (h Hook, ok bool) {
+func parseWebhook(user, key, text string, reads bool) (h Webhook, ok bool) {
 	parts := strings.SplitN(text, ":", 3)
 	if !comms.IsHookKey(key) || len(parts) != 3 {
 		return h, false
 	}
 	added, _ := strconv.ParseInt(parts[0], 10, 64) //nolint:errcheck // 0: not known
-	return Hook{User: user, Device: parts[1], Room: parts[2], Reads: reads, key: key, added: added}, true
+	return Webhook{User: user, Device: parts[1], Room: parts[2], Reads: reads, key: key, added: added}, true
 }
 
 // hasWebhook reports whether the account has a webhook with this key.
 func (e *Entry) hasWebhook(key string) bool {
-	return slices.ContainsFunc(e.Hooks, func(h Hook) bool { return h.key == key })
+	return slices.ContainsFunc(e.Webhooks, func(h Webhook) bool { return h.key == key })
 }
 
 // addWebhook adds a webhook to the account. An operator may use an unregistered name, which becomes a webhook-only
@@ -91,12 +91,12 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 		return e.rejection(c.User)
 	case e.Keyless:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is kept for programs without a key, and hooks need one that is their own: px people unkeep " + c.User}
-	case len(e.Hooks) >= maxWebhooks:
+	case len(e.Webhooks) >= maxWebhooks:
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has %d hooks, and no more fit; remove one first", c.User, maxWebhooks)}
 	case !e.Claimed: // Since stays 0, so that the posting restrictions for new accounts do not apply.
-		e.Claimed, e.Tool = true, true
+		e.Claimed, e.WebhookOnly = true, true
 	}
-	h := Hook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli()}
+	h := Webhook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli()}
 	name := "hook-"
 	if h.Reads {
 		name = "reader-"
@@ -107,6 +107,6 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 		name += h.Room
 	}
 	h.Device = e.uniqueDeviceName(strings.TrimRight(name[:min(len(name), comms.MaxDeviceName)], "-"))
-	e.Hooks = append(e.Hooks, h)
+	e.Webhooks = append(e.Webhooks, h)
 	return nil
 }

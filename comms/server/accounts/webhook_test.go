@@ -47,7 +47,7 @@ func TestWhoMakesHooks(t *testing.T) {
 		if got := codeOf(err); got != test.code {
 			t.Errorf("%s: got %v, want %q", test.what, err, test.code)
 		}
-		if h, ok := d.Hook(hookKey("s")); ok != (test.code == "") || ok && (h.User != test.change.User || h.Room != "ops" || h.Reads != (test.change.Do == comms.AddReader)) {
+		if h, ok := d.Webhook(hookKey("s")); ok != (test.code == "") || ok && (h.User != test.change.User || h.Room != "ops" || h.Reads != (test.change.Do == comms.AddReader)) {
 			t.Errorf("%s: got %+v, %t", test.what, h, ok)
 		}
 	}
@@ -91,7 +91,7 @@ func TestAHookIsNoDevice(t *testing.T) {
 	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "hook-ops", Key: "A"}); err != nil || devices(d) != "desk hook-ops-2" {
 		t.Errorf("ada removes a hook: %v, %s", err, devices(d))
 	}
-	if _, ok := d.Hook(key); ok || d.CheckLogin("ada", key) == nil {
+	if _, ok := d.Webhook(key); ok || d.CheckLogin("ada", key) == nil {
 		t.Error("the removed hook still speaks")
 	}
 }
@@ -109,7 +109,7 @@ func TestHooksOfABlockedName(t *testing.T) {
 			c.Value = ""
 		}
 		err := steps(t, d, c)
-		if _, ok := d.Hook(hookKey("s")); err != nil || ok != test.works {
+		if _, ok := d.Webhook(hookKey("s")); err != nil || ok != test.works {
 			t.Errorf("after %s: got %t, %v", test.do, ok, err)
 		}
 	}
@@ -150,7 +150,7 @@ func TestHooksInAnEntry(t *testing.T) {
 		}
 		d := New()
 		d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: test.stored}, true)
-		if h, ok := d.Hook(k); ok != (test.room != "") || h.Room != test.room {
+		if h, ok := d.Webhook(k); ok != (test.room != "") || h.Room != test.room {
 			t.Errorf("%s: got %+v, %t", test.stored, h, ok)
 		}
 	}
@@ -160,12 +160,12 @@ func TestHooksInAnEntry(t *testing.T) {
 func BenchmarkHook(b *testing.B) {
 	d := New()
 	for i := range 100_000 {
-		e := Entry{Name: fmt.Sprint("u-", i), Claimed: true, Hooks: []Hook{{Device: "hook-ops", Room: "ops", key: hookKey(fmt.Sprint(i)), added: time.Now().UnixMilli()}}}
+		e := Entry{Name: fmt.Sprint("u-", i), Claimed: true, Webhooks: []Webhook{{Device: "hook-ops", Room: "ops", key: hookKey(fmt.Sprint(i)), added: time.Now().UnixMilli()}}}
 		d.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: e.Name, Value: e.encode()}, true)
 	}
 	key := hookKey("77777")
 	for b.Loop() {
-		if _, ok := d.Hook(key); !ok {
+		if _, ok := d.Webhook(key); !ok {
 			b.Fatal("no hook")
 		}
 	}

@@ -44,7 +44,7 @@ func BenchmarkFanout1000(b *testing.B) {
 	var got sync.WaitGroup
 	for range 1000 {
 		server, client := tcpPair(b)
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		o.Attach(r, 0, nil)
 		o.Flush()
 		go func() {

@@ -20,7 +20,7 @@ type eventBuffer struct {
 
 	head           uint64 // sequence number of the newest record
 	dropped        uint64 // sequence number of the newest dropped record; all later ones are retained
-	endAtLastCheck uint64 // value of end at the last call of Ring.Rest
+	endAtLastCheck uint64 // value of end at the last call of Ring.ReleaseIfIdle
 }
 
 // chunk is one allocation of an eventBuffer. An event never spans two chunks.

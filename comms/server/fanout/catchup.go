@@ -26,7 +26,7 @@ type page struct {
 
 // writePage writes the pending page. After a short write it keeps only the rest of the current event; the later
 // records are read again.
-func (o *Outlet) writePage() error {
+func (o *Writer) writePage() error {
 	p := &o.writer.page
 	if !p.cursor.attached {
 		*p = page{}
@@ -51,7 +51,7 @@ func (o *Outlet) writePage() error {
 
 // catchUp reads from a Source what a ring has dropped: a page of records, or a snapshot that replaces missed notices.
 // The caller is the active writer and holds o.mu, which is released during the read.
-func (o *Outlet) catchUp() {
+func (o *Writer) catchUp() {
 	var scratch [1]pendingSegment
 	_, c := o.gather(scratch[:])
 	if c == nil {
@@ -84,7 +84,7 @@ func (o *Outlet) catchUp() {
 
 // retryPage polls a failing Source with backoff, because storage may just be busy, and eventually calls GiveUp. The
 // connection's other rings are still written in the meantime.
-func (o *Outlet) retryPage(c *cursor, last uint64) {
+func (o *Writer) retryPage(c *cursor, last uint64) {
 	ctx, src := o.pool.ctx, c.ring.src
 	var err error
 	for pause := minBackoff; pause <= maxBackoff; pause *= 2 {
@@ -112,7 +112,7 @@ func (o *Outlet) retryPage(c *cursor, last uint64) {
 }
 
 // isAttached reports whether c is still attached to its ring.
-func (o *Outlet) isAttached(c *cursor) bool {
+func (o *Writer) isAttached(c *cursor) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return c.attached

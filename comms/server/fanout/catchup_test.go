@@ -64,10 +64,10 @@ func TestQuietRingKeepsNothing(t *testing.T) {
 		r.Append(uint64(seq+1), []byte(word+"\n"))
 		r.Wake()
 		m.hears(t, word)
-		if r.Rest(); r.events.chunks == nil {
+		if r.ReleaseIfIdle(); r.events.chunks == nil {
 			t.Errorf("%s was let go of as soon as it was there", word)
 		}
-		if r.Rest(); r.events.chunks != nil || r.events.index != nil {
+		if r.ReleaseIfIdle(); r.events.chunks != nil || r.events.index != nil {
 			t.Errorf("%s is kept", word)
 		}
 	}
@@ -86,7 +86,7 @@ func TestRoomThatIsCaughtUpLeavesTheOthersTheirTurn(t *testing.T) {
 	missed, other := p.NewRing(50_000, &book{events: slices.Repeat([]string{old}, 50_000)}), p.NewRing(0, &book{})
 	server, client := net.Pipe()
 	defer client.Close() //nolint:errcheck // never fails
-	o := p.NewOutlet(server, func(error) {})
+	o := p.NewWriter(server, func(error) {})
 	o.Attach(missed, 0, nil)
 	o.Attach(other, 0, nil)
 	o.Flush()
@@ -118,7 +118,7 @@ func (a *answering) Records(ctx context.Context, after, upTo uint64, maxBytes in
 func TestWhatWasReadDoesNotWait(t *testing.T) {
 	p, source := pool(t), &answering{book: book{events: []string{"a password\n"}}}
 	server, client := tcpPair(t)
-	o := p.NewOutlet(server, func(error) {})
+	o := p.NewWriter(server, func(error) {})
 	source.meanwhile = func() { o.Queue([]byte(strings.Repeat("x", repliesHardLimit-1) + "\n")) }
 	o.Attach(p.NewRing(1, source), 0, nil)
 	o.Flush()
@@ -137,7 +137,7 @@ func (u *unreadable) Records(context.Context, uint64, uint64, int) ([]byte, uint
 	return nil, 0, errors.New("no leader")
 }
 
-func (u *unreadable) GiveUp(o *Outlet, _ error) { o.Detach(u.ring, []byte("out\n")) }
+func (u *unreadable) GiveUp(o *Writer, _ error) { o.Detach(u.ring, []byte("out\n")) }
 
 // TestRoomThatCannotBeReadKeepsNoOtherWaiting while it is tried again.
 func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
@@ -147,7 +147,7 @@ func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
 		other := p.NewRing(0, &book{})
 		server, client := net.Pipe()
 		defer client.Close() //nolint:errcheck // never fails
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		o.Attach(source.ring, 0, nil)
 		o.Attach(other, 0, nil)
 		o.Flush()
@@ -172,7 +172,7 @@ func TestSessionThatJoinedAgainIsNotGivenUp(t *testing.T) {
 		source.ring = p.NewRing(1, source)
 		server, client := net.Pipe()
 		defer client.Close() //nolint:errcheck // never fails
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		o.Attach(source.ring, 0, nil)
 		o.Flush()
 		synctest.Wait()
@@ -215,7 +215,7 @@ func TestSessionThatCatchesUpHearsTheGoodbye(t *testing.T) {
 			lines.Scan()
 			heard <- lines.Text()
 		}()
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		o.Attach(p.NewRing(1, source), 0, nil)
 		o.Flush()
 		<-source.asked

@@ -4,7 +4,7 @@ package fanout
 // every subscriber's cursor, so it is kept to 64 bytes, one cache line.
 type cursor struct {
 	ring            *Ring
-	out             *Outlet
+	out             *Writer
 	offset          uint64 // offset of the next byte to write
 	joinedAt        uint64 // the buffer's end at subscription; earlier notices are skipped
 	lastSeq         uint64 // sequence number of the last record written

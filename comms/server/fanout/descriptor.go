@@ -11,7 +11,7 @@ import (
 // Descriptor returns the raw socket of a connection, unwrapping a Sealer. It returns nil if there is none.
 func Descriptor(nc net.Conn) syscall.RawConn {
 	if sealer, ok := nc.(Sealer); ok {
-		nc = sealer.Beneath()
+		nc = sealer.Underlying()
 	}
 	return rawconn.Of(nc)
 }

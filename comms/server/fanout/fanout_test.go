@@ -38,7 +38,7 @@ func (b *book) Records(_ context.Context, after, upTo uint64, maxBytes int) ([]b
 
 func (b *book) Snapshot() []byte { return []byte("snapshot\n") }
 
-func (b *book) GiveUp(*Outlet, error) {}
+func (b *book) GiveUp(*Writer, error) {}
 
 func pool(t testing.TB) *Pool {
 	p := NewPool(time.Minute, nil)
@@ -73,7 +73,7 @@ func TestSlowSessionIsCaughtUpFromTheLog(t *testing.T) {
 	p, log := pool(t), &book{}
 	r := p.NewRing(0, log)
 	server, client := tcpPair(t)
-	o := p.NewOutlet(server, func(error) {})
+	o := p.NewWriter(server, func(error) {})
 	o.Attach(r, 0, []byte("reply\n"))
 	o.Flush()
 	const n = 50000
@@ -117,7 +117,7 @@ func TestAttachInTheMiddleAndDetach(t *testing.T) {
 	p, log := pool(t), &book{}
 	r := p.NewRing(0, log)
 	server, client := tcpPair(t)
-	first := p.NewOutlet(server, func(error) {})
+	first := p.NewWriter(server, func(error) {})
 	first.Attach(r, 0, nil)
 	first.Flush()
 	publish := func(seq uint64) {
@@ -132,7 +132,7 @@ func TestAttachInTheMiddleAndDetach(t *testing.T) {
 		publish(seq)
 	}
 	server2, client2 := tcpPair(t)
-	second := p.NewOutlet(server2, func(error) {})
+	second := p.NewWriter(server2, func(error) {})
 	second.Attach(r, 3, []byte("hello\n"))
 	second.Flush()
 	publish(6)
@@ -157,8 +157,8 @@ func TestAttachInTheMiddleAndDetach(t *testing.T) {
 			t.Fatalf("got %q, want %d", lines.Text(), want)
 		}
 	}
-	if r.Members() != 1 {
-		t.Errorf("%d members, want 1", r.Members())
+	if r.Subscribers() != 1 {
+		t.Errorf("%d members, want 1", r.Subscribers())
 	}
 }
 
@@ -166,7 +166,7 @@ func TestCloseWritesWhatIsQueued(t *testing.T) {
 	p := pool(t)
 	server, client := tcpPair(t)
 	closed := make(chan error, 1)
-	o := p.NewOutlet(server, func(err error) { closed <- err })
+	o := p.NewWriter(server, func(err error) { closed <- err })
 	o.Send([]byte("one\n"))
 	o.Close([]byte("goodbye\n"), time.Minute)
 	lines := bufio.NewScanner(client)
@@ -188,7 +188,7 @@ func TestCloseWritesWhatIsQueued(t *testing.T) {
 func TestSendMeetsTheWriterThatEnds(t *testing.T) {
 	p := pool(t)
 	server, client := tcpPair(t)
-	l := listener{p.NewOutlet(server, func(error) {}), client, bufio.NewScanner(client)}
+	l := listener{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
 	for i := range 20_000 {
 		l.Send([]byte(strconv.Itoa(i) + "\n"))
 		l.hears(t, strconv.Itoa(i))
@@ -200,9 +200,9 @@ func TestCloseWritesAfterTheGrace(t *testing.T) {
 	p := pool(t)
 	for range 100 {
 		server, client := tcpPair(t)
-		l := listener{p.NewOutlet(server, func(error) {}), client, bufio.NewScanner(client)}
+		l := listener{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
 		l.Queue([]byte("refused\n"))
-		l.Outlet.Close([]byte("goodbye\n"), -time.Second)
+		l.Writer.Close([]byte("goodbye\n"), -time.Second)
 		l.hears(t, "refused")
 		l.hears(t, "goodbye")
 	}
@@ -228,7 +228,7 @@ func TestSnapshotTakesTheRoomsLock(t *testing.T) {
 	p, log := pool(t), &lockedBook{}
 	r, other := p.NewRing(0, log), p.NewRing(0, log)
 	server, client := tcpPair(t)
-	o := p.NewOutlet(server, func(error) {})
+	o := p.NewWriter(server, func(error) {})
 	o.Attach(r, 0, nil)
 	o.Flush()
 	done, overflown := make(chan struct{}), make(chan struct{})
@@ -289,7 +289,7 @@ func turn(b []byte) {
 	}
 }
 
-func (c *turned) Beneath() net.Conn { return c.Conn }
+func (c *turned) Underlying() net.Conn { return c.Conn }
 
 func (c *turned) Seal(dst, b []byte) ([]byte, error) {
 	out := append(dst, b...)
@@ -326,13 +326,13 @@ func talk(t *testing.T, rooms, sessions, records int) {
 		}
 	}
 	var readers sync.WaitGroup
-	var outlets []*Outlet
+	var outlets []*Writer
 	for n := range sessions {
 		server, client := tcpPair(t)
 		if n%3 == 0 {
 			server, client = &turned{Conn: server}, &turned{Conn: client}
 		}
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		for _, r := range rings {
 			o.Attach(r, 0, nil)
 		}
@@ -380,8 +380,8 @@ func talk(t *testing.T, rooms, sessions, records int) {
 					r.Notice([]byte("notice\n\n"))
 				}
 				if seq%70 == 0 { // slow sessions have not got it
-					r.Rest()
-					r.Rest()
+					r.ReleaseIfIdle()
+					r.ReleaseIfIdle()
 				}
 			}
 		})

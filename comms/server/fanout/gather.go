@@ -16,7 +16,7 @@ type pendingSegment struct {
 
 // gather collects the pending events of the connection's rings into scratch, up to the limits of one write. If the
 // next ring must first catch up from its Source, gather returns that ring's cursor instead.
-func (o *Outlet) gather(scratch []pendingSegment) (gathered []pendingSegment, behind *cursor) {
+func (o *Writer) gather(scratch []pendingSegment) (gathered []pendingSegment, behind *cursor) {
 	gathered = scratch[:0]
 	size := 0
 	for i := range o.cursors {
@@ -42,7 +42,7 @@ func (o *Outlet) gather(scratch []pendingSegment) (gathered []pendingSegment, be
 
 // writeGathered writes the result of gather. Segments from several rings are copied into one buffer, because a copy
 // is much cheaper than another system call. The caller holds o.mu, which is released during the write.
-func (o *Outlet) writeGathered(gathered []pendingSegment) error {
+func (o *Writer) writeGathered(gathered []pendingSegment) error {
 	o.mu.Unlock()
 	b := gathered[0].segment.data
 	if len(gathered) > 1 {

@@ -26,14 +26,14 @@ type Pool struct {
 	buffers sync.Pool // of *[]byte, for gathered or encrypted data
 
 	mu      sync.Mutex // no other lock is acquired while it is held
-	outlets map[*Outlet]struct{}
+	outlets map[*Writer]struct{}
 	stopped bool // new connections and goroutines are rejected
 }
 
 // NewPool returns a Pool that closes any connection whose writes make no progress for writeTimeout. At shutdown it
 // sends goodbye, which may be nil, to every peer.
 func NewPool(writeTimeout time.Duration, goodbye []byte) *Pool {
-	p := &Pool{writeTimeout: writeTimeout, goodbye: goodbye, outlets: map[*Outlet]struct{}{}}
+	p := &Pool{writeTimeout: writeTimeout, goodbye: goodbye, outlets: map[*Writer]struct{}{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.buffers.New = func() any { return new([]byte) }
 	p.threads.pool, p.threads.wake.L = p, &p.threads.mu
@@ -46,7 +46,7 @@ func (p *Pool) Run(ctx context.Context) error {
 	p.mu.Lock()
 	p.stopped = true
 	outlets := p.outlets
-	p.outlets = map[*Outlet]struct{}{}
+	p.outlets = map[*Writer]struct{}{}
 	p.mu.Unlock()
 	p.cancel()
 	p.threads.stop()
@@ -57,7 +57,7 @@ func (p *Pool) Run(ctx context.Context) error {
 
 // closeAll closes connections concurrently, because with TLS each close can block briefly on a peer that does not
 // read.
-func (p *Pool) closeAll(outlets map[*Outlet]struct{}, err error) {
+func (p *Pool) closeAll(outlets map[*Writer]struct{}, err error) {
 	var ending sync.WaitGroup
 	defer ending.Wait()
 	semaphore := make(chan struct{}, closeConcurrency)
@@ -71,13 +71,13 @@ func (p *Pool) closeAll(outlets map[*Outlet]struct{}, err error) {
 	}
 }
 
-// NewOutlet returns the sending side of nc. The goroutine that closes nc then calls closed, exactly once: with nil
+// NewWriter returns the sending side of nc. The goroutine that closes nc then calls closed, exactly once: with nil
 // after Close, and otherwise with the cause.
-func (p *Pool) NewOutlet(nc net.Conn, closed func(error)) *Outlet {
-	o := &Outlet{pool: p, nc: nc, onClosed: closed}
+func (p *Pool) NewWriter(nc net.Conn, closed func(error)) *Writer {
+	o := &Writer{pool: p, nc: nc, onClosed: closed}
 	if sealer, ok := nc.(Sealer); !ok {
 		o.descriptor.open(nc)
-	} else if o.descriptor.open(sealer.Beneath()) {
+	} else if o.descriptor.open(sealer.Underlying()) {
 		o.sealer = sealer
 	}
 	p.mu.Lock()
@@ -93,7 +93,7 @@ func (p *Pool) NewOutlet(nc net.Conn, closed func(error)) *Outlet {
 }
 
 // remove unregisters a closed connection.
-func (p *Pool) remove(o *Outlet) {
+func (p *Pool) remove(o *Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.outlets, o)

@@ -11,7 +11,7 @@ func TestRepliesNeedNoLookAtRings(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(0, &book{})
 	server, client := tcpPair(t)
-	o := p.NewOutlet(server, func(error) {})
+	o := p.NewWriter(server, func(error) {})
 	o.Attach(r, 0, []byte("joined\n"))
 	o.Flush()
 	r.mu.Lock()

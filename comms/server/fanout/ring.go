@@ -18,7 +18,7 @@ type Source interface {
 	Snapshot() []byte
 	// GiveUp is called when Records keeps failing for a connection, with the last error. It must detach the
 	// connection from the ring and notify the client.
-	GiveUp(o *Outlet, err error)
+	GiveUp(o *Writer, err error)
 }
 
 // Ring holds a room's recent encoded events and its subscribers. Each event is encoded once, and written to all
@@ -71,9 +71,9 @@ func (r *Ring) add(seq uint64, event []byte) {
 	r.events.add(seq, event)
 }
 
-// Rest frees the ring's buffer if nothing was published since the previous call. By then only slow subscribers still
+// ReleaseIfIdle frees the ring's buffer if nothing was published since the previous call. By then only slow subscribers still
 // need the events, and they can read from the Source.
-func (r *Ring) Rest() {
+func (r *Ring) ReleaseIfIdle() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.events.end == r.events.endAtLastCheck && !r.walk.active {
@@ -82,9 +82,9 @@ func (r *Ring) Rest() {
 	r.events.endAtLastCheck = r.events.end
 }
 
-// Forget drops all buffered events, for use after a message was edited or deleted. Subscribers that have not received
+// Invalidate drops all buffered events, for use after a message was edited or deleted. Subscribers that have not received
 // them read from the Source.
-func (r *Ring) Forget() {
+func (r *Ring) Invalidate() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events.dropAll()
@@ -97,15 +97,15 @@ func (r *Ring) headSeq() uint64 {
 	return r.events.head
 }
 
-// Members returns the number of subscribed connections.
-func (r *Ring) Members() int {
+// Subscribers returns the number of subscribed connections.
+func (r *Ring) Subscribers() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.subscribers)
 }
 
 // subscribe adds a subscriber whose cursor starts after the record with the sequence number after.
-func (r *Ring) subscribe(o *Outlet, after uint64) *cursor {
+func (r *Ring) subscribe(o *Writer, after uint64) *cursor {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := &cursor{ring: r, out: o, lastSeq: after, offset: r.events.offsetAfter(after), joinedAt: r.events.end}

@@ -25,7 +25,7 @@ func TestEndOfAPoolWaitsForManyAtOnce(t *testing.T) {
 		for range 1000 {
 			near, far := net.Pipe()
 			defer far.Close() //nolint:errcheck // never fails
-			p.NewOutlet(reluctant{near}, func(error) {})
+			p.NewWriter(reluctant{near}, func(error) {})
 		}
 		over, cancel := context.WithCancel(t.Context())
 		cancel()

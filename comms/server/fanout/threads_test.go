@@ -22,7 +22,7 @@ func processors(t *testing.T, n int) {
 
 // listener is a member of one ring, and what it hears.
 type listener struct {
-	*Outlet
+	*Writer
 	net.Conn
 	lines *bufio.Scanner
 }
@@ -31,7 +31,7 @@ type listener struct {
 func join(t *testing.T, p *Pool, r *Ring, n int) (list []listener) {
 	for range n {
 		server, client := tcpPair(t)
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		o.Attach(r, 0, nil)
 		o.Flush()
 		list = append(list, listener{o, client, bufio.NewScanner(client)})

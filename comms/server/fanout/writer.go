@@ -18,17 +18,17 @@ const (
 // ErrSlow means that the connection was closed because the peer did not read its replies.
 var ErrSlow = errors.New("the peer does not read")
 
-// Outlet is the sending side of one connection. A goroutine that has data for the peer writes it immediately, without
+// Writer is the sending side of one connection. A goroutine that has data for the peer writes it immediately, without
 // blocking. A dedicated goroutine runs only while the socket's buffer is full.
 //
 // Only one goroutine, the active writer, writes at a time. Any other goroutine that finds writing true sets
 // writeAgain, which the active writer checks before it stops.
-type Outlet struct {
+type Writer struct {
 	pool       *Pool
 	nc         net.Conn
 	descriptor descriptor
 	sealer     Sealer      // nil if the data needs no encryption
-	onClosed   func(error) // called once nc is closed; see Pool.NewOutlet
+	onClosed   func(error) // called once nc is closed; see Pool.NewWriter
 
 	mu         sync.Mutex      // acquired after the caller's locks and before Ring.mu
 	partial    []byte          // remainder of a partly written event, which must be sent next
@@ -66,7 +66,7 @@ type pendingAttach struct {
 
 // Queue appends a copy of a reply to the queue, for the next Flush. It does no I/O and never blocks. If the queue
 // exceeds its hard limit, the connection is closed with ErrSlow.
-func (o *Outlet) Queue(event []byte) {
+func (o *Writer) Queue(event []byte) {
 	o.mu.Lock()
 	o.queueLocked(event)
 	over := len(o.replies) > repliesHardLimit
@@ -78,7 +78,7 @@ func (o *Outlet) Queue(event []byte) {
 
 // Flush writes queued replies and pending ring events. It never blocks: a goroutine writes whatever does not fit in
 // the socket's buffer.
-func (o *Outlet) Flush() {
+func (o *Writer) Flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.ringsDirty = true
@@ -89,7 +89,7 @@ func (o *Outlet) Flush() {
 
 // FlushReplies is like Flush, but leaves ring events to Ring.Wake. A router's connection has thousands of rings, and
 // scanning them all costs more than handling a message.
-func (o *Outlet) FlushReplies() {
+func (o *Writer) FlushReplies() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.beginWriting() {
@@ -97,9 +97,9 @@ func (o *Outlet) FlushReplies() {
 	}
 }
 
-// Written flushes, and then waits until all replies and ring events so far have been written. It does not wait for a
+// WaitWritten flushes, and then waits until all replies and ring events so far have been written. It does not wait for a
 // ring whose Source is currently failing. It also returns nil if the connection has closed.
-func (o *Outlet) Written(ctx context.Context) error {
+func (o *Writer) WaitWritten(ctx context.Context) error {
 	o.mu.Lock()
 	o.ringsDirty = true
 	if o.beginWriting() {
@@ -124,7 +124,7 @@ func (o *Outlet) Written(ctx context.Context) error {
 }
 
 // Send queues a reply and starts a goroutine to write it, so the caller does no I/O.
-func (o *Outlet) Send(event []byte) {
+func (o *Writer) Send(event []byte) {
 	o.Queue(event)
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -134,7 +134,7 @@ func (o *Outlet) Send(event []byte) {
 }
 
 // queueLocked is Queue without the size limit. The caller holds o.mu.
-func (o *Outlet) queueLocked(event []byte) {
+func (o *Writer) queueLocked(event []byte) {
 	if o.closed || o.closing {
 		return
 	}
@@ -143,14 +143,14 @@ func (o *Outlet) queueLocked(event []byte) {
 }
 
 // Full reports whether Wait would block.
-func (o *Outlet) Full() bool {
+func (o *Writer) Full() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.replies)+len(o.partial) > repliesSoftLimit && !o.closed
 }
 
 // Wait blocks while more than 256 KiB of replies are unwritten.
-func (o *Outlet) Wait(ctx context.Context) error {
+func (o *Writer) Wait(ctx context.Context) error {
 	for {
 		o.mu.Lock()
 		if len(o.replies)+len(o.partial) <= repliesSoftLimit || o.closed {
@@ -174,7 +174,7 @@ func (o *Outlet) Wait(ctx context.Context) error {
 }
 
 // signalRepliesLow unblocks Wait if the reply queue is below its soft limit. The caller holds o.mu.
-func (o *Outlet) signalRepliesLow() {
+func (o *Writer) signalRepliesLow() {
 	if o.repliesLow != nil && (len(o.replies)+len(o.partial) <= repliesSoftLimit || o.closed) {
 		close(o.repliesLow)
 		o.repliesLow = nil
@@ -183,7 +183,7 @@ func (o *Outlet) signalRepliesLow() {
 
 // Attach subscribes the connection to r. It queues reply, as Queue does. Once the reply is written, every record with
 // a sequence number above after follows in order, from the ring or its Source.
-func (o *Outlet) Attach(r *Ring, after uint64, reply []byte) {
+func (o *Writer) Attach(r *Ring, after uint64, reply []byte) {
 	o.Detach(r, nil)
 	c := r.subscribe(o, after)
 	o.mu.Lock()
@@ -198,7 +198,7 @@ func (o *Outlet) Attach(r *Ring, after uint64, reply []byte) {
 
 // Detach unsubscribes the connection from r, so that no more of its events are written. It queues reply, which may be
 // nil, as Queue does.
-func (o *Outlet) Detach(r *Ring, reply []byte) {
+func (o *Writer) Detach(r *Ring, reply []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.queueLocked(reply)
@@ -221,7 +221,7 @@ func (o *Outlet) Detach(r *Ring, reply []byte) {
 
 // Close tries for up to grace to write the queued replies and goodbye, which may be nil, and then closes the
 // connection.
-func (o *Outlet) Close(goodbye []byte, grace time.Duration) {
+func (o *Writer) Close(goodbye []byte, grace time.Duration) {
 	o.mu.Lock()
 	o.detachAll()
 	o.queueLocked(goodbye)
@@ -238,17 +238,17 @@ func (o *Outlet) Close(goodbye []byte, grace time.Duration) {
 
 // sendGoodbye sends the Pool's goodbye, after any write in progress, and waits briefly for it to be written. Slow
 // peers get no extra time.
-func (o *Outlet) sendGoodbye() {
+func (o *Writer) sendGoodbye() {
 	o.mu.Lock()
 	o.queueLocked(o.pool.goodbye)
 	o.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.Background(), goodbyeTimeout)
 	defer cancel()
-	o.Written(ctx) //nolint:errcheck // the connection is closed either way
+	o.WaitWritten(ctx) //nolint:errcheck // the connection is closed either way
 }
 
 // detachAll unsubscribes from all rings. The caller holds o.mu.
-func (o *Outlet) detachAll() {
+func (o *Writer) detachAll() {
 	for _, a := range o.attaching {
 		o.cursors = append(o.cursors, a.cursor)
 	}
@@ -260,7 +260,7 @@ func (o *Outlet) detachAll() {
 }
 
 // fail closes the connection immediately, and passes err to onClosed.
-func (o *Outlet) fail(err error) {
+func (o *Writer) fail(err error) {
 	o.mu.Lock()
 	if o.closed {
 		o.mu.Unlock()
@@ -284,7 +284,7 @@ type Lag struct {
 
 // Lags lists the rings whose records are waiting for a slow peer or for a Source. Data in the kernel's send buffer
 // counts as written.
-func (o *Outlet) Lags() (lags []Lag) {
+func (o *Writer) Lags() (lags []Lag) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.writing || o.writer.mode == modeNonBlocking {

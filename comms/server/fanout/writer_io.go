@@ -15,8 +15,8 @@ const sealSize = 16 << 10
 // Sealer is an encrypted connection that can return ciphertext instead of writing it, so that the caller can write it
 // without blocking.
 type Sealer interface {
-	// Beneath returns the underlying connection, to which the ciphertext must be written.
-	Beneath() net.Conn
+	// Underlying returns the underlying connection, to which the ciphertext must be written.
+	Underlying() net.Conn
 	// Seal encrypts b and appends it to dst, after any other data that the connection must send first.
 	Seal(dst, b []byte) ([]byte, error)
 }
@@ -33,7 +33,7 @@ const (
 
 // beginWriting makes the caller the active writer. If there already is one, it returns false, and that writer checks
 // for more data before it stops. The caller holds o.mu.
-func (o *Outlet) beginWriting() bool {
+func (o *Writer) beginWriting() bool {
 	if o.closed {
 		return false
 	}
@@ -47,7 +47,7 @@ func (o *Outlet) beginWriting() bool {
 
 // writeNow writes as much as possible without blocking, and leaves the rest to a goroutine. The caller is the active
 // writer and holds o.mu, which is released during writes.
-func (o *Outlet) writeNow() {
+func (o *Writer) writeNow() {
 	if o.descriptor.raw != nil {
 		o.writer.mode = modeNonBlocking
 		if o.writePending() == allWritten {
@@ -59,12 +59,12 @@ func (o *Outlet) writeNow() {
 }
 
 // hasOtherWork reports whether something must be written before the rings' events.
-func (o *Outlet) hasOtherWork() bool {
+func (o *Writer) hasOtherWork() bool {
 	return len(o.partial) > 0 || len(o.writer.ciphertext) > 0 || len(o.replies) > 0 || o.writer.page.cursor != nil
 }
 
 // endWriting gives up the role of active writer.
-func (o *Outlet) endWriting() {
+func (o *Writer) endWriting() {
 	o.writing = false
 	if o.writerDone != nil {
 		close(o.writerDone)
@@ -73,7 +73,7 @@ func (o *Outlet) endWriting() {
 }
 
 // finishWriting calls endWriting once everything is written, and completes a pending Close.
-func (o *Outlet) finishWriting() {
+func (o *Writer) finishWriting() {
 	o.endWriting()
 	if o.closing && !o.closed {
 		o.mu.Unlock()
@@ -83,7 +83,7 @@ func (o *Outlet) finishWriting() {
 }
 
 // writeInGoroutine hands the role of active writer to a new goroutine, which may block.
-func (o *Outlet) writeInGoroutine() {
+func (o *Writer) writeInGoroutine() {
 	if !o.pool.start(o.writeLoop) {
 		o.endWriting()
 	}
@@ -91,7 +91,7 @@ func (o *Outlet) writeInGoroutine() {
 
 // writePending writes all pending data, in the priority order of the cases below. The caller holds o.mu, which is
 // released during writes.
-func (o *Outlet) writePending() writeResult {
+func (o *Writer) writePending() writeResult {
 	for !o.closed {
 		var err error
 		o.writeAgain = false
@@ -138,7 +138,7 @@ func (o *Outlet) writePending() writeResult {
 }
 
 // writeReplies writes the queued replies, and attaches the rings whose join replies are now written.
-func (o *Outlet) writeReplies() (err error) {
+func (o *Writer) writeReplies() (err error) {
 	b, n := o.replies, 0
 	if len(b) > 0 {
 		o.mu.Unlock()
@@ -170,7 +170,7 @@ func (o *Outlet) writeReplies() (err error) {
 
 // write writes as much of b as the socket accepts, encrypting it if necessary. Encrypted bytes count as written, and
 // any that do not fit are kept in writer.ciphertext.
-func (o *Outlet) write(b []byte) (n int, err error) {
+func (o *Writer) write(b []byte) (n int, err error) {
 	if o.sealer == nil {
 		return o.writeRaw(b)
 	}
@@ -194,7 +194,7 @@ func (o *Outlet) write(b []byte) (n int, err error) {
 }
 
 // flushCiphertext writes the ciphertext left over from an earlier write.
-func (o *Outlet) flushCiphertext() error {
+func (o *Writer) flushCiphertext() error {
 	if len(o.writer.ciphertext) == 0 {
 		return nil
 	}
@@ -215,7 +215,7 @@ const (
 )
 
 // writeRaw writes b without encrypting it. A short write returns rawconn.ErrWouldBlock.
-func (o *Outlet) writeRaw(b []byte) (n int, err error) {
+func (o *Writer) writeRaw(b []byte) (n int, err error) {
 	switch o.writer.mode {
 	case modeBlocking:
 		return o.writeBlocking(b)
@@ -233,7 +233,7 @@ func (o *Outlet) writeRaw(b []byte) (n int, err error) {
 
 // writeLoop is the goroutine for a connection that is slow or must catch up from a Source. It exits once everything
 // is written.
-func (o *Outlet) writeLoop() {
+func (o *Writer) writeLoop() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for {
@@ -265,7 +265,7 @@ func (o *Outlet) writeLoop() {
 
 // waitAndWrite waits until the socket is writable, and writes. The attempt and the wait are a single poller call,
 // because a wakeup could be lost between two.
-func (o *Outlet) waitAndWrite() (result writeResult) {
+func (o *Writer) waitAndWrite() (result writeResult) {
 	if !o.closing {
 		o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout)) //nolint:errcheck // fails only on a closed connection, which the write reports
 	}
@@ -293,7 +293,7 @@ func (o *Outlet) waitAndWrite() (result writeResult) {
 }
 
 // writeBlocking writes all of b. It has no overall deadline, as long as it makes progress within every writeTimeout.
-func (o *Outlet) writeBlocking(b []byte) (n int, err error) {
+func (o *Writer) writeBlocking(b []byte) (n int, err error) {
 	for n < len(b) {
 		var err error
 		o.mu.Lock()
@@ -315,7 +315,7 @@ func (o *Outlet) writeBlocking(b []byte) (n int, err error) {
 }
 
 // failWriting closes the connection after a write error. The caller is the active writer.
-func (o *Outlet) failWriting(err error) {
+func (o *Writer) failWriting(err error) {
 	o.endWriting()
 	if o.closing {
 		err = nil

@@ -18,16 +18,16 @@ func TestWrittenWaitsForThePeer(t *testing.T) {
 		server, client := net.Pipe()
 		defer client.Close() //nolint:errcheck // never fails
 		r := p.NewRing(0, &book{})
-		o := p.NewOutlet(server, func(error) {})
+		o := p.NewWriter(server, func(error) {})
 		o.Attach(r, 0, []byte("reply\n"))
 		r.Append(1, []byte("record\n"))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := o.Written(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		if err := o.WaitWritten(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			t.Fatalf("nobody reads: %v", err)
 		}
 		written := make(chan error, 1)
-		go func() { written <- o.Written(t.Context()) }()
+		go func() { written <- o.WaitWritten(t.Context()) }()
 		lines := bufio.NewScanner(client)
 		for _, want := range []string{"reply", "record"} {
 			synctest.Wait()
@@ -43,7 +43,7 @@ func TestWrittenWaitsForThePeer(t *testing.T) {
 		if err := <-written; err != nil {
 			t.Error(err)
 		}
-		if err := o.Written(t.Context()); err != nil {
+		if err := o.WaitWritten(t.Context()); err != nil {
 			t.Errorf("nothing waits: %v", err)
 		}
 	})

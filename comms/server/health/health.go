@@ -14,21 +14,21 @@ import (
 // maxFaults limits the faults reported per probe, to keep status reports short.
 const maxFaults = 20
 
-// Board holds the current faults of one node. The zero value is ready to use, and any of the function fields may be
+// Registry holds the current faults of one node. The zero value is ready to use, and any of the function fields may be
 // nil.
-type Board struct {
-	Version         string               // px version
-	CertificateEnds func() time.Time     // when the TLS certificate or its chain expires; zero without a certificate
-	TLS             func() []comms.Fault // problems with the TLS files
-	Secrets         func() string        // see comms.MemberStatus.Secrets
-	Memory          func() uint64        // see comms.MemberStatus.Memory
+type Registry struct {
+	Version           string               // px version
+	CertificateExpiry func() time.Time     // when the TLS certificate or its chain expires; zero without a certificate
+	TLS               func() []comms.Fault // problems with the TLS files
+	Secrets           func() string        // see comms.MemberStatus.Secrets
+	Memory            func() uint64        // see comms.MemberStatus.Memory
 
 	mu     sync.Mutex
 	faults map[string][]comms.Fault // by probe name
 }
 
 // Set replaces a probe's faults. A fault that the probe had already reported keeps its original Since time.
-func (b *Board) Set(probe string, found ...comms.Fault) {
+func (b *Registry) Set(probe string, found ...comms.Fault) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	before := b.faults[probe]
@@ -49,7 +49,7 @@ func (b *Board) Set(probe string, found ...comms.Fault) {
 }
 
 // Faults returns all current faults.
-func (b *Board) Faults() (all []comms.Fault) {
+func (b *Registry) Faults() (all []comms.Fault) {
 	b.mu.Lock()
 	for _, probe := range slices.Sorted(maps.Keys(b.faults)) {
 		all = append(all, b.faults[probe]...)
@@ -62,15 +62,15 @@ func (b *Board) Faults() (all []comms.Fault) {
 }
 
 // certificateExpiry returns when the certificate expires, or zero if there is none.
-func (b *Board) certificateExpiry() time.Time {
-	if b.CertificateEnds == nil {
+func (b *Registry) certificateExpiry() time.Time {
+	if b.CertificateExpiry == nil {
 		return time.Time{}
 	}
-	return b.CertificateEnds()
+	return b.CertificateExpiry()
 }
 
 // Describe fills in the status fields that routers and shards have in common.
-func (b *Board) Describe(m *comms.MemberStatus) {
+func (b *Registry) Describe(m *comms.MemberStatus) {
 	m.Version = b.Version
 	if ends := b.certificateExpiry(); !ends.IsZero() {
 		m.CertificateEnds = ends.UnixMilli()

@@ -12,7 +12,7 @@ import (
 // next word.
 func TestFaultsKeepTheirTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b Board
+		var b Registry
 		began := time.Now().UnixMilli()
 		disk, files := comms.Fault{What: "the disk is full", Remedy: "make room"}, comms.Fault{What: "read-only"}
 		b.Set("store", disk)
@@ -41,7 +41,7 @@ func TestFaultsKeepTheirTime(t *testing.T) {
 // TestWhatTLSFinds is asked for each time: files change without a word.
 func TestWhatTLSFinds(t *testing.T) {
 	ends, found := time.Now().Add(time.Hour), []comms.Fault(nil)
-	b := Board{Version: "v1", CertificateEnds: func() time.Time { return ends }, TLS: func() []comms.Fault { return found }}
+	b := Registry{Version: "v1", CertificateExpiry: func() time.Time { return ends }, TLS: func() []comms.Fault { return found }}
 	var m comms.MemberStatus
 	if b.Describe(&m); m.Version != "v1" || m.CertificateEnds != ends.UnixMilli() || len(b.Faults()) > 0 {
 		t.Errorf("%+v, %+v", m, b.Faults())

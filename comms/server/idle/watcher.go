@@ -20,9 +20,9 @@ type Owner interface {
 // wakeStep is the resolution of timeouts. Rounding them lets many idle connections share one wakeup.
 const wakeStep = 100 * time.Millisecond
 
-// Place is the state of one connection in a Lot. The owner creates it once with NewPlace and embeds it, and may park
+// Entry is the state of one connection in a Lot. The owner creates it once with NewEntry and embeds it, and may park
 // it repeatedly.
-type Place struct {
+type Entry struct {
 	owner       Owner
 	conn        syscall.RawConn
 	wakeAt      time.Duration // timeout, relative to Lot.created; accurate to wakeStep
@@ -31,11 +31,11 @@ type Place struct {
 	armedBefore bool          // the descriptor was previously added to the poller
 }
 
-// NewPlace returns the state for a connection. The conn must not be nil.
-func NewPlace(owner Owner, conn syscall.RawConn) Place { return Place{owner: owner, conn: conn} }
+// NewEntry returns the state for a connection. The conn must not be nil.
+func NewEntry(owner Owner, conn syscall.RawConn) Entry { return Entry{owner: owner, conn: conn} }
 
-// Lot watches parked connections. Parking works only while Run is running.
-type Lot struct {
+// Watcher watches parked connections. Parking works only while Run is running.
+type Watcher struct {
 	created     time.Time
 	firstParked chan struct{} // closed when a connection is parked for the first time
 
@@ -43,20 +43,20 @@ type Lot struct {
 	running      bool          // Run is running, so connections can be parked
 	poller       *poller       // created at the first Park
 	pollerErr    error         // error from creating the poller
-	byDescriptor []*Place      // parked connections, indexed by descriptor; nil for others
+	byDescriptor []*Entry      // parked connections, indexed by descriptor; nil for others
 	byWakeTime   wakeHeap      // parked connections, earliest timeout first
 	deadline     time.Duration // the poller's deadline, relative to created; 0 for none
 }
 
-// NewLot returns an empty Lot.
-func NewLot() *Lot { return &Lot{created: time.Now(), firstParked: make(chan struct{})} }
+// NewWatcher returns an empty Lot.
+func NewWatcher() *Watcher { return &Watcher{created: time.Now(), firstParked: make(chan struct{})} }
 
 // Run wakes the owners of connections that are readable or have timed out. When ctx is canceled, it wakes all
 // remaining owners and returns. On systems that do not support parking, it returns nil early.
 //
 // It makes no system calls until a connection is parked, so that tests can use it with virtual time and in-memory
 // connections.
-func (l *Lot) Run(ctx context.Context) error {
+func (l *Watcher) Run(ctx context.Context) error {
 	l.mu.Lock()
 	l.running = true
 	l.mu.Unlock()
@@ -80,7 +80,7 @@ func (l *Lot) Run(ctx context.Context) error {
 }
 
 // runPoller is the main loop of Run, which starts at the first Park.
-func (l *Lot) runPoller(ctx context.Context, p *poller) (err error) {
+func (l *Watcher) runPoller(ctx context.Context, p *poller) (err error) {
 	stop := context.AfterFunc(ctx, p.close) // interrupts the wait below
 	defer stop()
 	for ctx.Err() == nil && err == nil {
@@ -105,7 +105,7 @@ func (l *Lot) runPoller(ctx context.Context, p *poller) (err error) {
 // Park watches the connection until it is readable or closed, Wake is called, or the time until is reached. If Park
 // returns true, the owner has been or will be woken, and the caller must stop reading. If it returns false, it has
 // had no effect.
-func (l *Lot) Park(p *Place, until time.Time) bool {
+func (l *Watcher) Park(p *Entry, until time.Time) bool {
 	added, armed := false, false
 	p.conn.Control(func(fd uintptr) { //nolint:errcheck // a closed connection is not armed
 		poller, armedBefore := l.add(p, int32(fd), until)
@@ -120,7 +120,7 @@ func (l *Lot) Park(p *Place, until time.Time) bool {
 }
 
 // Wake wakes the owner if p is parked. Call it after closing the connection locally, which epoll does not report.
-func (l *Lot) Wake(p *Place) {
+func (l *Watcher) Wake(p *Entry) {
 	if l.remove(p) {
 		p.owner.Wake(false)
 	}
@@ -128,7 +128,7 @@ func (l *Lot) Wake(p *Place) {
 
 // add registers p. It must precede arming the descriptor, because an event can arrive before arm returns. It returns
 // the poller to arm, or nil if parking is unavailable.
-func (l *Lot) add(p *Place, fd int32, until time.Time) (_ *poller, armedBefore bool) {
+func (l *Watcher) add(p *Entry, fd int32, until time.Time) (_ *poller, armedBefore bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.ensurePoller() {
@@ -149,7 +149,7 @@ func (l *Lot) add(p *Place, fd int32, until time.Time) (_ *poller, armedBefore b
 }
 
 // ensurePoller creates the poller on first use, and reports whether connections can be parked.
-func (l *Lot) ensurePoller() bool {
+func (l *Watcher) ensurePoller() bool {
 	if l.running && l.poller == nil && l.pollerErr == nil {
 		l.poller, l.pollerErr = newPoller()
 		close(l.firstParked)
@@ -159,14 +159,14 @@ func (l *Lot) ensurePoller() bool {
 
 // remove unparks p and reports whether it was parked. Only the caller that gets true wakes the owner, so concurrent
 // events cause a single wakeup.
-func (l *Lot) remove(p *Place) bool {
+func (l *Watcher) remove(p *Entry) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.removeLocked(p)
 }
 
 // removeLocked is remove for callers that hold l.mu.
-func (l *Lot) removeLocked(p *Place) bool {
+func (l *Watcher) removeLocked(p *Entry) bool {
 	if p == nil || p.heapIndex == 0 {
 		return false
 	}
@@ -178,9 +178,9 @@ func (l *Lot) removeLocked(p *Place) bool {
 }
 
 // wakeReady wakes the owner of the connection parked under fd.
-func (l *Lot) wakeReady(fd int32) {
+func (l *Watcher) wakeReady(fd int32) {
 	l.mu.Lock()
-	var p *Place
+	var p *Entry
 	if int(fd) < len(l.byDescriptor) {
 		p = l.byDescriptor[fd]
 	}
@@ -192,7 +192,7 @@ func (l *Lot) wakeReady(fd int32) {
 }
 
 // wakeDue wakes the owners whose timeouts have expired.
-func (l *Lot) wakeDue() {
+func (l *Watcher) wakeDue() {
 	for {
 		l.mu.Lock()
 		if len(l.byWakeTime) == 0 || l.byWakeTime[0].wakeAt > time.Since(l.created) {
@@ -208,7 +208,7 @@ func (l *Lot) wakeDue() {
 }
 
 // setDeadline sets the poller's deadline to the earliest timeout. The caller holds l.mu.
-func (l *Lot) setDeadline() {
+func (l *Watcher) setDeadline() {
 	var next time.Duration
 	var at time.Time
 	if len(l.byWakeTime) > 0 {
@@ -222,7 +222,7 @@ func (l *Lot) setDeadline() {
 }
 
 // stop disables parking and wakes the owners of all parked connections.
-func (l *Lot) stop() {
+func (l *Watcher) stop() {
 	l.mu.Lock()
 	l.running = false
 	all := l.byWakeTime
@@ -237,7 +237,7 @@ func (l *Lot) stop() {
 }
 
 // wakeHeap implements heap.Interface, ordered by wakeAt.
-type wakeHeap []*Place
+type wakeHeap []*Entry
 
 func (q wakeHeap) Len() int           { return len(q) }
 func (q wakeHeap) Less(i, j int) bool { return q[i].wakeAt < q[j].wakeAt }
@@ -248,7 +248,7 @@ func (q wakeHeap) Swap(i, j int) {
 }
 
 func (q *wakeHeap) Push(x any) {
-	p := x.(*Place)
+	p := x.(*Entry)
 	*q = append(*q, p)
 	p.heapIndex = int32(len(*q))
 }

@@ -17,9 +17,9 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // running is a Lot that parks, until the test ends.
-func running(t testing.TB) (l *Lot, stop func()) {
+func running(t testing.TB) (l *Watcher, stop func()) {
 	t.Helper()
-	l = NewLot()
+	l = NewWatcher()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- l.Run(ctx) }()
@@ -53,7 +53,7 @@ func await(t testing.TB, what string, ok func() bool) {
 type parked struct {
 	net.Conn
 	far   net.Conn
-	place Place
+	place Entry
 	woken chan bool // the values of due
 }
 
@@ -103,7 +103,7 @@ func accepted(t testing.TB, ln net.Listener, far net.Conn) *parked {
 		t.Fatal(err)
 	}
 	p := &parked{Conn: nc, far: far, woken: make(chan bool, 4)}
-	p.place = NewPlace(p, raw)
+	p.place = NewEntry(p, raw)
 	return p
 }
 
@@ -178,7 +178,7 @@ func TestWokenWhenTheTimeIsOver(t *testing.T) {
 
 func TestNothingParksWithoutRun(t *testing.T) {
 	p := connected(t)
-	if NewLot().Park(&p.place, hour()) {
+	if NewWatcher().Park(&p.place, hour()) {
 		t.Error("parked where nobody looks")
 	}
 	l, stop := running(t)
@@ -248,9 +248,9 @@ func TestDescriptorUsedAgain(t *testing.T) {
 
 // echo answers each byte: a goroutine of its own only while there is something.
 type echo struct {
-	lot   *Lot
+	lot   *Watcher
 	conn  net.Conn
-	place Place
+	place Entry
 	group *sync.WaitGroup // a count until the connection ends
 	turns atomic.Int64
 	runs  atomic.Int32 // readers at this moment
@@ -301,7 +301,7 @@ func TestNothingIsLostAndNoOwnerIsWokenTwice(t *testing.T) {
 			t.Fatal(err)
 		}
 		e := &echo{lot: l, conn: p.Conn, group: &readers}
-		e.place = NewPlace(e, raw)
+		e.place = NewEntry(e, raw)
 		list = append(list, e)
 		readers.Add(1)
 		go e.read()

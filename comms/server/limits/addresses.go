@@ -43,8 +43,8 @@ func Loopback() []netip.Prefix {
 
 // addressLimiter enforces the per-address limits.
 type addressLimiter struct {
-	exempt []netip.Prefix // shared addresses, such as proxies, which have no limits
-	board  *health.Board  // receives a fault when an address is rejected
+	exempt []netip.Prefix   // shared addresses, such as proxies, which have no limits
+	board  *health.Registry // receives a fault when an address is rejected
 	logger *slog.Logger
 
 	mu         sync.Mutex
@@ -61,18 +61,18 @@ type addressUsage struct {
 	quotas    [quotaKinds]ratelimit.Bucket // indexed by Made
 }
 
-// Made is a kind of persistent resource whose creation is rate-limited per address.
-type Made int
+// Quota is a kind of persistent resource whose creation is rate-limited per address.
+type Quota int
 
 const (
-	MadeRoom   Made = iota // a new room
-	MadeName               // a new account
-	MadeCode               // a device code, which adds a record to the accounts room
-	MadePhone              // a push notification target, to which px posts a greeting
-	quotaKinds             // number of kinds
+	RoomQuota       Quota = iota // a new room
+	AccountQuota                 // a new account
+	DeviceCodeQuota              // a device code, which adds a record to the accounts room
+	PushQuota                    // a push notification target, to which px posts a greeting
+	quotaKinds                   // number of kinds
 )
 
-func (m Made) String() string {
+func (m Quota) String() string {
 	return [quotaKinds]string{"new rooms", "new names", "new device codes", "new phones"}[m]
 }
 
@@ -82,17 +82,17 @@ func Address(ip string) net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0))
 }
 
-// Source is like Counted, but returns the zero Addr while limits are disabled.
-func (p *Places) Source(remote net.Addr) netip.Addr {
+// LimitedAddr is like Counted, but returns the zero Addr while limits are disabled.
+func (p *ConnLimiter) LimitedAddr(remote net.Addr) netip.Addr {
 	if !p.limited() {
 		return netip.Addr{}
 	}
-	return p.Counted(remote)
+	return p.CountedAddr(remote)
 }
 
-// Counted returns the address under which connections from remote are counted, or the zero Addr if it is exempt.
+// CountedAddr returns the address under which connections from remote are counted, or the zero Addr if it is exempt.
 // Connections are counted even while limits are disabled, because limits may be enabled before they close.
-func (p *Places) Counted(remote net.Addr) netip.Addr {
+func (p *ConnLimiter) CountedAddr(remote net.Addr) netip.Addr {
 	tcp, ok := remote.(*net.TCPAddr)
 	if !ok {
 		return netip.Addr{}
@@ -140,7 +140,7 @@ func (a *addressLimiter) connect(addr netip.Addr, now time.Time, limited bool) *
 }
 
 // takeQuota charges one resource to an address, or returns an error if its quota is exhausted.
-func (a *addressLimiter) takeQuota(addr netip.Addr, what Made, now time.Time) error {
+func (a *addressLimiter) takeQuota(addr netip.Addr, what Quota, now time.Time) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	made := &a.usage(addr, now).quotas[what]
@@ -155,7 +155,7 @@ func (a *addressLimiter) takeQuota(addr netip.Addr, what Made, now time.Time) er
 }
 
 // refundQuota reverses takeQuota.
-func (a *addressLimiter) refundQuota(addr netip.Addr, what Made) {
+func (a *addressLimiter) refundQuota(addr netip.Addr, what Quota) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if from := a.byAddr[addr]; from != nil {
@@ -202,5 +202,5 @@ func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	}
 }
 
-// probeAddresses is the probe name under which rejections are reported to the health.Board.
+// probeAddresses is the probe name under which rejections are reported to the health.Registry.
 const probeAddresses = "addresses"

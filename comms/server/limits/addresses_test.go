@@ -22,7 +22,7 @@ func from(addr string) net.Addr {
 
 func TestWhoseLimitsCount(t *testing.T) {
 	p := newLimiter(100, 0)
-	p.Share(append(Loopback(), netip.MustParsePrefix("10.0.0.0/8")))
+	p.SetExempt(append(Loopback(), netip.MustParsePrefix("10.0.0.0/8")))
 	for remote, want := range map[string]string{
 		"127.0.0.1":              "",
 		"::1":                    "",
@@ -36,11 +36,11 @@ func TestWhoseLimitsCount(t *testing.T) {
 		"fe80::1:2:3:4%eth0":     "fe80::",
 		"::ffff:192.168.255.255": "192.168.255.255",
 	} {
-		if got := p.Source(from(remote)); got.IsValid() != (want != "") || got.IsValid() && got.String() != want {
+		if got := p.LimitedAddr(from(remote)); got.IsValid() != (want != "") || got.IsValid() && got.String() != want {
 			t.Errorf("%s counts as %v, want %q", remote, got, want)
 		}
 	}
-	if got := p.Source(nil); got.IsValid() {
+	if got := p.LimitedAddr(nil); got.IsValid() {
 		t.Errorf("no address counts as %v", got)
 	}
 }
@@ -50,8 +50,8 @@ func TestOneAddressHasLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newLimiter(100, 0)
 		var log bytes.Buffer
-		board := &health.Board{}
-		p.Tell(board, slog.New(slog.NewTextHandler(&log, nil)))
+		board := &health.Registry{}
+		p.ReportTo(board, slog.New(slog.NewTextHandler(&log, nil)))
 		eve, ada := netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("203.0.113.8")
 		connect := func(addr netip.Addr) string {
 			if refused := p.addresses.connect(addr, time.Now(), true); refused != nil {
@@ -101,20 +101,20 @@ func TestLimitsMayBeginLater(t *testing.T) {
 		p, limited := newLimiter(100, 0), false
 		p.LimitWhile(func() bool { return limited })
 		eve := from("203.0.113.7")
-		connect := func() *comms.Error { return p.addresses.connect(p.Counted(eve), time.Now(), limited) }
+		connect := func() *comms.Error { return p.addresses.connect(p.CountedAddr(eve), time.Now(), limited) }
 		for i := range maxConnections + 1 {
 			if refused := connect(); refused != nil {
 				t.Fatalf("connection %d without limits: %s", i, refused)
 			}
-			if err := p.Make(MadeRoom, eve); err != nil {
+			if err := p.TakeQuota(RoomQuota, eve); err != nil {
 				t.Fatalf("room %d without limits: %s", i, err)
 			}
 		}
-		if p.Source(eve).IsValid() {
+		if p.LimitedAddr(eve).IsValid() {
 			t.Error("the lobby would limit strangers from there")
 		}
 		limited = true
-		if connect() == nil || !p.Source(eve).IsValid() {
+		if connect() == nil || !p.LimitedAddr(eve).IsValid() {
 			t.Error("there are no limits later")
 		}
 		for range 2 {
@@ -131,25 +131,25 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 		p := newLimiter(100, 0)
 		eve := from("203.0.113.7")
 		for i := range quotaRate.Burst + 10 {
-			if err := p.Make(MadeName, eve); err != nil {
+			if err := p.TakeQuota(AccountQuota, eve); err != nil {
 				t.Fatalf("name %d: %s", i, err)
 			}
 			if i < 10 {
-				p.Unmake(MadeName, eve) // somebody else has it
+				p.RefundQuota(AccountQuota, eve) // somebody else has it
 			}
 		}
-		err := p.Make(MadeName, eve)
+		err := p.TakeQuota(AccountQuota, eve)
 		if err == nil || comms.AsError(err).Code != comms.CodeTooMany || !strings.Contains(err.Error(), "100 new names") {
 			t.Errorf("one more: %v", err)
 		}
-		if err := p.Make(MadeRoom, eve); err != nil {
+		if err := p.TakeQuota(RoomQuota, eve); err != nil {
 			t.Errorf("a room: %s", err)
 		}
-		if err := p.Make(MadeName, from("127.0.0.1")); err != nil {
+		if err := p.TakeQuota(AccountQuota, from("127.0.0.1")); err != nil {
 			t.Errorf("from this machine: %s", err)
 		}
 		time.Sleep(time.Duration(comms.AsError(err).Retry) * time.Millisecond)
-		if err := p.Make(MadeName, eve); err != nil {
+		if err := p.TakeQuota(AccountQuota, eve); err != nil {
 			t.Errorf("after the time that the refusal names: %s", err)
 		}
 	})
@@ -158,16 +158,16 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 // TestStrangersOfOneAddress: the oldest of them must leave, and nobody else.
 func TestStrangersOfOneAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := New(10 * maxPendingPerAddress)
+		l := NewPreLogin(10 * maxPendingPerAddress)
 		var expelled []int
 		eve, ada := netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("203.0.113.8")
 		adas := l.Enter(ada, func(string) { expelled = append(expelled, -1) })
-		var all []*Stranger
+		var all []*PendingConn
 		for i := range maxPendingPerAddress + 3 {
 			all = append(all, l.Enter(eve, func(string) { expelled = append(expelled, i) }))
 		}
-		if !slices.Equal(expelled, []int{0, 1, 2}) || l.TurnedAway() != 3 {
-			t.Errorf("%v had to go, and %d were counted", expelled, l.TurnedAway())
+		if !slices.Equal(expelled, []int{0, 1, 2}) || l.Rejected() != 3 {
+			t.Errorf("%v had to go, and %d were counted", expelled, l.Rejected())
 		}
 		for _, s := range append(all, adas) {
 			s.Leave()

@@ -27,9 +27,9 @@ const (
 	retryDelay    = 5 * time.Second        // retry delay sent to rejected clients
 )
 
-// Places limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
+// ConnLimiter limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
 // enforces the per-address limits. All listeners of a process share one.
-type Places struct {
+type ConnLimiter struct {
 	descriptors    int          // the process's file descriptor limit
 	limited        func() bool  // see LimitWhile
 	withReserve    bounds       // used while limited returns true
@@ -48,13 +48,13 @@ type bounds struct {
 	all     int64 // anyone, including nodes and operators
 }
 
-// NewPlaces returns a limiter that reserves the given number of descriptors for storage.
-func NewPlaces(store int) *Places { return newLimiter(descriptorLimit(), store) }
+// NewConnLimiter returns a limiter that reserves the given number of descriptors for storage.
+func NewConnLimiter(store int) *ConnLimiter { return newLimiter(descriptorLimit(), store) }
 
-func newLimiter(limit, store int) *Places {
-	return &Places{
+func newLimiter(limit, store int) *ConnLimiter {
+	return &ConnLimiter{
 		descriptors: limit, limited: func() bool { return true }, withReserve: boundsWithin(limit, store), withoutReserve: boundsWithin(limit, 0),
-		addresses: addressLimiter{exempt: Loopback(), board: &health.Board{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
+		addresses: addressLimiter{exempt: Loopback(), board: &health.Registry{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
 	}
 }
 
@@ -69,23 +69,23 @@ func boundsWithin(limit, store int) bounds {
 }
 
 // bounds returns the bounds currently in effect.
-func (p *Places) bounds() *bounds {
+func (p *ConnLimiter) bounds() *bounds {
 	if p.limited() {
 		return &p.withReserve
 	}
 	return &p.withoutReserve
 }
 
-// Share sets the networks that are exempt from per-address limits, such as those of proxies. The default is Loopback.
+// SetExempt sets the networks that are exempt from per-address limits, such as those of proxies. The default is Loopback.
 // Call it before Accept.
-func (p *Places) Share(networks []netip.Prefix) { p.addresses.exempt = networks }
+func (p *ConnLimiter) SetExempt(networks []netip.Prefix) { p.addresses.exempt = networks }
 
 // LimitWhile applies the per-address limits and the reserve for storage only while limited returns true. By default
 // they always apply. Call it before Accept.
-func (p *Places) LimitWhile(limited func() bool) { p.limited = limited }
+func (p *ConnLimiter) LimitWhile(limited func() bool) { p.limited = limited }
 
-// Tell sets where rejections of an address are reported. Call it before Accept.
-func (p *Places) Tell(board *health.Board, logger *slog.Logger) {
+// ReportTo sets where rejections of an address are reported. Call it before Accept.
+func (p *ConnLimiter) ReportTo(board *health.Registry, logger *slog.Logger) {
 	p.addresses.board, p.addresses.logger = board, logger
 }
 
@@ -94,9 +94,9 @@ func (p *Places) Tell(board *health.Board, logger *slog.Logger) {
 // first sends the reason, unless secure is true: a TLS client could not read it.
 //
 // Accept blocks briefly during a burst of connections.
-func (p *Places) Accept(nc net.Conn, l *Lobby, secure bool, logger *slog.Logger) bool {
+func (p *ConnLimiter) Accept(nc net.Conn, l *PreLogin, secure bool, logger *slog.Logger) bool {
 	p.acceptLimiter.wait()
-	if addr := p.Counted(nc.RemoteAddr()); addr.IsValid() {
+	if addr := p.CountedAddr(nc.RemoteAddr()); addr.IsValid() {
 		if refusal := p.addresses.connect(addr, time.Now(), p.limited()); refusal != nil {
 			l.rejected.Add(1)
 			reject(nc, *refusal, secure)
@@ -111,7 +111,7 @@ func (p *Places) Accept(nc net.Conn, l *Lobby, secure bool, logger *slog.Logger)
 	if taken <= bounds.all {
 		return true
 	}
-	reject(nc, p.Refuse(l, logger), secure)
+	reject(nc, p.Reject(l, logger), secure)
 	p.Free(nc.RemoteAddr())
 	return false
 }
@@ -125,28 +125,28 @@ func reject(nc net.Conn, why comms.Error, secure bool) {
 	nc.Close() //nolint:errcheck // it is over either way
 }
 
-// Make charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted. Call
+// TakeQuota charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted. Call
 // Unmake if the resource is not created after all.
-func (p *Places) Make(what Made, from net.Addr) error {
-	if addr := p.Source(from); addr.IsValid() {
+func (p *ConnLimiter) TakeQuota(what Quota, from net.Addr) error {
+	if addr := p.LimitedAddr(from); addr.IsValid() {
 		return p.addresses.takeQuota(addr, what, time.Now())
 	}
 	return nil
 }
 
-// Unmake refunds the quota charged by Make.
-func (p *Places) Unmake(what Made, from net.Addr) {
-	if addr := p.Source(from); addr.IsValid() {
+// RefundQuota refunds the quota charged by Make.
+func (p *ConnLimiter) RefundQuota(what Quota, from net.Addr) {
+	if addr := p.LimitedAddr(from); addr.IsValid() {
 		p.addresses.refundQuota(addr, what)
 	}
 }
 
 // Add counts an outgoing connection that the process opens on behalf of a client.
-func (p *Places) Add() { p.open.Add(1) }
+func (p *ConnLimiter) Add() { p.open.Add(1) }
 
 // Free releases the slot of a closed connection whose remote address was from.
-func (p *Places) Free(from net.Addr) {
-	if addr := p.Counted(from); addr.IsValid() {
+func (p *ConnLimiter) Free(from net.Addr) {
+	if addr := p.CountedAddr(from); addr.IsValid() {
 		p.addresses.disconnect(addr)
 	}
 	if p.open.Add(-1) <= p.bounds().clients/2 && p.logged.Load() {
@@ -155,15 +155,15 @@ func (p *Places) Free(from net.Addr) {
 }
 
 // Full reports whether a shard must currently reject a client's Hello.
-func (p *Places) Full() bool { return p.open.Load() > p.bounds().clients }
+func (p *ConnLimiter) Full() bool { return p.open.Load() > p.bounds().clients }
 
 // FullForLogins is like Full, for a router. If the process also runs shards, it rejects clients earlier, because
 // logged-in users still need a connection to each shard that has one of their rooms.
-func (p *Places) FullForLogins() bool { return p.open.Load() > p.bounds().logins }
+func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.bounds().logins }
 
-// Refuse returns the error for a client that is rejected because the server is full, and counts it in l. It logs a
+// Reject returns the error for a client that is rejected because the server is full, and counts it in l. It logs a
 // warning once, and again only after usage has fallen to half the limit.
-func (p *Places) Refuse(l *Lobby, logger *slog.Logger) comms.Error {
+func (p *ConnLimiter) Reject(l *PreLogin, logger *slog.Logger) comms.Error {
 	l.rejected.Add(1)
 	if p.logged.CompareAndSwap(false, true) {
 		logger.Warn("new clients are refused, as the process may open too few files: raise the limit (LimitNOFILE in systemd, ulimit -n in a shell)",

@@ -50,7 +50,7 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // where a busy machine delays nothing: what is told must be read soon
 		var log bytes.Buffer
 		logger := slog.New(slog.NewTextHandler(&log, nil))
-		p, l := newLimiter(16, 1000), New(4)
+		p, l := newLimiter(16, 1000), NewPreLogin(4)
 		come := func(secure bool) (accepted bool, heard string) {
 			ours, theirs := net.Pipe()
 			defer ours.Close()
@@ -97,7 +97,7 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 // had time for its hello.
 func TestSilentStrangerMakesPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, l := newLimiter(16, 1000), New(4)
+		p, l := newLimiter(16, 1000), NewPreLogin(4)
 		var ended []string
 		l.Enter(netip.Addr{}, func(code string) { ended = append(ended, code) })
 		p.open.Store(p.bounds().clients)

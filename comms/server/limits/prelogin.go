@@ -19,8 +19,8 @@ const (
 	maxDescriptors     = 1 << 20 // a higher limit is treated as this value
 )
 
-// Lobby tracks a listener's connections that have not logged in yet.
-type Lobby struct {
+// PreLogin tracks a listener's connections that have not logged in yet.
+type PreLogin struct {
 	limit    int           // maximum number of pending connections
 	rejected atomic.Uint64 // connections rejected or closed because of a limit
 
@@ -29,9 +29,9 @@ type Lobby struct {
 	byAddr  map[netip.Addr]*list.List // pending connections per limited address, oldest first
 }
 
-// Stranger is a connection that has not logged in yet.
-type Stranger struct {
-	preLogin *Lobby
+// PendingConn is a connection that has not logged in yet.
+type PendingConn struct {
+	preLogin *PreLogin
 	evict    func(code string)
 	since    time.Time // when it was accepted
 	timeout  *time.Timer
@@ -41,23 +41,23 @@ type Stranger struct {
 	addrElement *list.Element // in Lobby.byAddr; nil if from is zero
 }
 
-// New returns a Lobby for at most limit connections. A limit of 0 selects a share of the process's file descriptors.
-func New(limit int) *Lobby {
+// NewPreLogin returns a Lobby for at most limit connections. A limit of 0 selects a share of the process's file descriptors.
+func NewPreLogin(limit int) *PreLogin {
 	if limit == 0 {
 		limit = max(min(descriptorLimit(), maxDescriptors)/preLoginShare, 1)
 	}
-	return &Lobby{limit: limit, byAddr: map[netip.Addr]*list.List{}}
+	return &PreLogin{limit: limit, byAddr: map[netip.Addr]*list.List{}}
 }
 
-// Enter adds a connection from the address returned by Places.Source. The evict callback must close the connection
+// Enter adds a connection from the address returned by Places.LimitedAddr. The evict callback must close the connection
 // without blocking. It is called with comms.CodeTooMany to make room for a newer connection, or with comms.CodeIdle
 // after comms.LobbyTimeout, but never after Leave.
-func (l *Lobby) Enter(from netip.Addr, evict func(code string)) *Stranger {
-	s := &Stranger{preLogin: l, evict: evict, since: time.Now(), from: from}
+func (l *PreLogin) Enter(from netip.Addr, evict func(code string)) *PendingConn {
+	s := &PendingConn{preLogin: l, evict: evict, since: time.Now(), from: from}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.pending.Len() >= l.limit {
-		l.pending.Front().Value.(*Stranger).evictLocked(comms.CodeTooMany)
+		l.pending.Front().Value.(*PendingConn).evictLocked(comms.CodeTooMany)
 	}
 	s.element = l.pending.PushBack(s)
 	if from.IsValid() {
@@ -67,7 +67,7 @@ func (l *Lobby) Enter(from netip.Addr, evict func(code string)) *Stranger {
 		sameAddr := l.byAddr[from]
 		s.addrElement = sameAddr.PushBack(s)
 		if sameAddr.Len() > maxPendingPerAddress {
-			sameAddr.Front().Value.(*Stranger).evictLocked(comms.CodeTooMany)
+			sameAddr.Front().Value.(*PendingConn).evictLocked(comms.CodeTooMany)
 		}
 	}
 	s.timeout = time.AfterFunc(comms.LobbyTimeout, func() {
@@ -78,28 +78,28 @@ func (l *Lobby) Enter(from netip.Addr, evict func(code string)) *Stranger {
 	return s
 }
 
-// TurnedAway returns the number of connections rejected or closed because of a limit.
-func (l *Lobby) TurnedAway() uint64 { return l.rejected.Load() }
+// Rejected returns the number of connections rejected or closed because of a limit.
+func (l *PreLogin) Rejected() uint64 { return l.rejected.Load() }
 
 // evictOldest closes the oldest pending connection if it has had helloTimeout to log in.
-func (l *Lobby) evictOldest() {
+func (l *PreLogin) evictOldest() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if oldest := l.pending.Front(); oldest != nil {
-		if s := oldest.Value.(*Stranger); time.Since(s.since) > helloTimeout {
+		if s := oldest.Value.(*PendingConn); time.Since(s.since) > helloTimeout {
 			s.evictLocked(comms.CodeTooMany)
 		}
 	}
 }
 
 // Leave removes the connection once it has logged in or closed. Later calls do nothing.
-func (s *Stranger) Leave() {
+func (s *PendingConn) Leave() {
 	s.preLogin.mu.Lock()
 	defer s.preLogin.mu.Unlock()
 	s.leaveLocked()
 }
 
-func (s *Stranger) leaveLocked() {
+func (s *PendingConn) leaveLocked() {
 	if s.element != nil {
 		s.timeout.Stop()
 		s.preLogin.pending.Remove(s.element)
@@ -113,7 +113,7 @@ func (s *Stranger) leaveLocked() {
 	}
 }
 
-func (s *Stranger) evictLocked(code string) {
+func (s *PendingConn) evictLocked(code string) {
 	if s.element != nil {
 		if code == comms.CodeTooMany {
 			s.preLogin.rejected.Add(1)

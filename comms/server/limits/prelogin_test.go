@@ -12,9 +12,9 @@ import (
 
 func TestLobbyHasRoomForSoMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := New(3)
+		l := NewPreLogin(3)
 		var expelled []string // guarded by the lobby's lock
-		enter := func(name string) *Stranger {
+		enter := func(name string) *PendingConn {
 			return l.Enter(netip.Addr{}, func(code string) { expelled = append(expelled, name+" "+code) })
 		}
 		want := func(when string, names ...string) {
@@ -49,7 +49,7 @@ func TestLobbyHasRoomForSoMany(t *testing.T) {
 }
 
 func TestLobbyIsAPartOfTheDescriptors(t *testing.T) {
-	if n := New(0).limit; n < 1 || n > maxDescriptors/preLoginShare {
+	if n := NewPreLogin(0).limit; n < 1 || n > maxDescriptors/preLoginShare {
 		t.Errorf("room for %d", n)
 	}
 }

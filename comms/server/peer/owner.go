@@ -32,9 +32,9 @@ func (p *Pool) SetFact(ctx context.Context, owner func() string, set comms.SetFa
 	return p.callOwner(ctx, owner, set, func(error) bool { return true })
 }
 
-// Tell sends a push notification request to the shard that owns the user's personal room. The owner function is as
+// RequestPush sends a push notification request to the shard that owns the user's personal room. The owner function is as
 // for ChangeName. To avoid duplicate notifications, it retries only if no shard can have accepted the request.
-func (p *Pool) Tell(ctx context.Context, owner func() string, call comms.Call) error {
+func (p *Pool) RequestPush(ctx context.Context, owner func() string, call comms.Call) error {
 	call.Tag = comms.NewSessionID()
 	return p.callOwner(ctx, owner, call, func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })
 }

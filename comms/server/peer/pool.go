@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ErrOtherBoot means that the process at the shard's address has an unexpected boot ID.
-var ErrOtherBoot = errors.New("another boot answers at this address")
+// ErrBootMismatch means that the process at the shard's address has an unexpected boot ID.
+var ErrBootMismatch = errors.New("another boot answers at this address")
 
 var errClosed = errors.New("the pool is closed")
 
@@ -78,7 +78,7 @@ func (c *Conn) Done() <-chan struct{} { return c.done }
 // Close does nothing: the pool keeps the connection for other callers.
 func (c *Conn) Close() error { return nil }
 
-// Link returns the connection to addr, dialing if necessary. Unless boot is "", it returns ErrOtherBoot if the shard
+// Link returns the connection to addr, dialing if necessary. Unless boot is "", it returns ErrBootMismatch if the shard
 // has a different boot ID. If the connection is refused, the error wraps syscall.ECONNREFUSED.
 func (p *Pool) Link(ctx context.Context, addr, boot string) (*Conn, error) {
 	p.mu.Lock()
@@ -102,7 +102,7 @@ func (p *Pool) Link(ctx context.Context, addr, boot string) (*Conn, error) {
 		}
 	}
 	if boot != "" && c.boot != boot {
-		return nil, fmt.Errorf("%s: %w: %s, not %s", addr, ErrOtherBoot, c.boot, boot)
+		return nil, fmt.Errorf("%s: %w: %s, not %s", addr, ErrBootMismatch, c.boot, boot)
 	}
 	return c, nil
 }

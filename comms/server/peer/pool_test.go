@@ -123,7 +123,7 @@ func offers(c comms.Command) []comms.Event {
 func TestLinkChecksWhoAnswers(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		s, p := serve(t, "boot-1", offers), pool(t)
-		if _, err := p.Link(t.Context(), s.addr, "boot-0"); !errors.Is(err, peer.ErrOtherBoot) {
+		if _, err := p.Link(t.Context(), s.addr, "boot-0"); !errors.Is(err, peer.ErrBootMismatch) {
 			t.Errorf("another boot: %v", err)
 		}
 		link, err := p.Link(t.Context(), s.addr, "boot-1")
@@ -155,7 +155,7 @@ func TestMachineThatLostPowerIsBack(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if _, err := p.Link(t.Context(), "s1", "boot-1"); !errors.Is(err, peer.ErrOtherBoot) {
+		if _, err := p.Link(t.Context(), "s1", "boot-1"); !errors.Is(err, peer.ErrBootMismatch) {
 			t.Errorf("the boot that is over: %v", err)
 		}
 	})

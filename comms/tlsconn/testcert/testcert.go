@@ -42,9 +42,9 @@ func NewAuthority(dir string) (*Authority, error) {
 	return a, write(a.files().CA, encode("CERTIFICATE", der))
 }
 
-// Between creates an intermediate authority signed by a. It writes to the same files, and appends the chain to each
+// Intermediate creates an intermediate authority signed by a. It writes to the same files, and appends the chain to each
 // certificate that it issues.
-func (a *Authority) Between(until time.Time) (*Authority, error) {
+func (a *Authority) Intermediate(until time.Time) (*Authority, error) {
 	between, der, err := a.newCA("between", until)
 	if err != nil {
 		return nil, err

@@ -94,7 +94,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	unpacked, hasChanges := slices.Clone(replaced), len(replaced) > 0 // unpacked: records not stored in a pack
 	for _, r := range records {
 		switch {
-		case r.OnlySets(): // stored only in the room's facts or topic message
+		case r.IsStateOnly(): // stored only in the room's facts or topic message
 			unpacked = append(unpacked, r)
 		case r.Kind == roomlog.KindCreated && begins[r.Room] > 1:
 			unpacked, hasChanges = append(unpacked, r), true
@@ -107,7 +107,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		}
 	}
 	if hasChanges {
-		changes, err := l.changeMessages(ctx, p, replaced, !roomlog.OnlyReact(records))
+		changes, err := l.changeMessages(ctx, p, replaced, !roomlog.IsReactionOnly(records))
 		if err != nil {
 			return err
 		}
@@ -154,7 +154,7 @@ func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.M
 	at, err := l.publish(ctx, msgs, failpointName, findOurs)
 	if errors.Is(err, errStale) && 0 < at && at < p.newestSeq {
 		// Do not call p.forget: every further write must fail until the owner acquires the partition again.
-		return 0, fmt.Errorf("%w: %w: the partition ends at %d of stream %s, not at %d", roomlog.ErrRefused, roomlog.ErrLostEnd, at, p.stream, p.newestSeq)
+		return 0, fmt.Errorf("%w: %w: the partition ends at %d of stream %s, not at %d", roomlog.ErrRefused, roomlog.ErrLostTail, at, p.stream, p.newestSeq)
 	}
 	if err == nil && at > 0 {
 		p.newestSeq = at
@@ -233,14 +233,14 @@ func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []r
 			heads[r.Room] = 0
 		case !known:
 			return nil, nil, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, r.Room)
-		case r.OnlySets():
+		case r.IsStateOnly():
 		case r.Kind == roomlog.KindChanged && r.Seq <= head:
 			replaced = append(replaced, *r)
 		case head == 0 && r.Seq > 0 && r.Seq == begins[r.Room]:
 			heads[r.Room] = r.Seq
 		case r.Seq > head+1:
 			l.positions.forget(roomSubject(p, r.Room))
-			return nil, nil, fmt.Errorf("%w: %w: %s ends at %d, and %d is to follow", roomlog.ErrRefused, roomlog.ErrLostEnd, r.Room, head, r.Seq)
+			return nil, nil, fmt.Errorf("%w: %w: %s ends at %d, and %d is to follow", roomlog.ErrRefused, roomlog.ErrLostTail, r.Room, head, r.Seq)
 		case r.Seq != head+1:
 			return nil, nil, fmt.Errorf("%w: sequence %d of %s, not %d", roomlog.ErrRefused, r.Seq, r.Room, head+1)
 		default:

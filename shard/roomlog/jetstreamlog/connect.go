@@ -207,7 +207,7 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 		case err == nil:
 			return nc, nil
 		case (absent || isTimeout(err)) && time.Now().Before(deadline):
-			waiting.Note(fmt.Errorf("%w%s", err, o.adviceOnConnect(err)), "addr", Redacted(o.URL))
+			waiting.Observe(fmt.Errorf("%w%s", err, o.adviceOnConnect(err)), "addr", Redacted(o.URL))
 			if err := pause(o.Opening, 100*time.Millisecond); err != nil {
 				return nil, err
 			}

@@ -337,7 +337,7 @@ func (l *Log) unpack(ctx context.Context, p *partitionState, room string, pack m
 // caller must retry. The caller holds p.mu and has called prepareWrite, usually through beginErasing.
 func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
 	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
-	if err != nil && !errors.Is(err, roomlog.ErrLostEnd) {
+	if err != nil && !errors.Is(err, roomlog.ErrLostTail) {
 		p.forget()
 	}
 	return err

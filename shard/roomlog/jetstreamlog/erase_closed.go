@@ -172,7 +172,7 @@ func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, r
 	if err != nil {
 		return err
 	}
-	facts = roomlog.LastingFacts(room, facts)
+	facts = roomlog.FactsAfterErase(room, facts)
 	lasting, err := encodeFacts(p, room, facts)
 	if err != nil {
 		return err

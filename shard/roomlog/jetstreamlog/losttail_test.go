@@ -58,10 +58,10 @@ func TestStreamThatLostItsEndUnderItsOwner(t *testing.T) {
 	// Until the owner acquires anew it is told of any of its rooms, of all as often
 	// as it asks: whatever it knows may be gone.
 	for range 2 {
-		if err := write("go", 11); !errors.Is(err, roomlog.ErrLostEnd) || !errors.Is(err, roomlog.ErrRefused) {
+		if err := write("go", 11); !errors.Is(err, roomlog.ErrLostTail) || !errors.Is(err, roomlog.ErrRefused) {
 			t.Errorf("an append behind what is gone: %v", err)
 		}
-		if err := write("new", 1); !errors.Is(err, roomlog.ErrLostEnd) {
+		if err := write("new", 1); !errors.Is(err, roomlog.ErrLostTail) {
 			t.Errorf("an append to a room that is gone: %v", err)
 		}
 	}
@@ -72,7 +72,7 @@ func TestStreamThatLostItsEndUnderItsOwner(t *testing.T) {
 	if _, err := l.Acquire(ctx, 0, o, roomlog.Owner{Name: "s1", Boot: "b1"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Append(ctx, 0, 2, []roomlog.Record{record("go", 11)}); !errors.Is(err, roomlog.ErrLostEnd) {
+	if err := l.Append(ctx, 0, 2, []roomlog.Record{record("go", 11)}); !errors.Is(err, roomlog.ErrLostTail) {
 		t.Errorf("a number that does not follow: %v", err)
 	}
 	if err := l.Append(ctx, 0, 2, []roomlog.Record{record("go", 6)}); err != nil {
@@ -91,10 +91,10 @@ func TestErasingHidesNoLostEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	if err := l.Erase(t.Context(), 0, 1); !errors.Is(err, roomlog.ErrLostEnd) {
+	if err := l.Erase(t.Context(), 0, 1); !errors.Is(err, roomlog.ErrLostTail) {
 		t.Errorf("an erasing: %v", err)
 	}
-	if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("tea", 1)}); !errors.Is(err, roomlog.ErrLostEnd) {
+	if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("tea", 1)}); !errors.Is(err, roomlog.ErrLostTail) {
 		t.Errorf("an append to a room that is gone: %v", err)
 	}
 }

@@ -108,8 +108,8 @@ func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.
 	return entriesOf(entries), l.writeEntry(ctx, next, &own)
 }
 
-// Strike removes the entry of boot from the heartbeat registry.
-func (l *Log) Strike(ctx context.Context, boot string) error {
+// Deregister removes the entry of boot from the heartbeat registry.
+func (l *Log) Deregister(ctx context.Context, boot string) error {
 	subject, err := l.entrySubject(boot)
 	if err != nil {
 		return err

@@ -54,7 +54,7 @@ func TestRollOfThousands(t *testing.T) {
 			}
 		}
 	}
-	if err := l.Strike(t.Context(), boot(2000)); err != nil {
+	if err := l.Deregister(t.Context(), boot(2000)); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := l.Entries(t.Context()); err != nil || len(left) != 2499 {

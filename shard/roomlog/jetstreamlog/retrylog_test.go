@@ -65,8 +65,8 @@ func (p patient) Beat(ctx context.Context, boot string, wants []int) (entries []
 	return entries, err
 }
 
-func (p patient) Strike(ctx context.Context, boot string) (err error) {
-	patiently(func() error { err = p.Log.Strike(ctx, boot); return err })
+func (p patient) Deregister(ctx context.Context, boot string) (err error) {
+	patiently(func() error { err = p.Log.Deregister(ctx, boot); return err })
 	return err
 }
 

@@ -74,7 +74,7 @@ func use(t *testing.T, o Options) {
 		t.Error("no rooms")
 	}
 	try("release", l.Release(ctx, 3, own.Epoch, roomlog.Release{}))
-	try("strike", l.Strike(ctx, "1"))
+	try("strike", l.Deregister(ctx, "1"))
 	try("set the version", l.SetVersion(ctx, roomlog.NewestVersion)) // as px people on
 }
 

@@ -146,7 +146,7 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 		case errors.As(err, &api) && (api.Code < 500 || api.ErrorCode == codeNotClustered) && api.ErrorCode != codeNoPeers || ctx.Err() != nil:
 			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}
-		waiting.Note(err, "stream", want.Name)
+		waiting.Observe(err, "stream", want.Name)
 		if pause(ctx, 250*time.Millisecond) != nil {
 			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}

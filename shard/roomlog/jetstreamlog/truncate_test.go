@@ -13,5 +13,5 @@ import (
 func TestCutMost(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	l := mustOpen(t, Options{URL: server.URL(), Cluster: "px", Partitions: membership.Partitions})
-	roomlogtest.CutMost(t, l, 5*time.Minute, server.Config.Dir)
+	roomlogtest.TruncateLargeRoom(t, l, 5*time.Minute, server.Config.Dir)
 }

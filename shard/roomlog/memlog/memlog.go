@@ -81,8 +81,8 @@ func (l *Log) CutOff(cutOff bool) {
 	l.cutOff = cutOff
 }
 
-// LoseAnswers makes the next n calls of Acquire, Release and Append take effect but return ErrUnknown.
-func (l *Log) LoseAnswers(n int) {
+// LoseResponses makes the next n calls of Acquire, Release and Append take effect but return ErrUnknown.
+func (l *Log) LoseResponses(n int) {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()
 	l.responsesToLose = n
@@ -101,7 +101,7 @@ func (l *Log) lock(ctx context.Context) error {
 	return nil
 }
 
-// writeResult returns the result of a write that took effect: nil, or ErrUnknown after LoseAnswers.
+// writeResult returns the result of a write that took effect: nil, or ErrUnknown after LoseResponses.
 func (l *Log) writeResult() error {
 	if l.responsesToLose > 0 {
 		l.responsesToLose--

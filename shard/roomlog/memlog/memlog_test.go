@@ -37,7 +37,7 @@ func TestCutAndLostAnswers(t *testing.T) {
 		t.Errorf("cut: %v", err)
 	}
 	a.CutOff(false)
-	a.LoseAnswers(1)
+	a.LoseResponses(1)
 	if _, err := a.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "a"}); !errors.Is(err, roomlog.ErrUnknown) {
 		t.Errorf("a lost answer: %v", err)
 	}

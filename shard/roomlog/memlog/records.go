@@ -28,7 +28,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 		}
 		want, ok := next[r.Room]
 		switch {
-		case ok && r.OnlySets():
+		case ok && r.IsStateOnly():
 		case r.Kind == roomlog.KindChanged && ok && r.Seq < want: // replaces a record
 		case r.Kind == roomlog.KindCreated && ok:
 			return fmt.Errorf("%w: %s", roomlog.ErrRoomExists, r.Room)
@@ -116,7 +116,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		for i := range r.records {
 			r.records[i] = r.records[i].WithoutText()
 		}
-		r.creation.Content, r.info.Description, r.info.Facts = "", "", roomlog.LastingFacts(r.info.Name, r.info.Facts)
+		r.creation.Content, r.info.Description, r.info.Facts = "", "", roomlog.FactsAfterErase(r.info.Name, r.info.Facts)
 		r.info.Facts[comms.FactClosed] = roomlog.ClosedErased
 	}
 	p.truncated = false

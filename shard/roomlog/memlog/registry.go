@@ -41,8 +41,8 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, nil
 }
 
-// Strike removes the entry of boot from the heartbeat registry.
-func (l *Log) Strike(ctx context.Context, boot string) error {
+// Deregister removes the entry of boot from the heartbeat registry.
+func (l *Log) Deregister(ctx context.Context, boot string) error {
 	if err := l.lock(ctx); err != nil {
 		return err
 	}

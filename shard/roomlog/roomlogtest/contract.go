@@ -109,7 +109,7 @@ func testPrivateRooms(t *testing.T, impl Implementation) {
 	for i, name := range names {
 		at, info, err := l.Head(ctx, 0, name)
 		page, readErr := l.Read(ctx, 0, name, 1, 1, 1)
-		found, searchErr := l.Search(ctx, 0, name, roomlog.Search{Text: "in " + name, Before: 2, Limit: 9, MaxBytes: 1000, Look: 9, For: time.Minute})
+		found, searchErr := l.Search(ctx, 0, name, roomlog.Search{Text: "in " + name, Before: 2, Limit: 9, MaxBytes: 1000, MaxScanned: 9, TimeLimit: time.Minute})
 		if err := errors.Join(err, readErr, searchErr); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -286,7 +286,7 @@ func testRegistry(t *testing.T, impl Implementation) {
 		t.Error("this very process counts as gone")
 	}
 	for range 2 {
-		if err := l.Strike(ctx, "1-old"); err != nil {
+		if err := l.Deregister(ctx, "1-old"); err != nil {
 			t.Error(err)
 		}
 	}

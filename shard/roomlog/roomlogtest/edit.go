@@ -105,7 +105,7 @@ func testChanges(t *testing.T, impl Implementation) {
 	have("edited after an erasing")
 	erase()
 	have("all of them erased")
-	found, err := l.Search(ctx, 5, "go", roomlog.Search{Text: "vier", Before: 100, Limit: 9, MaxBytes: 1 << 20, Look: 100, For: 1 << 40})
+	found, err := l.Search(ctx, 5, "go", roomlog.Search{Text: "vier", Before: 100, Limit: 9, MaxBytes: 1 << 20, MaxScanned: 100, TimeLimit: 1 << 40})
 	if err != nil || len(found.Records) != 1 || found.Records[0] != want[3] {
 		t.Errorf("a search found %+v, %v", found, err)
 	}

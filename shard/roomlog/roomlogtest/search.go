@@ -51,9 +51,9 @@ func testSearch(t *testing.T, impl Implementation) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := join(rapid.SliceOfN(rapid.SampledFrom(searchedTexts), 1, 3).Draw(t, "text"))
 		q := roomlog.Search{
-			Text: text, Before: rapid.SampledFrom([]uint64{0, 1, 2, 400, 701, comms.MaxSeq}).Draw(t, "before"), For: time.Minute,
+			Text: text, Before: rapid.SampledFrom([]uint64{0, 1, 2, 400, 701, comms.MaxSeq}).Draw(t, "before"), TimeLimit: time.Minute,
 			Since: rapid.SampledFrom([]int64{0, 0, 690}).Draw(t, "since"),
-			Limit: rapid.SampledFrom([]int{9, 1000}).Draw(t, "limit"), Look: rapid.SampledFrom([]int{300, 1 << 30}).Draw(t, "look"), MaxBytes: 1 << 20,
+			Limit: rapid.SampledFrom([]int{9, 1000}).Draw(t, "limit"), MaxScanned: rapid.SampledFrom([]int{300, 1 << 30}).Draw(t, "look"), MaxBytes: 1 << 20,
 		}
 		var want, got []roomlog.Record
 		for _, r := range slices.Backward(all) {
@@ -81,12 +81,12 @@ func testSearch(t *testing.T, impl Implementation) {
 			t.Fatalf("%q: found %v, want %v", text, got, want)
 		}
 	})
-	if _, err := l.Search(ctx, 3, "nowhere", roomlog.Search{Text: "a", Before: 9, Limit: 1, Look: 1, MaxBytes: 1, For: time.Minute}); !errors.Is(err, roomlog.ErrNoRoom) {
+	if _, err := l.Search(ctx, 3, "nowhere", roomlog.Search{Text: "a", Before: 9, Limit: 1, MaxScanned: 1, MaxBytes: 1, TimeLimit: time.Minute}); !errors.Is(err, roomlog.ErrNoRoom) {
 		t.Errorf("a search in no room: %v", err)
 	}
 	ended, cancel := context.WithCancel(ctx)
 	cancel()
-	if _, err := l.Search(ended, 3, "go", roomlog.Search{Text: "nowhere", Before: 701, Limit: 1, Look: 1 << 30, MaxBytes: 1, For: time.Minute}); err == nil {
+	if _, err := l.Search(ended, 3, "go", roomlog.Search{Text: "nowhere", Before: 701, Limit: 1, MaxScanned: 1 << 30, MaxBytes: 1, TimeLimit: time.Minute}); err == nil {
 		t.Error("a search went on after its context had ended")
 	}
 }

@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// CutMost truncates 900,000 of a room's million messages during concurrent appends, and logs append latency and the
+// TruncateLargeRoom truncates 900,000 of a room's million messages during concurrent appends, and logs append latency and the
 // size of dirs, which must shrink to under a fifth within the given time. It returns the longest append delay, and
 // for comparison the delay caused by erasing one message afterwards. It runs only with PX_CUT=1.
-func CutMost(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) (longest, alone time.Duration) {
+func TruncateLargeRoom(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) (longest, alone time.Duration) {
 	if os.Getenv("PX_CUT") == "" {
 		t.Skip("takes minutes; PX_CUT=1 runs it")
 	}

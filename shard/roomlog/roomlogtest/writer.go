@@ -63,7 +63,7 @@ func runWriter(impl Implementation, spec string) error {
 	own, err := l.Acquire(ctx, partition, from, roomlog.Owner{Name: "writer-" + boot, Boot: boot})
 	if errors.Is(err, roomlog.ErrConflict) { // suspended inside Acquire while another process took over
 		fmt.Println("fenced")
-		return errors.Join(l.Strike(ctx, boot), l.Close())
+		return errors.Join(l.Deregister(ctx, boot), l.Close())
 	}
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func runWriter(impl Implementation, spec string) error {
 		err := l.Append(ctx, partition, own.Epoch, records)
 		if errors.Is(err, roomlog.ErrFenced) {
 			fmt.Println("fenced")
-			return errors.Join(l.Strike(ctx, boot), l.Close())
+			return errors.Join(l.Deregister(ctx, boot), l.Close())
 		}
 		if errors.Is(err, roomlog.ErrUnknown) {
 			fmt.Println("unknown")
@@ -91,7 +91,7 @@ func runWriter(impl Implementation, spec string) error {
 			from, ownerErr := l.Owner(ctx, partition)
 			if ownerErr == nil && from.Boot != boot {
 				fmt.Println("fenced")
-				return errors.Join(l.Strike(ctx, boot), l.Close())
+				return errors.Join(l.Deregister(ctx, boot), l.Close())
 			}
 			if own, err = l.Acquire(ctx, partition, from, roomlog.Owner{Name: "writer-" + boot, Boot: boot}); err == nil {
 				head, _, err = l.Head(ctx, partition, "go")

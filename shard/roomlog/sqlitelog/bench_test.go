@@ -64,7 +64,7 @@ func BenchmarkReadNames(b *testing.B) {
 	before, d := heap(), people.New()
 	for b.Loop() {
 		d = people.New()
-		if err := roomlog.ReadNames(b.Context(), l, 0, d); err != nil {
+		if err := roomlog.ReadAccounts(b.Context(), l, 0, d); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -127,7 +127,7 @@ func TestInspectingDisturbsNobody(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := say(2); !errors.Is(err, roomlog.ErrLostEnd) { // what was put back may be an old copy
+		if err := say(2); !errors.Is(err, roomlog.ErrLostTail) { // what was put back may be an old copy
 			t.Error(err)
 		}
 		var err error

@@ -23,12 +23,12 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 		return fmt.Errorf("%w: a failpoint", roomlog.ErrRefused)
 	}
 	if p.lostTail.Load() {
-		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostEnd)
+		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostTail)
 	}
 	// A new room must survive a power failure, or its clients could not be told where its history ends. The same
 	// applies to records that affect permissions.
-	onlyReact := roomlog.OnlyReact(records)
-	synced := !onlyReact && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.Lasting() })
+	onlyReact := roomlog.IsReactionOnly(records)
+	synced := !onlyReact && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
 	known, err := p.appendTx(synced, func(w *writer) error {
 		if err := w.checkOwner(epoch); err != nil {
 			return err
@@ -54,7 +54,7 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 				}
 				continue
 			}
-			if !r.OnlySets() {
+			if !r.IsStateOnly() {
 				if err := w.insertRecord(room, epoch, r); err != nil {
 					return err
 				}

@@ -82,7 +82,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 		return err
 	}
 	if err := l.checkOtherHosts(ctx); err != nil {
-		return errors.Join(err, l.Strike(ctx, p.Boot))
+		return errors.Join(err, l.Deregister(ctx, p.Boot))
 	}
 	return nil
 }
@@ -117,8 +117,8 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, l.writeEntry(next, sameLength)
 }
 
-// Strike removes the entry of boot from the heartbeat registry.
-func (l *Log) Strike(_ context.Context, boot string) error {
+// Deregister removes the entry of boot from the heartbeat registry.
+func (l *Log) Deregister(_ context.Context, boot string) error {
 	if err := os.Remove(entryPath(l.dir, boot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("roll: %w", err)
 	}
@@ -126,11 +126,11 @@ func (l *Log) Strike(_ context.Context, boot string) error {
 }
 
 // Entries reads the whole heartbeat registry.
-func (l *Log) Entries(context.Context) ([]roomlog.Entry, error) { return ReadRoll(l.dir) }
+func (l *Log) Entries(context.Context) ([]roomlog.Entry, error) { return ReadRegistry(l.dir) }
 
-// ReadRoll reads the heartbeat registry of a data directory. It skips damaged entries, and unreadable ones, whose
+// ReadRegistry reads the heartbeat registry of a data directory. It skips damaged entries, and unreadable ones, whose
 // nodes run as another system user and cannot serve this directory.
-func ReadRoll(dir string) ([]roomlog.Entry, error) {
+func ReadRegistry(dir string) ([]roomlog.Entry, error) {
 	files, err := os.ReadDir(filepath.Join(dir, "roll"))
 	if err != nil {
 		return nil, fmt.Errorf("roll: %w", err)

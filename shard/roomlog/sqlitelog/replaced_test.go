@@ -54,7 +54,7 @@ func TestRoomFileIsReplacedWhileItIsOpen(t *testing.T) {
 			t.Fatalf("the room's newest record is still %+v", at)
 		}
 	}
-	if err := say(3); !errors.Is(err, roomlog.ErrLostEnd) || !errors.Is(err, roomlog.ErrRefused) {
+	if err := say(3); !errors.Is(err, roomlog.ErrLostTail) || !errors.Is(err, roomlog.ErrRefused) {
 		t.Errorf("an append after what is lost: %v", err)
 	}
 	if own, err = l.Acquire(ctx, 7, own, roomlog.Owner{Name: "s1", Boot: "b1"}); err == nil {

@@ -100,13 +100,13 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 		}
 		r := roomlog.Record{Seq: uint64(s.scanStmt.Int(0) & maxSeq), Time: s.scanStmt.Int(2), Content: s.scanStmt.Text(3)}
 		r.Kind, r.Own = parseKind(s.scanStmt.Int(1))
-		if searching.Look(&r) {
+		if searching.Match(&r) {
 			if err := s.fetch(&r, s.scanStmt.Int(0)); err != nil {
 				return searching.Found, err
 			}
 			searching.Add(r)
 		}
-		if searching.HasEnough() {
+		if searching.Done() {
 			return searching.Found, nil
 		}
 		if burst += recordCost + len(r.Content); burst >= searchBurst {

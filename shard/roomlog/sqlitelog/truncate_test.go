@@ -10,7 +10,7 @@ import (
 // TestCutMost of a large room: talk may wait twice as long as for VACUUM of what is left.
 func TestCutMost(t *testing.T) {
 	dir := t.TempDir()
-	longest, alone := roomlogtest.CutMost(t, open(t, dir), 5*time.Second, dir)
+	longest, alone := roomlogtest.TruncateLargeRoom(t, open(t, dir), 5*time.Second, dir)
 	if longest > 2*alone {
 		t.Errorf("talk waited %s, and %s for VACUUM of what is left", longest, alone)
 	}

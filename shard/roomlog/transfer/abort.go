@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// EndWithoutRest aborts an interrupted import and makes the log usable with the data loaded so far. It returns a
+// AbortImport aborts an interrupted import and makes the log usable with the data loaded so far. It returns a
 // summary of that data.
-func EndWithoutRest(ctx context.Context, log roomlog.Log, opts Options) (s Summary, err error) {
+func AbortImport(ctx context.Context, log roomlog.Log, opts Options) (s Summary, err error) {
 	opts.applyDefaults()
 	version, err := log.Version(ctx)
 	if err != nil {

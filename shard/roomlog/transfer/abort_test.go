@@ -48,7 +48,7 @@ func TestHalfAnImportIsNotServed(t *testing.T) {
 				}
 				var got Summary
 				if withoutRest {
-					got, err = EndWithoutRest(t.Context(), log, options)
+					got, err = AbortImport(t.Context(), log, options)
 				} else {
 					got, err = Import(t.Context(), log, bytes.NewReader(export.Bytes()), options)
 				}
@@ -67,7 +67,7 @@ func TestHalfAnImportIsNotServed(t *testing.T) {
 						t.Fatalf("partition %d was left as %+v, %v", p, o, err)
 					}
 				}
-				if _, err := EndWithoutRest(t.Context(), served, options); err == nil {
+				if _, err := AbortImport(t.Context(), served, options); err == nil {
 					t.Error("an import that has ended is ended")
 				}
 				if err := errors.Join(served.Close(), log.Close()); err != nil {

@@ -53,7 +53,7 @@
 // An import stores whole batches, and releases a partition only after verifying it.
 // When restarted with the same file, it stores what is missing. Until it finishes, the
 // log's version includes roomlog.Importing, so that no shard serves a partial import.
-// EndWithoutRest aborts an import and keeps what was loaded.
+// AbortImport aborts an import and keeps what was loaded.
 //
 // # Epochs
 //

@@ -18,7 +18,7 @@ import (
 // Options configures an export or an import. Partitions is required.
 type Options struct {
 	Partitions int                              // the cluster's number of partitions
-	LeaveOut   []int                            // partitions that an export skips
+	Skip       []int                            // partitions that an export skips
 	Progress   func(records, of uint64)         // called often, from one goroutine; may be nil
 	Note       func(format string, args ...any) // receives messages for the operator; may be nil
 }
@@ -193,7 +193,7 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 func (e *exporter) unchanged(ctx context.Context, from, to int, s *partitionSum) (bool, error) {
 	for p := from; p <= to; p++ {
 		var all []*roomReader
-		if !slices.Contains(e.opts.LeaveOut, p) {
+		if !slices.Contains(e.opts.Skip, p) {
 			var err error
 			if all, err = readersOf(ctx, e.log, p); err != nil {
 				return false, fmt.Errorf("partition %d: %w", p, err)
@@ -235,7 +235,7 @@ func (e *exporter) writeHeader(ctx context.Context) error {
 	}
 	h := header{Version: v, Log: e.log.Identity(), Partitions: e.opts.Partitions}
 	for p := range e.opts.Partitions {
-		if slices.Contains(e.opts.LeaveOut, p) {
+		if slices.Contains(e.opts.Skip, p) {
 			continue
 		}
 		all, err := readersOf(ctx, e.log, p)
@@ -254,7 +254,7 @@ func (e *exporter) writeHeader(ctx context.Context) error {
 // writePartitions writes all partitions starting at from, and then the total line.
 func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, error) {
 	for p := from; p < e.opts.Partitions; p++ {
-		if slices.Contains(e.opts.LeaveOut, p) {
+		if slices.Contains(e.opts.Skip, p) {
 			e.opts.Note("partition %d is left out: its rooms are not in the export", p)
 			continue
 		}

@@ -52,14 +52,14 @@ func (i *importer) register(ctx context.Context) (leave func() error, err error)
 	return func() error {
 		stop()
 		beats.Wait()
-		return retryRefused(ctx, func() error { return i.log.Strike(context.WithoutCancel(ctx), i.boot) })
+		return retryRefused(ctx, func() error { return i.log.Deregister(context.WithoutCancel(ctx), i.boot) })
 	}, nil
 }
 
 // checkUnused returns an error if any node in the heartbeat registry is alive.
 func (i *importer) checkUnused(ctx context.Context) error {
 	var living []roomlog.Entry
-	err := retryRefused(ctx, func() (err error) { living, err = roomlog.Living(ctx, i.log); return err })
+	err := retryRefused(ctx, func() (err error) { living, err = roomlog.LiveNodes(ctx, i.log); return err })
 	if err == nil && len(living) > 0 {
 		e := living[0]
 		err = fmt.Errorf("the log is in use by %s %s (process %d, %s): stop it first", e.Role, e.Name, e.OS.PID, e.Client)

@@ -16,12 +16,12 @@ type refusesOneStrike struct {
 	refused bool
 }
 
-func (l *refusesOneStrike) Strike(ctx context.Context, boot string) error {
+func (l *refusesOneStrike) Deregister(ctx context.Context, boot string) error {
 	if !l.refused {
 		l.refused = true
 		return roomlog.ErrRefused
 	}
-	return l.Log.Strike(ctx, boot)
+	return l.Log.Deregister(ctx, boot)
 }
 
 // TestImportLeavesTheRollPatiently: everything is stored by then, so a log that is away for

@@ -364,7 +364,7 @@ func TestResumedExportHasWhatWasStoredSince(t *testing.T) {
 				add(t, from, p, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "gophers"}, roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "ada", ID: "i1"})
 			}
 			opts := options
-			opts.LeaveOut = c.before
+			opts.Skip = c.before
 			var file bytes.Buffer
 			if _, err := Export(t.Context(), from, &file, opts); err != nil {
 				t.Fatal(err)
@@ -376,7 +376,7 @@ func TestResumedExportHasWhatWasStoredSince(t *testing.T) {
 			if c.since != nil {
 				c.since(t, from)
 			}
-			opts.LeaveOut = c.after
+			opts.Skip = c.after
 			want, err := Export(t.Context(), from, io.Discard, opts)
 			if err != nil {
 				t.Fatal(err)
@@ -437,8 +437,8 @@ func TestAnswersLostByAnImport(t *testing.T) {
 	}
 	to := memlog.NewStore().Open()
 	opts := options
-	opts.Progress = func(uint64, uint64) { to.LoseAnswers(1) }
-	to.LoseAnswers(1)
+	opts.Progress = func(uint64, uint64) { to.LoseResponses(1) }
+	to.LoseResponses(1)
 	if got, err := Import(t.Context(), to, bytes.NewReader(whole.Bytes()), opts); err != nil || got != want {
 		t.Errorf("%s, %v; want %s", got, err, want)
 	}

@@ -27,7 +27,7 @@ func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	said := make(chan string, 100) // with a defect, ada may miss an answer
-	d, err := demo.Start(ctx, program, demo.Options{Said: func(text string) { said <- text }})
+	d, err := demo.Start(ctx, program, demo.Options{OnReport: func(text string) { said <- text }})
 	if err != nil {
 		t.Fatal(err)
 	}

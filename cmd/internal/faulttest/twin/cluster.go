@@ -58,7 +58,7 @@ func newCluster(seed uint64, opts Options) *cluster {
 	if c.logger == nil {
 		c.logger = slog.New(slog.DiscardHandler)
 	}
-	c.history = checker.NewHistory(checker.Options{PartitionOf: membership.Partition, FewestMoves: -1}, &c.lines)
+	c.history = checker.NewHistory(checker.Options{PartitionOf: membership.Partition, MinMoves: -1}, &c.lines)
 	for i := range busyRooms {
 		c.rooms = append(c.rooms, comms.Room{Name: fmt.Sprint("busy-", i)})
 	}

@@ -200,8 +200,8 @@ func (l *faultyLog) Beat(ctx context.Context, boot string, wants []int) ([]rooml
 	return callValue(ctx, l, opBeat, func(ctx context.Context) ([]roomlog.Entry, error) { return l.Log.Beat(ctx, boot, wants) })
 }
 
-func (l *faultyLog) Strike(ctx context.Context, boot string) error {
-	return l.call(ctx, opOther, func(ctx context.Context) error { return l.Log.Strike(ctx, boot) })
+func (l *faultyLog) Deregister(ctx context.Context, boot string) error {
+	return l.call(ctx, opOther, func(ctx context.Context) error { return l.Log.Deregister(ctx, boot) })
 }
 
 func (l *faultyLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {

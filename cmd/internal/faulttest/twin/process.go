@@ -29,7 +29,7 @@ type process struct {
 	view    *membershiptest.View // its view of the membership
 	addr    string               // host:port for clients
 	log     *faultyLog
-	monitor *ownership.Census
+	monitor *ownership.Monitor
 	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
 	ending  context.Context    // done once cancel has been called
 	end     context.CancelFunc // stops it immediately
@@ -64,8 +64,8 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	p.view = c.views.Add(h, self)
 	p.log = &faultyLog{Log: c.defect.open(c), host: h, late: &c.late, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	p.monitor = ownership.NewCensus(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
-		ownership.CensusOptions{Logger: logger, Alive: p.view.Alive})
+	p.monitor = ownership.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
+		ownership.MonitorOptions{Logger: logger, Alive: p.view.Alive})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
 	if role == membership.RoleShard {
@@ -110,7 +110,7 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 	enrolling, cancel := context.WithCancel(all)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
-	if err := p.monitor.Enroll(enrolling); err != nil {
+	if err := p.monitor.Register(enrolling); err != nil {
 		return err
 	}
 	task(p.monitor.Run)
@@ -128,7 +128,7 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 	p.view.Leave()
 	limited, done := context.WithTimeout(all, 3*time.Second)
 	defer done()
-	if struck := p.monitor.Strike(limited); err == nil {
+	if struck := p.monitor.Deregister(limited); err == nil {
 		err = struck
 	}
 	return err
@@ -138,9 +138,9 @@ func (p *process) run(ctx, killed context.Context, serve, drain func(context.Con
 func (p *process) newShard(ln net.Listener, peers *peer.Pool, logger *slog.Logger) *shard.Server {
 	self := p.view.Self()
 	return shard.New(shard.Options{
-		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Census: p.monitor,
+		Name: p.name, Boot: self.Boot, Cluster: "twin", Listener: ln, Log: p.log, Gossip: p.view, Monitor: p.monitor,
 		Peers: shard.NewPeers(peers, p.name, self.Boot), Keys: p.cluster.keys, Rooms: p.cluster.rooms, Logger: logger,
-		Keeper: ownership.Options{Logger: logger}, Limits: room.Limits{Keeps: p.cluster.retention},
+		Ownership: ownership.Options{Logger: logger}, Limits: room.Limits{Retention: p.cluster.retention},
 	})
 }
 

@@ -104,7 +104,7 @@ func (c *cluster) play(schedule []fault) error {
 	stopWriting()
 	people.Wait()
 	for i, u := range c.quiet {
-		u.Say(fmt.Sprint("quiet-", i), "the last word", 0)
+		u.Post(fmt.Sprint("quiet-", i), "the last word", 0)
 	}
 	if err := c.waitFor("an answer to every message", recoveryTimeout, func() bool { return c.firstFailure() != nil || c.unanswered() == 0 }); err != nil {
 		return fmt.Errorf("%w: %d are missing", err, c.unanswered())
@@ -139,8 +139,8 @@ func (c *cluster) startUsers(ctx, writing context.Context, wg *sync.WaitGroup) e
 			}
 			for _, r := range rooms {
 				every := 100*time.Millisecond + time.Duration(rng.Int64N(int64(600*time.Millisecond)))
-				beat, words := people.Beat{Every: every, Offset: time.Duration(rng.Int64N(int64(every)))}, c.rng(rng.Uint64())
-				wg.Go(func() { u.Talk(writing, r, beat, words) })
+				beat, words := people.Schedule{Every: every, Offset: time.Duration(rng.Int64N(int64(every)))}, c.rng(rng.Uint64())
+				wg.Go(func() { u.PostLoop(writing, r, beat, words) })
 			}
 		}
 	}
@@ -151,7 +151,7 @@ func (c *cluster) startUsers(ctx, writing context.Context, wg *sync.WaitGroup) e
 		if err := u.Enter(entering, room); err != nil {
 			return err
 		}
-		u.Say(room, "the first word", 0)
+		u.Post(room, "the first word", 0)
 	}
 	all := c.addUser("reader", true)
 	if err := all.Enter(entering, append(busy, "quiet-0", "quiet-1", "quiet-2")...); err != nil {
@@ -162,7 +162,7 @@ func (c *cluster) startUsers(ctx, writing context.Context, wg *sync.WaitGroup) e
 		return err
 	}
 	wg.Go(func() {
-		c.rejoinErr = guest.ComeAndGo(writing, people.Stay{Least: time.Second, More: 3 * time.Second, Away: time.Second}, c.rng(0), func() error {
+		c.rejoinErr = guest.ReconnectLoop(writing, people.Stay{Least: time.Second, More: 3 * time.Second, Away: time.Second}, c.rng(0), func() error {
 			trying, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 			defer cancel()
 			return guest.Enter(trying, busy[:3]...)
@@ -234,7 +234,7 @@ func (c *cluster) readAll(ctx context.Context) error {
 			}
 			var has uint64
 			err := c.waitFor(u.Name+" has all of "+room.Name, recoveryTimeout, func() bool {
-				c.history.Ask(func(checked *checker.Checker) { has = checked.Has(room.Name, u.Name) })
+				c.history.Query(func(checked *checker.Checker) { has = checked.LastReceived(room.Name, u.Name) })
 				return has >= head
 			})
 			if err != nil {
