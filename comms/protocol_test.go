@@ -36,7 +36,7 @@ func TestProtocolPageNamesEveryTypeAndShowsOnlyWhatDecodes(t *testing.T) {
 			t.Errorf("%s: %v", line, err)
 		}
 	}
-	code, err := os.ReadFile("code.go")
+	code, err := os.ReadFile("errors.go")
 	if err != nil {
 		t.Fatal(err)
 	}
