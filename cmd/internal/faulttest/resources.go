@@ -6,8 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -95,20 +97,31 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 	if err != nil {
 		errs = append(errs, err)
 	}
-	for _, p := range c.All() {
-		if !p.Alive() {
-			continue
-		}
-		held := parts[p.Name]
-		var u usage
+	type measurement struct {
+		usage      usage
+		goroutines int
+		errs       [2]error
+	}
+	running := slices.DeleteFunc(slices.Clone(c.All()), func(p *Process) bool { return !p.Alive() })
+	measured := make([]measurement, len(running))
+	for i, p := range running {
+		m := &measured[i]
 		// database/sql closes an idle connection 5 to 10 s after its last use.
-		err := waitFor(ctx, convergeTimeout, "base line of descriptors of "+p.Name, func() bool {
-			u, _ = p.usage()
-			return u.fds <= baseFDs+fdsPerFile*len(files)+fdsPerPartition*held
+		m.errs[0] = waitFor(ctx, convergeTimeout, "base line of descriptors of "+p.Name, func() bool {
+			m.usage, _ = p.usage()
+			return m.usage.fds <= baseFDs+fdsPerFile*len(files)+fdsPerPartition*parts[p.Name]
 		})
-		n, err2 := p.goroutines()
+	}
+	// Counting goroutines ends a process. All end at once, or the last would be counted in the middle of a failover.
+	var wg sync.WaitGroup
+	for i, p := range running {
+		wg.Go(func() { measured[i].goroutines, measured[i].errs[1] = p.goroutines() })
+	}
+	wg.Wait()
+	for i, p := range running {
+		held, u, n := parts[p.Name], measured[i].usage, measured[i].goroutines
 		lines = append(lines, fmt.Sprintf("%-4s %3d partitions, %4d MiB, %4d descriptors, %4d goroutines", p.Name, held, u.rss>>10, u.fds, n))
-		for _, e := range []error{err, err2} {
+		for _, e := range measured[i].errs {
 			if e != nil {
 				errs = append(errs, fmt.Errorf("I10 bounded: %w", e))
 			}
