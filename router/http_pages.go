@@ -10,7 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/router/page"
+	"positivity-exchange/router/internal/page"
 )
 
 // maxPages limits how many pages are rendered concurrently.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/router/page"
+	"positivity-exchange/router/internal/page"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/router/page"
+	"positivity-exchange/router/internal/page"
 )
 
 // datedRoom is a room's history as a shard serves it.

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"positivity-exchange/comms/server/redact"
-	"positivity-exchange/router/hooks"
+	"positivity-exchange/router/internal/webhook"
 )
 
 const (
-	httpReadTimeout  = 10 * time.Second // time for sending a request; package hooks extends it for slow uploads
+	httpReadTimeout  = 10 * time.Second // time for sending a request; package webhook extends it for slow uploads
 	httpDrainTimeout = 5 * time.Second  // how long DrainWebhooks waits for in-flight requests
 
 	maxResponsesPerAddr = 50 // concurrent buffered responses per client address
@@ -35,7 +35,7 @@ type apiServer struct {
 
 func newAPIServer(r *Router) *apiServer {
 	rooms := webhookRooms{r, &deliveryIndexes{indexes: map[[2]string]*deliveryIndex{}}}
-	posts := hooks.New(r.ctx, hooks.Options{Names: r.opts.Names, ReadNames: r.refreshAccounts, Rooms: rooms, Go: r.wg.Go, Logger: r.logger})
+	posts := webhook.New(r.ctx, webhook.Options{Names: r.opts.Names, ReadNames: r.refreshAccounts, Rooms: rooms, Go: r.wg.Go, Logger: r.logger})
 	mux := http.NewServeMux()
 	mux.Handle("POST /", posts)
 	mux.Handle("PUT /", posts)

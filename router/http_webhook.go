@@ -10,7 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/router/hooks"
+	"positivity-exchange/router/internal/webhook"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 	retryDelay  = 100 * time.Millisecond // pause before a message is retried with a new seat
 )
 
-// webhookRooms gives webhooks access to rooms through the relay. It implements hooks.Rooms.
+// webhookRooms gives webhooks access to rooms through the relay. It implements webhook.Rooms.
 type webhookRooms struct {
 	router     *Router
 	deliveries *deliveryIndexes
@@ -78,7 +78,7 @@ func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, o
 	return nil, nil, joined, err
 }
 
-// Say implements hooks.Rooms. Each message gets its own seat: if the same message also arrives through another
+// Say implements webhook.Rooms. Each message gets its own seat: if the same message also arrives through another
 // router, the shard ends one of the two seats and drops whatever is pending on it.
 func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
 	unstored, err := p.Parts()
@@ -110,7 +110,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 	defer session.Leave(seat) //nolint:errcheck // it may have ended
 	for i, p := range parts {
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
-		if strings.HasPrefix(p.ID, hooks.DeliveryPrefix) {
+		if strings.HasPrefix(p.ID, webhook.DeliveryPrefix) {
 			room := historyReader{relay: session, room: p.Room}
 			if p.Seen, err = t.deliveries.of(p.Room, who.User).seen(ctx, room.page, p.ID); err != nil {
 				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped: the message itself is not rejected.
@@ -132,19 +132,19 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 	return len(parts), nil
 }
 
-// Edit implements hooks.Rooms.
+// Edit implements webhook.Rooms.
 func (t webhookRooms) Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error {
 	change := comms.ChangeOf(seq, text)
 	_, err := t.router.relay().session.SetFact(ctx, who, comms.SetFact{Room: room, Key: change.Key, Value: change.Value})
 	return err
 }
 
-// History implements hooks.Rooms.
+// History implements webhook.Rooms.
 func (t webhookRooms) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 	return t.router.relay().session.History(ctx, comms.Person{}, q)
 }
 
-// Follow implements hooks.Rooms.
+// Follow implements webhook.Rooms.
 func (t webhookRooms) Follow(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (<-chan struct{}, error) {
 	s, seat, _, err := t.join(ctx, who, room, onRecord)
 	if err != nil {

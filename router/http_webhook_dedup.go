@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/router/hooks"
+	"positivity-exchange/router/internal/webhook"
 )
 
 // A shard recognises a repeated message by its id, and searches the log for it from the last sequence that the sender
@@ -145,7 +145,7 @@ func (x *deliveryIndex) rebuild(ctx context.Context, history historyFunc) error 
 }
 
 func (x *deliveryIndex) isDelivery(r comms.Record) bool {
-	return r.User == x.user && strings.HasPrefix(r.ID, hooks.DeliveryPrefix)
+	return r.User == x.user && strings.HasPrefix(r.ID, webhook.DeliveryPrefix)
 }
 
 func positionOf(r comms.Record) comms.Position { return comms.Position{Seq: r.Seq, Epoch: r.Epoch} }

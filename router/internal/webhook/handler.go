@@ -1,4 +1,4 @@
-package hooks
+package webhook
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/router/notice"
+	"positivity-exchange/router/internal/webhook/payload"
 )
 
 const (
@@ -152,7 +152,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // post is a parsed request. It does not hold the body.
 type post struct {
-	notice.Notice
+	payload.Notice
 	bodyHash [sha256.Size]byte
 	omitted  int64 // bytes that are missing from the middle of Text
 }
@@ -245,9 +245,9 @@ func parse(req *http.Request, u upload) (p post, err error) {
 		body = []byte(short)
 	}
 	p.bodyHash = sha256.Sum256(body)
-	p.Notice, err = notice.Read(req, body)
+	p.Notice, err = payload.Read(req, body)
 	switch {
-	case errors.Is(err, notice.ErrTooLarge):
+	case errors.Is(err, payload.ErrTooLarge):
 		return p, &httpError{http.StatusRequestEntityTooLarge, err.Error()}
 	case err != nil:
 		return p, &httpError{http.StatusBadRequest, err.Error()}
@@ -259,9 +259,9 @@ func parse(req *http.Request, u upload) (p post, err error) {
 	return p, nil
 }
 
-// authenticate returns the webhook whose token is in the request. topic is as in notice.Secrets.
+// authenticate returns the webhook whose token is in the request. topic is as in payload.Secrets.
 func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error) {
-	secrets := notice.Secrets(req, topic)
+	secrets := payload.Secrets(req, topic)
 	for try := range 2 {
 		for _, secret := range secrets {
 			key := comms.HookKey(secret)

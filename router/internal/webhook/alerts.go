@@ -1,4 +1,4 @@
-package hooks
+package webhook
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/router/notice"
+	"positivity-exchange/router/internal/webhook/payload"
 )
 
 const (
@@ -44,7 +44,7 @@ type alertTracker struct {
 
 // alertMessage is a stored message about alerts.
 type alertMessage struct {
-	notice.AlertMessage
+	payload.AlertMessage
 	group     string
 	claimedBy string // the first user to reply, who thereby claims the alerts; "" if none
 }
@@ -53,7 +53,7 @@ type alertMessage struct {
 const alertIDPrefix = "al."
 
 // postAlerts posts the outages that the room does not have yet, and updates the messages about the others.
-func (h *Handler) postAlerts(ctx context.Context, from *caller, n notice.Notice) error {
+func (h *Handler) postAlerts(ctx context.Context, from *caller, n payload.Notice) error {
 	b := h.acquireTracker(from)
 	defer h.releaseTracker(b)
 	select {
@@ -81,11 +81,11 @@ func (h *Handler) postAlerts(ctx context.Context, from *caller, n notice.Notice)
 
 // post stores a new message and waits until the tracker has seen it. Routers that post the same outage use the same
 // ID, so the room stores only one of their messages; the caller's next plan shows whether that one is complete.
-func (b *alertTracker) post(ctx context.Context, group string, plan notice.AlertPlan) error {
+func (b *alertTracker) post(ctx context.Context, group string, plan payload.AlertPlan) error {
 	key := plan.Key
 	for {
 		isPosted := func() bool {
-			return slices.ContainsFunc(b.group(group), func(m notice.AlertMessage) bool { return m.Key == key })
+			return slices.ContainsFunc(b.group(group), func(m payload.AlertMessage) bool { return m.Key == key })
 		}
 		p := client.Pending{Room: b.from.Room, ID: alertIDPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
 		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && !isRefused(err, comms.CodeConflict) {
@@ -173,10 +173,10 @@ func (b *alertTracker) fires() bool {
 	return slices.ContainsFunc(b.messages, (*alertMessage).fires)
 }
 
-func (m *alertMessage) fires() bool { return notice.Fires(m.Text) && !m.Expired }
+func (m *alertMessage) fires() bool { return payload.Fires(m.Text) && !m.Expired }
 
 // group returns the messages about a group of alerts, oldest first.
-func (b *alertTracker) group(group string) (found []notice.AlertMessage) {
+func (b *alertTracker) group(group string) (found []payload.AlertMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, m := range b.messages {
@@ -271,7 +271,7 @@ func (b *alertTracker) add(r comms.Record) bool {
 	}
 	if m, i := b.find(r.Seq); m == nil {
 		group, key, _ := strings.Cut(rest, ".")
-		stored := notice.AlertMessage{Seq: r.Seq, Key: key, Text: r.Content, Stored: time.UnixMilli(r.Time)}
+		stored := payload.AlertMessage{Seq: r.Seq, Key: key, Text: r.Content, Stored: time.UnixMilli(r.Time)}
 		b.messages = slices.Insert(b.messages, i, &alertMessage{AlertMessage: stored, group: group})
 		b.trim()
 	}
@@ -343,7 +343,7 @@ func (b *alertTracker) edit(ctx context.Context, seq uint64, text string) error 
 	old, claimedBy := m.Text, m.claimedBy
 	b.mu.Unlock()
 	if text = cmp.Or(text, old); claimedBy != "" {
-		text = notice.ClaimedBy(text, claimedBy)
+		text = payload.ClaimedBy(text, claimedBy)
 	}
 	if text == old {
 		return nil

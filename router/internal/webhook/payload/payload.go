@@ -1,11 +1,11 @@
-// Package notice converts the body of a webhook request, such as one from Alertmanager, Gitea or curl, to the text of
-// a message. It has no sockets, no clock and no state. Start with Read in notice.go.
+// Package payload converts the body of a webhook request, such as one from Alertmanager, Gitea or curl, to the text of
+// a message. It has no sockets, no clock and no state. Start with Read in payload.go.
 //
 // body.go unwraps forms, and json.go parses JSON within limits. The first reader that recognizes the JSON displays
 // it: alerts.go for Alertmanager and Grafana, repository.go for GitHub, Gitea, Forgejo and GitLab, and chat.go for
 // bodies written for other chats, with layout.go for their blocks and markup.go for their markup. push.go handles
 // ntfy and Gotify. outages.go decides which message an alert belongs to, and alerttext.go writes that message.
-package notice
+package payload
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package hooks
+package webhook
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/router/notice"
+	"positivity-exchange/router/internal/webhook/payload"
 )
 
 // alertRoom is a room that never forgets an ID, and whose followers hear of a record with a delay.
@@ -87,7 +87,7 @@ func (r *alertRoom) startRouter(t *testing.T) func(status string, hosts ...strin
 	h := New(t.Context(), Options{Rooms: r, Go: running.Go, Logger: slog.New(slog.DiscardHandler)})
 	return func(status string, hosts ...string) {
 		body := `{"groupKey":"g","status":"` + status + `","alerts":[{"labels":{"host":"` + strings.Join(hosts, `"}},{"labels":{"host":"`) + `"}}]}`
-		n, err := notice.Read(httptest.NewRequest("POST", "/", nil), []byte(body))
+		n, err := payload.Read(httptest.NewRequest("POST", "/", nil), []byte(body))
 		if err == nil {
 			ctx, cancel := context.WithTimeout(t.Context(), storeTimeout)
 			defer cancel()
