@@ -9,7 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/checker"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 )
 
 // pollInterval is the time between two checks of a condition.
@@ -18,7 +18,7 @@ const pollInterval = 20 * time.Millisecond
 // await polls a condition until it holds or ctx is done. In the latter case the error begins with unmet.
 func await(ctx context.Context, unmet string, done func() bool) error {
 	for !done() {
-		if !people.Pause(ctx, pollInterval) {
+		if !simuser.Pause(ctx, pollInterval) {
 			return errors.New(unmet + " after a long wait, as on an overloaded machine")
 		}
 	}
@@ -53,7 +53,7 @@ func (c *simUsers) reread(ctx context.Context) error {
 	defer s.Close() //nolint:errcheck // never fails
 	heads := map[string]uint64{}
 	for _, room := range c.rooms {
-		if heads[room], err = people.Reread(ctx, s, room, c.forgotten[room], c.history); err != nil {
+		if heads[room], err = simuser.Reread(ctx, s, room, c.forgotten[room], c.history); err != nil {
 			return err
 		}
 	}

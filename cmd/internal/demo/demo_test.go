@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/checker"
 	"positivity-exchange/cmd/internal/faulttest"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 )
 
 // running is a demo, and ada in its room.
@@ -169,7 +169,7 @@ func (r *running) readBackAnew(t *testing.T) string {
 	var lines strings.Builder
 	history := checker.NewHistory(checker.Options{}, &lines)
 	for _, room := range r.host.users.rooms {
-		if _, err := people.ReadBack(t.Context(), s, room, history); err != nil {
+		if _, err := simuser.ReadBack(t.Context(), s, room, history); err != nil {
 			t.Fatal(err)
 		}
 	}

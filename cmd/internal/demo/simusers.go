@@ -12,7 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/checker"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/membership"
 )
 
@@ -27,8 +27,8 @@ type simUsers struct {
 	router  string
 	rooms   []string // the first two are Room and the pulse room
 	history *checker.History
-	senders []*people.Person
-	reader  *people.Person
+	senders []*simuser.Person
+	reader  *simuser.Person
 
 	trafficMu sync.Mutex // held to pause the traffic
 
@@ -42,9 +42,9 @@ func newSimUsers(router string, rooms []string, lines io.Writer) *simUsers {
 	c := &simUsers{router: router, rooms: rooms, history: checker.NewHistory(checkerOptions(), lines)}
 	connect := func(ctx context.Context, user string) (*client.Session, error) { return register(ctx, router, user) }
 	for _, name := range senderNames() {
-		c.senders = append(c.senders, &people.Person{Name: name, Connect: connect, History: c.history})
+		c.senders = append(c.senders, &simuser.Person{Name: name, Connect: connect, History: c.history})
 	}
-	c.reader = &people.Person{Name: readerName, Connect: connect, History: c.history, Reads: true}
+	c.reader = &simuser.Person{Name: readerName, Connect: connect, History: c.history, Reads: true}
 	return c
 }
 
@@ -68,14 +68,14 @@ func register(ctx context.Context, router, user string) (*client.Session, error)
 
 // senderOf returns the sender of a room's n-th message. All senders take turns in the first two rooms, and two in
 // each other room.
-func (c *simUsers) senderOf(room, n int) *people.Person {
+func (c *simUsers) senderOf(room, n int) *simuser.Person {
 	if room >= 2 {
 		n = room + n%2
 	}
 	return c.senders[n%len(c.senders)]
 }
 
-func (c *simUsers) all() []*people.Person { return append(slices.Clone(c.senders), c.reader) }
+func (c *simUsers) all() []*simuser.Person { return append(slices.Clone(c.senders), c.reader) }
 
 // enter joins all users to their rooms.
 func (c *simUsers) enter(ctx context.Context) error {

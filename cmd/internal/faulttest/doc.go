@@ -3,7 +3,7 @@
 // see package twin. Read run.go first.
 //
 // Execute starts shards and routers with failpoints enabled and, on request, NATS servers. It then starts the load:
-// rooms with readers, and with writers that send at a fixed rate (package people). One room has a retention of two
+// rooms with readers, and with writers that send at a fixed rate (package simuser). One room has a retention of two
 // seconds. Everything that the users do and observe goes into one history.
 //
 // Next come the phases of a schedule, which is generated from a seed. A phase has one or more episodes. An episode is

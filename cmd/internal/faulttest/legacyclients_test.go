@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 )
 
@@ -88,7 +88,7 @@ func (o *originals) end(session *client.Session) {
 	o.t.Helper()
 	o.stop()
 	o.wg.Wait()
-	all, err := people.ReadRoom(o.t.Context(), session, o.room)
+	all, err := simuser.ReadRoom(o.t.Context(), session, o.room)
 	if err != nil {
 		o.t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/checker"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 )
 
@@ -56,8 +56,8 @@ type Load struct {
 	stopWriters       context.CancelFunc
 	stopReaders       context.CancelFunc
 	writeCtx, readCtx context.Context
-	senders           []*people.Person // this and the next two fields cover the rooms in Rooms
-	listeners         []*people.Person
+	senders           []*simuser.Person // this and the next two fields cover the rooms in Rooms
+	listeners         []*simuser.Person
 	rawReaders        []*rawReader
 	restart           map[string]bool // names of the senders that restart periodically
 	editor            *editor
@@ -143,7 +143,7 @@ func (l *Load) start(ctx context.Context) (err error) {
 			}
 			r := l.listener(name, room, n == 3, rng)
 			enter(func(ctx context.Context) error { return r.Enter(ctx, room) })
-			stay := people.Stay{Least: time.Second, More: 8 * time.Second}
+			stay := simuser.Stay{Least: time.Second, More: 8 * time.Second}
 			if room == retentionRoom { // the reader misses messages that expire while it is away
 				stay.Away = 5 * retentionPeriod
 			}
@@ -172,8 +172,8 @@ func (l *Load) start(ctx context.Context) (err error) {
 // rng returns a new random source derived from the seed.
 func (l *Load) rng() *rand.Rand { return rand.New(rand.NewPCG(l.rand.Uint64(), 2)) }
 
-func (l *Load) person(name string) *people.Person {
-	return &people.Person{Name: name, Connect: l.connect, History: l.history}
+func (l *Load) person(name string) *simuser.Person {
+	return &simuser.Person{Name: name, Connect: l.connect, History: l.history}
 }
 
 func (l *Load) writersOf(room string) int {
@@ -185,27 +185,27 @@ func (l *Load) writersOf(room string) int {
 
 // beat returns the send schedule of the k-th writer of the i-th room. Rooms are staggered; otherwise all would send
 // at the same instant, and pauses would measure queueing in storage.
-func (l *Load) beat(i, k int) people.Schedule {
+func (l *Load) beat(i, k int) simuser.Schedule {
 	n := l.writersOf(l.Rooms()[i])
 	every := l.opts.Every * time.Duration(n)
 	if i == 0 {
 		every /= 4 // the hot room has four times a room's traffic
 	}
-	return people.Schedule{Every: every, Offset: l.opts.Every*time.Duration(i)/time.Duration(l.opts.Rooms+1) + every*time.Duration(k)/time.Duration(n)}
+	return simuser.Schedule{Every: every, Offset: l.opts.Every*time.Duration(i)/time.Duration(l.opts.Rooms+1) + every*time.Duration(k)/time.Duration(n)}
 }
 
 // startWriter makes w post to a room until the writers stop. If again is set, w also restarts every few seconds and
 // resends unacknowledged messages, as a restarted client does.
-func (l *Load) startWriter(w *people.Person, room string, beat people.Schedule, rng *rand.Rand, again bool) {
+func (l *Load) startWriter(w *simuser.Person, room string, beat simuser.Schedule, rng *rand.Rand, again bool) {
 	l.writers.Go(func() { w.PostLoop(l.writeCtx, room, beat, rng) })
 	if again {
-		l.startReconnecting(w, people.Stay{Least: time.Second, More: 8 * time.Second}, l.rng(), func() error { return l.joinWithQuietRoom(l.readCtx, w, room) })
+		l.startReconnecting(w, simuser.Stay{Least: time.Second, More: 8 * time.Second}, l.rng(), func() error { return l.joinWithQuietRoom(l.readCtx, w, room) })
 	}
 }
 
 // startReconnecting makes p disconnect and rejoin repeatedly until the writers stop. A rejoin is retried for as long
 // as faults prevent it.
-func (l *Load) startReconnecting(p *people.Person, stay people.Stay, rng *rand.Rand, enter func() error) {
+func (l *Load) startReconnecting(p *simuser.Person, stay simuser.Stay, rng *rand.Rand, enter func() error) {
 	l.writers.Go(func() {
 		p.ReconnectLoop(l.writeCtx, stay, rng, func() error { //nolint:errcheck // the run has ended
 			for {
@@ -221,7 +221,7 @@ func (l *Load) startReconnecting(p *people.Person, stay people.Stay, rng *rand.R
 
 // joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. Real users
 // are in several rooms, too.
-func (l *Load) joinWithQuietRoom(ctx context.Context, w *people.Person, room string) error {
+func (l *Load) joinWithQuietRoom(ctx context.Context, w *simuser.Person, room string) error {
 	quiet := l.newQuiet("q-" + w.Name)
 	if err := l.create(ctx, quiet); err != nil {
 		return err
@@ -264,7 +264,7 @@ func (l *Load) finishWriting() {
 	over, cancel := context.WithTimeout(l.readCtx, l.opts.Grace)
 	defer cancel()
 	for _, w := range l.senders {
-		for w.Unanswered() > 0 && people.Pause(over, 5*time.Millisecond) {
+		for w.Unanswered() > 0 && simuser.Pause(over, 5*time.Millisecond) {
 		}
 		if n := w.Unanswered(); n > 0 {
 			l.fail("I12 converges: %d messages of %s have no outcome after %s without a fault", n, w.Name, l.opts.Grace)

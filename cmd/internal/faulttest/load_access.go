@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 )
 
@@ -143,7 +143,7 @@ func (d *accessTest) checkAt(ctx context.Context, router string) error {
 		return err
 	}
 	defer s.Close() //nolint:errcheck // never fails
-	all, err := people.ReadRoom(ctx, s, d.room)
+	all, err := simuser.ReadRoom(ctx, s, d.room)
 	if err == nil {
 		err = d.check(all)
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 )
 
@@ -210,7 +210,7 @@ func (e *editor) hasReceived(seq uint64) bool {
 
 // checkFinal compares the room, as read through a new shard, with the deletions and with the reader's view.
 func (e *editor) checkFinal(ctx context.Context, s *client.Session) error {
-	all, err := people.ReadRoom(ctx, s, editRoom)
+	all, err := simuser.ReadRoom(ctx, s, editRoom)
 	if err != nil {
 		return err
 	}

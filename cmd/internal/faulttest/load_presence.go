@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 )
 
 // presenceGraceMillis is the minimum time for which a disconnected user is still listed as present.
@@ -13,7 +13,7 @@ const presenceGraceMillis = 5000
 
 // listener returns a user who reads a room with the SDK and checks its presence events. A slow listener occasionally
 // stops reading.
-func (l *Load) listener(name, room string, slow bool, rng *rand.Rand) *people.Person {
+func (l *Load) listener(name, room string, slow bool, rng *rand.Rand) *simuser.Person {
 	p := l.person(name)
 	p.Reads = true
 	l.listeners = append(l.listeners, p)

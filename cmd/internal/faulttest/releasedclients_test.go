@@ -12,7 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/child"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 )
 
 // portPeople is how many people releasedPeople has.
@@ -180,7 +180,7 @@ func (p *releasedTalk) end(session *client.Session) (served []string) {
 	if len(said) < portPeople {
 		p.t.Errorf("after a minute only %d people have answers to all that they said", len(said))
 	}
-	all, err := people.ReadRoom(p.t.Context(), session, "port")
+	all, err := simuser.ReadRoom(p.t.Context(), session, "port")
 	if err != nil {
 		p.t.Fatal(err)
 	}

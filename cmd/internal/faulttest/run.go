@@ -19,7 +19,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/checker"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
@@ -322,7 +322,7 @@ func (r *run) readBack(ctx context.Context) error {
 			discardEvents(s)
 			for room := range work {
 				limited, cancel := context.WithTimeout(ctx, startTimeout)
-				_, err := people.ReadBack(limited, s, room, r.history)
+				_, err := simuser.ReadBack(limited, s, room, r.history)
 				cancel()
 				errs[i] = errors.Join(errs[i], err)
 			}

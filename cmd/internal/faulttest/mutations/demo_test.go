@@ -13,7 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/demo"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
 )
 
@@ -58,7 +58,7 @@ func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 		}
 	}
 	for isInRoom := false; !isInRoom; {
-		records, err := people.ReadRoom(ctx, ada, demo.Room)
+		records, err := simuser.ReadRoom(ctx, ada, demo.Room)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/checker"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 )
 
 // Options configures a run.
@@ -139,7 +139,7 @@ func (c *cluster) startUsers(ctx, writing context.Context, wg *sync.WaitGroup) e
 			}
 			for _, r := range rooms {
 				every := 100*time.Millisecond + time.Duration(rng.Int64N(int64(600*time.Millisecond)))
-				beat, words := people.Schedule{Every: every, Offset: time.Duration(rng.Int64N(int64(every)))}, c.rng(rng.Uint64())
+				beat, words := simuser.Schedule{Every: every, Offset: time.Duration(rng.Int64N(int64(every)))}, c.rng(rng.Uint64())
 				wg.Go(func() { u.PostLoop(writing, r, beat, words) })
 			}
 		}
@@ -162,7 +162,7 @@ func (c *cluster) startUsers(ctx, writing context.Context, wg *sync.WaitGroup) e
 		return err
 	}
 	wg.Go(func() {
-		c.rejoinErr = guest.ReconnectLoop(writing, people.Stay{Least: time.Second, More: 3 * time.Second, Away: time.Second}, c.rng(0), func() error {
+		c.rejoinErr = guest.ReconnectLoop(writing, simuser.Stay{Least: time.Second, More: 3 * time.Second, Away: time.Second}, c.rng(0), func() error {
 			trying, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 			defer cancel()
 			return guest.Enter(trying, busy[:3]...)
@@ -224,7 +224,7 @@ func (c *cluster) readAll(ctx context.Context) error {
 	}
 	defer fresh.Close() //nolint:errcheck // never fails
 	for _, room := range c.rooms {
-		head, err := people.ReadBack(ctx, fresh, room.Name, c.history)
+		head, err := simuser.ReadBack(ctx, fresh, room.Name, c.history)
 		if err != nil {
 			return err
 		}

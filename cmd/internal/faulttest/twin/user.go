@@ -6,20 +6,20 @@ import (
 	"math/rand/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/people"
+	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/membership/membershiptest"
 )
 
 // user is a simulated user on a host of its own.
 type user struct {
-	*people.Person
+	*simuser.Person
 	host *membershiptest.Host
 }
 
 // addUser adds a user who is not connected yet.
 func (c *cluster) addUser(name string, reads bool) *user {
 	u := &user{host: c.network.Host()}
-	u.Person = &people.Person{Name: name, History: c.history, Reads: reads, Connect: func(ctx context.Context, name string) (*client.Session, error) {
+	u.Person = &simuser.Person{Name: name, History: c.history, Reads: reads, Connect: func(ctx context.Context, name string) (*client.Session, error) {
 		var at []string
 		for i := range routers {
 			at = append(at, c.current[fmt.Sprint("r", i+1)].addr)
