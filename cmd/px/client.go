@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 )
 
 func clientCommand() *cli.Command {
@@ -66,7 +67,7 @@ func runClient(c *cli.Context) error {
 		fmt.Println("the configuration is fine")
 		return nil
 	}
-	opts := tui.Options{ShowConnectPage: c.Bool("connect"), Command: selfCommand(), MinTimeout: clientTimeout()}
+	opts := tui.Options{ShowConnectPage: c.Bool("connect"), Command: service.SelfCommand(), MinTimeout: clientTimeout()}
 	warn := func(err error) { // The client still starts.
 		opts.Warning = strings.TrimPrefix(opts.Warning+"; "+err.Error(), "; ")
 	}
@@ -86,7 +87,7 @@ func runClient(c *cli.Context) error {
 		config.User = c.String("user")
 	}
 	if config.Log != "" {
-		log, err := openLogFile(config.Log, maxLogFile)
+		log, err := service.OpenLogFile(config.Log, service.MaxLogFile)
 		if err != nil {
 			warn(fmt.Errorf("log: %w", err))
 		} else {
@@ -167,7 +168,7 @@ func whyNoScreen() string {
 func clientOptions(c *cli.Context, router string) tui.Options {
 	trust, _ := trustSource(c) //nolint:errcheck // the members have read the file
 	config, err := profile.LoadConfig("")
-	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: selfCommand(), MinTimeout: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
+	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: service.SelfCommand(), MinTimeout: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
 	if opts.User == "" {
 		opts.User = config.User
 	}

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -48,7 +49,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 	}
 	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
-		return errInterrupted
+		return service.ErrInterrupted
 	}
 	return err
 }
@@ -59,7 +60,7 @@ func registerCommandLine(c *cli.Context, routers, user string) string {
 	if err != nil {
 		trust = c.String("tls-ca")
 	}
-	return tui.RewriteCommands(selfCommand(), routers, trust, "px people claim "+user)
+	return tui.RewriteCommands(service.SelfCommand(), routers, trust, "px people claim "+user)
 }
 
 // registerAndConnect registers the name that the user typed on the first run, and logs in. If the key cannot be saved
@@ -95,7 +96,7 @@ func askName(ctx context.Context, in *bufio.Reader) (string, error) {
 	for {
 		fmt.Fprint(os.Stderr, "Which name will you use? (leave it empty to be a guest this time) ")
 		line, err := readAnswer(ctx, in)
-		if err != nil && !errors.Is(err, errInterrupted) {
+		if err != nil && !errors.Is(err, service.ErrInterrupted) {
 			err = fmt.Errorf("no name was given: %w", err)
 		}
 		if err != nil {

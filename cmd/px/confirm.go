@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 )
 
 // errDryRun stops a command with --dry-run before its first change. The command exits with status 0.
@@ -93,7 +94,7 @@ func confirmInteractive(ctx context.Context, question string) error {
 // readYes reads the answer to a prompt, and returns an error unless it is yes.
 func readYes(ctx context.Context, in io.Reader) error {
 	answer, err := readAnswer(ctx, bufio.NewReader(in))
-	if errors.Is(err, errInterrupted) {
+	if errors.Is(err, service.ErrInterrupted) {
 		return err
 	}
 	if answer = strings.ToLower(strings.TrimSpace(answer)); answer == "y" || answer == "yes" {
@@ -102,7 +103,7 @@ func readYes(ctx context.Context, in io.Reader) error {
 	return errors.New("nothing was done")
 }
 
-// readAnswer reads one line of user input. It returns errInterrupted if ctx is cancelled first.
+// readAnswer reads one line of user input. It returns service.ErrInterrupted if ctx is cancelled first.
 func readAnswer(ctx context.Context, in *bufio.Reader) (line string, err error) {
 	type answer struct {
 		line string
@@ -115,7 +116,7 @@ func readAnswer(ctx context.Context, in *bufio.Reader) (line string, err error) 
 	}()
 	select {
 	case <-ctx.Done():
-		return "", errInterrupted
+		return "", service.ErrInterrupted
 	case a := <-read:
 		return a.line, a.err
 	}

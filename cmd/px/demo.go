@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/demo"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -65,9 +66,9 @@ func runDemo(c *cli.Context) (err error) {
 	}
 	withClient := !c.Bool("no-client") && whyNoScreen() == ""
 	if withClient {
-		neverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
+		service.NeverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {
-		becomeService(c.Context, func() {})
+		service.HandleReload(c.Context, func() {})
 		opts.OnReport = func(text string) { fmt.Println(tui.Clean(text)) }
 	}
 	fmt.Fprintln(os.Stderr, "px: starting five shards, a router and simulated people")
@@ -76,7 +77,7 @@ func runDemo(c *cli.Context) (err error) {
 		return ignoreCanceled(c.Context, err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	hints := demoHints(d, selfCommand())
+	hints := demoHints(d, service.SelfCommand())
 	if !withClient {
 		fmt.Printf("ready demo client=%s data=%s\n%s\n%s\n", d.Router, d.Data, hints.AccessInstructions, hints.MonitorInstructions)
 		return d.Run(c.Context)
@@ -118,7 +119,7 @@ func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Dem
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
 		Config: config, Routers: []string{d.Router}, Room: demo.Room, RunsCluster: true, Demo: &hints, Public: d.Public, SSH: publicSSH(d.SSH, d.Public),
-		Command: selfCommand(), NoColor: os.Getenv("NO_COLOR"),
+		Command: service.SelfCommand(), NoColor: os.Getenv("NO_COLOR"),
 		User: cmp.Or(user, config.User, profile.LastUser(), loginName()),
 	}
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 )
@@ -91,7 +92,7 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	s, err := connect(ctx, opts)
 	notice.Stop()
 	if err != nil && c.Context.Err() != nil {
-		return nil, errInterrupted
+		return nil, service.ErrInterrupted
 	}
 	var login *client.LoginError
 	if errors.As(err, &login) {
@@ -122,7 +123,7 @@ func routerHint(tried []string) string {
 	case trust == profile.TrustSystem:
 		return hint + "; px client last used --router " + last + " --tls"
 	case trust != "":
-		return hint + "; px client last used --router " + last + " --tls-ca " + shellQuote(trust)
+		return hint + "; px client last used --router " + last + " --tls-ca " + service.ShellQuote(trust)
 	}
 	return hint + "; px client last used --router " + last
 }
@@ -239,7 +240,7 @@ func askWithTimeout(c *cli.Context, room string, ask func(context.Context) error
 	defer cancel()
 	switch err := ask(ctx); {
 	case err != nil && c.Context.Err() != nil:
-		return errInterrupted
+		return service.ErrInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		var refused *client.RefusedError
 		if errors.As(err, &refused) && refused.Code != comms.CodeNoShard { // For CodeNoShard, the message below is clearer.

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -81,7 +82,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	})
 	if err != nil && c.Context.Err() != nil {
 		fmt.Fprintf(os.Stderr, "px: %s %s; px status shows it\n", name, fate)
-		return errInterrupted
+		return service.ErrInterrupted
 	}
 	return explainSecret(c, name, err)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 )
 
 // Exit codes.
@@ -22,12 +23,10 @@ const (
 // errUsage marks command-line errors.
 var errUsage = errors.New("usage")
 
-// errInterrupted is returned by a command that stopped cleanly after a signal.
-var errInterrupted = errors.New("interrupted")
-
 func main() {
-	applyTimeZone()
-	ctx, cancel := withSignals(context.Background())
+	service.ApplyTimeZone()
+	ctx, editing := tui.WithEditor(context.Background())
+	ctx, cancel := service.WithSignals(ctx, editing, exitInterrupted)
 	defer cancel()
 	app := newApp()
 	args, err := flagsFirst(app, os.Args)
@@ -45,7 +44,7 @@ func exitCode(ctx context.Context, err error, to io.Writer) int {
 	switch {
 	case err == nil, errors.Is(err, errDryRun):
 		return 0
-	case errors.Is(err, errInterrupted), errors.Is(err, context.Canceled) && ctx.Err() != nil:
+	case errors.Is(err, service.ErrInterrupted), errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return exitInterrupted
 	}
 	fmt.Fprintln(to, "px:", tui.Clean(err.Error())) // Part of the text may come from a server.

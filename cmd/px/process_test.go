@@ -24,7 +24,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -54,7 +54,7 @@ const commandPatience = time.Minute
 func TestMain(m *testing.M) {
 	natstest.Main()
 	// Else each of px's servers would start twice, to relax its timers: it has those of this process.
-	app.RelaxTimers()
+	service.RelaxTimers()
 	testflag.Set("test.parallel", fmt.Sprint(6*runtime.NumCPU())) //nolint:errcheck // a number; the command line comes later and wins
 	// Variables for the tester's own cluster must not reach the tests' processes.
 	for _, v := range os.Environ() {

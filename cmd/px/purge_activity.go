@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -74,7 +75,7 @@ func (p *purge) undo(ctx context.Context, names map[string]bool, factsFor func(r
 		select {
 		case <-time.After(time.Until(known)):
 		case <-ctx.Done():
-			return errInterrupted
+			return service.ErrInterrupted
 		}
 	}
 }

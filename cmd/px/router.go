@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 )
 
 func routerCommand() *cli.Command {
@@ -25,7 +26,7 @@ func routerCommand() *cli.Command {
 			if err := noArgs(c); err != nil {
 				return err
 			}
-			becomeService(c.Context, func() {})
+			service.HandleReload(c.Context, func() {})
 			cfg, err := nodeConfig(c, os.Stderr)
 			if err != nil {
 				return err
@@ -40,7 +41,7 @@ func routerCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			becomeService(c.Context, r.Reload)
+			service.HandleReload(c.Context, r.Reload)
 			return serve(c.Context, r.Ready(), func() { printRouter(r) }, r.Run)
 		},
 	}

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -166,7 +167,7 @@ func (s *rotation) dropFormer() error {
 	}
 	select {
 	case <-s.c.Context.Done():
-		return errInterrupted
+		return service.ErrInterrupted
 	case <-time.After(ticketRenewalTime):
 	}
 	return s.save(comms.SecretDrop, membership.Secret{Present: s.secret.Present})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -47,7 +48,7 @@ func (s *rotation) await(do string, wanted func(fingerprints string) bool) error
 		}
 		select {
 		case <-s.c.Context.Done():
-			return errInterrupted
+			return service.ErrInterrupted
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -121,7 +122,7 @@ func runSend(c *cli.Context) error {
 		switch {
 		case c.Context.Err() != nil:
 			fmt.Fprintln(c.App.ErrWriter, "px: interrupted: nothing was sent")
-			return errInterrupted
+			return service.ErrInterrupted
 		case errors.Is(context.Cause(ctx), client.ErrAnotherCluster):
 			return fmt.Errorf("%w: nothing was sent", context.Cause(ctx))
 		case ctx.Err() != nil:

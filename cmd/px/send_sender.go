@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -241,7 +242,7 @@ func (s *sender) abortError() error {
 	}
 	if s.c.Context.Err() != nil {
 		fmt.Fprintln(s.c.App.ErrWriter, "px:", tui.Clean(err.Error()))
-		return errInterrupted
+		return service.ErrInterrupted
 	}
 	return err
 }

@@ -3,11 +3,15 @@ package main
 import (
 	"context"
 	"errors"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 )
 
 // serve runs a node until it stops. It calls printReady once the node is ready.
@@ -18,26 +22,26 @@ func serve(ctx context.Context, ready <-chan struct{}, printReady func(), run fu
 	select {
 	case <-ready:
 		printReady()
-		notifySystemd()
+		service.NotifySystemd()
 	case err := <-done:
 		return ignoreCanceled(ctx, err)
 	}
 	return ignoreCanceled(ctx, <-done)
 }
 
-// relaxTimers must run before a server opens anything, because app.RelaxTimers may re-execute the process.
+// relaxTimers must run before a server opens anything, because service.RelaxTimers may re-execute the process.
 func relaxTimers(c *cli.Context) error {
 	if c.Context.Err() == nil { // Re-executing would lose a signal that has already arrived.
-		app.RelaxTimers()
+		service.RelaxTimers()
 	}
 	return nil
 }
 
-// returnMemory runs app.ReturnMemory until the returned function is called.
+// returnMemory runs service.ReturnMemory until the returned function is called.
 func returnMemory(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	wg.Go(func() { app.ReturnMemory(ctx) })
+	wg.Go(func() { service.ReturnMemory(ctx) })
 	return func() {
 		cancel()
 		wg.Wait()
@@ -50,4 +54,41 @@ func ignoreCanceled(ctx context.Context, err error) error {
 		return nil
 	}
 	return err
+}
+
+// commandLine reconstructs the running command with every flag that was set on the command line or in the
+// environment. Passwords are redacted, and store replaces the value of --log.
+func commandLine(c *cli.Context, store string) string {
+	line := "px " + c.Command.Name
+	if os.Getenv("PX_SECRET") != "" {
+		line = "PX_SECRET=... " + line
+	}
+	for _, f := range c.Command.Flags {
+		name := f.Names()[0]
+		if !c.IsSet(name) {
+			continue
+		}
+		values := []string{c.String(name)}
+		switch f := f.(type) {
+		case *cli.BoolFlag:
+			if values = nil; c.Bool(name) {
+				line += " --" + name
+			}
+		case *cli.StringSliceFlag:
+			values = c.StringSlice(name)
+		case *cli.StringFlag:
+			if isPath := strings.Contains(f.Usage, "`FILE`") || strings.Contains(f.Usage, "`DIR`"); isPath && values[0] != "" {
+				values[0], _ = filepath.Abs(values[0]) //nolint:errcheck // px has found the file
+			}
+		}
+		for _, value := range values {
+			if name == "log" && value != "" {
+				value = store
+			} else if u, err := url.Parse(value); err == nil && u.User != nil {
+				value = u.Redacted()
+			}
+			line += " --" + name + " " + service.ShellQuote(value)
+		}
+	}
+	return line
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 )
 
 func shardCommand() *cli.Command {
@@ -22,13 +23,13 @@ func shardCommand() *cli.Command {
 			if err := cmp.Or(noArgs(c), requireFlag(c, "name")); err != nil {
 				return err
 			}
-			becomeService(c.Context, func() {})
+			service.HandleReload(c.Context, func() {})
 			cfg, err := nodeConfig(c, os.Stderr)
 			if err != nil {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.ShardsOnly = c.String("name"), c.String("listen"), true
-			cfg.RestartCommand = restartCommand(commandLine(c, cfg.StoreLocation()))
+			cfg.RestartCommand = service.RestartCommand(commandLine(c, cfg.StoreLocation()))
 			log, err := app.OpenLog(cfg)
 			if err != nil {
 				return ignoreCanceled(c.Context, err)
@@ -38,7 +39,7 @@ func shardCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			becomeService(c.Context, s.Reload)
+			service.HandleReload(c.Context, s.Reload)
 			return serve(c.Context, s.Ready(), func() { printShard(s) }, s.Run)
 		},
 	}

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/textfile"
@@ -49,7 +50,7 @@ func runSSH(c *cli.Context) error {
 	if err := noArgs(c); err != nil {
 		return err
 	}
-	becomeService(c.Context, func() {})
+	service.HandleReload(c.Context, func() {})
 	debug.SetGCPercent(sshGCPercent)
 	opts := gateway.Options{MaxSessions: c.Int("places"), Public: c.String("advertise")}
 	if opts.MaxSessions < 1 {
@@ -71,7 +72,7 @@ func runSSH(c *cli.Context) error {
 	}
 	return ignoreCanceled(c.Context, server.run(c.Context, func(ready string) {
 		fmt.Println(ready)
-		notifySystemd()
+		service.NotifySystemd()
 	}))
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/cmd/internal/stress"
 )
 
@@ -137,7 +138,7 @@ func runStress(c *cli.Context) error {
 	}
 	result, err := stress.Run(c.Context, dialect, p, opts)
 	if c.Context.Err() != nil && errors.Is(err, context.Canceled) {
-		err = errInterrupted
+		err = service.ErrInterrupted
 	}
 	line.clear()
 	if c.Bool("json") {

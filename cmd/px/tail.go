@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -194,7 +195,7 @@ func (t *tailer) follow() error {
 		case <-silent:
 			return shardTimeoutError(t.room)
 		case <-t.c.Context.Done():
-			return errInterrupted
+			return service.ErrInterrupted
 		case err := <-t.joined:
 			if err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -116,7 +117,7 @@ func (d *directTail) follow(ctx context.Context) error {
 	for printed := 0; ; {
 		select {
 		case <-d.c.Context.Done():
-			return errInterrupted
+			return service.ErrInterrupted
 		case err := <-d.failed:
 			return err
 		case <-outage.Due:

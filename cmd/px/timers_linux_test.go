@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 )
 
 // TestServersRelaxTheirTimers: all threads of a server, the runtime's own
@@ -50,7 +50,7 @@ func TestServersRelaxTheirTimers(t *testing.T) {
 				if errors.Is(err, syscall.EPERM) {
 					t.Skip("only root may read another process's timer slack")
 				}
-				if n, parseErr := strconv.Atoi(strings.TrimSpace(string(slack))); err != nil || parseErr != nil || n < app.TimerSlack {
+				if n, parseErr := strconv.Atoi(strings.TrimSpace(string(slack))); err != nil || parseErr != nil || n < service.TimerSlack {
 					t.Errorf("%s: slack %q (%v)", thread, slack, err)
 				}
 			}

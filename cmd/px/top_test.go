@@ -15,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -39,7 +40,7 @@ func TestTopInATerminal(t *testing.T) {
 	if err := ada.Join(patient(t), "general", nil); err != nil {
 		t.Fatal(err)
 	}
-	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", binary, first.addr("client"), second.addr("client"), shellQuote(dir)))
+	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", binary, first.addr("client"), second.addr("client"), service.ShellQuote(dir)))
 	w.seeText("#general")
 	w.typed("/general")
 	w.keys("Enter")
@@ -162,20 +163,6 @@ func TestTopBesideReleasedPrograms(t *testing.T) {
 		out, _, _ := px("top", "--router", router, "--data", dir, "#general")
 		return strings.Contains(out, "old runs an earlier px")
 	})
-}
-
-func TestStartOfAService(t *testing.T) {
-	t.Parallel()
-	for groups, want := range map[string]string{
-		"0::/system.slice/system-px\\x2dshard.slice/px-shard@s1.service\n":        "systemctl start px-shard@s1",
-		"0::/user.slice/user-1000.slice/user@1000.service/app.slice/px.service\n": "systemctl --user start px",
-		"2:cpu:/\n1:name=systemd:/system.slice/a\\x2db.service\n":                 `systemctl start 'a\x2db'`,
-		"0::/user.slice/user-1000.slice/session-3.scope\n":                        "",
-	} {
-		if got := systemdStartCommand(groups); got != want {
-			t.Errorf("%q: got %q, want %q", groups, got, want)
-		}
-	}
 }
 
 func TestStartCommandHasNoPasswords(t *testing.T) {

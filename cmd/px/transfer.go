@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -47,7 +48,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 			next = "what was written is no whole export"
 		}
 		fmt.Fprintln(os.Stderr, "px: interrupted:", next)
-		return errInterrupted
+		return service.ErrInterrupted
 	}
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/service"
 )
 
 func upCommand() *cli.Command {
@@ -39,14 +40,14 @@ func runUp(c *cli.Context) error {
 	withClient := !c.Bool("no-client") && whyNoScreen() == ""
 	logTo := io.Writer(os.Stderr)
 	if !withClient {
-		becomeService(c.Context, func() {})
+		service.HandleReload(c.Context, func() {})
 	} else {
-		neverSuspend() // Ctrl-Z in an editor would also stop the cluster.
+		service.NeverSuspend() // Ctrl-Z in an editor would also stop the cluster.
 		// The client draws on the terminal, so the log goes to a file.
 		if err := os.MkdirAll(c.String("data"), 0o700); err != nil {
 			return fmt.Errorf("data directory: %w", err)
 		}
-		f, err := openLogFile(filepath.Join(c.String("data"), "px.log"), maxLogFile)
+		f, err := service.OpenLogFile(filepath.Join(c.String("data"), "px.log"), service.MaxLogFile)
 		if err != nil {
 			return fmt.Errorf("log file: %w", err)
 		}
@@ -66,7 +67,7 @@ func runUp(c *cli.Context) error {
 		return ignoreCanceled(c.Context, err)
 	}
 	if !withClient {
-		becomeService(c.Context, up.Reload)
+		service.HandleReload(c.Context, up.Reload)
 	}
 	ctx, cancel := context.WithCancel(c.Context)
 	defer cancel()
@@ -88,7 +89,7 @@ func runUp(c *cli.Context) error {
 			printShard(s)
 		}
 		printRouter(up.Router)
-		notifySystemd()
+		service.NotifySystemd()
 	}
 	opts := clientOptions(c, up.Router.Addr())
 	sshAddress, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package app
+package service
 
 // RelaxTimers does nothing, because only Linux has a configurable timer slack.
 func RelaxTimers() {}

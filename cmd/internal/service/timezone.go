@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"os"
@@ -7,9 +7,9 @@ import (
 	_ "time/tzdata" // the zones, for systems without zone files, such as containers
 )
 
-// applyTimeZone applies TZ on systems without zone files. Go only does that itself if nothing uses local time before
+// ApplyTimeZone applies TZ on systems without zone files. Go only does that itself if nothing uses local time before
 // the embedded zone database is registered, and some packages do during initialization.
-func applyTimeZone() {
+func ApplyTimeZone() {
 	name := strings.TrimPrefix(os.Getenv("TZ"), ":")
 	if zone, err := time.LoadLocation(name); err == nil && name != "" && time.Local.String() == "UTC" {
 		time.Local = zone

@@ -1,13 +1,13 @@
-package main
+package service
 
 import (
 	"net"
 	"os"
 )
 
-// notifySystemd reports readiness to systemd if the unit has Type=notify. A rolling restart then stops the next shard
+// NotifySystemd reports readiness to systemd if the unit has Type=notify. A rolling restart then stops the next shard
 // only when this one can take over its rooms.
-func notifySystemd() {
+func NotifySystemd() {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {
 		return

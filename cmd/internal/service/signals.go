@@ -1,22 +1,24 @@
-package main
+package service
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/signal"
 	"sync/atomic"
 	"syscall"
 	"time"
-
-	"positivity-exchange/client/tui"
 )
+
+// ErrInterrupted is returned by work that stopped cleanly after a signal.
+var ErrInterrupted = errors.New("interrupted")
 
 // hangupKey is the context key of the SIGHUP handler.
 type hangupKey struct{}
 
-// withSignals returns a context that SIGINT, SIGTERM or SIGHUP cancels. A second signal exits immediately.
-func withSignals(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, editing := tui.WithEditor(ctx)
+// WithSignals returns a context that SIGINT, SIGTERM or SIGHUP cancels. A second signal exits immediately,
+// with exitCode. SIGINT is ignored while editing returns true, because an external editor then has the terminal.
+func WithSignals(ctx context.Context, editing func() bool, exitCode int) (context.Context, context.CancelFunc) {
 	reload := new(atomic.Pointer[func()])
 	ctx, cancel := context.WithCancel(context.WithValue(ctx, hangupKey{}, reload))
 	signals := make(chan os.Signal, 2)
@@ -34,16 +36,16 @@ func withSignals(ctx context.Context) (context.Context, context.CancelFunc) {
 			case !stopping:
 				cancel()
 			case s != syscall.SIGHUP: // A closed terminal sends SIGHUP twice.
-				os.Exit(exitInterrupted)
+				os.Exit(exitCode)
 			}
 		}
 	}()
 	return ctx, cancel
 }
 
-// becomeService makes SIGHUP call reload instead of stopping px, unless the terminal has closed. It also ignores
+// HandleReload makes SIGHUP call reload instead of stopping px, unless the terminal has closed. It also ignores
 // SIGPIPE, so that a server outlives the reader of its output, as in px up | head -1.
-func becomeService(ctx context.Context, reload func()) {
+func HandleReload(ctx context.Context, reload func()) {
 	signal.Ignore(syscall.SIGPIPE)
 	ctx.Value(hangupKey{}).(*atomic.Pointer[func()]).Store(&reload)
 }

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ func TestALogFileDoesNotGrowForEver(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "px.log")
 	const limit, records = 1000, 500
 	for i := range records {
-		l, err := openLogFile(path, limit)
+		l, err := OpenLogFile(path, limit)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestADeviceIsNoLogFileThatGrows(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		l, err := openLogFile(link, 10)
+		l, err := OpenLogFile(link, 10)
 		if err != nil {
 			t.Fatal(err)
 		}

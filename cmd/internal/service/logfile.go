@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"fmt"
@@ -6,19 +6,19 @@ import (
 	"path/filepath"
 )
 
-// maxLogFile is the size in bytes at which a log file is rotated.
-const maxLogFile = 10 << 20
+// MaxLogFile is the size in bytes at which a log file is rotated.
+const MaxLogFile = 10 << 20
 
-// logFile is an append-only log file with rotation. A full file is renamed with the suffix .1, replacing the previous
+// LogFile is an append-only log file with rotation. A full file is renamed with the suffix .1, replacing the previous
 // one. It is not safe for concurrent use; the slog handler writes one record at a time.
-type logFile struct {
+type LogFile struct {
 	*os.File
 	path  string
 	size  int64
 	limit int64 // 0: not a regular file, so never rotated
 }
 
-func openLogFile(path string, limit int64) (*logFile, error) {
+func OpenLogFile(path string, limit int64) (*LogFile, error) {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
@@ -26,7 +26,7 @@ func openLogFile(path string, limit int64) (*logFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &logFile{File: f, path: path}
+	l := &LogFile{File: f, path: path}
 	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
 		l.size, l.limit = info.Size(), limit
 	}
@@ -34,7 +34,7 @@ func openLogFile(path string, limit int64) (*logFile, error) {
 }
 
 // Write appends a record, after rotating the file if the record would exceed the limit.
-func (l *logFile) Write(b []byte) (int, error) {
+func (l *LogFile) Write(b []byte) (int, error) {
 	if l.limit > 0 && l.size > 0 && l.size+int64(len(b)) > l.limit {
 		if err := l.rotate(); err != nil {
 			return 0, err
@@ -46,10 +46,10 @@ func (l *logFile) Write(b []byte) (int, error) {
 }
 
 // Close closes the current file.
-func (l *logFile) Close() error { return l.File.Close() }
+func (l *LogFile) Close() error { return l.File.Close() }
 
 // rotate starts a new file. If the old one cannot be renamed, it is truncated.
-func (l *logFile) rotate() error {
+func (l *LogFile) rotate() error {
 	l.Close() //nolint:errcheck // what was written is in; some systems rename no open file
 	flags := os.O_CREATE | os.O_APPEND | os.O_WRONLY
 	if os.Rename(l.path, l.path+".1") != nil {

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"os"
@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// selfCommand returns the command that a user types to run this program again. It is "px" if PATH resolves that to
+// SelfCommand returns the command that a user types to run this program again. It is "px" if PATH resolves that to
 // this executable.
-func selfCommand() string {
+func SelfCommand() string {
 	self, err := os.Executable()
 	if err != nil {
 		return "px"

@@ -1,0 +1,47 @@
+package service
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// RestartCommand returns the hint that px top shows for restarting this process: command, or the systemctl command if
+// systemd started the process, followed by the host name.
+func RestartCommand(command string) string {
+	if os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid()) {
+		groups, _ := os.ReadFile("/proc/self/cgroup") //nolint:errcheck // then the command itself is told
+		if start := systemdStartCommand(string(groups)); start != "" {
+			command = start
+		}
+	}
+	if host, err := os.Hostname(); err == nil {
+		command += "  # on " + host
+	}
+	return command
+}
+
+// systemdStartCommand returns the systemctl command for the service named in groups, the content of
+// /proc/self/cgroup. It returns "" if there is no such service.
+func systemdStartCommand(groups string) string {
+	for _, group := range strings.Fields(groups) {
+		switch unit, isService := strings.CutSuffix(path.Base(group), ".service"); {
+		case !isService:
+		case strings.Contains(group, "/user@"):
+			return "systemctl --user start " + ShellQuote(unit)
+		default:
+			return "systemctl start " + ShellQuote(unit)
+		}
+	}
+	return ""
+}
+
+// ShellQuote quotes word for a POSIX shell, if necessary.
+func ShellQuote(word string) string {
+	if regexp.MustCompile(`^[\w@%+=:,./-]+$`).MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
