@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // TestCommentsAreLeftOut, which zsh passes on, but a text may have a # of its own.
@@ -15,7 +17,7 @@ func TestCommentsAreLeftOut(t *testing.T) {
 		"px send --room go # 5 is alive":              "px send --room go # 5 is alive",
 		"px search go # 5":                            "px search go # 5",
 	} {
-		if got, err := flagsFirst(newApp(), strings.Fields(line)); err != nil || strings.Join(got, " ") != want {
+		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(line)); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s: got %q, %v; want %s", line, got, err, want)
 		}
 	}

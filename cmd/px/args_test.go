@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 func TestFlagsMayStandBehindArguments(t *testing.T) {
@@ -27,13 +29,13 @@ func TestFlagsMayStandBehindArguments(t *testing.T) {
 		"px fly high --router x":                     "px fly high --router x",
 		"px send --room go a -- --room rust --fly b": "px send --room go a -- --room rust --fly b",
 	} {
-		if got, err := flagsFirst(newApp(), strings.Fields(in)); err != nil || !slices.Equal(got, strings.Fields(want)) {
+		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); err != nil || !slices.Equal(got, strings.Fields(want)) {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
 		}
 	}
 	// Neither left out of the text in silence, nor sent.
 	for _, in := range []string{"px send --room go try px tail --room rust", "px send --room go hello --router=a:1"} {
-		if got, err := flagsFirst(newApp(), strings.Fields(in)); !errors.Is(err, errUsage) {
+		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); !errors.Is(err, cmdline.ErrUsage) {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
 		}
 	}

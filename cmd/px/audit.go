@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -23,12 +24,12 @@ func auditCommand() *cli.Command {
 			"comes from an appointed operator.\n\n" +
 			"With --user it takes the name of an operator, else the cluster's secret. --json prints an object a line: seq, t\n" +
 			"(milliseconds since 1970), u, device, c (what was done), why.",
-		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object a line"),
+		Flags: append(secretFlags(), routerFlag(), cmdline.JSONFlag("print an object a line"),
 			&cli.IntFlag{Name: "last", Value: 100, Usage: "print the `N` newest"},
 			&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you are an operator"}),
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() || c.Int("last") < 1 {
-				return usagef("px audit takes no argument, and --last a number from 1 on")
+				return cmdline.Usagef("px audit takes no argument, and --last a number from 1 on")
 			}
 			acts, err := readAuditLog(c, c.Int("last"))
 			if err != nil {

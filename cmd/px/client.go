@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -21,22 +22,22 @@ func clientCommand() *cli.Command {
 	return &cli.Command{
 		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS]\nexample: px client --user ada --room general",
 		Flags: []cli.Flag{
-			flag("router", "", "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas (default: the configuration's, else the last one, at first localhost:8080)"),
-			flag("user", "", "`NAME` to use this time (default: the configuration's, else the one given at the first start; a guest's if input is not a terminal)"),
-			flag("room", "", "`ROOM` to open (default: the one open last; at the first start the configuration's)"),
-			boolFlag("connect", "ask for your name and the server first"),
-			boolFlag("plain", "print plain lines instead of drawing a screen, for screen readers and pipes"),
-			flag("config", "", "configuration `FILE` (default: "+profile.ConfigPath()+")"),
-			flag("profile", "", "use the settings of [profiles.`NAME`] in the configuration"),
-			boolFlag("check-config", "check the configuration and exit"),
-			boolFlag("print-config", "print a sample configuration with all settings and their defaults, and exit"),
+			cmdline.StringFlag("router", "", "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas (default: the configuration's, else the last one, at first localhost:8080)"),
+			cmdline.StringFlag("user", "", "`NAME` to use this time (default: the configuration's, else the one given at the first start; a guest's if input is not a terminal)"),
+			cmdline.StringFlag("room", "", "`ROOM` to open (default: the one open last; at the first start the configuration's)"),
+			cmdline.BoolFlag("connect", "ask for your name and the server first"),
+			cmdline.BoolFlag("plain", "print plain lines instead of drawing a screen, for screen readers and pipes"),
+			cmdline.StringFlag("config", "", "configuration `FILE` (default: "+profile.ConfigPath()+")"),
+			cmdline.StringFlag("profile", "", "use the settings of [profiles.`NAME`] in the configuration"),
+			cmdline.BoolFlag("check-config", "check the configuration and exit"),
+			cmdline.BoolFlag("print-config", "print a sample configuration with all settings and their defaults, and exit"),
 		},
 		Action: runClient,
 	}
 }
 
 func runClient(c *cli.Context) error {
-	if err := noArgs(c); err != nil {
+	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
 	if c.Bool("print-config") {

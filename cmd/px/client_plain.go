@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -95,7 +96,7 @@ func registerAndConnect(ctx context.Context, opts client.Options, claim string) 
 func askName(ctx context.Context, in *bufio.Reader) (string, error) {
 	for {
 		fmt.Fprint(os.Stderr, "Which name will you use? (leave it empty to be a guest this time) ")
-		line, err := readAnswer(ctx, in)
+		line, err := cmdline.ReadAnswer(ctx, in)
 		if err != nil && !errors.Is(err, service.ErrInterrupted) {
 			err = fmt.Errorf("no name was given: %w", err)
 		}

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -131,11 +132,11 @@ func TestWrongUsage(t *testing.T) {
 		"window and rate":  {[]string{"stress", "fanout", "--window", "1", "--rate", "1"}, ""},
 	} {
 		app := newApp()
-		args, err := flagsFirst(app, append([]string{"px"}, c.args...))
+		args, err := cmdline.FlagsFirst(app, append([]string{"px"}, c.args...))
 		if err == nil {
 			err = app.RunContext(t.Context(), args)
 		}
-		if size, _ := printed.Seek(0, io.SeekCurrent); !errors.Is(err, errUsage) || !strings.Contains(err.Error(), c.want) || size > 0 {
+		if size, _ := printed.Seek(0, io.SeekCurrent); !errors.Is(err, cmdline.ErrUsage) || !strings.Contains(err.Error(), c.want) || size > 0 {
 			t.Errorf("%s: ended with %v after %d bytes of output; want a word of %q", name, err, size, c.want)
 		}
 	}
@@ -173,7 +174,7 @@ func helpOf(t *testing.T, line string) string {
 	var out strings.Builder
 	app := newApp()
 	app.Writer = &out
-	args, err := flagsFirst(app, strings.Fields("px "+line))
+	args, err := cmdline.FlagsFirst(app, strings.Fields("px "+line))
 	if err == nil {
 		err = app.RunContext(t.Context(), args)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -18,9 +19,9 @@ func createCommand() *cli.Command {
 		Description: "--private makes a room that exists only for you and those whom you invite, and prints its whole name. It\n" +
 			"takes a name of your own: see px people.",
 		Flags: []cli.Flag{
-			routerFlag(), flag("description", "", "`TEXT` that describes the room"), boolFlag("private", "make a private room"),
-			flag("invite", "", "`NAMES` of people to invite to the private room, separated by commas"),
-			flag("user", "", "`NAME` of who makes the room, and owns it if it is a name of their own (default for a private room: the one in px client)"), keyFlag(),
+			routerFlag(), cmdline.StringFlag("description", "", "`TEXT` that describes the room"), cmdline.BoolFlag("private", "make a private room"),
+			cmdline.StringFlag("invite", "", "`NAMES` of people to invite to the private room, separated by commas"),
+			cmdline.StringFlag("user", "", "`NAME` of who makes the room, and owns it if it is a name of their own (default for a private room: the one in px client)"), keyFlag(),
 		},
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)
@@ -29,7 +30,7 @@ func createCommand() *cli.Command {
 			case c.Bool("private"):
 				return createPrivate(c, room)
 			case c.String("invite") != "":
-				err = usagef("--invite is for private rooms: add --private, or tell people the room's name")
+				err = cmdline.Usagef("--invite is for private rooms: add --private, or tell people the room's name")
 			}
 			if err != nil {
 				return err
@@ -49,7 +50,7 @@ func createPrivate(c *cli.Context, title string) error {
 	}
 	room := comms.NewPrivateRoom(title)
 	if err := comms.CheckRoomName(room); err != nil {
-		return usagef("%s is too long a name for a private room", title)
+		return cmdline.Usagef("%s is too long a name for a private room", title)
 	}
 	invited := strings.FieldsFunc(c.String("invite"), func(r rune) bool { return r == ',' || r == ' ' })
 	if err := checkAccountNames("--invite", invited...); err != nil {

@@ -9,10 +9,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // dataFlag returns the --data flag, which names the cluster's data directory.
-func dataFlag(usage string) cli.Flag { return flag("data", app.DefaultData(), usage) }
+func dataFlag(usage string) cli.Flag { return cmdline.StringFlag("data", app.DefaultData(), usage) }
 
 // resolveDataDir sets --data if it is empty, which happens when there is no home directory. It falls back to a
 // directory below the current one, but only if that exists: otherwise every working directory would get its own
@@ -26,10 +27,10 @@ func resolveDataDir(c *cli.Context) error {
 		_, err = os.Stat(here)
 	}
 	if err != nil {
-		return usagef("px %s needs --data DIR, or PX_DATA: there is no home directory for the data (HOME is not set)", c.Command.Name)
+		return cmdline.Usagef("px %s needs --data DIR, or PX_DATA: there is no home directory for the data (HOME is not set)", c.Command.Name)
 	}
 	fmt.Fprintf(os.Stderr, "px: there is no home directory (HOME is not set): using the data in the current one; name them from now on, --data %s\n", here)
-	return errors.Join(c.Set("data", here), os.Setenv(env("data"), here)) // The variable is needed if px re-executes itself.
+	return errors.Join(c.Set("data", here), os.Setenv(cmdline.EnvName("data"), here)) // The variable is needed if px re-executes itself.
 }
 
 // resolveDataDirEarly calls resolveDataDir for commands that always need the data directory. The other commands call

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -20,9 +21,9 @@ func deleteCommand() *cli.Command {
 			"The text is gone for all readers at once, and from the cluster's files within a day, but not from backups.\n" +
 			"With --user it is deleted in that name: by its author, or an owner of the room. Otherwise it takes the cluster's\n" +
 			"secret. In a terminal, px delete prompts for confirmation.",
-		Flags: append(slices.Concat(secretFlags(), confirmFlags()), routerFlag(), authorFlag(), keyFlag(),
-			flag("from", "", "`NAME` of the person whose messages are deleted"),
-			timeFlag("last", 0, "delete what --from has said in this `TIME`, such as 10m or 2d")),
+		Flags: append(slices.Concat(secretFlags(), cmdline.ConfirmFlags()), routerFlag(), authorFlag(), keyFlag(),
+			cmdline.StringFlag("from", "", "`NAME` of the person whose messages are deleted"),
+			cmdline.TimeFlag("last", 0, "delete what --from has said in this `TIME`, such as 10m or 2d")),
 		Action: runDelete,
 	}
 }
@@ -38,7 +39,7 @@ func runDelete(c *cli.Context) error {
 	case c.Args().Len() == 1 && from != "" && last > 0:
 		room, err = roomName(c.Args().First())
 	default:
-		err = usagef("px delete takes a room and a message's number, or a room, --from and --last; px delete --help shows examples")
+		err = cmdline.Usagef("px delete takes a room and a message's number, or a room, --from and --last; px delete --help shows examples")
 	}
 	if err != nil {
 		return err
@@ -95,9 +96,9 @@ func (d *deletion) confirmRecent(user string, last time.Duration) ([]uint64, err
 	since := time.Now().Add(-last)
 	seqs, err := client.SaidBy(d.room, user, since, d.history)
 	if err == nil {
-		err = confirm(d.c, "Do it?", fmt.Sprintf("this deletes all that %s posted in #%s in the last %s: %s", user, d.room, comms.InWords(last), count(len(seqs), "message")))
+		err = cmdline.Confirm(d.c, "Do it?", fmt.Sprintf("this deletes all that %s posted in #%s in the last %s: %s", user, d.room, comms.InWords(last), count(len(seqs), "message")))
 	}
-	if err == nil && prompts(d.c) { // A flood continues while the prompt is open.
+	if err == nil && cmdline.Prompts(d.c) { // A flood continues while the prompt is open.
 		return client.SaidBy(d.room, user, since, d.history)
 	}
 	return seqs, err
@@ -116,7 +117,7 @@ func (d *deletion) confirmMessage(seq uint64) (seqs []uint64, err error) {
 	for _, rec := range records {
 		seqs = append(seqs, rec.Seq)
 	}
-	return seqs, confirm(d.c, "Do it?", effect)
+	return seqs, cmdline.Confirm(d.c, "Do it?", effect)
 }
 
 // delete deletes messages from the room, in batches.

@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/demo"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -41,23 +42,23 @@ func demoCommand() *cli.Command {
 // checkDemo returns a usage error if other users could not connect with these options.
 func checkDemo(opts demo.Options) error {
 	if why := valueProblem("listen", opts.SSH); why != "" {
-		return usagef("--ssh %q: %s", opts.SSH, why)
+		return cmdline.Usagef("--ssh %q: %s", opts.SSH, why)
 	}
 	host, _, _ := net.SplitHostPort(opts.Listen) //nolint:errcheck // checkFlags has refused a wrong one
 	switch {
 	case opts.Public != "" && opts.Listen == "":
-		return usagef("--public says where friends reach --listen: add that")
+		return cmdline.Usagef("--public says where friends reach --listen: add that")
 	case opts.Public != "":
 		return checkPublic(opts.Public)
 	case opts.Listen != "" && (host == "" || net.ParseIP(host).IsUnspecified()):
-		return usagef("--listen %s is no address that friends can reach: name one of this machine, or add --public HOST:PORT", opts.Listen)
+		return cmdline.Usagef("--listen %s is no address that friends can reach: name one of this machine, or add --public HOST:PORT", opts.Listen)
 	}
 	return nil
 }
 
 func runDemo(c *cli.Context) (err error) {
 	opts := demo.Options{Listen: c.String("listen"), Public: c.String("public"), SSH: c.String("ssh")}
-	if err := cmp.Or(noArgs(c), checkDemo(opts)); err != nil {
+	if err := cmp.Or(cmdline.NoArgs(c), checkDemo(opts)); err != nil {
 		return err
 	}
 	program, err := os.Executable()

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -36,7 +37,7 @@ func addDevice(c *cli.Context, name string) error {
 // recoverUser prints a recovery code for a user who has lost all devices. It requires operator access. The account's
 // keys are revoked immediately, because someone else may have found a device.
 func recoverUser(c *cli.Context, name string) error {
-	if err := confirm(c, "Remove them?", "this removes all devices of "+name+", and prints a recovery code"); err != nil {
+	if err := cmdline.Confirm(c, "Remove them?", "this removes all devices of "+name+", and prints a recovery code"); err != nil {
 		return err
 	}
 	code := comms.NewDeviceCode()

@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
@@ -31,18 +32,18 @@ func requestTimeout() time.Duration {
 // clientTimeout returns PX_PATIENCE, or 0 if that is unset, so that interactive commands use their own, shorter
 // default.
 func clientTimeout() time.Duration {
-	if os.Getenv(env("patience")) == "" {
+	if os.Getenv(cmdline.EnvName("patience")) == "" {
 		return 0
 	}
 	return requestTimeout()
 }
 
 func parseRequestTimeout() (time.Duration, error) {
-	name := env("patience")
+	name := cmdline.EnvName("patience")
 	text := cmp.Or(os.Getenv(name), "10s")
 	d, err := time.ParseDuration(text)
 	if err != nil || d <= 0 {
-		return 0, usagef("%s %q: use a time such as 30s or 1m", name, text)
+		return 0, cmdline.Usagef("%s %q: use a time such as 30s or 1m", name, text)
 	}
 	return d, nil
 }
@@ -142,7 +143,7 @@ func explainLogin(e *client.LoginError, opts client.Options) error {
 
 // keyFlag returns the --key flag of commands that log in to an account.
 func keyFlag() cli.Flag {
-	return flag("key", "", "`FILE` with the key of that name, if it belongs to somebody (default: the one that px people claim has made)")
+	return cmdline.StringFlag("key", "", "`FILE` with the key of that name, if it belongs to somebody (default: the one that px people claim has made)")
 }
 
 // loginKey returns the user's private key, or nil for a guest.
@@ -157,7 +158,7 @@ func loginKey(c *cli.Context, user string, routers []string) (ed25519.PrivateKey
 func parseRouters(list string) ([]string, error) {
 	routers, err := client.ParseRouters(list)
 	if err != nil {
-		return nil, usagef("%s", err)
+		return nil, cmdline.Usagef("%s", err)
 	}
 	return routers, nil
 }
@@ -294,4 +295,11 @@ func printRefusal(c *cli.Context, room string, err error, codes ...string) bool 
 	}
 	fmt.Fprintf(c.App.ErrWriter, "px: #%s: %s; trying again\n", room, tui.Clean(refused.Error()))
 	return true
+}
+
+// defaultRouter is the address that commands use if no router is configured.
+const defaultRouter = "localhost:8080"
+
+func routerFlag() cli.Flag {
+	return cmdline.StringFlag("router", defaultRouter, "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas")
 }

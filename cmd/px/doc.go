@@ -5,7 +5,7 @@
 // client: cmd/internal/app runs cluster nodes, client/tui draws the screen, and package client provides the
 // connections.
 //
-// Start with main.go. main turns signals into context cancellation and calls flagsFirst, so that flags may follow
+// Start with main.go. main turns signals into context cancellation and calls FlagsFirst, so that flags may follow
 // arguments. The command-line library parses the flags, and checkFlags rejects invalid values before anything is
 // opened. The command's Action then runs, and main prints its error and chooses the exit code: 0 for success, 1 for
 // failure, 2 for a usage error and 130 for an interrupt.

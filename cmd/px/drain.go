@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -22,7 +23,7 @@ func drainCommand() *cli.Command {
 		Flags: append(secretFlags(), routerFlag()),
 		Action: func(c *cli.Context) error {
 			var report comms.StatusReport
-			err := query(c, oneArg(c), "", func(ctx context.Context, s *client.Session) (err error) {
+			err := query(c, cmdline.OneArg(c), "", func(ctx context.Context, s *client.Session) (err error) {
 				report, err = s.Status(ctx)
 				return err
 			})
@@ -55,7 +56,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		return m.Role == string(membership.RoleShard) && m.Name != name && m.State == string(membership.StateActive)
 	}) {
 		fmt.Fprintln(os.Stderr, "px: no other shard is active: the rooms wait until one comes")
-		if err := confirmInteractive(c.Context, "Drain "+name+" all the same, and end the service?"); err != nil {
+		if err := cmdline.ConfirmInteractive(c.Context, "Drain "+name+" all the same, and end the service?"); err != nil {
 			return err
 		}
 	}

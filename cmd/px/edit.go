@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/parts"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -21,7 +22,7 @@ func editCommand() *cli.Command {
 		Flags: []cli.Flag{routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() < 3 || c.String("user") == "" {
-				return usagef("px edit takes --user, a room, the message's number and its new text; px edit --help shows an example")
+				return cmdline.Usagef("px edit takes --user, a room, the message's number and its new text; px edit --help shows an example")
 			}
 			room, seq, err := messageArgs(c)
 			if err != nil {
@@ -33,7 +34,7 @@ func editCommand() *cli.Command {
 				err = cmp.Or(err, comms.CheckFact(comms.ChangeOf(seq, text)))
 			}
 			if err != nil {
-				return usagef("the text cannot be sent: %v", err)
+				return cmdline.Usagef("the text cannot be sent: %v", err)
 			}
 			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error { return s.Rewrite(ctx, room, seq, text) })
 		},
@@ -41,7 +42,9 @@ func editCommand() *cli.Command {
 }
 
 // authorFlag returns the --user flag of px edit and px delete.
-func authorFlag() cli.Flag { return flag("user", "", "`NAME` in which the message is changed") }
+func authorFlag() cli.Flag {
+	return cmdline.StringFlag("user", "", "`NAME` in which the message is changed")
+}
 
 // messageArgs parses the first two arguments as a room and a message's sequence number.
 func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
@@ -50,7 +53,7 @@ func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
 	}
 	seq, err = strconv.ParseUint(c.Args().Get(1), 10, 64)
 	if err != nil || seq == 0 || seq > comms.MaxSeq {
-		return "", 0, usagef("%q is no message's number: 1, 2, 3 ... count a room's messages", c.Args().Get(1))
+		return "", 0, cmdline.Usagef("%q is no message's number: 1, 2, 3 ... count a room's messages", c.Args().Get(1))
 	}
 	return room, seq, nil
 }

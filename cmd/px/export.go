@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -22,12 +23,12 @@ func exportCommand() *cli.Command {
 			Name: "leave-out", Usage: "skip partition `N`, whose file is damaged; may be repeated",
 		}),
 		Action: func(c *cli.Context) error {
-			if err := oneArg(c); err != nil {
+			if err := cmdline.OneArg(c); err != nil {
 				return err
 			}
 			for _, p := range c.IntSlice("leave-out") {
 				if p < 0 || p >= membership.Partitions {
-					return usagef("--leave-out %d: there are partitions 0 to %d", p, membership.Partitions-1)
+					return cmdline.Usagef("--leave-out %d: there are partitions 0 to %d", p, membership.Partitions-1)
 				}
 			}
 			return runTransfer(c, "exported", openExistingLog, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
@@ -25,7 +26,7 @@ func importCommand() *cli.Command {
 			if c.Bool("without-rest") {
 				return endImport(c)
 			}
-			if err := oneArg(c); err != nil {
+			if err := cmdline.OneArg(c); err != nil {
 				return err
 			}
 			in := os.Stdin
@@ -45,7 +46,7 @@ func importCommand() *cli.Command {
 
 // endImport finishes an interrupted import without loading the rest of its file.
 func endImport(c *cli.Context) error {
-	if err := noArgs(c); err != nil {
+	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
 	return runImport(c, "imported, without the rest:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -22,7 +23,7 @@ import (
 func restoreFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the export (default: the export's name plus .secret, if that file exists)"},
-		flag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else DIR/secret, which is generated if it is missing)"),
+		cmdline.StringFlag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else DIR/secret, which is generated if it is missing)"),
 	}
 }
 
@@ -64,7 +65,7 @@ func readBackupSecret(c *cli.Context) (membership.Secret, error) {
 	_, err = membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
 	if errors.Is(err, fs.ErrNotExist) && !hasExplicitSecret(c) {
 		if err = nil; c.String("log") != "" { // A generated secret would not reach the other hosts.
-			err = usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
+			err = cmdline.Usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
 		}
 	}
 	return former, err

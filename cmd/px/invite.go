@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 )
@@ -30,7 +31,7 @@ func runInvite(c *cli.Context) error {
 		}
 		return err
 	}
-	return usagef("px people invite takes no name; use px people invite, px people invite list or px people invite revoke ID")
+	return cmdline.Usagef("px people invite takes no name; use px people invite, px people invite list or px people invite revoke ID")
 }
 
 // listInvitations prints the open invitations of --user, or all of them for an operator.
@@ -86,7 +87,7 @@ func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
 func createInvitation(c *cli.Context) error {
 	places := c.Int("places")
 	if places < 1 || places > accounts.MaxInvitationUses {
-		return usagef("--places is 1 to %d", accounts.MaxInvitationUses)
+		return cmdline.Usagef("--places is 1 to %d", accounts.MaxInvitationUses)
 	}
 	code := comms.NewDeviceCode()
 	err := changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: places})

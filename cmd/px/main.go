@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -20,16 +21,13 @@ const (
 	exitInterrupted = 130
 )
 
-// errUsage marks command-line errors.
-var errUsage = errors.New("usage")
-
 func main() {
 	service.ApplyTimeZone()
 	ctx, editing := tui.WithEditor(context.Background())
 	ctx, cancel := service.WithSignals(ctx, editing, exitInterrupted)
 	defer cancel()
 	app := newApp()
-	args, err := flagsFirst(app, os.Args)
+	args, err := cmdline.FlagsFirst(app, os.Args)
 	if err == nil {
 		err = app.RunContext(ctx, args)
 	}
@@ -42,13 +40,13 @@ func main() {
 // was a dry run.
 func exitCode(ctx context.Context, err error, to io.Writer) int {
 	switch {
-	case err == nil, errors.Is(err, errDryRun):
+	case err == nil, errors.Is(err, cmdline.ErrDryRun):
 		return 0
 	case errors.Is(err, service.ErrInterrupted), errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return exitInterrupted
 	}
 	fmt.Fprintln(to, "px:", tui.Clean(err.Error())) // Part of the text may come from a server.
-	if errors.Is(err, errUsage) {
+	if errors.Is(err, cmdline.ErrUsage) {
 		return exitUsage
 	}
 	return exitFailed
@@ -75,11 +73,11 @@ func newApp() *cli.App {
 				return nil
 			}
 			if c.Args().Present() {
-				return fmt.Errorf("%w: there is no command %q; px --help lists them", errUsage, c.Args().First())
+				return fmt.Errorf("%w: there is no command %q; px --help lists them", cmdline.ErrUsage, c.Args().First())
 			}
 			return cli.ShowAppHelp(c)
 		},
-		OnUsageError: usageError,
+		OnUsageError: cmdline.OnUsageError,
 	}
 	withChecks(app.Commands)
 	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These log in as a guest by default.
@@ -91,7 +89,7 @@ func newApp() *cli.App {
 // withChecks makes the commands validate their flags before they run.
 func withChecks(commands []*cli.Command) []*cli.Command {
 	for _, command := range commands {
-		command.OnUsageError = usageError
+		command.OnUsageError = cmdline.OnUsageError
 		before := command.Before
 		command.Before = func(c *cli.Context) error {
 			err := checkFlags(c)
@@ -103,12 +101,4 @@ func withChecks(commands []*cli.Command) []*cli.Command {
 		command.HideHelpCommand = true // Otherwise "px where help" would print help instead of locating #help.
 	}
 	return commands
-}
-
-func usageError(c *cli.Context, err error, _ bool) error {
-	return fmt.Errorf("%w: %w; px COMMAND --help lists the flags", errUsage, explainFlagError(c.Command, err))
-}
-
-func usagef(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", errUsage, fmt.Sprintf(format, args...))
 }

@@ -1,13 +1,12 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // manualCommand returns px manual, which writes the man pages and completion scripts for distribution packages. It is
@@ -16,12 +15,12 @@ func manualCommand() *cli.Command {
 	return &cli.Command{
 		Name: "manual", Hidden: true, Usage: "write manual pages and completions for shells into a directory", UsageText: "px manual DIR",
 		Action: func(c *cli.Context) error {
-			if err := oneArg(c); err != nil {
+			if err := cmdline.OneArg(c); err != nil {
 				return err
 			}
 			app := newApp()
-			files := manualPages(app)
-			if err := addCompletions(files, app); err != nil {
+			files := cmdline.ManualPages(app)
+			if err := cmdline.AddCompletions(files, app); err != nil {
 				return err
 			}
 			for name, text := range files {
@@ -32,53 +31,4 @@ func manualCommand() *cli.Command {
 			return nil
 		},
 	}
-}
-
-// manualPages returns the man pages of px and of each command, keyed by file name. They have the same content as the
-// help. The library's own man pages would omit the descriptions.
-func manualPages(app *cli.App) map[string]string {
-	pages := map[string]string{}
-	var commands []string
-	for _, c := range app.Commands {
-		if c.Hidden {
-			continue
-		}
-		commands = append(commands, fmt.Sprintf("px-%s(1)\t%s", c.Name, c.Usage))
-		var flags []string
-		for _, f := range c.VisibleFlags() {
-			flags = append(flags, f.String())
-		}
-		pages["px-"+c.Name+".1"] = manualPage("px-"+c.Name, c.Usage, c.UsageText, c.Description, "OPTIONS", flags)
-	}
-	pages["px.1"] = manualPage("px", app.Usage, "px COMMAND [OPTIONS]", app.Description, "COMMANDS", commands)
-	return pages
-}
-
-// manualPage formats one man page. Each item is a term and its description, separated by a tab.
-func manualPage(name, usage, synopsis, description, heading string, items []string) string {
-	var page strings.Builder
-	fmt.Fprintf(&page, ".TH %s 1 \"\" \"Positivity Exchange\"\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n.nf\n%s\n.fi\n",
-		strings.ToUpper(name), name, escapeMan(usage), escapeMan(synopsis))
-	if description != "" {
-		fmt.Fprintf(&page, ".SH DESCRIPTION\n%s\n", formatManTables(escapeMan(description)))
-	}
-	fmt.Fprintf(&page, ".SH %s\n", heading)
-	for _, item := range items {
-		term, text, _ := strings.Cut(item, "\t")
-		fmt.Fprintf(&page, ".TP\n\\fB%s\\fP\n%s\n", escapeMan(term), escapeMan(text))
-	}
-	return page.String()
-}
-
-// formatManTables converts the tables in a description to tagged paragraphs, which man wraps to the terminal's width.
-func formatManTables(description string) string {
-	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // end of a table
-	description = regexp.MustCompile(`(?m)^ +(\S.*?) {2,}(\S)`).ReplaceAllString(description, ".TP\n$1\n$2")
-	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // continuation lines of a row
-	return strings.ReplaceAll(description, "\n\n", "\n.PP\n")
-}
-
-// escapeMan escapes the characters that man would interpret or replace with typographic ones.
-func escapeMan(text string) string {
-	return strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n.", "\n\\&.").Replace(text)
 }

@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // TestThePagesOfTheManualSayWhatTheHelpSays, with the rows of its tables as terms.
 func TestThePagesOfTheManualSayWhatTheHelpSays(t *testing.T) {
 	t.Parallel()
-	pages := manualPages(newApp())
+	pages := cmdline.ManualPages(newApp())
 	for page, want := range map[string]string{
 		"px.1":        "\n.TP\n\\fBpx\\-send(1)\\fP\nsend a message, or each line of standard input\n",
 		"px-send.1":   "\n.TP\n\\fB\\-\\-room ROOM\\fP\nROOM to send to [$PX_ROOM]\n",
@@ -34,7 +36,7 @@ func TestBashCompletes(t *testing.T) {
 		t.Skip("there is no bash here")
 	}
 	files := map[string]string{}
-	if err := addCompletions(files, newApp()); err != nil {
+	if err := cmdline.AddCompletions(files, newApp()); err != nil {
 		t.Fatal(err)
 	}
 	script := filepath.Join(t.TempDir(), "px.bash")

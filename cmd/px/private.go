@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -53,7 +54,7 @@ func accountName(c *cli.Context) (string, error) {
 	}
 	user := cmp.Or(c.String("user"), profile.LastUser())
 	if user == "" {
-		return "", usagef("px %s needs --user to know who you are", c.Command.Name)
+		return "", cmdline.Usagef("px %s needs --user to know who you are", c.Command.Name)
 	}
 	return user, nil
 }
@@ -62,7 +63,7 @@ func accountName(c *cli.Context) (string, error) {
 func checkAccountNames(flag string, names ...string) error {
 	for _, name := range names {
 		if err := comms.CheckOwnName(name); err != nil {
-			return usagef("%s: %s", flag, err)
+			return cmdline.Usagef("%s: %s", flag, err)
 		}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -63,7 +64,7 @@ func runPurge(c *cli.Context) error {
 	for i, name := range typed {
 		typed[i] = strings.ToLower(name) // Usernames are lower case.
 		if err := checkBlockable(typed[i]); err != nil {
-			return usagef("%s", err)
+			return cmdline.Usagef("%s", err)
 		}
 	}
 	return withPurge(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, p *purge) error {
@@ -92,7 +93,7 @@ func runPurge(c *cli.Context) error {
 		if len(typed) == 0 {
 			effects = append(effects, "in a young cluster, friends' names are new, too; px people out eve puts out eve alone")
 		}
-		if err := logAndConfirm(c, "Do it?", effects...); err != nil {
+		if err := cmdline.LogAndConfirm(c, "Do it?", effects...); err != nil {
 			return err
 		}
 		rejected, err := p.block(ctx, names)

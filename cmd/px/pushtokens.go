@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/shard/phone"
 )
 
@@ -13,10 +14,10 @@ import (
 func readPushTokens(path string, hosts *phone.Hosts) error {
 	text, err := os.ReadFile(path)
 	if failed, is := errors.AsType[*fs.PathError](err); is {
-		return usagef("cannot read --push-token-file: %v; give the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
+		return cmdline.Usagef("cannot read --push-token-file: %v; give the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
 	}
 	if err := hosts.SetTokens(string(text)); err != nil {
-		return usagef("--push-token-file: %v", err)
+		return cmdline.Usagef("--push-token-file: %v", err)
 	}
 	return nil
 }

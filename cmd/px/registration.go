@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 )
@@ -15,8 +16,8 @@ import (
 // registrationFlags returns the flags of px people door.
 func registrationFlags() []cli.Flag {
 	return []cli.Flag{
-		timeFlag("for", 0, "`TIME` after which the door opens again, such as 1h or 2d (default: never)"),
-		timeFlag("young", 24*time.Hour, "`AGE` at which names are not new any more"),
+		cmdline.TimeFlag("for", 0, "`TIME` after which the door opens again, such as 1h or 2d (default: never)"),
+		cmdline.TimeFlag("young", 24*time.Hour, "`AGE` at which names are not new any more"),
 	}
 }
 
@@ -33,7 +34,7 @@ func runRegistration(c *cli.Context) error {
 	}
 	door := accounts.Policy{State: c.Args().Get(1), MinAge: c.Duration("young"), For: c.Duration("for")}
 	if _, ok := accounts.ParsePolicy(door.String()); !ok || c.Args().Len() != 2 || door.MinAge <= 0 {
-		return usagef("px people door takes open, known, invited or shut; px people --help says what they mean")
+		return cmdline.Usagef("px people door takes open, known, invited or shut; px people --help says what they mean")
 	}
 	return changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.SetDoor, Value: door.String()})
 }
@@ -46,7 +47,7 @@ func describeRegistration(text string) string {
 	}
 	words := door.State
 	if door.State != accounts.PolicyClosed {
-		words += fmt.Sprintf(" (names are new until they are %s old)", shortDuration(door.MinAge))
+		words += fmt.Sprintf(" (names are new until they are %s old)", cmdline.ShortDuration(door.MinAge))
 	}
 	if !door.Until.IsZero() {
 		words += ", open again " + door.Until.Format("2006-01-02 15:04")

@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -47,24 +48,24 @@ func roomCommand() *cli.Command {
 		Name: "room", Usage: "show or change who owns a room, who is banned and who speaks",
 		UsageText:   "px room [OPTIONS] ROOM [WORD ...]\nexample: px room general ban eve 2d",
 		Description: roomHelp,
-		Flags:       slices.Concat(secretFlags(), []cli.Flag{routerFlag(), jsonFlag("print an object")}, operatorFlags(), confirmFlags()),
+		Flags:       slices.Concat(secretFlags(), []cli.Flag{routerFlag(), cmdline.JSONFlag("print an object")}, operatorFlags(), cmdline.ConfirmFlags()),
 		Action: func(c *cli.Context) error {
 			if !c.Args().Present() {
-				return usagef("px room takes a room; px room --help shows an example")
+				return cmdline.Usagef("px room takes a room; px room --help shows an example")
 			}
 			room, err := roomName(c.Args().First())
 			if err != nil {
 				return err
 			}
 			if c.Args().Len() == 1 {
-				if err := rejectDryRun(c, roomDryRuns); err != nil {
+				if err := cmdline.RejectDryRun(c, roomDryRuns); err != nil {
 					return err
 				}
 				return showRoom(c, room)
 			}
 			facts, err := state.ModerationFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
 			if err != nil {
-				return usagef("%s; px room --help lists what can be done", err)
+				return cmdline.Usagef("%s; px room --help lists what can be done", err)
 			}
 			if err := confirmRoomChange(c, room, facts[0]); err != nil {
 				return err
@@ -200,14 +201,14 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	case removes != "":
 		effect = "in #" + room + ", " + removes
 	default:
-		return rejectDryRun(c, roomDryRuns)
+		return cmdline.RejectDryRun(c, roomDryRuns)
 	}
 	if c.Bool("dry-run") { // A dry run fails like the real one if the room does not exist.
 		if _, err := roomFacts(c, room); err != nil {
 			return err
 		}
 	}
-	return confirm(c, "Do it?", effect)
+	return cmdline.Confirm(c, "Do it?", effect)
 }
 
 // changeRoom sets a fact of a room, as --user or with the cluster secret.
@@ -243,4 +244,21 @@ func printPageURL(ctx context.Context, s *client.Session, room string, fact comm
 	}
 	_, err = fmt.Println(address)
 	return err
+}
+
+// roomName validates a room name and strips an optional leading '#'.
+func roomName(typed string) (string, error) {
+	name := strings.TrimPrefix(typed, "#")
+	if err := comms.CheckRoomName(name); err != nil {
+		return "", cmdline.Usagef("%s", err)
+	}
+	return name, nil
+}
+
+// roomArg returns the room named by the command's only argument.
+func roomArg(c *cli.Context) (string, error) {
+	if err := cmdline.OneArg(c); err != nil {
+		return "", err
+	}
+	return roomName(c.Args().First())
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -18,10 +19,10 @@ func roomsCommand() *cli.Command {
 	return &cli.Command{
 		Name: "rooms", Usage: "list rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
 		Description: "--json prints an array of objects: name, description.",
-		Flags:       []cli.Flag{routerFlag(), flag("prefix", "", "only rooms whose names begin with `TEXT`"), jsonFlag("print an array of objects")},
+		Flags:       []cli.Flag{routerFlag(), cmdline.StringFlag("prefix", "", "only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print an array of objects")},
 		Action: func(c *cli.Context) error {
 			prefix := strings.TrimPrefix(c.String("prefix"), "#")
-			return query(c, cmp.Or(noArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
+			return query(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
 				type line struct {
 					Name        string `json:"name"`
 					Description string `json:"description"`
@@ -67,7 +68,7 @@ func checkPrefix(prefix string) error {
 		return nil
 	}
 	if err := comms.CheckRoomName(prefix); err != nil {
-		return usagef("no room's name begins so: %s", err)
+		return cmdline.Usagef("no room's name begins so: %s", err)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -18,12 +19,12 @@ func routerCommand() *cli.Command {
 		Name: "router", Usage: "run a router: it tells clients where a room is", UsageText: "px router [OPTIONS]\nexample: px router --listen 127.0.0.1:8080",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
-			flag("name", "", "`NAME` of the router (default: a random one)"),
-			flag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
-			flag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
+			cmdline.StringFlag("name", "", "`NAME` of the router (default: a random one)"),
+			cmdline.StringFlag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
+			cmdline.StringFlag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
 		}, append(routerAccessFlags(), nodeFlags()...)...),
 		Action: func(c *cli.Context) error {
-			if err := noArgs(c); err != nil {
+			if err := cmdline.NoArgs(c); err != nil {
 				return err
 			}
 			service.HandleReload(c.Context, func() {})

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -23,10 +24,10 @@ func searchCommand() *cli.Command {
 			"--json prints the same objects as px tail. A text that has a flag of px search goes behind a --, as\n" +
 			"in px search -- general --json.",
 		Flags: []cli.Flag{
-			routerFlag(), flag("user", "", "`NAME` to use (default: a guest name; in a private room, the one in px client)"), keyFlag(),
-			&cli.BoolFlag{Name: "all", Usage: "search all rooms", EnvVars: []string{env("all")}},
-			&cli.IntFlag{Name: "limit", Usage: "stop after `N` messages", DefaultText: "all", EnvVars: []string{env("limit")}},
-			jsonFlag("print an object for each message"),
+			routerFlag(), cmdline.StringFlag("user", "", "`NAME` to use (default: a guest name; in a private room, the one in px client)"), keyFlag(),
+			&cli.BoolFlag{Name: "all", Usage: "search all rooms", EnvVars: []string{cmdline.EnvName("all")}},
+			&cli.IntFlag{Name: "limit", Usage: "stop after `N` messages", DefaultText: "all", EnvVars: []string{cmdline.EnvName("limit")}},
+			cmdline.JSONFlag("print an object for each message"),
 		},
 		Action: runSearch,
 	}
@@ -36,7 +37,7 @@ func runSearch(c *cli.Context) error {
 	words, room := c.Args().Slice(), ""
 	if !c.Bool("all") {
 		if len(words) < 2 {
-			return usagef("px search takes a room and a text, or --all and a text; px search --help shows an example")
+			return cmdline.Usagef("px search takes a room and a text, or --all and a text; px search --help shows an example")
 		}
 		var err error
 		if room, err = roomName(words[0]); err != nil {
@@ -46,7 +47,7 @@ func runSearch(c *cli.Context) error {
 	}
 	text := strings.Join(words, " ")
 	if err := comms.CheckSearchText(text); err != nil {
-		return usagef("%s", err)
+		return cmdline.Usagef("%s", err)
 	}
 	s, err := connectFor(c.Context, c, room, client.Options{User: c.String("user"), EventBuffer: -1})
 	if err != nil {

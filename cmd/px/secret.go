@@ -12,6 +12,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -39,7 +40,7 @@ func secretCommand() *cli.Command {
 			word := c.Args().First()
 			step, known := rotationSteps[word]
 			if !known && word != "change" || c.Args().Len() != 1 {
-				return usagef("px secret takes change, new, use or drop; px secret --help says what they do")
+				return cmdline.Usagef("px secret takes change, new, use or drop; px secret --help says what they do")
 			}
 			o, err := newOperator(c)
 			if err != nil {
@@ -100,7 +101,7 @@ func (s *rotation) runStep(step rotationStep) error {
 // runAll runs all remaining steps.
 func (s *rotation) runAll() error {
 	if s.file == "" {
-		return usagef("px secret change is for a file that all members read; with PX_SECRET, px secret new comes first")
+		return cmdline.Usagef("px secret change is for a file that all members read; with PX_SECRET, px secret new comes first")
 	}
 	if s.secret.Former == nil {
 		if err := s.addNext(); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -22,7 +23,7 @@ func secretFlags() []cli.Flag {
 }
 
 func secretFileFlag() cli.Flag {
-	return flag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret)")
+	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret)")
 }
 
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -33,14 +34,14 @@ func sendCommand() *cli.Command {
 			"--json prints one object per line for each stored message, or part of one: room, id (of the message), seq (its\n" +
 			"number in the room), epoch (goes up each time a shard takes over the room).",
 		Flags: []cli.Flag{
-			routerFlag(), flag("room", "", "`ROOM` to send to"), flag("to", "", "`NAME` of a person who alone is to read it. That takes a name of your own: see px people"),
-			flag("user", "", "`NAME` to use (default: a guest name; with --to and in a private room, the one in px client)"), keyFlag(),
+			routerFlag(), cmdline.StringFlag("room", "", "`ROOM` to send to"), cmdline.StringFlag("to", "", "`NAME` of a person who alone is to read it. That takes a name of your own: see px people"),
+			cmdline.StringFlag("user", "", "`NAME` to use (default: a guest name; with --to and in a private room, the one in px client)"), keyFlag(),
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "`ID` of the message, 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.': it is stored once, however often it is sent"},
 			&cli.Uint64Flag{Name: "answer", Usage: "answer the message with this `NUMBER`; of several lines, the first does", DefaultText: "none"},
-			boolFlag("whole", "send standard input as one message, and not line by line"),
-			&cli.DurationFlag{Name: "timeout", Usage: "give up after this long", DefaultText: "never", EnvVars: []string{env("timeout")}},
-			jsonFlag("print an object for each message stored"),
+			cmdline.BoolFlag("whole", "send standard input as one message, and not line by line"),
+			&cli.DurationFlag{Name: "timeout", Usage: "give up after this long", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
+			cmdline.JSONFlag("print an object for each message stored"),
 		},
 		Action: runSend,
 	}
@@ -56,7 +57,7 @@ func runSend(c *cli.Context) error {
 	}
 	text := strings.Join(c.Args().Slice(), " ")
 	if c.Args().Present() && comms.IsBlank(text) {
-		return usagef("there is nothing in the text to send")
+		return cmdline.Usagef("there is nothing in the text to send")
 	}
 	ctx, giveUp := context.WithCancelCause(c.Context)
 	defer giveUp(nil)
@@ -163,7 +164,7 @@ func guestNameForID(id string) string {
 func sendTarget(c *cli.Context) (room, user string, err error) {
 	to := c.String("to")
 	if to == "" {
-		if err := requireFlag(c, "room"); err != nil {
+		if err := cmdline.RequireFlag(c, "room"); err != nil {
 			return "", "", err
 		}
 		room, err = roomName(c.String("room"))
@@ -176,7 +177,7 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 		err = checkAccountNames("--to", to)
 	}
 	if room = comms.Conversation(user, to); err == nil && comms.CheckRoomName(room) != nil {
-		err = usagef("--to takes the name of one other person")
+		err = cmdline.Usagef("--to takes the name of one other person")
 	}
 	if err != nil {
 		return "", "", err

@@ -6,15 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -45,7 +44,7 @@ type sender struct {
 func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
 	lines := make(chan tui.InputLine)
 	if s.text == "" {
-		switch isTyped := isTerminal(s.c.App.Reader); {
+		switch isTyped := cmdline.IsTerminal(s.c.App.Reader); {
 		case isTyped && s.c.Bool("whole"):
 			fmt.Fprintln(s.c.App.ErrWriter, "px: all that you type is one message; Ctrl-D sends it")
 		case isTyped:
@@ -94,12 +93,6 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 		return errors.Join(s.err, fmt.Errorf("not sent: %s of the input", count(s.unsent, "line")))
 	}
 	return s.err
-}
-
-// isTerminal reports whether stream is a file that refers to a terminal.
-func isTerminal(stream any) bool {
-	f, is := stream.(*os.File)
-	return is && term.IsTerminal(int(f.Fd()))
 }
 
 // window returns how many messages may be unacknowledged. With --id, the first message is sent alone: the shard

@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
@@ -25,37 +26,37 @@ import (
 func nodeFlags() []cli.Flag {
 	return append([]cli.Flag{
 		dataFlag("`DIR` for data; processes that share it find each other"),
-		flag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret, which the first start makes)"),
-		flag("advertise", "", "`ADDR` at which others reach this process, if it is not the one it listens on"),
-		flag("gossip", "", "`ADDR` for gossip (default: 127.0.0.1:7946 or the next free port)"),
-		&cli.StringSliceFlag{Name: "join", Usage: "gossip `ADDR` of a member of the cluster to join; may be repeated", EnvVars: []string{env("join")}},
-		flag("rooms", "", "JSON `FILE` with the rooms that a new cluster has (default: 24 rooms that come with px)"),
-		&cli.IntFlag{Name: "talk-rate", Value: app.DefaultRateLimit, Usage: fmt.Sprintf("`N` messages a second that one person may say in a room, after %d times as many at once; 0: no limit", app.BurstSeconds), EnvVars: []string{env("talk-rate")}},
-		&cli.IntFlag{Name: "crowd", Value: app.DefaultPresenceLimit, Usage: "with `N` people in a room, name only its last speakers to them, and count the others; 0: always name all", EnvVars: []string{env("crowd")}},
-		flag("history", "", "`TIME` after which all rooms remove messages for ever, such as 30d, but private ones and those whose owners have set another (default: never)"),
-		&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, as behind a proxy, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{env("shared-address")}},
-		flag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
-		boolFlag("no-fence-kill", "never kill a frozen shard process that keeps another shard from taking over its rooms"),
+		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret, which the first start makes)"),
+		cmdline.StringFlag("advertise", "", "`ADDR` at which others reach this process, if it is not the one it listens on"),
+		cmdline.StringFlag("gossip", "", "`ADDR` for gossip (default: 127.0.0.1:7946 or the next free port)"),
+		&cli.StringSliceFlag{Name: "join", Usage: "gossip `ADDR` of a member of the cluster to join; may be repeated", EnvVars: []string{cmdline.EnvName("join")}},
+		cmdline.StringFlag("rooms", "", "JSON `FILE` with the rooms that a new cluster has (default: 24 rooms that come with px)"),
+		&cli.IntFlag{Name: "talk-rate", Value: app.DefaultRateLimit, Usage: fmt.Sprintf("`N` messages a second that one person may say in a room, after %d times as many at once; 0: no limit", app.BurstSeconds), EnvVars: []string{cmdline.EnvName("talk-rate")}},
+		&cli.IntFlag{Name: "crowd", Value: app.DefaultPresenceLimit, Usage: "with `N` people in a room, name only its last speakers to them, and count the others; 0: always name all", EnvVars: []string{cmdline.EnvName("crowd")}},
+		cmdline.StringFlag("history", "", "`TIME` after which all rooms remove messages for ever, such as 30d, but private ones and those whose owners have set another (default: never)"),
+		&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, as behind a proxy, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{cmdline.EnvName("shared-address")}},
+		cmdline.StringFlag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
+		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that keeps another shard from taking over its rooms"),
 	}, storeFlags()...)
 }
 
 // routerAccessFlags returns the flags that configure how users and integrations reach a router.
 func routerAccessFlags() []cli.Flag {
 	return []cli.Flag{
-		flag("hooks", "", "`ADDR` at which tools post into rooms and read them by HTTP, or systemd for the port of its socket unit (default: nowhere)"),
-		flag("hooks-url", "", "`URL` at which tools reach that, if it is not this router's host and that port, or if another router has it"),
-		flag("anonymous-read", "on", "`on|off`: whether anyone who reaches the --hooks port can read public rooms by HTTP without a token"),
-		flag("public", "", "`ADDR` of this router for people who reach no shard (firewall, proxy, container): it serves them all rooms"),
-		boolFlag("behind-proxy", "a proxy ends TLS before this router: take logins with a key all the same"),
+		cmdline.StringFlag("hooks", "", "`ADDR` at which tools post into rooms and read them by HTTP, or systemd for the port of its socket unit (default: nowhere)"),
+		cmdline.StringFlag("hooks-url", "", "`URL` at which tools reach that, if it is not this router's host and that port, or if another router has it"),
+		cmdline.StringFlag("anonymous-read", "on", "`on|off`: whether anyone who reaches the --hooks port can read public rooms by HTTP without a token"),
+		cmdline.StringFlag("public", "", "`ADDR` of this router for people who reach no shard (firewall, proxy, container): it serves them all rooms"),
+		cmdline.BoolFlag("behind-proxy", "a proxy ends TLS before this router: take logins with a key all the same"),
 	}
 }
 
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{env("phones")}},
-		flag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
-		&cli.DurationFlag{Name: "phone-pause", Value: app.DefaultPushDelay, Usage: "`TIME` for which a message waits to be seen before a phone hears of it", EnvVars: []string{env("phone-pause")}},
+		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{cmdline.EnvName("phones")}},
+		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
+		&cli.DurationFlag{Name: "phone-pause", Value: app.DefaultPushDelay, Usage: "`TIME` for which a message waits to be seen before a phone hears of it", EnvVars: []string{cmdline.EnvName("phone-pause")}},
 	}
 }
 
@@ -78,14 +79,14 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	}
 	cfg.WebhookListen, cfg.WebhookURL = c.String("hooks"), strings.TrimRight(c.String("hooks-url"), "/")
 	if u, err := url.Parse(cfg.WebhookURL); cfg.WebhookURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		return app.Config{}, usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.WebhookURL)
+		return app.Config{}, cmdline.Usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.WebhookURL)
 	}
 	switch value := c.String("anonymous-read"); value {
 	case "", "on": // Shards do not have the flag.
 	case "off":
 		cfg.NoAnonymousRead = true
 	default:
-		return app.Config{}, usagef("--anonymous-read %q: use on or off", value)
+		return app.Config{}, cmdline.Usagef("--anonymous-read %q: use on or off", value)
 	}
 	cfg.RateLimit, err = limitFlagValue(c, "talk-rate")
 	if err == nil {
@@ -97,7 +98,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	if keeps := c.String("history"); keeps != "" {
 		facts, err := state.ModerationFacts("--history", "history", []string{keeps})
 		if err != nil {
-			return app.Config{}, usagef("%s", err)
+			return app.Config{}, cmdline.Usagef("%s", err)
 		}
 		cfg.Retention = comms.Keeps(facts[0].Value)
 	}
@@ -106,7 +107,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	}
 	var bad string
 	if cfg.PushHosts, bad = phone.ParseHosts(c.StringSlice("phones")); bad != "" {
-		return app.Config{}, usagef("--phones %q: give a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
+		return app.Config{}, cmdline.Usagef("--phones %q: give a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
 	}
 	if path := c.String("push-token-file"); path != "" {
 		if err := readPushTokens(path, &cfg.PushHosts); err != nil {
@@ -114,7 +115,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		}
 	}
 	if cfg.PushDelay = c.Duration("phone-pause"); cfg.PushDelay < 0 {
-		return app.Config{}, usagef("--phone-pause %s: it cannot be below 0", cfg.PushDelay)
+		return app.Config{}, cmdline.Usagef("--phone-pause %s: it cannot be below 0", cfg.PushDelay)
 	}
 	cfg.TLS, cfg.NoFenceKill, cfg.BehindProxy = secure, c.Bool("no-fence-kill"), c.Bool("behind-proxy")
 	cfg.Logger = logger
@@ -126,7 +127,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 func limitFlagValue(c *cli.Context, name string) (int, error) {
 	switch n := c.Int(name); {
 	case n < 0:
-		return 0, usagef("--%s %d: it cannot be below 0", name, n)
+		return 0, cmdline.Usagef("--%s %d: it cannot be below 0", name, n)
 	case n == 0:
 		return -1, nil
 	case c.IsSet(name):
@@ -139,7 +140,7 @@ func limitFlagValue(c *cli.Context, name string) (int, error) {
 func checkPublic(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || host == "" || port == "" || port == "0" || len(addr) > membership.MaxAddr {
-		return usagef("--public %q: give the host and the port at which people reach this router, such as chat.example.org:8080", addr)
+		return cmdline.Usagef("--public %q: give the host and the port at which people reach this router, such as chat.example.org:8080", addr)
 	}
 	return nil
 }
@@ -157,7 +158,7 @@ func sharedAddresses(values []string) ([]netip.Prefix, error) {
 			network, err = netip.PrefixFrom(addr, addr.BitLen()), nil
 		}
 		if err != nil {
-			return nil, usagef("--shared-address %q: give an address or a network, such as 10.0.0.7 or 10.0.0.0/8", value)
+			return nil, cmdline.Usagef("--shared-address %q: give an address or a network, such as 10.0.0.7 or 10.0.0.0/8", value)
 		}
 		shared = append(shared, network.Masked())
 	}
@@ -168,7 +169,7 @@ func sharedAddresses(values []string) ([]netip.Prefix, error) {
 func loggerTo(c *cli.Context, w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(c.String("log-level"))); err != nil {
-		return nil, usagef("--log-level %q: use debug, info, warn or error", c.String("log-level"))
+		return nil, cmdline.Usagef("--log-level %q: use debug, info, warn or error", c.String("log-level"))
 	}
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level, ReplaceAttr: hidePrivateRooms})), nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -16,11 +17,11 @@ func shardCommand() *cli.Command {
 		Name: "shard", Usage: "run a shard: it serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
-			flag("name", "", "`NAME` of the shard; use the same one after a restart"),
-			flag("listen", "127.0.0.1:0", "`ADDR` for clients; port 0 means any free one"),
+			cmdline.StringFlag("name", "", "`NAME` of the shard; use the same one after a restart"),
+			cmdline.StringFlag("listen", "127.0.0.1:0", "`ADDR` for clients; port 0 means any free one"),
 		}, append(pushFlags(), nodeFlags()...)...),
 		Action: func(c *cli.Context) error {
-			if err := cmp.Or(noArgs(c), requireFlag(c, "name")); err != nil {
+			if err := cmp.Or(cmdline.NoArgs(c), cmdline.RequireFlag(c, "name")); err != nil {
 				return err
 			}
 			service.HandleReload(c.Context, func() {})

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms/server/peer"
@@ -26,14 +27,14 @@ func sshCommand() *cli.Command {
 			"give commands: make 2>&1 | ssh HOST send ci. There is no shell.",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
-			flag("listen", "127.0.0.1:2222", "`ADDR` for ssh"),
-			flag("advertise", "", "`ADDR` (HOST or HOST:PORT) at which people reach that, for the command that invites others (default: where they came in)"),
+			cmdline.StringFlag("listen", "127.0.0.1:2222", "`ADDR` for ssh"),
+			cmdline.StringFlag("advertise", "", "`ADDR` (HOST or HOST:PORT) at which people reach that, for the command that invites others (default: where they came in)"),
 			routerFlag(),
-			&cli.IntFlag{Name: "places", Value: defaultSSHSessions, Usage: "let at most `N` people in at a time; each takes 1 to 3 MB", EnvVars: []string{env("places")}},
-			flag("host-key", "", "`FILE` with the private host key (default: one that the cluster keeps, the same at every px ssh)"),
-			flag("former-secret", "", "`FILE` with the cluster's secret before the present one, once after a change by hand: the host key stays the same. After px secret it does so by itself"),
-			&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{env("shared-address")}},
-			flag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
+			&cli.IntFlag{Name: "places", Value: defaultSSHSessions, Usage: "let at most `N` people in at a time; each takes 1 to 3 MB", EnvVars: []string{cmdline.EnvName("places")}},
+			cmdline.StringFlag("host-key", "", "`FILE` with the private host key (default: one that the cluster keeps, the same at every px ssh)"),
+			cmdline.StringFlag("former-secret", "", "`FILE` with the cluster's secret before the present one, once after a change by hand: the host key stays the same. After px secret it does so by itself"),
+			&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{cmdline.EnvName("shared-address")}},
+			cmdline.StringFlag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
 		}, secretFlags()...),
 		Action: runSSH,
 	}
@@ -47,14 +48,14 @@ const defaultSSHSessions = 200
 const sshGCPercent = 60
 
 func runSSH(c *cli.Context) error {
-	if err := noArgs(c); err != nil {
+	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
 	service.HandleReload(c.Context, func() {})
 	debug.SetGCPercent(sshGCPercent)
 	opts := gateway.Options{MaxSessions: c.Int("places"), Public: c.String("advertise")}
 	if opts.MaxSessions < 1 {
-		return usagef("--places %d: at least one person has to have a place", opts.MaxSessions)
+		return cmdline.Usagef("--places %d: at least one person has to have a place", opts.MaxSessions)
 	}
 	var err error
 	if opts.LimitExempt, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {

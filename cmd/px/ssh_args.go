@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // splitRemoteCommand splits a command received over SSH into arguments. SSH transmits one string, and no shell
@@ -20,14 +22,14 @@ func splitRemoteCommand(line string) []string {
 	command, args, hasTarget := sendCommand(), []string{name}, false
 	for {
 		word, after := cutWord(rest)
-		known, takesValue := knownFlag(command, word)
+		known, takesValue := cmdline.KnownFlag(command, word)
 		isLast := strings.TrimSpace(after) == ""
 		switch {
 		case word == "":
 			return args
 		case known:
 			args = append(args, word)
-			hasTarget = hasTarget || slices.Contains([]string{"room", "to"}, flagName(word))
+			hasTarget = hasTarget || slices.Contains([]string{"room", "to"}, cmdline.FlagName(word))
 			if takesValue && !isLast {
 				word, after = cutWord(after)
 				args = append(args, word)
@@ -38,7 +40,7 @@ func splitRemoteCommand(line string) []string {
 			return args
 		case word == "--":
 			return append(args, "--", after)
-		case isLast && (word == "-" || isHelp(word)):
+		case isLast && (word == "-" || cmdline.IsHelp(word)):
 			return append(args, word)
 		default:
 			return append(args, "--", rest)

@@ -16,6 +16,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // remoteUser is an SSH user who runs px send, tail, search or rooms inside the gateway process, as in "ssh
@@ -53,7 +54,7 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 		fmt.Fprintln(v.errs, "px: this is a chat, without a shell or files: its commands are "+commands) //nolint:errcheck // the same
 		return exitFailed
 	}
-	args, err := flagsFirst(app, append([]string{app.Name, name}, withRoom(command, args[1:])...))
+	args, err := cmdline.FlagsFirst(app, append([]string{app.Name, name}, withRoom(command, args[1:])...))
 	switch {
 	case err != nil:
 	case slices.Equal(args[2:], []string{"--help"}):
@@ -95,9 +96,9 @@ func timeInUserZone(c *cli.Context, unixMilli int64) time.Time {
 // withRoom inserts --room before the first argument of send and tail, unless a flag has already named the target.
 func withRoom(command *cli.Command, args []string) []string {
 	for i := 0; i < len(args) && (command.Name == "send" || command.Name == "tail"); i++ {
-		known, takesValue := knownFlag(command, args[i])
+		known, takesValue := cmdline.KnownFlag(command, args[i])
 		switch {
-		case known && slices.Contains([]string{"room", "to", "direct"}, flagName(args[i])):
+		case known && slices.Contains([]string{"room", "to", "direct"}, cmdline.FlagName(args[i])):
 			return args
 		case !strings.HasPrefix(args[i], "-"):
 			return slices.Insert(slices.Clone(args), i, "--room")

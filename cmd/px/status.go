@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -26,9 +27,9 @@ func statusCommand() *cli.Command {
 			"none), unknown (true: only what gossip tells is known), cut (true: it cannot write to the room log), secrets (which\n" +
 			"it accepts), memory (in bytes), delays (counts of messages by their time until stored, and us, its sum). The fields\n" +
 			"faults and hooks, of the object, and others of members are described in comms/PROTOCOL.md.",
-		Flags: []cli.Flag{routerFlag(), jsonFlag("print an object")},
+		Flags: []cli.Flag{routerFlag(), cmdline.JSONFlag("print an object")},
 		Action: func(c *cli.Context) error {
-			return query(c, noArgs(c), "", func(ctx context.Context, s *client.Session) error {
+			return query(c, cmdline.NoArgs(c), "", func(ctx context.Context, s *client.Session) error {
 				report, err := s.Status(ctx)
 				if err != nil {
 					return err

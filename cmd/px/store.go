@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 )
@@ -18,24 +19,24 @@ import (
 // the nats command.
 func storeFlags() []cli.Flag {
 	file := func(name, theirs, usage string) cli.Flag {
-		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{env(name), theirs}}
+		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name), theirs}}
 	}
 	return []cli.Flag{
-		flag("log", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
-		flag("cluster", membership.DefaultCluster, "`NAME` of the cluster"),
-		flag("sync", "normal", "normal: acknowledged messages survive a crash of px; full: a power cut too"),
-		boolFlag("local-disk", "DIR is on a disk of this machine, though its file system is one for networks, as in gVisor"),
+		cmdline.StringFlag("log", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
+		cmdline.StringFlag("cluster", membership.DefaultCluster, "`NAME` of the cluster"),
+		cmdline.StringFlag("sync", "normal", "normal: acknowledged messages survive a crash of px; full: a power cut too"),
+		cmdline.BoolFlag("local-disk", "DIR is on a disk of this machine, though its file system is one for networks, as in gVisor"),
 		file("nats-creds", "NATS_CREDS", "`FILE` with credentials for the NATS servers"),
 		file("nats-nkey", "NATS_NKEY", "`FILE` with the nkey seed for the NATS servers"),
 		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that the NATS servers' are checked against"),
 		file("nats-cert", "NATS_CERT", "`FILE` with the client certificate for the NATS servers"),
 		file("nats-key", "NATS_KEY", "`FILE` with the private key of that certificate"),
-		&cli.IntFlag{Name: "nats-replicas", Usage: "`N` replicas of each stream", DefaultText: "3 if --log names three hosts, else 1; streams that have more keep them", EnvVars: []string{env("nats-replicas")}},
-		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of each NATS server (http://host:8222), for --sync full; may be repeated", EnvVars: []string{env("nats-monitor")}},
-		boolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with handshake_first"),
-		flag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a user with a private inbox"),
-		flag("nats-domain", "", "`NAME` of the JetStream domain that has the rooms, if it is not that of the servers"),
-		flag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for accounts that require that"),
+		&cli.IntFlag{Name: "nats-replicas", Usage: "`N` replicas of each stream", DefaultText: "3 if --log names three hosts, else 1; streams that have more keep them", EnvVars: []string{cmdline.EnvName("nats-replicas")}},
+		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of each NATS server (http://host:8222), for --sync full; may be repeated", EnvVars: []string{cmdline.EnvName("nats-monitor")}},
+		cmdline.BoolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with handshake_first"),
+		cmdline.StringFlag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a user with a private inbox"),
+		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that has the rooms, if it is not that of the servers"),
+		cmdline.StringFlag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for accounts that require that"),
 	}
 }
 

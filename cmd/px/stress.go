@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/cmd/internal/stress"
 )
@@ -24,8 +25,8 @@ func stressCommand() *cli.Command {
 			"--json prints an object. Keys with us in them are in microseconds, those with seconds in seconds; memory is in bytes.",
 		Flags: append(profileFlags(),
 			routerFlag(),
-			&cli.IntSliceFlag{Name: "pid", Usage: "`PID` of a server process to measure; may be repeated (default: the shards' on this machine; for original the routers', too)", EnvVars: []string{env("pid")}},
-			jsonFlag("print an object"),
+			&cli.IntSliceFlag{Name: "pid", Usage: "`PID` of a server process to measure; may be repeated (default: the shards' on this machine; for original the routers', too)", EnvVars: []string{cmdline.EnvName("pid")}},
+			cmdline.JSONFlag("print an object"),
 		),
 		Action: runStress,
 	}
@@ -42,10 +43,10 @@ func profileLines() string {
 // profileFlags returns the flags that override the parameters of a load profile.
 func profileFlags() []cli.Flag {
 	number := func(name, usage string) cli.Flag {
-		return &cli.IntFlag{Name: name, Usage: usage, EnvVars: []string{env(name)}, DefaultText: "the profile's"}
+		return &cli.IntFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "the profile's"}
 	}
 	span := func(name, usage string) cli.Flag {
-		return &cli.DurationFlag{Name: name, Usage: usage, EnvVars: []string{env(name)}, DefaultText: "the profile's"}
+		return &cli.DurationFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "the profile's"}
 	}
 	return []cli.Flag{
 		number("room-count", "`N` rooms"),
@@ -53,7 +54,7 @@ func profileFlags() []cli.Flag {
 		number("joins", "`N` rooms that a session is in"),
 		number("senders", "`N` sessions that speak in a room; -1: all"),
 		number("window", "closed loop: `N` messages that a sender has unacknowledged in a room"),
-		&cli.Float64Flag{Name: "rate", Usage: "open loop: `N` messages a second in all", EnvVars: []string{env("rate")}, DefaultText: "the profile's"},
+		&cli.Float64Flag{Name: "rate", Usage: "open loop: `N` messages a second in all", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "the profile's"},
 		span("every", "open loop: each session speaks once in this time"),
 		number("size", "`BYTES` of a message"),
 		number("messages", "stop sending after `N` messages"),
@@ -67,11 +68,11 @@ func profileFlags() []cli.Flag {
 // stressProfile returns the profile named by the argument, with the flags' overrides applied.
 func stressProfile(c *cli.Context) (stress.Profile, error) {
 	if c.Args().Len() != 1 {
-		return stress.Profile{}, usagef("name one profile; px stress --help lists them")
+		return stress.Profile{}, cmdline.Usagef("name one profile; px stress --help lists them")
 	}
 	p, err := stress.Named(c.Args().First())
 	if err != nil {
-		return p, usagef("%s", err)
+		return p, cmdline.Usagef("%s", err)
 	}
 	set := func(name string, to *int) {
 		if c.IsSet(name) {
@@ -100,7 +101,7 @@ func stressProfile(c *cli.Context) (stress.Profile, error) {
 		}
 	}
 	if err := p.Check(); err != nil {
-		return p, usagef("%s", err)
+		return p, cmdline.Usagef("%s", err)
 	}
 	return p, nil
 }
@@ -119,7 +120,7 @@ func runStress(c *cli.Context) error {
 		return err
 	}
 	px := stress.NewPx(routers, secure)
-	line := newProgressLine(os.Stderr)
+	line := cmdline.NewProgressLine(os.Stderr)
 	opts := stress.Options{Pids: c.IntSlice("pid"), Progress: stressProgress(&line)}
 	var dialect stress.Dialect = px
 	servers := px.Addrs
@@ -140,7 +141,7 @@ func runStress(c *cli.Context) error {
 	if c.Context.Err() != nil && errors.Is(err, context.Canceled) {
 		err = service.ErrInterrupted
 	}
-	line.clear()
+	line.Clear()
 	if c.Bool("json") {
 		err = errors.Join(err, json.NewEncoder(os.Stdout).Encode(result))
 	} else {
@@ -151,14 +152,14 @@ func runStress(c *cli.Context) error {
 
 // stressProgress returns a callback that shows a run's progress. On a terminal it updates the progress line;
 // otherwise it prints a line after the first second and then every ten seconds.
-func stressProgress(line *progressLine) func(stress.Progress) {
+func stressProgress(line *cmdline.ProgressLine) func(stress.Progress) {
 	calls := 0
 	return func(p stress.Progress) {
 		text := fmt.Sprintf("%-8s %4.0f s  %d sessions  %d sent  %d unacknowledged  %.0f deliveries/s  %d wrong", p.Phase, p.Elapsed.Seconds(),
 			p.Sessions, p.Tally.Sent, p.Tally.Sent-p.Tally.Acknowledged, p.Rate, p.Tally.Wrong())
-		line.write(text)
-		if calls++; !line.on && calls%10 == 1 {
-			fmt.Fprintln(line.w, text)
+		line.Write(text)
+		if calls++; !line.On && calls%10 == 1 {
+			fmt.Fprintln(line.W, text)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -47,13 +48,13 @@ func tailCommand() *cli.Command {
 		Name: "tail", Usage: "print the messages of a room as they come", UsageText: "px tail --room ROOM [OPTIONS]\npx tail --direct [OPTIONS]\nexample: px tail --room general --since 0",
 		Description: tailHelp,
 		Flags: []cli.Flag{
-			routerFlag(), flag("room", "", "`ROOM` to follow"), boolFlag("direct", "follow all that is written to you alone, and your private rooms, from now on"),
-			flag("user", "", "`NAME` to use (default: a guest name; with --direct and in a private room, the one in px client)"), keyFlag(),
-			&cli.StringFlag{Name: "since", Usage: "begin after message `N`, a number or a pos of --json; 0: from the beginning", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{env("since")}},
-			&cli.IntFlag{Name: "count", Usage: "exit after `N` messages or topics", DefaultText: "never", EnvVars: []string{env("count")}},
-			boolFlag("no-follow", "print what is there, and exit"),
-			boolFlag("whole", "print each long message as one, and not its parts"),
-			jsonFlag("print an object for each message"),
+			routerFlag(), cmdline.StringFlag("room", "", "`ROOM` to follow"), cmdline.BoolFlag("direct", "follow all that is written to you alone, and your private rooms, from now on"),
+			cmdline.StringFlag("user", "", "`NAME` to use (default: a guest name; with --direct and in a private room, the one in px client)"), keyFlag(),
+			&cli.StringFlag{Name: "since", Usage: "begin after message `N`, a number or a pos of --json; 0: from the beginning", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
+			&cli.IntFlag{Name: "count", Usage: "exit after `N` messages or topics", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
+			cmdline.BoolFlag("no-follow", "print what is there, and exit"),
+			cmdline.BoolFlag("whole", "print each long message as one, and not its parts"),
+			cmdline.JSONFlag("print an object for each message"),
 		},
 		Action: runTail,
 	}
@@ -61,12 +62,12 @@ func tailCommand() *cli.Command {
 
 func runTail(c *cli.Context) error {
 	if c.Bool("direct") {
-		if err := cmp.Or(noArgs(c), rejectCombination(c, "direct", "room", "since", "no-follow", "whole")); err != nil {
+		if err := cmp.Or(cmdline.NoArgs(c), rejectCombination(c, "direct", "room", "since", "no-follow", "whole")); err != nil {
 			return err
 		}
 		return tailDirect(c)
 	}
-	if err := cmp.Or(requireFlag(c, "room"), noArgs(c)); err != nil {
+	if err := cmp.Or(cmdline.RequireFlag(c, "room"), cmdline.NoArgs(c)); err != nil {
 		return err
 	}
 	room, err := roomName(c.String("room"))

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/tlsconn"
 )
@@ -27,13 +28,13 @@ func withTLS(commands []*cli.Command) []*cli.Command {
 		switch {
 		case has(c, "gossip"):
 			c.Flags = append(c.Flags,
-				flag("tls-cert", "", "certificate `FILE` (PEM, with its chain); clients and members must use TLS then"),
-				flag("tls-key", "", "`FILE` with the private key of the certificate"),
-				flag("tls-ca", "", "`FILE` with the CA certificates that the cluster's are checked against (default: the system's)"))
+				cmdline.StringFlag("tls-cert", "", "certificate `FILE` (PEM, with its chain); clients and members must use TLS then"),
+				cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
+				cmdline.StringFlag("tls-ca", "", "`FILE` with the CA certificates that the cluster's are checked against (default: the system's)"))
 		case has(c, "router"):
 			c.Flags = append(c.Flags,
-				boolFlag("tls", "use TLS with the CA certificates of this system"),
-				flag("tls-ca", "", "use TLS with the CA certificates in `FILE` (PEM)"))
+				cmdline.BoolFlag("tls", "use TLS with the CA certificates of this system"),
+				cmdline.StringFlag("tls-ca", "", "use TLS with the CA certificates in `FILE` (PEM)"))
 		}
 	}
 	return commands
@@ -43,7 +44,7 @@ func withTLS(commands []*cli.Command) []*cli.Command {
 func nodeTLS(c *cli.Context) (app.TLS, error) {
 	t := app.TLS{Cert: c.String("tls-cert"), Key: c.String("tls-key"), CA: c.String("tls-ca")}
 	if err := t.Check(); err != nil {
-		return t, usagef("%s", err)
+		return t, cmdline.Usagef("%s", err)
 	}
 	return t, nil
 }

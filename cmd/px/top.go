@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/client/tui"
 	"positivity-exchange/client/tui/top"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 )
@@ -29,7 +30,7 @@ func topCommand() *cli.Command {
 			"a shard after a question, and q quits. Without a terminal it prints the page once.\n\n" +
 			"With --user it takes the name of an operator, else the cluster's secret. --json prints a line a second: what\n" +
 			"px status --json prints, with the field activity, which comms/PROTOCOL.md describes.",
-		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object a line"),
+		Flags: append(secretFlags(), routerFlag(), cmdline.JSONFlag("print an object a line"),
 			&cli.BoolFlag{Name: "once", Usage: "print it once, and end", DisableDefaultText: true},
 			&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you are an operator"}),
 		Action: runTop,
@@ -38,7 +39,7 @@ func topCommand() *cli.Command {
 
 func runTop(c *cli.Context) error {
 	if c.NArg() > 1 {
-		return usagef("px top takes one room, shard or person at most")
+		return cmdline.Usagef("px top takes one room, shard or person at most")
 	}
 	opts := top.Options{Open: c.Args().First(), NewScreen: tui.NewScreen}
 	if user := c.String("user"); user != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -18,7 +19,7 @@ import (
 func transferFlags() []cli.Flag {
 	return append([]cli.Flag{
 		dataFlag("data `DIR` of the cluster, which has the SQLite files"),
-		flag("log-level", "warn", "debug, info, warn or error; logs go to standard error"),
+		cmdline.StringFlag("log-level", "warn", "debug, info, warn or error; logs go to standard error"),
 	}, storeFlags()...)
 }
 
@@ -36,12 +37,12 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 		return err
 	}
 	defer log.Close() //nolint:errcheck // all that was acknowledged is in
-	p := &transferProgress{progressLine: newProgressLine(os.Stderr)}
+	p := &transferProgress{ProgressLine: cmdline.NewProgressLine(os.Stderr)}
 	sum, err := run(c.Context, log, c.Args().First(), transfer.Options{
 		Partitions: membership.Partitions, Progress: p.show,
 		Note: func(format string, args ...any) { fmt.Fprintf(os.Stderr, "px: "+format+"\n", args...) },
 	})
-	p.clear()
+	p.Clear()
 	if err != nil && c.Context.Err() != nil {
 		next := "the same command goes on from here"
 		if done == "exported" && c.Args().First() == "-" {
@@ -59,7 +60,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 
 // transferProgress shows the progress of an export or import.
 type transferProgress struct {
-	progressLine
+	cmdline.ProgressLine
 	start time.Time
 	last  time.Time
 	first uint64 // records completed by the earlier run that this one resumes
@@ -72,14 +73,14 @@ const (
 
 func (p *transferProgress) show(done, total uint64) {
 	now := time.Now()
-	if !p.on || now.Sub(p.last) < showEvery {
+	if !p.On || now.Sub(p.last) < showEvery {
 		return
 	}
 	if p.last.IsZero() {
 		p.start, p.first = now, done
 	}
 	p.last = now
-	p.write(transferLine(done, total, done-min(p.first, done), now.Sub(p.start)))
+	p.Write(transferLine(done, total, done-min(p.first, done), now.Sub(p.start)))
 }
 
 // transferLine formats the progress bar for done records out of total. recent of them were transferred within

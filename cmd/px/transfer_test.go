@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -103,18 +104,18 @@ func TestTransferLine(t *testing.T) {
 
 func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
 	var b bytes.Buffer
-	p := &transferProgress{progressLine: progressLine{w: &b, on: true}}
+	p := &transferProgress{ProgressLine: cmdline.ProgressLine{W: &b, On: true}}
 	p.show(1, 2)
 	p.last = time.Now().Add(time.Hour) // so that the next one is too soon to be seen, however long it takes until then
 	p.show(2, 2)
-	p.clear()
+	p.Clear()
 	if got := b.String(); strings.Count(got, "\r") != 2 || !strings.HasSuffix(got, "\r\x1b[K") || strings.Contains(got, "\n") {
 		t.Errorf("got %q", got)
 	}
 	b.Reset()
-	p = &transferProgress{progressLine: progressLine{w: &b}}
+	p = &transferProgress{ProgressLine: cmdline.ProgressLine{W: &b}}
 	p.show(1, 2)
-	p.clear()
+	p.Clear()
 	if b.Len() > 0 {
 		t.Errorf("where there is no terminal: %q", b.String())
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // parseOnly parses a command line as main does, and returns the arguments that the command would receive.
@@ -21,7 +23,7 @@ func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 			return nil
 		}
 	}
-	line, err = flagsFirst(app, append([]string{"px"}, line...))
+	line, err = cmdline.FlagsFirst(app, append([]string{"px"}, line...))
 	if err == nil {
 		err = app.RunContext(t.Context(), line)
 	}
@@ -39,7 +41,7 @@ func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
 					got, err := parseOnly(t, slices.Concat(prefix, words)...)
 					if isText := hasText && at >= from; isText && (err != nil || !slices.Equal(got, words)) {
 						t.Errorf("px %s %s: got %q, %v; want the text unchanged", prefix, words, got, err)
-					} else if !isText && !errors.Is(err, errUsage) {
+					} else if !isText && !errors.Is(err, cmdline.ErrUsage) {
 						t.Errorf("px %s %s: got %q, %v; want a usage error", prefix, words, got, err)
 					}
 				}
@@ -64,7 +66,7 @@ func TestDoubleDashAndMissingFlagValues(t *testing.T) {
 	} {
 		args, err := parseOnly(t, strings.Fields(line)...)
 		got := strings.Join(args, " ")
-		if errors.Is(err, errUsage) {
+		if errors.Is(err, cmdline.ErrUsage) {
 			got = usage
 		}
 		if got != want {

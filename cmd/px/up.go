@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -22,19 +23,19 @@ func upCommand() *cli.Command {
 		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up --shards 3",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
-			&cli.IntFlag{Name: "shards", Value: 3, Usage: "how many shards", EnvVars: []string{env("shards")}},
-			flag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
-			flag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
-			flag("ssh", "", "`ADDR` at which people come in over ssh, as with px ssh (default: nowhere)"),
-			flag("user", "", "`NAME` to use in the client this once (default: the configuration's, else what the first start asked for)"),
-			boolFlag("no-client", "serve only, even on a terminal"),
+			&cli.IntFlag{Name: "shards", Value: 3, Usage: "how many shards", EnvVars: []string{cmdline.EnvName("shards")}},
+			cmdline.StringFlag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
+			cmdline.StringFlag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
+			cmdline.StringFlag("ssh", "", "`ADDR` at which people come in over ssh, as with px ssh (default: nowhere)"),
+			cmdline.StringFlag("user", "", "`NAME` to use in the client this once (default: the configuration's, else what the first start asked for)"),
+			cmdline.BoolFlag("no-client", "serve only, even on a terminal"),
 		}, slices.Concat(routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: runUp,
 	}
 }
 
 func runUp(c *cli.Context) error {
-	if err := noArgs(c); err != nil {
+	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
 	withClient := !c.Bool("no-client") && whyNoScreen() == ""

@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -31,7 +32,7 @@ func userCommand() *cli.Command {
 			do := c.Args().First()
 			run, takesName := userSubcommands[do]
 			if !slices.Contains([]string{"out", "delete", "code", "on"}, do) {
-				if err := rejectDryRun(c, "out, delete, code and on"); err != nil {
+				if err := cmdline.RejectDryRun(c, "out, delete, code and on"); err != nil {
 					return err
 				}
 			}
@@ -49,13 +50,13 @@ func userCommand() *cli.Command {
 			case do == "list" && c.Args().Len() == 1:
 				return listUsers(c)
 			case do == "on" || do == "list" || do == "arrivals":
-				return usagef("px people %s takes no name", do)
+				return cmdline.Usagef("px people %s takes no name", do)
 			case !takesName:
-				return usagef("px people takes claim, unclaim, device, devices, remove, export, delete, undelete, list, keep, unkeep, block, unblock, appoint, dismiss, door, invite, arrivals, out, code or on; px people --help shows an example")
+				return cmdline.Usagef("px people takes claim, unclaim, device, devices, remove, export, delete, undelete, list, keep, unkeep, block, unblock, appoint, dismiss, door, invite, arrivals, out, code or on; px people --help shows an example")
 			case do == "remove" && c.Args().Len() != 3:
-				return usagef("px people remove takes a name and one of its devices; px people devices NAME lists them")
+				return cmdline.Usagef("px people remove takes a name and one of its devices; px people devices NAME lists them")
 			case do != "remove" && c.Args().Len() != 2:
-				return usagef("px people %s takes one name", do)
+				return cmdline.Usagef("px people %s takes one name", do)
 			}
 			name := strings.ToLower(c.Args().Get(1)) // Usernames are lower case.
 			checkName := comms.CheckOwnName
@@ -63,7 +64,7 @@ func userCommand() *cli.Command {
 				checkName = checkBlockable
 			}
 			if err := checkName(name); err != nil {
-				return usagef("%s", err)
+				return cmdline.Usagef("%s", err)
 			}
 			return run(c, name)
 		},
@@ -148,7 +149,7 @@ func useKnownKey(name string, routers []string, known string) error {
 func changeName(c *cli.Context, change comms.ChangeName) error {
 	change.Why = c.String("why")
 	if user := c.String("user"); user != "" && !accounts.OperatorsMay(change.Do) && change.Do != comms.Invite && change.Do != comms.RevokeInvitation {
-		return usagef("px people %s takes the cluster's secret, and no --user", c.Args().First())
+		return cmdline.Usagef("px people %s takes the cluster's secret, and no --user", c.Args().First())
 	} else if user != "" {
 		return queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
 			return s.ChangeName(ctx, change)

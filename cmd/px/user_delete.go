@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -30,10 +31,10 @@ func deleteUser(c *cli.Context, name string) error {
 	case user == "":
 		return withPurge(c, time.Time{}, func(ctx context.Context, p *purge) error { return p.deleteUser(ctx, name) })
 	case user != name:
-		return usagef("px people delete takes the cluster's secret for other people's names, and no --user")
+		return cmdline.Usagef("px people delete takes the cluster's secret for other people's names, and no --user")
 	}
 	effect := fmt.Sprintf("this asks the operators to delete all that %[1]s has said, and all that px knows about %[1]s; "+deleteLeftovers, name)
-	if err := logAndConfirm(c, "Ask for it?", effect); err != nil {
+	if err := cmdline.LogAndConfirm(c, "Ask for it?", effect); err != nil {
 		return err
 	}
 	err = queryAs(c, name, "", func(ctx context.Context, s *client.Session) error {
@@ -72,7 +73,7 @@ func (p *purge) deleteUser(ctx context.Context, name string) error {
 	if entry.DeletionRequested == 0 && !entry.Deleted {
 		effects = append(effects, name+" has not asked for it")
 	}
-	if err := logAndConfirm(p.operator.c, "Do it?", effects...); err != nil {
+	if err := cmdline.LogAndConfirm(p.operator.c, "Do it?", effects...); err != nil {
 		return err
 	}
 	if err := p.deleteAccount(ctx, name); err != nil {

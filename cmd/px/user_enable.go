@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -34,7 +35,7 @@ func enableAccounts(c *cli.Context) error {
 		if err := printReservedAuthors(c, log); err != nil {
 			return err
 		}
-		if err := confirm(c, "Have you made a backup? Go on?", "this enables accounts; the first release cannot open these data afterwards"); err != nil {
+		if err := cmdline.Confirm(c, "Have you made a backup? Go on?", "this enables accounts; the first release cannot open these data afterwards"); err != nil {
 			return err
 		}
 		if err := log.SetVersion(c.Context, roomlog.VersionFacts); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -18,7 +19,7 @@ func exportUser(c *cli.Context, name string) error {
 		return err
 	}
 	if user != "" && user != name {
-		return usagef("px people export takes the cluster's secret for other people's names, and no --user")
+		return cmdline.Usagef("px people export takes the cluster's secret for other people's names, and no --user")
 	}
 	if user == "" {
 		if _, err := readSecret(c); err != nil {

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // userHelp lists the subcommands of px people, grouped by the access that they require.
@@ -59,9 +61,9 @@ func userFlags() []cli.Flag {
 		flagGroup("For claim:",
 			&cli.StringFlag{Name: "code", Usage: "`CODE` that another computer of yours shows, or that of an invitation"},
 			&cli.StringFlag{Name: "same-as", Usage: "`ADDRESS` at which px knows this cluster: the name is yours there. Be sure: a stranger's router could speak in your name"}),
-		flagGroup("For code, delete, on and out:", confirmFlags()...),
+		flagGroup("For code, delete, on and out:", cmdline.ConfirmFlags()...),
 		flagGroup("For door:", registrationFlags()...),
-		flagGroup("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}, jsonFlag("with list: print one object per line")),
+		flagGroup("For invite:", &cli.IntFlag{Name: "places", Value: 1, Usage: "invite `N` people"}, cmdline.JSONFlag("with list: print one object per line")),
 		flagGroup("For operators:", operatorFlags()...),
 		flagGroup("Where the cluster's secret and its rooms are:", append(transferFlags(), secretFileFlag())...),
 	)

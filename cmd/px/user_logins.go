@@ -14,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
@@ -22,7 +23,7 @@ import (
 // loginFilterFlags returns the flags that select recent logins for px people arrivals and px people out.
 func loginFilterFlags() []cli.Flag {
 	return []cli.Flag{
-		timeFlag("last", time.Hour, "who has come in this `TIME`, a day at most"),
+		cmdline.TimeFlag("last", time.Hour, "who has come in this `TIME`, a day at most"),
 		&cli.StringSliceFlag{Name: "address", Usage: "from this `ADDRESS` or network alone; may be repeated"},
 	}
 }
@@ -124,7 +125,7 @@ func parseNetworks(typed []string) (networks []netip.Prefix, err error) {
 		}
 		network, err := netip.ParsePrefix(text)
 		if err != nil {
-			return nil, usagef("--address %q: give an address or a network, such as 192.0.2.7 or 192.0.2.0/24", text)
+			return nil, cmdline.Usagef("--address %q: give an address or a network, such as 192.0.2.7 or 192.0.2.0/24", text)
 		}
 		networks = append(networks, network)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -30,7 +31,7 @@ func checkFlags(c *cli.Context) error {
 func checkFlag(c *cli.Context, f cli.Flag) error {
 	name := f.Names()[0]
 	if strings.HasPrefix(name, "nats-") && c.String("log") == "" && isOnCommandLine(c, f) {
-		return usagef("--%s is about NATS servers: name them with --log nats://host[,host...]", name)
+		return cmdline.Usagef("--%s is about NATS servers: name them with --log nats://host[,host...]", name)
 	}
 	if name == "data" && c.String(name) == "" && !c.IsSet(name) {
 		return resolveDataDirEarly(c)
@@ -43,23 +44,23 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 	switch f.(type) {
 	case *cli.StringFlag:
 		if why := valueProblem(name, c.String(name)); why != "" {
-			return usagef("--%s %q: %s", name, c.String(name), why)
+			return cmdline.Usagef("--%s %q: %s", name, c.String(name), why)
 		}
 	case *cli.StringSliceFlag:
 		for _, v := range c.StringSlice(name) {
 			if why := valueProblem(name, v); why != "" {
-				return usagef("--%s %q: %s", name, v, why)
+				return cmdline.Usagef("--%s %q: %s", name, v, why)
 			}
 		}
 	case *cli.DurationFlag:
 		if d := c.Duration(name); d < 0 {
-			return usagef("--%s %s: a time is not negative", name, d)
+			return cmdline.Usagef("--%s %s: a time is not negative", name, d)
 		}
 	case *cli.IntFlag:
 		if n := c.Int(name); name == "shards" && (n < 1 || n > membership.Partitions) {
-			return usagef("--shards %d: use 1 to %d", n, membership.Partitions)
+			return cmdline.Usagef("--shards %d: use 1 to %d", n, membership.Partitions)
 		} else if (name == "count" || name == "limit") && n < 0 {
-			return usagef("--%s %d: leave it out for no end", name, n)
+			return cmdline.Usagef("--%s %d: leave it out for no end", name, n)
 		}
 	}
 	return nil
@@ -77,7 +78,7 @@ func isOnCommandLine(c *cli.Context, f cli.Flag) bool {
 func rejectCombination(c *cli.Context, flag string, others ...string) error {
 	for _, f := range c.Command.Flags {
 		if name := f.Names()[0]; slices.Contains(others, name) && isOnCommandLine(c, f) {
-			return usagef("--%s and --%s do not go together; px %s --help says what each is for", flag, name, c.Command.Name)
+			return cmdline.Usagef("--%s and --%s do not go together; px %s --help says what each is for", flag, name, c.Command.Name)
 		}
 	}
 	return nil

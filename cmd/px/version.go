@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
@@ -70,9 +71,9 @@ func versionCommand() *cli.Command {
 		Description: "--json prints an object: version (of the module), revision (of the source, if known), modified (true: the source\n" +
 			"had changes beyond that revision), go, os, arch; the versions of the protocols, wire (with clients) and members\n" +
 			"(between members), and of the stores, sqlite and jetstream.",
-		Flags: []cli.Flag{jsonFlag("print an object")},
+		Flags: []cli.Flag{cmdline.JSONFlag("print an object")},
 		Action: func(c *cli.Context) error {
-			if err := noArgs(c); err != nil {
+			if err := cmdline.NoArgs(c); err != nil {
 				return err
 			}
 			if c.Bool("json") {

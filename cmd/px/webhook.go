@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -37,11 +38,11 @@ func webhookCommand() *cli.Command {
 		}, operatorFlags(), transferFlags(), []cli.Flag{secretFileFlag()}),
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() != 2 {
-				return usagef("px hook takes a name and a room; px hook --help shows an example")
+				return cmdline.Usagef("px hook takes a name and a room; px hook --help shows an example")
 			}
 			name := strings.ToLower(c.Args().First()) // Usernames are lower case.
 			if err := comms.CheckOwnName(name); err != nil {
-				return usagef("%s", err)
+				return cmdline.Usagef("%s", err)
 			}
 			room, err := roomName(c.Args().Get(1))
 			if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 func whereCommand() *cli.Command {
@@ -17,7 +18,7 @@ func whereCommand() *cli.Command {
 		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
 		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (goes up\n" +
 			"each time a shard takes over the room).",
-		Flags: append(secretFlags(), routerFlag(), jsonFlag("print an object"),
+		Flags: append(secretFlags(), routerFlag(), cmdline.JSONFlag("print an object"),
 			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)

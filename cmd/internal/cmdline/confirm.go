@@ -1,4 +1,4 @@
-package main
+package cmdline
 
 import (
 	"bufio"
@@ -10,46 +10,47 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
 
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/service"
 )
 
-// errDryRun stops a command with --dry-run before its first change. The command exits with status 0.
-var errDryRun = errors.New("dry run")
+// ErrDryRun stops a command with --dry-run before its first change. The command exits with status 0.
+var ErrDryRun = errors.New("dry run")
 
-// confirmFlags are the flags of commands that delete data. They have no environment variables, so that a setting meant
+// ConfirmFlags are the flags of commands that delete data. They have no environment variables, so that a setting meant
 // for one command cannot disable the prompts of all.
-func confirmFlags() []cli.Flag {
+func ConfirmFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "yes", Usage: "do not prompt for confirmation", DisableDefaultText: true},
 		&cli.BoolFlag{Name: "dry-run", Usage: "print what a command that deletes data would do, and change nothing", DisableDefaultText: true},
 	}
 }
 
-// rejectDryRun returns a usage error if --dry-run is set for an action that would ignore it. supported names the
+// RejectDryRun returns a usage error if --dry-run is set for an action that would ignore it. supported names the
 // command's actions that have a dry run.
-func rejectDryRun(c *cli.Context, supported string) error {
+func RejectDryRun(c *cli.Context, supported string) error {
 	if c.Bool("dry-run") {
-		return usagef("px %s supports --dry-run only with %s; nothing was changed", c.Command.Name, supported)
+		return Usagef("px %s supports --dry-run only with %s; nothing was changed", c.Command.Name, supported)
 	}
 	return nil
 }
 
-// prompts reports whether confirm waits for an answer.
-func prompts(c *cli.Context) bool {
-	return isTerminal(os.Stdin) && !c.Bool("yes") && !c.Bool("dry-run")
+// Prompts reports whether confirm waits for an answer.
+func Prompts(c *cli.Context) bool {
+	return IsTerminal(os.Stdin) && !c.Bool("yes") && !c.Bool("dry-run")
 }
 
-// confirm must precede every irreversible change, and returns nil if the change may be made. effects describe the change,
-// one line each. With --dry-run, confirm prints them and returns errDryRun. If standard input is a terminal, it shows them
+// Confirm must precede every irreversible change, and returns nil if the change may be made. effects describe the change,
+// one line each. With --dry-run, confirm prints them and returns ErrDryRun. If standard input is a terminal, it shows them
 // there with the question, wherever output is redirected.
-func confirm(c *cli.Context, question string, effects ...string) error {
+func Confirm(c *cli.Context, question string, effects ...string) error {
 	switch {
 	case c.Bool("dry-run"):
 		fmt.Print(effectLines("", effects), "dry run: nothing was changed\n")
-		return errDryRun
-	case !prompts(c):
+		return ErrDryRun
+	case !Prompts(c):
 		return nil
 	}
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
@@ -65,12 +66,12 @@ func confirm(c *cli.Context, question string, effects ...string) error {
 	return readYes(c.Context, tty)
 }
 
-// logAndConfirm is confirm for commands that also record their effects on standard error, for the logs of scripts.
-func logAndConfirm(c *cli.Context, question string, effects ...string) error {
-	if !c.Bool("dry-run") && (!prompts(c) || !isTerminal(os.Stderr)) {
+// LogAndConfirm is confirm for commands that also record their effects on standard error, for the logs of scripts.
+func LogAndConfirm(c *cli.Context, question string, effects ...string) error {
+	if !c.Bool("dry-run") && (!Prompts(c) || !IsTerminal(os.Stderr)) {
 		fmt.Fprint(os.Stderr, effectLines("px: ", effects))
 	}
-	return confirm(c, question, effects...)
+	return Confirm(c, question, effects...)
 }
 
 // effectLines formats effects for a terminal. They may quote text that users wrote.
@@ -82,9 +83,9 @@ func effectLines(prefix string, effects []string) string {
 	return lines.String()
 }
 
-// confirmInteractive prompts before a reversible action, and only if no standard stream is redirected.
-func confirmInteractive(ctx context.Context, question string) error {
-	if !isTerminal(os.Stdin) || !isTerminal(os.Stdout) || !isTerminal(os.Stderr) {
+// ConfirmInteractive prompts before a reversible action, and only if no standard stream is redirected.
+func ConfirmInteractive(ctx context.Context, question string) error {
+	if !IsTerminal(os.Stdin) || !IsTerminal(os.Stdout) || !IsTerminal(os.Stderr) {
 		return nil
 	}
 	fmt.Fprintf(os.Stderr, "%s (y/N) ", question)
@@ -93,7 +94,7 @@ func confirmInteractive(ctx context.Context, question string) error {
 
 // readYes reads the answer to a prompt, and returns an error unless it is yes.
 func readYes(ctx context.Context, in io.Reader) error {
-	answer, err := readAnswer(ctx, bufio.NewReader(in))
+	answer, err := ReadAnswer(ctx, bufio.NewReader(in))
 	if errors.Is(err, service.ErrInterrupted) {
 		return err
 	}
@@ -103,8 +104,8 @@ func readYes(ctx context.Context, in io.Reader) error {
 	return errors.New("nothing was done")
 }
 
-// readAnswer reads one line of user input. It returns service.ErrInterrupted if ctx is cancelled first.
-func readAnswer(ctx context.Context, in *bufio.Reader) (line string, err error) {
+// ReadAnswer reads one line of user input. It returns service.ErrInterrupted if ctx is cancelled first.
+func ReadAnswer(ctx context.Context, in *bufio.Reader) (line string, err error) {
 	type answer struct {
 		line string
 		err  error
@@ -120,4 +121,10 @@ func readAnswer(ctx context.Context, in *bufio.Reader) (line string, err error) 
 	case a := <-read:
 		return a.line, a.err
 	}
+}
+
+// IsTerminal reports whether stream is a file that refers to a terminal.
+func IsTerminal(stream any) bool {
+	f, is := stream.(*os.File)
+	return is && term.IsTerminal(int(f.Fd()))
 }

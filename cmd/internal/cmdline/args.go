@@ -1,4 +1,4 @@
-package main
+package cmdline
 
 import (
 	"fmt"
@@ -6,18 +6,16 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
-
-	"positivity-exchange/comms"
 )
 
-// flagsFirst moves a command's flags in front of its arguments, because the library stops parsing flags at the first
+// FlagsFirst moves a command's flags in front of its arguments, because the library stops parsing flags at the first
 // argument. Unknown flags move too, so that the library rejects them, unless they are part of free text (see isFreeText).
 // A known flag in the text of a message is an error, since it may be meant as either.
 //
 // A request for help prints the command's help, whatever else is on the line; the library would take the first argument
 // for the name of a command. A comment is dropped unless the command takes text: zsh, the shell of macOS, passes on
 // comments that are typed or pasted.
-func flagsFirst(app *cli.App, args []string) ([]string, error) {
+func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 	if len(args) < 3 {
 		return args, nil
 	}
@@ -25,7 +23,7 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 		return []string{args[0], args[2], "--help"}, nil
 	}
 	if looksLikeFlag(args[1]) { // A flag of px itself, none of which takes a value, may precede the command.
-		rest, err := flagsFirst(app, args[1:])
+		rest, err := FlagsFirst(app, args[1:])
 		return append(args[:1:1], rest...), err
 	}
 	command := app.Command(args[1])
@@ -35,7 +33,7 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 	head, flags, rest := args[:2:2], []string{}, []string{}
 	takesText := slices.Contains([]string{"send", "edit", "search"}, command.Name)
 	for i := 2; i < len(args); i++ {
-		known, takesValue := knownFlag(command, args[i])
+		known, takesValue := KnownFlag(command, args[i])
 		text := command.Name == "send" && len(rest) > 0 || command.Name == "edit" && len(rest) > 2
 		switch {
 		case args[i] == "#" && i+1 < len(args) && !takesText:
@@ -46,17 +44,17 @@ func flagsFirst(app *cli.App, args []string) ([]string, error) {
 			}
 			rest = append(rest, args[i:]...)
 			i = len(args)
-		case text && known && flagName(args[i]) == "id": // Existing scripts send text that contains --id.
+		case text && known && FlagName(args[i]) == "id": // Existing scripts send text that contains --id.
 			fmt.Fprintf(app.ErrWriter, "px: %s is sent as text: to give the message an id, put it before the text\n", args[i])
 			rest = append(rest, args[i])
 		case text && known:
-			return nil, usagef("%s stands in the text of the message: flags go before it; a text that has one goes behind a --", args[i])
+			return nil, Usagef("%s stands in the text of the message: flags go before it; a text that has one goes behind a --", args[i])
 		case text:
 			rest = append(rest, args[i])
-		case isHelp(args[i]):
+		case IsHelp(args[i]):
 			return append(head, "--help"), nil
 		case takesValue && (i+1 == len(args) || args[i+1] == "--dry-run"): // An empty shell variable must not cancel a dry run.
-			return nil, usagef("%s requires a value; px %s --help lists the flags", args[i], command.Name)
+			return nil, Usagef("%s requires a value; px %s --help lists the flags", args[i], command.Name)
 		case known || looksLikeFlag(args[i]) && !isFreeText(command, len(rest)):
 			flags = append(flags, args[i])
 			if takesValue {
@@ -88,13 +86,13 @@ func isFreeText(command *cli.Command, index int) bool {
 	return false
 }
 
-// knownFlag reports whether arg is a flag of the command, and whether the next argument is its value.
-func knownFlag(command *cli.Command, arg string) (known, takesValue bool) {
+// KnownFlag reports whether arg is a flag of the command, and whether the next argument is its value.
+func KnownFlag(command *cli.Command, arg string) (known, takesValue bool) {
 	if !strings.HasPrefix(arg, "-") {
 		return false, false
 	}
 	for _, f := range command.Flags {
-		if slices.Contains(f.Names(), flagName(arg)) {
+		if slices.Contains(f.Names(), FlagName(arg)) {
 			_, isBool := f.(*cli.BoolFlag)
 			return true, !isBool && !strings.Contains(arg, "=")
 		}
@@ -102,54 +100,13 @@ func knownFlag(command *cli.Command, arg string) (known, takesValue bool) {
 	return false, false
 }
 
-// flagName returns the name in an argument such as --name or -name=value.
-func flagName(arg string) string {
+// FlagName returns the name in an argument such as --name or -name=value.
+func FlagName(arg string) string {
 	name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(arg, "-"), "-"), "=")
 	return name
 }
 
-func isHelp(arg string) bool {
+func IsHelp(arg string) bool {
 	name, ok := strings.CutPrefix(arg, "-")
 	return ok && slices.Contains(cli.HelpFlag.Names(), strings.TrimPrefix(name, "-"))
-}
-
-func noArgs(c *cli.Context) error {
-	if c.Args().Present() {
-		return usagef("%q is not expected; px %s --help shows what is", c.Args().First(), c.Command.Name)
-	}
-	return nil
-}
-
-// requireFlag returns a usage error if a flag is missing. The library's own check is unsuitable: it prints the help
-// on standard output, and main cannot distinguish its error from others.
-func requireFlag(c *cli.Context, name string) error {
-	if c.String(name) == "" {
-		return usagef("px %s needs --%s; px %s --help shows an example", c.Command.Name, name, c.Command.Name)
-	}
-	return nil
-}
-
-// oneArg returns a usage error unless there is exactly one argument.
-func oneArg(c *cli.Context) error {
-	if c.Args().Len() != 1 {
-		return usagef("px %s takes one argument; px %s --help shows an example", c.Command.Name, c.Command.Name)
-	}
-	return nil
-}
-
-// roomName validates a room name and strips an optional leading '#'.
-func roomName(typed string) (string, error) {
-	name := strings.TrimPrefix(typed, "#")
-	if err := comms.CheckRoomName(name); err != nil {
-		return "", usagef("%s", err)
-	}
-	return name, nil
-}
-
-// roomArg returns the room named by the command's only argument.
-func roomArg(c *cli.Context) (string, error) {
-	if err := oneArg(c); err != nil {
-		return "", err
-	}
-	return roomName(c.Args().First())
 }

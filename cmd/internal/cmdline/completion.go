@@ -1,4 +1,4 @@
-package main
+package cmdline
 
 import (
 	"strings"
@@ -58,8 +58,8 @@ type completionItem struct {
 	Flags       []completionItem
 }
 
-// addCompletions adds the completion scripts to files, under the file names that the shells expect.
-func addCompletions(files map[string]string, app *cli.App) error {
+// AddCompletions adds the completion scripts to files, under the file names that the shells expect.
+func AddCompletions(files map[string]string, app *cli.App) error {
 	var commands []completionItem
 	for _, c := range app.Commands {
 		if c.Hidden {

@@ -1,0 +1,76 @@
+package cmdline
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/comms"
+)
+
+// StringFlag returns a string flag that can also be set with its PX_ environment variable.
+func StringFlag(name, value, usage string) *cli.StringFlag {
+	return &cli.StringFlag{Name: name, Value: value, Usage: usage, EnvVars: []string{EnvName(name)}}
+}
+
+func BoolFlag(name, usage string) *cli.BoolFlag {
+	return &cli.BoolFlag{Name: name, Usage: usage, DisableDefaultText: true, EnvVars: []string{EnvName(name)}}
+}
+
+func JSONFlag(usage string) *cli.BoolFlag { return BoolFlag("json", usage) }
+
+// TimeFlag returns a duration flag that also accepts days and weeks, as in 2d. Read it with c.Duration.
+func TimeFlag(name string, value time.Duration, usage string) cli.Flag {
+	return &cli.GenericFlag{Name: name, Value: (*durationValue)(&value), Usage: usage}
+}
+
+// durationValue is the value of a TimeFlag.
+type durationValue time.Duration
+
+func (t *durationValue) Set(typed string) error {
+	d, ok := comms.ParseTime(typed)
+	if !ok {
+		var err error
+		if d, err = time.ParseDuration(typed); err != nil || d < 0 {
+			return errors.New("no time")
+		}
+	}
+	*t = durationValue(d)
+	return nil
+}
+
+// String returns "" for zero, so that the help shows no default.
+func (t *durationValue) String() string {
+	if t == nil || *t == 0 {
+		return ""
+	}
+	return ShortDuration(time.Duration(*t))
+}
+
+// ShortDuration formats d without trailing zero units: 24h instead of 24h0m0s.
+func ShortDuration(d time.Duration) string {
+	text := d.String()
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
+}
+
+// EnvName returns the name of a flag's environment variable, such as PX_LOG_LEVEL for log-level.
+func EnvName(name string) string {
+	b := []byte("PX_" + name)
+	for i, c := range b {
+		switch {
+		case c >= 'a' && c <= 'z':
+			b[i] = c - 'a' + 'A'
+		case c == '-':
+			b[i] = '_'
+		}
+	}
+	return string(b)
+}
