@@ -43,7 +43,7 @@ func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 		owner, _ := table.Owner(p)
 		a.Table = append(a.Table, owner.Name)
 	}
-	if focus.Room != "" && r.hasRoom(focus.Room) && !slices.ContainsFunc(a.Rooms, func(open comms.RoomActivity) bool { return open.Room == focus.Room }) {
+	if focus.Room != "" && r.directory.Has(focus.Room) && !slices.ContainsFunc(a.Rooms, func(open comms.RoomActivity) bool { return open.Room == focus.Room }) {
 		p := membership.Partition(focus.Room)
 		a.Rooms = append(a.Rooms, comms.RoomActivity{Room: focus.Room, Partition: p, Shard: a.Table[p], Closed: true})
 	}
@@ -60,12 +60,6 @@ func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 		a.Rooms[i].Behind += behind[a.Rooms[i].Room]
 	}
 	a.Trim(focus)
-}
-
-// hasRoom reports whether the directory has a room.
-func (r *Router) hasRoom(name string) bool {
-	rooms := r.listRooms(comms.ListRooms{Prefix: name, Limit: 1}).Rooms
-	return len(rooms) > 0 && rooms[0].Name == name
 }
 
 // slowReaders lists the relayed clients that have fallen behind the records sent to them.

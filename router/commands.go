@@ -15,7 +15,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 			c.reply(c.locate(command), tag)
 		}
 	case comms.ListRooms:
-		c.reply(c.router.listRooms(command), tag)
+		c.reply(c.router.directory.List(command), tag)
 	case comms.Renew:
 		if !c.helloDone {
 			c.reject(tag, comms.CodeHelloFirst, "say hello first; a ticket belongs to a user")

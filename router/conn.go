@@ -94,7 +94,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	r.mu.Lock()
 	r.conns[c] = struct{}{}
 	r.mu.Unlock()
-	c.send(comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: r.greeting()})
+	c.send(comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: r.directory.Greeting()})
 	c.runReader(false)
 }
 

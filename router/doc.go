@@ -15,10 +15,10 @@
 //
 //   - login.go, accounts.go, rotation.go: authentication, account commands and secret rotation.
 //   - placement.go, failover.go: which node serves a room, and notices when that changes.
-//   - directory*.go: the list of all rooms.
 //   - status.go, health.go, metrics.go, ops_http.go: monitoring.
 //   - relay*.go: relayed rooms, for legacy clients, px clients and HTTP streams.
 //   - http_*.go: the webhook port, which serves webhooks, room streams and published pages.
+//   - internal/directory: the list of all rooms.
 //
 // # The relay
 //

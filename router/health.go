@@ -1,10 +1,7 @@
 package router
 
 import (
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -14,7 +11,7 @@ import (
 // faults lists the current faults known to this router and the shards. A fault that several nodes report is listed
 // once.
 func (r *Router) faults() []comms.Fault {
-	all := r.failedPartitions()
+	all := r.directory.Faults()
 	add := func(name string, found []comms.Fault) {
 		for _, f := range found {
 			i := slices.IndexFunc(all, func(known comms.Fault) bool { return known.What == f.What && known.Remedy == f.Remedy })
@@ -31,17 +28,6 @@ func (r *Router) faults() []comms.Fault {
 		add(report.Members[0].Name, report.Faults)
 	}
 	return all
-}
-
-// failedPartitions returns a fault for each partition whose rooms cannot be listed. Do not reword the text: programs
-// may match it.
-func (r *Router) failedPartitions() (faults []comms.Fault) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, p := range slices.Sorted(maps.Keys(r.failed)) {
-		faults = append(faults, comms.Fault{What: fmt.Sprintf("the rooms of partition %d cannot be listed: %s", p, r.failed[p])})
-	}
-	return faults
 }
 
 // missingShards lists the shards that stopped without a clean shutdown and have not returned.
@@ -95,37 +81,11 @@ func (r *Router) notReadyReason() string {
 	if !r.opts.Names.Loaded() {
 		return "nobody can use a name, since it is not known to whom names belong"
 	}
-	select {
-	case <-r.ready:
+	if r.directory.IsComplete() {
 		return ""
-	default:
-		if r.watches.waitsForUnreachable(r.opts.Gossip) {
-			return "" // one usable shard is enough, and a fault names the other
-		}
-		return "the shards have not reported all rooms yet, " + r.describeUnreported()
 	}
-}
-
-// maxListedPartitions is how many partitions describeUnreported lists by number.
-const maxListedPartitions = 8
-
-// describeUnreported describes the partitions that no shard has reported yet.
-func (r *Router) describeUnreported() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	var names []string
-	n := 0
-	for p := range membership.Partitions {
-		if _, known := r.reported[p]; known {
-			continue
-		}
-		if n++; n <= maxListedPartitions {
-			names = append(names, fmt.Sprint(p))
-		}
+	if r.directory.WaitsForUnreachable(r.opts.Gossip.Table(), r.opts.Gossip.Members()) {
+		return "" // one usable shard is enough, and a fault names the other
 	}
-	text := "those of partition " + strings.Join(names, ", ")
-	if n > maxListedPartitions {
-		text += fmt.Sprintf(" and %d more", n-maxListedPartitions)
-	}
-	return text + " are missing"
+	return "the shards have not reported all rooms yet, " + r.directory.DescribeUnreported()
 }

@@ -78,7 +78,7 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 	if i < 0 || comms.IsPrivate(room) {
 		return nil, "", errNoPage
 	}
-	found := page.Page{Room: room, Topic: p.router.topic(room), Found: facts.Facts[i].Value == comms.PageFound}
+	found := page.Page{Room: room, Topic: p.router.directory.Topic(room), Found: facts.Facts[i].Value == comms.PageFound}
 	pages := roomPages{a.page, p.router.dayIndexes.of(room)}
 	if at, err = pages.fill(ctx, &found, which, req.URL.Query().Get("part")); err != nil || at != "" {
 		return nil, at, err
@@ -86,13 +86,4 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 	var b bytes.Buffer
 	err = found.Write(&b)
 	return b.Bytes(), "", err
-}
-
-// topic returns a room's topic, or "" if it is unknown.
-func (r *Router) topic(room string) string {
-	d := r.directory.Load()
-	if i, known := d.find(room); known {
-		return d.rooms[i].Description
-	}
-	return ""
 }

@@ -17,6 +17,7 @@ import (
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
+	"positivity-exchange/router/internal/directory"
 )
 
 // Gossip provides the cluster's nodes and the partition table. *membership.Cluster implements it.
@@ -70,7 +71,6 @@ type Router struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
-	ready   chan struct{} // closed once all partitions were reported, as rooms or as failed
 	lobby   *limits.PreLogin
 	limiter *limits.ConnLimiter
 	pool    *fanout.Pool // writes to the connections
@@ -79,7 +79,8 @@ type Router struct {
 	relay       func() *relay // returns the relay; the first call starts it
 	api         *apiServer    // serves Options.WebhookListener; nil without a webhook port
 
-	logins recentLogins
+	directory *directory.Directory
+	logins    recentLogins
 
 	dayIndexes dayIndexes // for published rooms
 
@@ -89,18 +90,11 @@ type Router struct {
 	namingDevice atomic.Bool // nameDevice is running
 	warnUnbound  sync.Once   // logs the first TLS connection without a channel binding
 
-	directory atomic.Pointer[directory] // stored with mu held
-	stale     atomic.Bool               // the directory lacks the newest reports; stored with mu held
-
-	mu       sync.Mutex
-	conns    map[*conn]struct{}
-	readers  map[*streamReader]struct{}
-	reported map[int][]comms.Room // rooms of each partition, as the shards reported them
-	outdated map[int][]comms.Room // partitions reported since the directory was built, with their rooms in that directory
-	failed   map[int]string       // by partition: why its rooms cannot be listed
+	mu      sync.Mutex
+	conns   map[*conn]struct{}
+	readers map[*streamReader]struct{}
 
 	shardStatus statusCache
-	watches     shardWatches
 }
 
 // New creates a Router. Nothing runs until Run is called.
@@ -121,12 +115,11 @@ func New(opts Options) *Router {
 		opts.Limiter = limits.NewConnLimiter(0) // reserve no descriptors: a router has no storage
 	}
 	r := &Router{
-		opts: opts, logger: opts.Logger, ready: make(chan struct{}), lobby: limits.NewPreLogin(0), limiter: opts.Limiter,
+		opts: opts, logger: opts.Logger, lobby: limits.NewPreLogin(0), limiter: opts.Limiter,
 		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewWatcher(), conns: map[*conn]struct{}{}, readers: map[*streamReader]struct{}{},
-		reported: map[int][]comms.Room{}, outdated: map[int][]comms.Room{}, failed: map[int]string{}, exportSlot: make(chan struct{}, 1),
+		directory: directory.New(opts.Rooms, opts.Logger), exportSlot: make(chan struct{}, 1),
 	}
 	r.relay = sync.OnceValue(r.startRelay)
-	r.directory.Store(newDirectory(sortedRooms(opts.Rooms), opts.Rooms))
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	if opts.WebhookListener != nil {
 		r.api = newAPIServer(r)
@@ -154,7 +147,9 @@ func (r *Router) Run(ctx context.Context) error {
 			r.logger.Error("silent connections take more memory", "err", err)
 		}
 	})
-	r.wg.Go(func() { membership.EachShard(r.ctx, r.opts.Gossip, r.watchShard) })
+	r.wg.Go(func() {
+		membership.EachShard(r.ctx, r.opts.Gossip, func(ctx context.Context, m membership.Member) { r.directory.Watch(ctx, r.opts.Peers, m) })
+	})
 	r.wg.Go(func() { r.watchFailover(r.ctx) })
 	r.wg.Go(func() { r.watchAccounts(r.ctx) })
 	return tlsconn.Serve(ctx, r.opts.Listener, r.logger, func(nc net.Conn) {

@@ -164,7 +164,7 @@ func TestGreetingListsTheFileFirst(t *testing.T) {
 	for i := range 600 {
 		many = append(many, comms.Room{Name: fmt.Sprintf("a%03d", i)})
 	}
-	r.recordRooms(comms.RoomReport{Partition: 1, Rooms: many, First: true})
+	r.directory.Record(comms.RoomReport{Partition: 1, Rooms: many, First: true})
 	var greeting struct {
 		Rooms []comms.Room `json:"rs"`
 	}
@@ -182,7 +182,7 @@ func TestRoomsAreListedInPages(t *testing.T) {
 	for i := range 25 {
 		rooms = append(rooms, comms.Room{Name: fmt.Sprintf("go-%02d", i)})
 	}
-	r.recordRooms(comms.RoomReport{Partition: 1, Rooms: append(rooms, comms.Room{Name: "rust"}), First: true})
+	r.directory.Record(comms.RoomReport{Partition: 1, Rooms: append(rooms, comms.Room{Name: "rust"}), First: true})
 	c := r.dial()
 	c.say(hello)
 	var names []string
@@ -203,7 +203,7 @@ func TestRoomsAreListedInPages(t *testing.T) {
 		t.Errorf("listed %v", names)
 	}
 	// A new report replaces the partition's rooms.
-	r.recordRooms(comms.RoomReport{Partition: 1, Rooms: rooms[:1], First: true})
+	r.directory.Record(comms.RoomReport{Partition: 1, Rooms: rooms[:1], First: true})
 	c.say(`{"_ct":"list_rooms","n":10}`)
 	if got := c.hear(`"room_list"`); strings.Contains(got, "rust") || !strings.Contains(got, "go-00") {
 		t.Errorf("after another report: %s", got)
@@ -373,17 +373,17 @@ func TestHealthAndStatus(t *testing.T) {
 	r.gossip.set(s1, s2)
 	readyz("before the reports", http.StatusServiceUnavailable, "not reported")
 	for p := range membership.Partitions - 1 {
-		r.recordRooms(comms.RoomReport{Partition: p, First: true, Rooms: []comms.Room{{Name: fmt.Sprint("room-", p)}}})
+		r.directory.Record(comms.RoomReport{Partition: p, First: true, Rooms: []comms.Room{{Name: fmt.Sprint("room-", p)}}})
 	}
 	readyz("before the last report", http.StatusServiceUnavailable, "those of partition 270 are missing")
-	r.recordRooms(comms.RoomReport{Partition: membership.Partitions - 1, First: true, Failed: "not a database"})
-	r.recordRooms(comms.RoomReport{Partition: 3, First: true, Failed: "disk image is malformed"})
+	r.directory.Record(comms.RoomReport{Partition: membership.Partitions - 1, First: true, Failed: "not a database"})
+	r.directory.Record(comms.RoomReport{Partition: 3, First: true, Failed: "disk image is malformed"})
 	readyz("with a partition that is damaged", http.StatusOK, "ready\nbut the rooms of partition 3 cannot be listed: disk image is malformed\nbut the rooms of partition 270 cannot")
-	if l := r.listRooms(comms.ListRooms{Prefix: "room-3"}); !slices.ContainsFunc(l.Rooms, func(room comms.Room) bool { return room.Name == "room-3" }) {
+	if l := r.directory.List(comms.ListRooms{Prefix: "room-3"}); !slices.ContainsFunc(l.Rooms, func(room comms.Room) bool { return room.Name == "room-3" }) {
 		t.Error("rooms that were known of a damaged partition are not listed any more")
 	}
-	r.recordRooms(comms.RoomReport{Partition: 3, First: true})
-	r.recordRooms(comms.RoomReport{Partition: membership.Partitions - 1, First: true})
+	r.directory.Record(comms.RoomReport{Partition: 3, First: true})
+	r.directory.Record(comms.RoomReport{Partition: membership.Partitions - 1, First: true})
 	if code, body := get("/readyz"); code != http.StatusOK || body != "ready\n" {
 		t.Errorf("readyz with all rooms: %d %s", code, body)
 	}

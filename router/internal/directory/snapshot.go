@@ -1,4 +1,4 @@
-package router
+package directory
 
 import (
 	"slices"
@@ -7,33 +7,33 @@ import (
 	"positivity-exchange/comms"
 )
 
-// directory is an immutable snapshot of all rooms. Greeting a client therefore takes no lock, which matters when
+// snapshot is an immutable list of all rooms. Greeting a client therefore takes no lock, which matters when
 // another router fails and all its clients reconnect at once.
-type directory struct {
+type snapshot struct {
 	rooms    []comms.Room // sorted by name
 	greeting []comms.Room // shown to new clients: the rooms from the rooms file, then others
 }
 
-// newDirectory creates a directory from sorted rooms. Its greeting starts with the rooms in first.
-func newDirectory(rooms, first []comms.Room) *directory {
-	d := &directory{rooms: rooms}
+// newSnapshot creates a snapshot from sorted rooms. Its greeting starts with the rooms in first.
+func newSnapshot(rooms, first []comms.Room) *snapshot {
+	s := &snapshot{rooms: rooms}
 	shown := map[string]bool{}
 	for _, room := range first {
-		if i, ok := d.find(room.Name); ok {
+		if i, ok := s.find(room.Name); ok {
 			shown[room.Name] = true
-			d.greeting = append(d.greeting, d.rooms[i])
+			s.greeting = append(s.greeting, s.rooms[i])
 		}
 	}
 	for _, room := range rooms {
-		if len(d.greeting) >= comms.GreetingRooms {
+		if len(s.greeting) >= comms.GreetingRooms {
 			break
 		}
 		if !shown[room.Name] {
-			d.greeting = append(d.greeting, room)
+			s.greeting = append(s.greeting, room)
 		}
 	}
-	d.greeting = d.greeting[:min(len(d.greeting), comms.GreetingRooms)]
-	return d
+	s.greeting = s.greeting[:min(len(s.greeting), comms.GreetingRooms)]
+	return s
 }
 
 func byName(a, b comms.Room) int { return strings.Compare(a.Name, b.Name) }
@@ -46,8 +46,8 @@ func sortedRooms(rooms []comms.Room) []comms.Room {
 }
 
 // find returns the index of the room, or the index at which it would be inserted.
-func (d *directory) find(name string) (i int, ok bool) {
-	return slices.BinarySearchFunc(d.rooms, comms.Room{Name: name}, byName)
+func (s *snapshot) find(name string) (i int, ok bool) {
+	return slices.BinarySearchFunc(s.rooms, comms.Room{Name: name}, byName)
 }
 
 // replaceRooms returns rooms with the entries of removed taken out and those of added merged in. All three must be

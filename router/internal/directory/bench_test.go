@@ -1,7 +1,8 @@
-package router
+package directory
 
 import (
 	"fmt"
+	"log/slog"
 	"testing"
 
 	"positivity-exchange/comms"
@@ -12,10 +13,10 @@ import (
 // rooms. All clients of a dead router connect at once.
 func BenchmarkGreeting(b *testing.B) {
 	for _, rooms := range []int{1000, 10_000, 100_000} {
-		r := knowing(rooms)
+		d := knowing(rooms)
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
 			for b.Loop() {
-				r.greeting()
+				d.Greeting()
 			}
 		})
 	}
@@ -24,19 +25,19 @@ func BenchmarkGreeting(b *testing.B) {
 // BenchmarkReport measures a partition's report. Each new room causes one.
 func BenchmarkReport(b *testing.B) {
 	for _, rooms := range []int{1000, 10_000, 100_000} {
-		r := knowing(rooms)
-		report := comms.RoomReport{Partition: 7, Rooms: r.reported[7], First: true}
+		d := knowing(rooms)
+		report := comms.RoomReport{Partition: 7, Rooms: d.reported[7], First: true}
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
 			for b.Loop() {
-				r.recordRooms(report)
+				d.Record(report)
 			}
 		})
 	}
 }
 
-// knowing makes a router that knows this number of rooms.
-func knowing(rooms int) *Router {
-	r := New(Options{})
+// knowing makes a directory that knows this number of rooms.
+func knowing(rooms int) *Directory {
+	d := New(nil, slog.New(slog.DiscardHandler))
 	lists := map[int][]comms.Room{}
 	for i := range rooms {
 		name := fmt.Sprintf("room-%06d", i)
@@ -44,7 +45,7 @@ func knowing(rooms int) *Router {
 		lists[p] = append(lists[p], comms.Room{Name: name})
 	}
 	for p, list := range lists {
-		r.recordRooms(comms.RoomReport{Partition: p, Rooms: list, First: true})
+		d.Record(comms.RoomReport{Partition: p, Rooms: list, First: true})
 	}
-	return r
+	return d
 }

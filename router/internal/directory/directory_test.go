@@ -1,7 +1,8 @@
-package router
+package directory
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -14,9 +15,9 @@ import (
 // TestDirectoryIsWhatWasReportedLast: after random reports, the directory has the rooms
 // of each partition's last report.
 func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
-	r := New(Options{Rooms: []comms.Room{{Name: "zoo"}, {Name: "bar"}}})
+	d := New([]comms.Room{{Name: "zoo"}, {Name: "bar"}}, slog.New(slog.DiscardHandler))
 	random := rand.New(rand.NewPCG(1, 2))
-	report := assemblePages(r.recordRooms)
+	report := assemblePages(d.Record)
 	reported := map[int]map[string]string{}
 	for n := range 500 {
 		p := random.IntN(4)
@@ -36,7 +37,7 @@ func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 		for _, list := range reported {
 			maps.Copy(want, list)
 		}
-		got := r.listRooms(comms.ListRooms{}).Rooms
+		got := d.List(comms.ListRooms{}).Rooms
 		if len(got) != len(want) || !slices.IsSortedFunc(got, byName) {
 			t.Fatalf("%d rooms, want %d: %v", len(got), len(want), got)
 		}
@@ -45,7 +46,7 @@ func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 				t.Fatalf("it lists %v, want %q, %t", room, about, ok)
 			}
 		}
-		if greeting := r.greeting(); len(greeting) != len(want) || greeting[0].Name != "zoo" || greeting[1].Name != "bar" {
+		if greeting := d.Greeting(); len(greeting) != len(want) || greeting[0].Name != "zoo" || greeting[1].Name != "bar" {
 			t.Fatalf("it greets with %v", greeting)
 		}
 	}
@@ -54,7 +55,7 @@ func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 // TestPagesOfTwoShardsAreKeptApart: while a partition moves, two shards report it at
 // the same time, with different rooms. The router does not mix their pages.
 func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
-	r := New(Options{})
+	d := New(nil, slog.New(slog.DiscardHandler))
 	page := func(first, more bool, names ...string) (p comms.RoomReport) {
 		for _, name := range names {
 			p.Rooms = append(p.Rooms, comms.Room{Name: name})
@@ -62,16 +63,16 @@ func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
 		p.First, p.More = first, more
 		return p
 	}
-	a, b := assemblePages(r.recordRooms), assemblePages(r.recordRooms)
+	a, b := assemblePages(d.Record), assemblePages(d.Record)
 	a(page(true, true, "go", "rust"))
 	b(page(true, true, "c", "go"))
 	a(page(false, false, "tea"))
-	if rooms := r.listRooms(comms.ListRooms{}).Rooms; len(rooms) != 3 {
+	if rooms := d.List(comms.ListRooms{}).Rooms; len(rooms) != 3 {
 		t.Errorf("of one it lists %v", rooms)
 	}
 	b(page(false, false, "rust", "tea"))
-	assemblePages(r.recordRooms)(page(false, false, "tea")) // its first page went to an earlier watch
-	if rooms := r.listRooms(comms.ListRooms{}).Rooms; len(rooms) != 4 {
+	assemblePages(d.Record)(page(false, false, "tea")) // its first page went to an earlier watch
+	if rooms := d.List(comms.ListRooms{}).Rooms; len(rooms) != 4 {
 		t.Errorf("of both it lists %v", rooms)
 	}
 }
@@ -80,7 +81,7 @@ func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
 // partition only until a shard reports that partition, since the shards' file may
 // differ.
 func TestOnlyWhatWasReportedOfAPartitionCounts(t *testing.T) {
-	r := New(Options{Rooms: []comms.Room{{Name: "zoo"}, {Name: "tea"}, {Name: "bar", Description: "of the file"}}})
+	d := New([]comms.Room{{Name: "zoo"}, {Name: "tea"}, {Name: "bar", Description: "of the file"}}, slog.New(slog.DiscardHandler))
 	names := func(rooms []comms.Room) (names string) {
 		for _, room := range rooms {
 			names += room.Name + " "
@@ -89,20 +90,20 @@ func TestOnlyWhatWasReportedOfAPartitionCounts(t *testing.T) {
 	}
 	check := func(when, list, greeting string) {
 		t.Helper()
-		if l, g := names(r.listRooms(comms.ListRooms{}).Rooms), names(r.greeting()); l != list || g != greeting {
+		if l, g := names(d.List(comms.ListRooms{}).Rooms), names(d.Greeting()); l != list || g != greeting {
 			t.Errorf("%s it lists %q and greets with %q, want %q and %q", when, l, g, list, greeting)
 		}
 	}
 	check("before any report", "bar tea zoo ", "zoo tea bar ")
-	r.recordRooms(comms.RoomReport{Partition: membership.Partition("tea"), First: true, Failed: "not a database"})
+	d.Record(comms.RoomReport{Partition: membership.Partition("tea"), First: true, Failed: "not a database"})
 	check("when nobody can tell", "bar tea zoo ", "zoo tea bar ")
-	r.recordRooms(comms.RoomReport{Partition: membership.Partition("tea"), First: true})
+	d.Record(comms.RoomReport{Partition: membership.Partition("tea"), First: true})
 	check("after a report without the room", "bar zoo ", "zoo bar ")
-	r.recordRooms(comms.RoomReport{Partition: membership.Partition("bar"), First: true, Rooms: []comms.Room{{Name: "bar", Description: "of the shards"}}})
-	r.recordRooms(comms.RoomReport{Partition: membership.Partition("own"), First: true, Rooms: []comms.Room{{Name: "own"}}})
-	r.recordRooms(comms.RoomReport{Partition: membership.Partition("zoo"), First: true})
+	d.Record(comms.RoomReport{Partition: membership.Partition("bar"), First: true, Rooms: []comms.Room{{Name: "bar", Description: "of the shards"}}})
+	d.Record(comms.RoomReport{Partition: membership.Partition("own"), First: true, Rooms: []comms.Room{{Name: "own"}}})
+	d.Record(comms.RoomReport{Partition: membership.Partition("zoo"), First: true})
 	check("after all reports", "bar own ", "bar own ")
-	if about := r.greeting()[0].Description; about != "of the shards" {
+	if about := d.Greeting()[0].Description; about != "of the shards" {
 		t.Errorf("it greets with a room %s", about)
 	}
 }
