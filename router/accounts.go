@@ -143,7 +143,7 @@ func (r *Router) watchAccounts(ctx context.Context) {
 		if now := r.opts.Names.State(); now != seen {
 			seen = now
 			r.closeUnauthorized()
-			r.closeStreams((*streamReader).isRevoked)
+			r.closeStreams((*streamReader).IsRevoked)
 		}
 	}
 }

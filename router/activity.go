@@ -69,15 +69,12 @@ func (r *Router) slowReaders() (readers []comms.ReaderActivity) {
 	r.mu.Unlock()
 	for _, c := range conns {
 		for _, lag := range c.out.Lags() {
-			if a, ok := lag.Source.(interface{ roomName() string }); ok {
+			if a, ok := lag.Source.(interface{ RoomName() string }); ok {
 				c.mu.Lock()
-				readers = append(readers, comms.ReaderActivity{User: c.user, Room: comms.ShownRoom(a.roomName()), Member: r.opts.Name, From: c.userAddr.String(), Behind: lag.Records})
+				readers = append(readers, comms.ReaderActivity{User: c.user, Room: comms.ShownRoom(a.RoomName()), Member: r.opts.Name, From: c.userAddr.String(), Behind: lag.Records})
 				c.mu.Unlock()
 			}
 		}
 	}
 	return readers
 }
-
-// roomName returns the room's name. slowReaders calls it on the fanout.Source of a ring.
-func (a *relayRoom) roomName() string { return a.room }

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/comms/server/idle"
 	"positivity-exchange/comms/server/redact"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/router/internal/relay"
 )
 
 // conn is a client connection. At most one goroutine, its reader, handles its commands at a time.
@@ -23,8 +24,8 @@ type conn struct {
 	ctx        context.Context // ends with the connection, or with the router
 	cancel     context.CancelFunc
 	closed     chan struct{} // closed once the connection is closed
-	legacy     *legacyClient // nil unless this is a legacy client
-	proxy      *proxy        // nil unless this is a relayed px client
+	legacy     *relay.Legacy // nil unless this is a legacy client
+	proxy      *relay.Proxy  // nil unless this is a relayed px client
 	leaveLobby func()        // leaves the lobby, which closes connections that do not log in
 
 	isRelay bool // the peer is the router's own relay, over a pipe
@@ -169,7 +170,7 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		}
 		return "", ""
 	}
-	if c.proxy != nil && c.proxy.handle(command, tag) {
+	if c.proxy != nil && c.proxy.Handle(command, tag) {
 		return "", ""
 	}
 	if c.rejectIfFull(command, tag) {
@@ -185,11 +186,11 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 			return "", ""
 		}
 		if c.legacy == nil {
-			c.legacy = newLegacyClient(c)
+			c.legacy = relay.NewLegacy(c.router.relay(), relayConn{c}, c.user)
 			c.recordLogin(c.user, "")
 			c.setIdleTimeout()
 		}
-		c.legacy.handle(command)
+		c.legacy.Handle(command)
 	default:
 		c.handle(command, tag)
 	}
@@ -218,9 +219,9 @@ func (c *conn) rejectIfFull(command comms.Command, tag string) bool {
 func (c *conn) end(reason, tag string) {
 	switch {
 	case c.legacy != nil:
-		c.legacy.close()
+		c.legacy.Close()
 	case c.proxy != nil:
-		c.proxy.close(!c.quit)
+		c.proxy.Close(!c.quit)
 	}
 	c.leaveLobby()
 	r := c.router

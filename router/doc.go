@@ -16,21 +16,15 @@
 //   - login.go, accounts.go, rotation.go: authentication, account commands and secret rotation.
 //   - placement.go, failover.go: which node serves a room, and notices when that changes.
 //   - status.go, health.go, metrics.go, ops_http.go: monitoring.
-//   - relay*.go: relayed rooms, for legacy clients, px clients and HTTP streams.
+//   - relay.go: starts the relay and connects it to the router.
 //   - http_*.go: the webhook port, which serves webhooks, room streams and published pages.
 //   - internal/directory: the list of all rooms.
+//   - internal/relay: relayed rooms, for legacy clients, px clients and HTTP streams.
 //
 // # The relay
 //
-// A connection that sends join_room without a hello belongs to a legacy client. All relayed clients share one SDK
-// session, which has one connection to each shard. The session locates rooms through an in-memory connection to this
-// router. A legacy client's message takes this path:
-//
-//   - conn.go decodes the command, and relay_legacy.go posts the message through the session on behalf of the user.
-//   - relay.go receives the stored message from the shard, once for all local users of the room. One goroutine handles
-//     all events in order.
-//   - relay_room.go encodes it into the room's ring, from which package fanout writes to all connections. A client
-//     that is far behind catches up through relay_pagecache.go.
+// A connection that sends join_room without a hello belongs to a legacy client, and conn.go passes its commands to
+// package relay. The relay locates rooms through an in-memory connection to this router.
 //
 // A legacy client that has joined a room may stay idle indefinitely. The router pings all other clients, and
 // disconnects those that do not respond.

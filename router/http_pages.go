@@ -69,7 +69,7 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 		return nil, "", ctx.Err()
 	}
 	room, which := req.PathValue("room"), req.PathValue("which")
-	a := historyReader{p.router.relay().session, room, guest()}
+	a := historyReader{p.router.relay().Session(), room, guest()}
 	facts, err := a.relay.Facts(ctx, a.user, room)
 	if err != nil {
 		return nil, "", err

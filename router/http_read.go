@@ -32,7 +32,7 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	who, err := r.authenticateReader(req, room)
-	l := &streamReader{router: r, historyReader: historyReader{r.relay().session, room, who}, sse: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
+	l := &streamReader{router: r, historyReader: historyReader{r.relay().Session(), room, who}, sse: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
 	follows := l.sse || query.Has("follow")
 	if err == nil {
 		err = l.begin(req.Context(), since, follows)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms/server/redact"
+	"positivity-exchange/router/internal/cond"
 	"positivity-exchange/router/internal/webhook"
 )
 
@@ -28,7 +29,7 @@ type apiServer struct {
 	http.Server
 	router *Router
 
-	mu        cond
+	mu        cond.Mutex
 	open      int                // connections awaiting a response, plus one while the listener is open
 	responses map[netip.Addr]int // responses counted by limitPerAddress
 }
@@ -113,7 +114,7 @@ func (s *apiServer) addOpen(by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open += by
-	s.mu.broadcast()
+	s.mu.Broadcast()
 }
 
 // trackConn is the http.Server.ConnState callback.
@@ -147,7 +148,7 @@ func (r *Router) DrainWebhooks() {
 	r.opts.WebhookListener.Close() //nolint:errcheck // it may be closed
 	ctx, cancel := context.WithTimeout(context.Background(), httpDrainTimeout)
 	defer cancel()
-	if !r.api.mu.await(ctx, httpDrainTimeout, func() bool { return r.api.open == 0 }) {
+	if !r.api.mu.Await(ctx, httpDrainTimeout, func() bool { return r.api.open == 0 }) {
 		r.logger.Warn("some requests of tools get no answer, since they take too long")
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"os"
-	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -13,6 +12,7 @@ import (
 	"positivity-exchange/comms/rawconn"
 	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/comms/server/idle"
+	"positivity-exchange/router/internal/relay"
 )
 
 // streamReader is an HTTP client that reads or follows a room. It is not listed as present, and its connection needs
@@ -25,7 +25,7 @@ type streamReader struct {
 	after    *comms.Position // position of the last record that the client has; nil if none
 	preamble []byte          // sent before the first record
 	head     uint64          // the room's newest sequence when the reader's access was checked
-	feed     *feed           // nil until the reader has joined; used only by relay.run
+	feed     *relay.Feed     // nil until the reader has joined; used only by Relay.Run
 
 	nc        net.Conn
 	out       *fanout.Writer
@@ -51,7 +51,7 @@ func (l *streamReader) follow(nc net.Conn) {
 	r.mu.Unlock()
 	l.relay.Join(&l.seat) //nolint:errcheck // fails if the router ends
 	if r.ctx.Err() != nil {
-		l.hangUp()
+		l.HangUp()
 	}
 	l.waitForClose()
 }
@@ -74,7 +74,7 @@ func (l *streamReader) waitForClose() {
 		}
 		l.canPark = false
 	}
-	l.hangUp()
+	l.HangUp()
 	l.relay.Leave(&l.seat) //nolint:errcheck // it may have ended
 	r.mu.Lock()
 	delete(r.readers, l)
@@ -85,45 +85,48 @@ func (l *streamReader) waitForClose() {
 // Wake implements idle.Owner.
 func (l *streamReader) Wake(bool) { go l.waitForClose() }
 
-// hangUp closes the connection. waitForClose then cleans up.
-func (l *streamReader) hangUp() { l.out.Close(nil, goodbyeTimeout) }
+// HangUp closes the connection. waitForClose then cleans up.
+func (l *streamReader) HangUp() { l.out.Close(nil, goodbyeTimeout) }
 
-// joined implements subscriber.
-func (l *streamReader) joined(a *relayRoom, _ comms.UserJoinedRoom) {
-	l.feed = a.feedOf(l.sse, l.hasToken())
-	l.feed.gate.add(l)
-	if !l.hasToken() && a.head.Seq <= l.head {
-		l.feed.attach(l)
+// Joined implements relay.Subscriber.
+func (l *streamReader) Joined(a *relay.Room, _ comms.UserJoinedRoom) {
+	l.feed = a.FeedOf(streamFormat{l.sse}, l.hasToken())
+	l.feed.Add(l)
+	if !l.hasToken() && a.Head() <= l.head {
+		l.feed.Attach(l)
 		return
 	}
 	// The reader may have lost access since the request was checked. Later losses end the stream as they happen.
 	r := l.router
 	r.wg.Go(func() {
 		if l.hasToken() {
-			r.refreshTokens()
+			r.relay().RefreshTokens()
 		}
-		if _, err := l.newest(r.ctx, 1); err != nil || l.isRevoked() {
-			l.hangUp()
+		if _, err := l.newest(r.ctx, 1); err != nil || l.IsRevoked() {
+			l.HangUp()
 			return
 		}
-		a.relay.do(func() { l.feed.attach(l) })
+		r.relay().Do(func() { l.feed.Attach(l) })
 	})
 }
 
-// left implements subscriber.
-func (l *streamReader) left(*relayRoom, error) {
-	l.hangUp()
+// Left implements relay.Subscriber.
+func (l *streamReader) Left(*relay.Room, error) {
+	l.HangUp()
 	if l.feed != nil {
-		l.feed.gate.remove(l)
+		l.feed.Remove(l)
 	}
 }
+
+// Output implements relay.Reader.
+func (l *streamReader) Output() (*fanout.Writer, uint64) { return l.out, l.after.Seq }
 
 // hasToken reports whether the reader has authenticated with a webhook's token.
 func (l *streamReader) hasToken() bool { return l.user.Key != "" }
 
-// isRevoked reports whether the accounts known to the router shut the reader out: its token is revoked, its user is
+// IsRevoked reports whether the accounts known to the router shut the reader out: its token is revoked, its user is
 // blocked or deleted, or guests are no longer admitted.
-func (l *streamReader) isRevoked() bool {
+func (l *streamReader) IsRevoked() bool {
 	names := l.router.opts.Names
 	if _, valid := names.Webhook(l.user.Key); l.hasToken() && !valid {
 		return true
@@ -131,25 +134,8 @@ func (l *streamReader) isRevoked() bool {
 	return names.CheckLogin(l.user.User, l.user.Key) != nil
 }
 
-// posted implements subscriber.
-func (l *streamReader) posted(client.Said) {}
-
-// closeStreamsAfter disconnects the HTTP readers that lose access to the room through a fact. The shard cannot do
-// this, because it does not know the individual readers.
-func (a *relayRoom) closeStreamsAfter(fact comms.Fact) {
-	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
-	switch {
-	case fact.Key == comms.FactClosed, isRole && comms.IsPrivate(a.room):
-		a.closeStreams()
-	case isRole && fact.Value == comms.RoleBanned:
-		a.relay.router.closeStreams(func(l *streamReader) bool { return l.room == a.room && l.user.User == user })
-	}
-}
-
-// closeStreams disconnects all HTTP readers of the room.
-func (a *relayRoom) closeStreams() {
-	a.relay.router.closeStreams(func(l *streamReader) bool { return l.room == a.room })
-}
+// Posted implements relay.Subscriber.
+func (l *streamReader) Posted(client.Said) {}
 
 // closeStreams disconnects the HTTP readers for which match returns true. Their access is checked again when they
 // reconnect.
@@ -158,7 +144,7 @@ func (r *Router) closeStreams(match func(*streamReader) bool) {
 	defer r.mu.Unlock()
 	for l := range r.readers {
 		if match(l) {
-			l.hangUp()
+			l.HangUp()
 		}
 	}
 }

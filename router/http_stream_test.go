@@ -15,7 +15,7 @@ import (
 func (r *Router) letFollow(nc net.Conn, who comms.Person) {
 	r.limiter.Add()
 	r.wg.Add(1)
-	go (&streamReader{router: r, historyReader: historyReader{r.relay().session, "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
+	go (&streamReader{router: r, historyReader: historyReader{r.relay().Session(), "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
 }
 
 func (r *Router) countReaders() int {

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/router/internal/relay"
 	"positivity-exchange/router/internal/webhook"
 )
 
@@ -24,23 +25,23 @@ type webhookRooms struct {
 	deliveries *deliveryIndexes
 }
 
-// webhookSeat is a webhook's seat in a room. It implements subscriber.
+// webhookSeat is a webhook's seat in a room. It implements relay.Subscriber.
 type webhookSeat struct {
 	granted  chan comms.UserJoinedRoom // receives the shard's response to the join
 	result   chan error                // receives why the seat ended, or the outcome of the posted message
 	onRecord func(comms.Record)        // called with each of the room's records; may be nil
 }
 
-func (s *webhookSeat) joined(a *relayRoom, answer comms.UserJoinedRoom) {
+func (s *webhookSeat) Joined(a *relay.Room, answer comms.UserJoinedRoom) {
 	if s.onRecord != nil {
-		a.followers[s] = s.onRecord
+		a.Follow(s, s.onRecord)
 	}
 	s.granted <- answer
 }
 
-func (s *webhookSeat) left(a *relayRoom, err error) {
+func (s *webhookSeat) Left(a *relay.Room, err error) {
 	if a != nil {
-		delete(a.followers, s)
+		a.Unfollow(s)
 	}
 	s.finish(cmp.Or(err, errSeatLost))
 }
@@ -48,7 +49,7 @@ func (s *webhookSeat) left(a *relayRoom, err error) {
 // errSeatLost ends a seat for which the relay gives no reason. A nil error would mean that the message is stored.
 var errSeatLost = errors.New("the webhook has lost its seat in the room")
 
-func (s *webhookSeat) posted(e client.Said) { s.finish(e.Err) }
+func (s *webhookSeat) Posted(e client.Said) { s.finish(e.Err) }
 
 // finish reports an outcome, unless an earlier one is still unread.
 func (s *webhookSeat) finish(err error) {
@@ -60,12 +61,12 @@ func (s *webhookSeat) finish(err error) {
 
 // join requests a seat from the room's shard, and waits until it is granted. The caller must leave the seat.
 func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (s *webhookSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
-	if err := checkPrivateName(room, who); err != nil {
+	if err := relay.CheckPrivateName(room, who); err != nil {
 		return nil, nil, joined, err
 	}
 	s = &webhookSeat{granted: make(chan comms.UserJoinedRoom, 1), result: make(chan error, 1), onRecord: onRecord}
 	seat = &client.Seat{Room: room, User: who.User, Key: who.Key, Data: s}
-	session := t.router.relay().session
+	session := t.router.relay().Session()
 	session.Join(seat) //nolint:errcheck // fails if the router ends
 	select {
 	case joined = <-s.granted:
@@ -106,7 +107,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 	if err != nil {
 		return 0, err
 	}
-	session := t.router.relay().session
+	session := t.router.relay().Session()
 	defer session.Leave(seat) //nolint:errcheck // it may have ended
 	for i, p := range parts {
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
@@ -135,13 +136,13 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 // Edit implements webhook.Rooms.
 func (t webhookRooms) Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error {
 	change := comms.ChangeOf(seq, text)
-	_, err := t.router.relay().session.SetFact(ctx, who, comms.SetFact{Room: room, Key: change.Key, Value: change.Value})
+	_, err := t.router.relay().Session().SetFact(ctx, who, comms.SetFact{Room: room, Key: change.Key, Value: change.Value})
 	return err
 }
 
 // History implements webhook.Rooms.
 func (t webhookRooms) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
-	return t.router.relay().session.History(ctx, comms.Person{}, q)
+	return t.router.relay().Session().History(ctx, comms.Person{}, q)
 }
 
 // Follow implements webhook.Rooms.
@@ -156,7 +157,7 @@ func (t webhookRooms) Follow(ctx context.Context, who comms.Person, room string,
 		select {
 		case <-s.result:
 		case <-ctx.Done():
-			t.router.relay().session.Leave(seat) //nolint:errcheck // it may have ended
+			t.router.relay().Session().Leave(seat) //nolint:errcheck // it may have ended
 		}
 	})
 	return ended, nil

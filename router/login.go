@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
+	"positivity-exchange/router/internal/relay"
 )
 
 // hello logs a client in under the requested name, and issues its ticket for the shards.
@@ -67,7 +68,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	}
 	c.recordLogin(c.user, key)
 	if proxied {
-		c.proxy = newProxy(c, command)
+		c.proxy = relay.NewProxy(c.router.relay(), relayConn{c}, command, c.key)
 	}
 	c.leaveLobby()
 	c.leaveLobby = func() {} // releases the lobby entry

@@ -202,7 +202,7 @@ func TestOriginalClientHearsWhy(t *testing.T) {
 		}
 		hears("hello", `"error"`, `"u":"px","c":"guests only read"`)
 		hears("hello?", `"error"`)
-		time.Sleep(errorNoticeInterval)
+		time.Sleep(time.Second) // the minimum time between error notices
 		hears("ban me", `"error"`, `"u":"px","c":"you may not be in this room"`, `"s":"left"`)
 		c.say(`{"_ct":"join_room","r":"go"}`)
 		c.hear(`"user_joined_room"`)

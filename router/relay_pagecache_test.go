@@ -12,6 +12,7 @@ import (
 // page about once for each of them, however many they are.
 func TestManyAreFarBehind(t *testing.T) {
 	const people, missed = 8, 2000
+	const cachePageSize = 256 // records per request of the relay
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()

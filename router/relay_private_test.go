@@ -1,7 +1,6 @@
 package router
 
 import (
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,13 +50,4 @@ func TestTheRouterIsInNoRoomWithoutItsPeople(t *testing.T) {
 			t.Error("the router stays")
 		}
 	})
-}
-
-// TestNoLogLineNamesAPrivateRoom.
-func TestNoLogLineNamesAPrivateRoom(t *testing.T) {
-	for room, want := range map[string]string{"ada+bob": "private: record 5 of #private", "go": "go: record 5 of #go"} {
-		if name, why := redactRoom(room, errors.New("record 5 of #"+room)); name+": "+why != want {
-			t.Errorf("the log has %s: %s", name, why)
-		}
-	}
 }

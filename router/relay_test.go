@@ -72,7 +72,7 @@ func TestBacklogIsLimited(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		if n := int(taken.Load()) * comms.MaxContent; n < maxBacklog/2 || n > 2*maxBacklog {
+		if n := int(taken.Load()) * comms.MaxContent; n < comms.MaxUnstored/2 || n > 2*comms.MaxUnstored {
 			t.Errorf("the router took %d bytes", n)
 		}
 	})

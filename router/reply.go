@@ -1,10 +1,8 @@
 package router
 
 import (
-	"errors"
 	"time"
 
-	"positivity-exchange/client"
 	"positivity-exchange/comms"
 )
 
@@ -31,16 +29,6 @@ func (c *conn) reply(e comms.Event, tag string) {
 // reject responds to a command with an error.
 func (c *conn) reject(tag, code, message string) {
 	c.reply(comms.Error{Code: code, Message: message}, tag)
-}
-
-// errorEvent converts an error of the relay's session to an error event. Any error other than a rejection means that
-// the room's shard did not respond, and gets timeoutCode.
-func errorEvent(err error, timeoutCode, room string) comms.Error {
-	var refused *client.RefusedError
-	if errors.As(err, &refused) {
-		return comms.Error{Code: refused.Code, Message: refused.Message, Room: room, Retry: refused.Retry.Milliseconds()}
-	}
-	return comms.Error{Code: timeoutCode, Message: "the room's shard does not answer just now; try again", Room: room, Retry: 200}
 }
 
 // ticket issues a ticket to the connection's user. Every client ticket of the router comes from here.

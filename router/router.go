@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
 	"positivity-exchange/router/internal/directory"
+	"positivity-exchange/router/internal/relay"
 )
 
 // Gossip provides the cluster's nodes and the partition table. *membership.Cluster implements it.
@@ -53,7 +54,7 @@ type Options struct {
 	ReadUserData func(ctx context.Context, user string, from comms.Place) (comms.SaidPage, error)
 
 	// Public is this router's address for clients that cannot reach the shards because of a firewall, proxy or
-	// container. Their rooms are relayed by this or another public router; see the proxy type. If it is empty,
+	// container. Their rooms are relayed by this or another public router; see relay.Proxy. If it is empty,
 	// clients connect to shards directly.
 	Public string
 
@@ -75,9 +76,9 @@ type Router struct {
 	limiter *limits.ConnLimiter
 	pool    *fanout.Pool // writes to the connections
 
-	idleWatcher *idle.Watcher // watches idle connections, which have no reader goroutine
-	relay       func() *relay // returns the relay; the first call starts it
-	api         *apiServer    // serves Options.WebhookListener; nil without a webhook port
+	idleWatcher *idle.Watcher       // watches idle connections, which have no reader goroutine
+	relay       func() *relay.Relay // returns the relay; the first call starts it
+	api         *apiServer          // serves Options.WebhookListener; nil without a webhook port
 
 	directory *directory.Directory
 	logins    recentLogins

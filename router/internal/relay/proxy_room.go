@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 
 // proxyRoom is a proxied client's state in one room. The proxy's mu guards it.
 type proxyRoom struct {
-	proxy      *proxy
+	proxy      *Proxy
 	seat       *client.Seat
 	tag        string                // tag of the join_room command
 	joinTimer  *time.Timer           // calls onJoinTimeout; nil once the join was answered
@@ -23,7 +23,7 @@ type proxyRoom struct {
 	charged    bool                  // the room was new, and was charged to the quota of the client's address
 	leaveReply []byte                // reply to leave_room; nil until the client leaves
 
-	entered bool // the client was added to the relayRoom; used only by relay.run
+	entered bool // the client was added to the Room; used only by Relay.Run
 }
 
 // lateJoinGrace is how long a timed-out join is kept for the client's retry.
@@ -31,8 +31,8 @@ const lateJoinGrace = 10 * time.Second
 
 // chargeNewRoom charges a new room to the quota of the client's address, or returns a rejection if the quota is used
 // up.
-func (v *proxy) chargeNewRoom() error {
-	if err := v.conn.router.limiter.TakeQuota(limits.RoomQuota, v.conn.userAddr); err != nil {
+func (v *Proxy) chargeNewRoom() error {
+	if err := v.relay.opts.Limiter.TakeQuota(limits.RoomQuota, v.conn.UserAddr()); err != nil {
 		refused := comms.AsError(err)
 		return &client.RefusedError{Code: refused.Code, Message: refused.Message, Retry: time.Duration(refused.Retry) * time.Millisecond}
 	}
@@ -66,16 +66,16 @@ func (s *proxyRoom) onJoinTimeout() {
 // checks whether the room exists.
 func (s *proxyRoom) joinPrivate() {
 	v := s.proxy
-	ctx, cancel := context.WithTimeout(v.conn.ctx, queryTimeout)
+	ctx, cancel := context.WithTimeout(v.conn.Context(), queryTimeout)
 	defer cancel()
-	_, err := v.relay.session.History(ctx, v.person, comms.History{Room: s.seat.Room, Limit: 1})
-	if v.conn.ctx.Err() != nil { // the client has disconnected, so the result may be missing
+	_, err := v.relay.session.History(ctx, v.person(), comms.History{Room: s.seat.Room, Limit: 1})
+	if v.conn.Context().Err() != nil { // the client has disconnected, so the result may be missing
 		return
 	}
 	var missing *client.RefusedError
 	if errors.As(err, &missing) && missing.Code == comms.CodeNoRoom {
 		if err := v.chargeNewRoom(); err != nil {
-			v.relay.do(func() { s.left(nil, err) })
+			v.relay.Do(func() { s.Left(nil, err) })
 			return
 		}
 		v.mu.Lock()
@@ -100,8 +100,8 @@ func (s *proxyRoom) completeJoin() {
 	}
 }
 
-// joined implements subscriber. It sends the reply to the join, followed by the room's records.
-func (s *proxyRoom) joined(a *relayRoom, answer comms.UserJoinedRoom) {
+// Joined implements Subscriber. It sends the reply to the join, followed by the room's records.
+func (s *proxyRoom) Joined(a *Room, answer comms.UserJoinedRoom) {
 	v := s.proxy
 	v.mu.Lock()
 	in := v.rooms[s.seat.Room] == s
@@ -117,15 +117,15 @@ func (s *proxyRoom) joined(a *relayRoom, answer comms.UserJoinedRoom) {
 	}
 }
 
-// left implements subscriber.
-func (s *proxyRoom) left(a *relayRoom, err error) {
+// Left implements Subscriber.
+func (s *proxyRoom) Left(a *Room, err error) {
 	v := s.proxy
 	v.mu.Lock()
 	in, answered, timedOut, left := v.rooms[s.seat.Room] == s, s.answered, s.timedOut, s.leaveReply
 	var refused *client.RefusedError
 	isRefused := errors.As(err, &refused)
 	if s.charged && !answered && isRefused { // the shard has not created the room
-		v.conn.router.limiter.RefundQuota(limits.RoomQuota, v.conn.userAddr)
+		v.relay.opts.Limiter.RefundQuota(limits.RoomQuota, v.conn.UserAddr())
 	}
 	s.completeJoin()
 	if in {
@@ -134,11 +134,11 @@ func (s *proxyRoom) left(a *relayRoom, err error) {
 	v.mu.Unlock()
 	if a != nil && s.entered {
 		s.entered = false
-		v.conn.out.Detach(a.records, left)
+		v.conn.Writer().Detach(a.records, left)
 	} else {
-		v.conn.out.Queue(left)
+		v.conn.Writer().Queue(left)
 	}
-	v.conn.out.Flush()
+	v.conn.Writer().Flush()
 	switch {
 	case !in, timedOut:
 	case !answered:
@@ -146,32 +146,31 @@ func (s *proxyRoom) left(a *relayRoom, err error) {
 	case isRefused && refused.Code == comms.CodeReplaced:
 		v.conn.send(errorEvent(err, "", s.seat.Room))
 	default:
-		ticket := v.conn.ticket()
+		ticket := v.conn.Ticket()
 		v.conn.send(comms.RoomMoved{
 			Partition: membership.Partition(s.seat.Room), Rooms: []string{s.seat.Room},
-			Shard: v.conn.router.opts.Name, Addr: v.conn.router.opts.Public, Ticket: ticket.Ticket, Expires: ticket.Expires,
+			Shard: v.relay.opts.Name, Addr: v.relay.opts.Public, Ticket: ticket.Ticket, Expires: ticket.Expires,
 		})
 	}
 }
 
-// posted implements subscriber. A stored record normally reaches the client through the ring. A duplicate of an older
+// Posted implements Subscriber. A stored record normally reaches the client through the ring. A duplicate of an older
 // record is sent from here.
-func (s *proxyRoom) posted(e client.Said) {
+func (s *proxyRoom) Posted(e client.Said) {
 	var refused *client.RefusedError
 	switch {
 	case errors.As(e.Err, &refused):
 		s.proxy.conn.send(comms.Error{Code: refused.Code, Message: refused.Message, Room: e.Record.Room, ID: e.Record.ID, Retry: e.Retry})
 	case e.Line != "":
-		s.proxy.conn.out.Queue([]byte(e.Line + "\r\n"))
-		s.proxy.conn.out.Flush()
+		s.proxy.conn.write([]byte(e.Line + "\r\n"))
 	}
 	s.proxy.shrinkBacklog(e.Record)
 }
 
 // shrinkBacklog removes an answered record from the backlog.
-func (v *proxy) shrinkBacklog(p client.Pending) {
+func (v *Proxy) shrinkBacklog(p client.Pending) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.backlog -= commandSize + len(p.Content)
-	v.mu.broadcast()
+	v.mu.Broadcast()
 }

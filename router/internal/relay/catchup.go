@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"context"
@@ -10,12 +10,12 @@ import (
 
 // legacyMessage formats a message for legacy clients, on one line. They do not display line feeds, so adjacent words
 // would run together.
-func (a *relayRoom) legacyMessage(user, content string) comms.UserMessage {
+func (a *Room) legacyMessage(user, content string) comms.UserMessage {
 	return comms.UserMessage{Room: a.room, User: user, Content: strings.ReplaceAll(content, "\n", " / ")}
 }
 
 // Records implements fanout.Source for legacy clients.
-func (a *relayRoom) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
+func (a *Room) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
 	sequence := func(number uint64) uint64 {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -48,7 +48,7 @@ func (a *relayRoom) Records(ctx context.Context, after, upTo uint64, maxBytes in
 
 // Snapshot implements fanout.Source. The legacy protocol cannot replace a user list, so the snapshot repeats the join
 // of every present user.
-func (a *relayRoom) Snapshot() (events []byte) {
+func (a *Room) Snapshot() (events []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for u := range a.present {
@@ -59,14 +59,14 @@ func (a *relayRoom) Snapshot() (events []byte) {
 
 // GiveUp implements fanout.Source. It closes the connection, because the client cannot be told that it has missed
 // records.
-func (a *relayRoom) GiveUp(o *fanout.Writer, err error) {
+func (a *Room) GiveUp(o *fanout.Writer, err error) {
 	room, why := redactRoom(a.room, err)
-	a.relay.router.logger.Warn("a client that is behind is disconnected, as the room's owner does not give what it missed", "room", room, "err", why)
+	a.relay.opts.Logger.Warn("a client that is behind is disconnected, as the room's owner does not give what it missed", "room", room, "err", why)
 	o.Close(nil, 0)
 }
 
 // recordSource is the fanout.Source for px clients. It supplies the records that are not in their ring.
-type recordSource struct{ *relayRoom }
+type recordSource struct{ *Room }
 
 // Records implements fanout.Source.
 func (s recordSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
@@ -80,5 +80,5 @@ func (s recordSource) Snapshot() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	users, count := s.userList("")
-	return comms.AppendEvent(nil, comms.PresenceList{Room: s.room, Users: users, Count: count, Own: s.relay.router.opts.Names.Registered(s.room, users)})
+	return comms.AppendEvent(nil, comms.PresenceList{Room: s.room, Users: users, Count: count, Own: s.relay.opts.Names.Registered(s.room, users)})
 }

@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"maps"
@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// presence tracks one legacy client's user in a relayRoom.
+// presence tracks one legacy client's user in a Room.
 type presence struct {
 	conns  int       // number of the user's connections that are in the room
 	leftAt time.Time // when the last of those connections left
@@ -20,7 +20,7 @@ const leaveNoticeDelay = 5 * time.Second
 
 // publishLegacy appends an event to the ring for legacy clients. number is the ring number of a message, or 0 for
 // other events. The caller holds mu.
-func (a *relayRoom) publishLegacy(number uint64, e comms.Event) {
+func (a *Room) publishLegacy(number uint64, e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	if number != 0 {
 		a.legacyRing.Append(number, a.line)
@@ -31,14 +31,14 @@ func (a *relayRoom) publishLegacy(number uint64, e comms.Event) {
 }
 
 // notify sends px clients an event that is not a record.
-func (a *relayRoom) notify(e comms.Event) {
+func (a *Room) notify(e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	a.records.Notice(a.line)
 	a.markDirty()
 }
 
-// markDirty schedules the room's rings to be flushed by relay.run.
-func (a *relayRoom) markDirty() {
+// markDirty schedules the room's rings to be flushed by Relay.Run.
+func (a *Room) markDirty() {
 	if !a.dirty {
 		a.dirty = true
 		a.relay.dirty = append(a.relay.dirty, a)
@@ -46,13 +46,13 @@ func (a *relayRoom) markDirty() {
 }
 
 // setUserList records a new user list from the shard.
-func (a *relayRoom) setUserList(users []string, count int) {
+func (a *Room) setUserList(users []string, count int) {
 	a.count, a.partialList, a.listed = count, count > len(users), slices.Clip(users)
 }
 
 // userList returns the sorted names of present users and their total count, as sent to px clients. The names include
 // user, unless it is empty. The caller holds mu.
-func (a *relayRoom) userList(user string) (users []string, count int) {
+func (a *Room) userList(user string) (users []string, count int) {
 	if users = a.listed; !a.partialList {
 		users = slices.Sorted(maps.Keys(a.present))
 	}
@@ -64,7 +64,7 @@ func (a *relayRoom) userList(user string) (users []string, count int) {
 
 // isLocal reports whether a user is in the room as a legacy client of this router, or has only just left. The caller
 // holds mu.
-func (a *relayRoom) isLocal(user string) bool {
+func (a *Room) isLocal(user string) bool {
 	p, known := a.local[user]
 	return known && !p.isExpired()
 }
@@ -73,7 +73,7 @@ func (a *relayRoom) isLocal(user string) bool {
 func (p presence) isExpired() bool { return p.conns == 0 && time.Since(p.leftAt) > leaveNoticeDelay }
 
 // setPresent tells legacy clients that a user has joined or left, unless they already know. The caller holds mu.
-func (a *relayRoom) setPresent(user string, present bool) {
+func (a *Room) setPresent(user string, present bool) {
 	if a.present[user] == present {
 		return
 	}
@@ -88,7 +88,7 @@ func (a *relayRoom) setPresent(user string, present bool) {
 }
 
 // handlePresence relays the joins and leaves that the shard reports.
-func (a *relayRoom) handlePresence(e client.Presence) {
+func (a *Room) handlePresence(e client.Presence) {
 	a.notify(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -107,7 +107,7 @@ func (a *relayRoom) handlePresence(e client.Presence) {
 
 // handleUserList relays a new user list. px clients receive the list, and legacy clients receive the differences as
 // joins and leaves.
-func (a *relayRoom) handleUserList(e client.People) {
+func (a *Room) handleUserList(e client.People) {
 	a.notify(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()

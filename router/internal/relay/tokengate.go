@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"context"
@@ -14,28 +14,28 @@ const refreshTimeout = 2 * time.Second
 
 // tokenGate holds a feed's records back until the router has read the accounts again. Accounts are otherwise polled, and a
 // reader whose token was just revoked would get what is posted before the next poll. All records that arrive during one
-// read share the next one. Only relay.run uses a tokenGate. A nil one does nothing in add and remove.
+// read share the next one. Only Relay.Run uses a tokenGate. A nil one does nothing in add and remove.
 type tokenGate struct {
-	feed    *feed
-	readers map[*streamReader]struct{}
+	feed    *Feed
+	readers map[Reader]struct{}
 	held    []comms.Record // not empty exactly while the accounts are being read
 	checked accounts.State // the accounts against which the readers were last checked
 }
 
-func (g *tokenGate) add(l *streamReader) {
+func (g *tokenGate) add(l Reader) {
 	if g != nil {
 		g.readers[l] = struct{}{}
 	}
 }
 
 // remove forgets a reader. The feed ends with its last one, so that the room's records cause no more reads.
-func (g *tokenGate) remove(l *streamReader) {
+func (g *tokenGate) remove(l Reader) {
 	if g == nil {
 		return
 	}
 	if delete(g.readers, l); len(g.readers) == 0 {
-		a := g.feed.relayRoom
-		a.feeds = slices.DeleteFunc(a.feeds, func(f *feed) bool { return f == g.feed })
+		a := g.feed.Room
+		a.feeds = slices.DeleteFunc(a.feeds, func(f *Feed) bool { return f == g.feed })
 	}
 }
 
@@ -48,26 +48,26 @@ func (g *tokenGate) hold(r comms.Record) {
 
 // refresh reads the accounts in the background, then releases the records that are held now.
 func (g *tokenGate) refresh() {
-	relay, n := g.feed.relay, len(g.held)
-	relay.router.wg.Go(func() {
-		relay.router.refreshTokens()
-		relay.do(func() { g.release(n) })
+	r, n := g.feed.relay, len(g.held)
+	r.opts.Go(func() {
+		r.RefreshTokens()
+		r.Do(func() { g.release(n) })
 	})
 }
 
 // release disconnects revoked readers, and publishes the oldest n records to the others.
 func (g *tokenGate) release(n int) {
 	f := g.feed
-	if now := f.relay.router.opts.Names.State(); now != g.checked {
+	if now := f.relay.opts.Names.State(); now != g.checked {
 		g.checked = now
 		for l := range g.readers {
-			if l.isRevoked() {
-				l.hangUp()
+			if l.IsRevoked() {
+				l.HangUp()
 			}
 		}
 	}
 	for _, r := range g.held[:n] {
-		if r.Fields.ChangesMessages() { // The old text may have been held when relayRoom.handleRecord emptied the ring.
+		if r.Fields.ChangesMessages() { // The old text may have been held when Room.handleRecord emptied the ring.
 			f.ring.Invalidate()
 		}
 		f.publish(r)
@@ -78,9 +78,9 @@ func (g *tokenGate) release(n int) {
 	}
 }
 
-// refreshTokens brings the accounts, and so the valid tokens, up to date.
-func (r *Router) refreshTokens() {
+// RefreshTokens brings the accounts, and so the valid tokens, up to date.
+func (r *Relay) RefreshTokens() {
 	ctx, cancel := context.WithTimeout(r.ctx, refreshTimeout)
 	defer cancel()
-	r.refreshAccounts(ctx)
+	r.opts.RefreshAccounts(ctx)
 }

@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"context"
@@ -19,23 +19,23 @@ const (
 
 // forward runs a query in the background and replies with its result, or with timeoutCode if the shard does not
 // respond in time.
-func (v *proxy) forward(room, tag, timeoutCode string, query func(context.Context) (comms.Event, error)) {
+func (v *Proxy) forward(room, tag, timeoutCode string, query func(context.Context) (comms.Event, error)) {
 	v.inBackground(func(ctx context.Context) { v.conn.reply(runQuery(ctx, room, timeoutCode, query), tag) })
 }
 
 // forwardPage is like forward for queries that return records. It orders the reply with the room's edits, so that the
 // client never receives a message's old text after the edit. If an edit was relayed while the query was in flight,
 // the query is repeated. Searches can be slow, so the edited messages are removed from their result instead.
-func (v *proxy) forwardPage(room, tag string, query func(context.Context) (comms.Event, error)) {
+func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms.Event, error)) {
 	v.inBackground(func(ctx context.Context) {
 		r := v.relay
-		var editBefore *edit // the last edit before the query; used only by relay.run
+		var editBefore *edit // the last edit before the query; used only by Relay.Run
 		delivered := make(chan bool, 1)
 		for done := false; !done; {
-			r.do(func() { editBefore = r.lastEdit(room) })
+			r.Do(func() { editBefore = r.lastEdit(room) })
 			answer := runQuery(ctx, room, comms.CodeNotReady, query)
 			line := comms.AppendAnswer(nil, answer, tag)
-			r.do(func() {
+			r.Do(func() {
 				last := r.lastEdit(room)
 				inOrder := last == editBefore
 				if found, isSearch := answer.(comms.SearchPage); isSearch && !inOrder {
@@ -45,14 +45,13 @@ func (v *proxy) forwardPage(room, tag string, query func(context.Context) (comms
 					line = comms.AppendAnswer(nil, found, tag)
 				}
 				if inOrder {
-					v.conn.out.Queue(line)
-					v.conn.out.Flush()
+					v.conn.write(line)
 				}
 				delivered <- inOrder
 			})
 			select {
 			case done = <-delivered:
-			case <-r.router.ctx.Done():
+			case <-r.ctx.Done():
 				return
 			}
 		}
@@ -61,11 +60,11 @@ func (v *proxy) forwardPage(room, tag string, query func(context.Context) (comms
 
 // inBackground runs f in a goroutine, so that the client's next commands can be read while f waits for a shard. The
 // context expires after queryTimeout.
-func (v *proxy) inBackground(f func(context.Context)) {
+func (v *Proxy) inBackground(f func(context.Context)) {
 	v.querySlots <- struct{}{}
-	v.conn.router.wg.Go(func() {
+	v.relay.opts.Go(func() {
 		defer func() { <-v.querySlots }()
-		ctx, cancel := context.WithTimeout(v.conn.ctx, queryTimeout)
+		ctx, cancel := context.WithTimeout(v.conn.Context(), queryTimeout)
 		defer cancel()
 		f(ctx)
 	})
@@ -83,7 +82,7 @@ func runQuery(ctx context.Context, room, timeoutCode string, query func(context.
 	return answer
 }
 
-// edit is an entry in a room's linked list of message edits and deletions. Only relay.run uses it.
+// edit is an entry in a room's linked list of message edits and deletions. Only Relay.Run uses it.
 type edit struct {
 	seqs []uint64 // sequences of the affected messages
 	next *edit    // the next edit that was relayed; nil if none yet

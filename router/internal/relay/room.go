@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"maps"
@@ -11,25 +11,27 @@ import (
 	"positivity-exchange/comms/server/fanout"
 )
 
-// relayRoom fans one room out to this router's clients. It has two rings: one with the shard's lines unchanged, for
+// Room fans one room out to this router's clients. It has two rings: one with the shard's lines unchanged, for
 // px clients, and one in the legacy server's format, for legacy clients. Each event arrives once, and is written to
 // all clients from the rings.
 //
 // Legacy clients are notified at once when one of them joins or leaves, and the shard's later notices about those
 // users are skipped. Their ring has its own consecutive numbers, because it omits records such as topic changes.
-type relayRoom struct {
-	relay      *relay
+//
+// Other packages may call Head, Follow, Unfollow and FeedOf only on the relay goroutine.
+type Room struct {
+	relay      *Relay
 	room       string
 	records    *fanout.Ring // recent events for px clients, numbered by sequence
 	legacyRing *fanout.Ring // recent events for legacy clients
-	feeds      []*feed      // recent records for HTTP readers, one feed per requested format
+	feeds      []*Feed      // recent records for HTTP readers, one feed per requested format
 	dirty      bool         // the room is in relay.dirty
 	cache      pageCache    // older records, fetched from the shard
 	line       []byte       // buffer for the event being encoded
 
 	lastEdit  *edit                             // never nil
-	followers map[subscriber]func(comms.Record) // called with each record
-	head      comms.Position                    // position of the last relayed record; used only by relay.run
+	followers map[Subscriber]func(comms.Record) // called with each record
+	head      comms.Position                    // position of the last relayed record; used only by Relay.Run
 
 	mu          sync.Mutex          // locked before any connection's outlet
 	present     map[string]bool     // users whom legacy clients see as present; all values are true
@@ -41,11 +43,11 @@ type relayRoom struct {
 	seqs        seqMap              // maps the numbers of legacyRing to sequences
 }
 
-// newRelayRoom creates the state for a room that the relay has just joined.
-func newRelayRoom(r *relay, e client.Joined) *relayRoom {
-	a := &relayRoom{relay: r, room: e.Room, lastEdit: &edit{}, followers: map[subscriber]func(comms.Record){}, present: map[string]bool{}, local: map[string]presence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
+// newRoom creates the state for a room that the relay has just joined.
+func newRoom(r *Relay, e client.Joined) *Room {
+	a := &Room{relay: r, room: e.Room, lastEdit: &edit{}, followers: map[Subscriber]func(comms.Record){}, present: map[string]bool{}, local: map[string]presence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
 	a.cache = newPageCache(r.session, e.Room)
-	a.legacyRing, a.records = r.router.pool.NewRing(0, a), r.router.pool.NewRing(e.Head.Seq, recordSource{a})
+	a.legacyRing, a.records = r.opts.Pool.NewRing(0, a), r.opts.Pool.NewRing(e.Head.Seq, recordSource{a})
 	for _, u := range e.Users {
 		a.present[u] = true
 	}
@@ -53,11 +55,23 @@ func newRelayRoom(r *relay, e client.Joined) *relayRoom {
 	return a
 }
 
+// RoomName returns the room's name. It identifies the room behind the fanout.Source of a ring.
+func (a *Room) RoomName() string { return a.room }
+
+// Head returns the sequence of the last relayed record.
+func (a *Room) Head() uint64 { return a.head.Seq }
+
+// Follow calls onRecord on the relay goroutine with each later record of the room, until Unfollow is called for s.
+func (a *Room) Follow(s Subscriber, onRecord func(comms.Record)) { a.followers[s] = onRecord }
+
+// Unfollow undoes Follow, if it was called for s.
+func (a *Room) Unfollow(s Subscriber) { delete(a.followers, s) }
+
 // addLegacy adds a legacy client to the room. As on the legacy server, the client first receives the user list and
 // then the room's events, starting with its own join.
-func (a *relayRoom) addLegacy(s *legacyRoom) {
+func (a *Room) addLegacy(s *legacyRoom) {
 	c, user := s.client.conn, s.client.user
-	defer c.out.Flush()
+	defer c.Writer().Flush()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s.entered = true
@@ -70,17 +84,17 @@ func (a *relayRoom) addLegacy(s *legacyRoom) {
 	if known { // the other clients were already notified
 		welcome = comms.AppendEvent(welcome, joined)
 	}
-	c.leaveLobby() // the client may now stay idle; TCP keep-alive detects when it is gone
-	c.out.Attach(a.legacyRing, a.seqs.newest, welcome)
+	c.AllowIdle() // the client may now stay idle; TCP keep-alive detects when it is gone
+	c.Writer().Attach(a.legacyRing, a.seqs.newest, welcome)
 	if !known {
 		a.publishLegacy(0, joined)
 	}
 }
 
 // addProxy adds a px client to the room, and sends it the records after its last position.
-func (a *relayRoom) addProxy(s *proxyRoom, answer comms.UserJoinedRoom) {
+func (a *Room) addProxy(s *proxyRoom, answer comms.UserJoinedRoom) {
 	c := s.proxy.conn
-	defer c.out.Flush()
+	defer c.Writer().Flush()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s.entered = true
@@ -90,23 +104,23 @@ func (a *relayRoom) addProxy(s *proxyRoom, answer comms.UserJoinedRoom) {
 	}
 	cut := answer.Cut
 	answer.Seat, answer.Cut = 0, nil
-	answer.Users, answer.Count = a.userList(s.proxy.person.User)
-	answer.Own = a.relay.router.opts.Names.Registered(a.room, answer.Users)
+	answer.Users, answer.Count = a.userList(s.proxy.user)
+	answer.Own = a.relay.opts.Names.Registered(a.room, answer.Users)
 	events := comms.AppendAnswer(nil, answer, s.tag)
 	if cut != nil {
 		after = *cut
 		events = comms.AppendEvent(events, comms.HistoryCut{Room: a.room, At: after})
 	}
-	c.out.Attach(a.records, after, events)
+	c.Writer().Attach(a.records, after, events)
 }
 
 // removeLegacy removes a legacy client from the room, if it was added.
-func (a *relayRoom) removeLegacy(s *legacyRoom) {
+func (a *Room) removeLegacy(s *legacyRoom) {
 	if !s.entered {
 		return
 	}
 	s.entered = false
-	s.client.conn.out.Detach(a.legacyRing, nil)
+	s.client.conn.Writer().Detach(a.legacyRing, nil)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	user := s.client.user
@@ -119,7 +133,7 @@ func (a *relayRoom) removeLegacy(s *legacyRoom) {
 
 // handleRecord relays a record to all subscribers. Legacy clients receive only chat messages, and always see a user's
 // join before that user's first message.
-func (a *relayRoom) handleRecord(m client.Message) {
+func (a *Room) handleRecord(m client.Message) {
 	fact, sets := m.Fields.Fact()
 	if seqs, changes := fact.Messages(); changes { // drop cached copies of the old text
 		a.lastEdit.next = &edit{seqs: seqs}
@@ -159,15 +173,15 @@ func (a *relayRoom) handleRecord(m client.Message) {
 
 // truncate handles storage having lost the records after at, whose sequences will be reused. No px client is in the
 // room at this point, because the room has just moved to another shard.
-func (a *relayRoom) truncate(at uint64) {
-	a.records = a.relay.router.pool.NewRing(at, recordSource{a})
+func (a *Room) truncate(at uint64) {
+	a.records = a.relay.opts.Pool.NewRing(at, recordSource{a})
 	a.cache.clear()
 	a.feeds, a.head = nil, comms.Position{Seq: at}
-	a.closeStreams() // they are told of the loss when they reconnect
+	a.relay.opts.CloseStreams(a.room, "") // they are told of the loss when they reconnect
 }
 
 // releaseIdle releases memory if the room has been idle.
-func (a *relayRoom) releaseIdle() {
+func (a *Room) releaseIdle() {
 	a.legacyRing.ReleaseIfIdle()
 	a.records.ReleaseIfIdle()
 	for _, f := range a.feeds {

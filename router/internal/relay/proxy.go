@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"cmp"
@@ -8,23 +8,24 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/router/internal/cond"
 )
 
-// proxy relays the rooms of a px client that cannot reach the shards; see Options.Public. To the client, the router
+// Proxy relays the rooms of a px client that cannot reach the shards; see Options.Public. To the client, the router
 // looks like a shard that serves all its rooms.
 //
 // The client resends unacknowledged messages, possibly through another router, and none may be stored twice. Its seat
 // in a room is therefore granted by the shard, and never renewed by the router. When the room moves to another shard,
 // the client is told that it has moved to this router. The client rejoins, and only then resends its messages; see
 // comms.Person.
-type proxy struct {
-	conn       *conn
-	relay      *relay
-	person     comms.Person  // name and key of the user
+type Proxy struct {
+	conn       clientConn
+	relay      *Relay
+	user, key  string        // key is "" for a guest
 	client     string        // id of the client program
 	querySlots chan struct{} // semaphore for commands that wait for a shard
 
-	mu      cond
+	mu      cond.Mutex
 	rooms   map[string]*proxyRoom // rooms that the client has joined or is joining, by name
 	backlog int                   // bytes of unacknowledged messages, in all rooms
 }
@@ -32,19 +33,23 @@ type proxy struct {
 // disconnectGrace is how long a user stays present after the connection is lost. Shards use the same delay.
 const disconnectGrace = 5 * time.Second
 
-// newProxy creates the proxy for a connection that has sent hello with a ticket.
-func newProxy(c *conn, hello comms.Hello) *proxy {
-	return &proxy{
-		conn: c, relay: c.router.relay(), person: comms.Person{User: hello.User, Key: c.key}, client: cmp.Or(hello.Client, comms.NewSessionID()),
+// NewProxy creates the proxy for a connection that has sent hello with a ticket. key is the public key in that
+// ticket, or "" for a guest.
+func NewProxy(r *Relay, c Conn, hello comms.Hello, key string) *Proxy {
+	return &Proxy{
+		conn: clientConn{c}, relay: r, user: hello.User, key: key, client: cmp.Or(hello.Client, comms.NewSessionID()),
 		querySlots: make(chan struct{}, maxQueries), rooms: map[string]*proxyRoom{},
 	}
 }
 
-// handle executes a command that a shard would normally serve. It returns false for other commands, which conn
-// handles itself. Only the connection's reader calls handle and close.
-func (v *proxy) handle(command comms.Command, tag string) bool {
-	if !v.mu.await(v.conn.ctx, comms.LobbyTimeout, func() bool { return v.backlog <= maxBacklog }) {
-		v.conn.cancel() // the backlog is stuck, or the connection has ended
+// person returns the user on whose behalf the relay acts. It is not a field, to keep a Proxy small.
+func (v *Proxy) person() comms.Person { return comms.Person{User: v.user, Key: v.key} }
+
+// Handle executes a command that a shard would normally serve. It returns false for other commands, which the router
+// handles itself. Only the connection's reader calls Handle and Close.
+func (v *Proxy) Handle(command comms.Command, tag string) bool {
+	if !v.mu.Await(v.conn.Context(), comms.LobbyTimeout, func() bool { return v.backlog <= maxBacklog }) {
+		v.conn.Cancel() // the backlog is stuck, or the connection has ended
 	}
 	switch command := command.(type) {
 	case comms.JoinRoom:
@@ -57,25 +62,25 @@ func (v *proxy) handle(command comms.Command, tag string) bool {
 		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)
 	case comms.History:
 		v.forwardPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
-			page, err := v.relay.session.History(ctx, v.person, command)
+			page, err := v.relay.session.History(ctx, v.person(), command)
 			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SearchRoom:
 		v.forwardPage(command.Room, tag, func(ctx context.Context) (comms.Event, error) {
-			page, err := v.relay.session.Search(ctx, v.person, command)
+			page, err := v.relay.session.Search(ctx, v.person(), command)
 			page.Tag = "" // drop the tag of the relay's own request
 			return page, err
 		})
 	case comms.SetFact:
 		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
-			done, err := v.relay.session.SetFact(ctx, v.person, command)
+			done, err := v.relay.session.SetFact(ctx, v.person(), command)
 			done.Tag = "" // drop the tag of the relay's own request
 			return done, err
 		})
 	case comms.ListFacts:
 		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
-			facts, err := v.relay.session.Facts(ctx, v.person, command.Room)
+			facts, err := v.relay.session.Facts(ctx, v.person(), command.Room)
 			facts.Tag = "" // drop the tag of the relay's own request
 			return facts, err
 		})
@@ -84,9 +89,9 @@ func (v *proxy) handle(command comms.Command, tag string) bool {
 			if err := v.chargeNewRoom(); err != nil {
 				return nil, err
 			}
-			made, err := v.relay.session.Create(ctx, v.person, command)
+			made, err := v.relay.session.Create(ctx, v.person(), command)
 			if err != nil {
-				v.conn.router.limiter.RefundQuota(limits.RoomQuota, v.conn.userAddr)
+				v.relay.opts.Limiter.RefundQuota(limits.RoomQuota, v.conn.UserAddr())
 			}
 			return made, err
 		})
@@ -96,7 +101,7 @@ func (v *proxy) handle(command comms.Command, tag string) bool {
 		}
 		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
 			at, err := v.relay.session.Where(ctx, command.Room)
-			at.Addr = v.conn.router.opts.Public
+			at.Addr = v.relay.opts.Public
 			return at, err
 		})
 	default:
@@ -106,13 +111,13 @@ func (v *proxy) handle(command comms.Command, tag string) bool {
 }
 
 // join requests a seat from the room's shard.
-func (v *proxy) join(c comms.JoinRoom, tag string) {
+func (v *Proxy) join(c comms.JoinRoom, tag string) {
 	if v.resumeJoin(c, tag) {
 		return
 	}
 	s := &proxyRoom{proxy: v, tag: tag}
-	s.seat = &client.Seat{Room: c.Room, User: v.person.User, Key: v.person.Key, Client: v.client, After: c.After, Data: s}
-	if err := checkPrivateName(c.Room, v.person); err != nil {
+	s.seat = &client.Seat{Room: c.Room, User: v.user, Key: v.key, Client: v.client, After: c.After, Data: s}
+	if err := CheckPrivateName(c.Room, v.person()); err != nil {
 		v.conn.reply(errorEvent(err, "", c.Room), tag)
 		return
 	}
@@ -132,7 +137,7 @@ func (v *proxy) join(c comms.JoinRoom, tag string) {
 	case refusal.Code != "":
 		v.conn.reply(refusal, tag)
 	case comms.RoomPeople(c.Room) != nil:
-		v.conn.router.wg.Go(s.joinPrivate)
+		v.relay.opts.Go(s.joinPrivate)
 	default:
 		v.relay.session.Join(s.seat) //nolint:errcheck // fails if the router ends
 	}
@@ -140,7 +145,7 @@ func (v *proxy) join(c comms.JoinRoom, tag string) {
 
 // resumeJoin resumes an earlier join that timed out, and reports whether there was one. Without it, no retry could
 // ever join a room on a slow shard.
-func (v *proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
+func (v *Proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 	v.mu.Lock()
 	s := v.rooms[c.Room]
 	if s == nil || !s.timedOut {
@@ -159,9 +164,9 @@ func (v *proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 	granted := s.granted
 	v.mu.Unlock()
 	if granted != nil {
-		v.relay.do(func() {
+		v.relay.Do(func() {
 			if a := v.relay.rooms[c.Room]; a != nil {
-				s.joined(a, *granted)
+				s.Joined(a, *granted)
 			}
 		})
 	}
@@ -169,16 +174,16 @@ func (v *proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 }
 
 // awaitAcks waits briefly until all of the client's messages are answered.
-func (v *proxy) awaitAcks() {
-	ctx, cancel := context.WithTimeout(v.conn.ctx, progressTimeout)
+func (v *Proxy) awaitAcks() {
+	ctx, cancel := context.WithTimeout(v.conn.Context(), progressTimeout)
 	defer cancel()
-	if v.mu.await(ctx, progressTimeout, func() bool { return v.backlog == 0 }) {
-		v.conn.out.WaitWritten(ctx) //nolint:errcheck // the client may not read
+	if v.mu.Await(ctx, progressTimeout, func() bool { return v.backlog == 0 }) {
+		v.conn.Writer().WaitWritten(ctx) //nolint:errcheck // the client may not read
 	}
 }
 
 // leave leaves a room after the client's pending messages are answered.
-func (v *proxy) leave(c comms.LeaveRoom, tag string) {
+func (v *Proxy) leave(c comms.LeaveRoom, tag string) {
 	v.awaitAcks()
 	v.mu.Lock()
 	s := v.rooms[c.Room]
@@ -200,7 +205,7 @@ func (v *proxy) leave(c comms.LeaveRoom, tag string) {
 }
 
 // post sends a record to the room's shard.
-func (v *proxy) post(p client.Pending, again bool) {
+func (v *Proxy) post(p client.Pending, again bool) {
 	v.mu.Lock()
 	s := v.rooms[p.Room]
 	if s != nil && !s.answered {
@@ -227,9 +232,9 @@ func (v *proxy) post(p client.Pending, again bool) {
 	v.conn.send(refusal)
 }
 
-// close removes the client from its rooms. After a quit, it first waits for pending messages. After a lost
+// Close removes the client from its rooms. After a quit, it first waits for pending messages. After a lost
 // connection, it delays leaving by disconnectGrace, because the client may reconnect at once.
-func (v *proxy) close(connLost bool) {
+func (v *Proxy) Close(connLost bool) {
 	if !connLost {
 		v.awaitAcks()
 	}

@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"slices"
@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// checkPrivateName returns a rejection if a private room's name shows that it belongs to other users. The router must
+// CheckPrivateName returns a rejection if a private room's name shows that it belongs to other users. The router must
 // check this before joining, because the shard would create the room on the router's own authority.
-func checkPrivateName(room string, who comms.Person) error {
+func CheckPrivateName(room string, who comms.Person) error {
 	people := comms.RoomPeople(room)
 	if people == nil || who.Key != "" && slices.Contains(people, who.User) {
 		return nil

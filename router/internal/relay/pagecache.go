@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"context"

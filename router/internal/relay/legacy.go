@@ -1,4 +1,4 @@
-package router
+package relay
 
 import (
 	"context"
@@ -7,16 +7,17 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/router/internal/cond"
 )
 
-// legacyClient is a client of the original Positivity Exchange protocol. It joins rooms through the relay, under the
+// Legacy is a client of the original Positivity Exchange protocol. It joins rooms through the relay, under the
 // guest name from the router's greeting.
-type legacyClient struct {
-	conn  *conn
-	relay *relay
+type Legacy struct {
+	conn  clientConn
+	relay *Relay
 	user  string
 
-	mu              cond
+	mu              cond.Mutex
 	lastErrorNotice time.Time              // when an error was last sent as a chat message
 	rooms           map[string]*legacyRoom // rooms that the client has joined or is joining, by name
 	backlog         int                    // bytes of unanswered joins, and of messages neither stored nor rejected
@@ -24,26 +25,27 @@ type legacyClient struct {
 
 // legacyRoom is a legacy client's state in one room, starting with its join_room. The client's mu guards it.
 type legacyRoom struct {
-	client   *legacyClient
+	client   *Legacy
 	seat     *client.Seat
 	answered bool // the join was answered
 	messages int  // the client's messages in the room that are in the backlog
-	entered  bool // the client was added to the relayRoom; used only by relay.run
+	entered  bool // the client was added to the Room; used only by Relay.Run
 }
 
 // errorNoticeInterval is the minimum time between errors that are shown to a legacy client as chat messages.
 const errorNoticeInterval = time.Second
 
-func newLegacyClient(c *conn) *legacyClient {
-	return &legacyClient{conn: c, relay: c.router.relay(), user: c.user, rooms: map[string]*legacyRoom{}}
+// NewLegacy creates the state for a connection that has sent a room command without a hello.
+func NewLegacy(r *Relay, c Conn, user string) *Legacy {
+	return &Legacy{conn: clientConn{c}, relay: r, user: user, rooms: map[string]*legacyRoom{}}
 }
 
-// handle executes a command, or passes it to the relay, which replies later. It blocks while the client's backlog is
-// full, so that further commands are not read. Only the connection's reader calls handle and close.
-func (o *legacyClient) handle(command comms.Command) {
-	if !o.mu.await(o.conn.ctx, comms.LobbyTimeout, func() bool { return o.backlog <= maxBacklog }) {
+// Handle executes a command, or passes it to the relay, which replies later. It blocks while the client's backlog is
+// full, so that further commands are not read. Only the connection's reader calls Handle and Close.
+func (o *Legacy) Handle(command comms.Command) {
+	if !o.mu.Await(o.conn.Context(), comms.LobbyTimeout, func() bool { return o.backlog <= maxBacklog }) {
 		// The client may have disconnected: its EOF is queued behind the unread commands.
-		o.conn.cancel()
+		o.conn.Cancel()
 		return
 	}
 	switch command := command.(type) {
@@ -57,11 +59,11 @@ func (o *legacyClient) handle(command comms.Command) {
 }
 
 // join requests a seat in a room.
-func (o *legacyClient) join(room string) {
+func (o *Legacy) join(room string) {
 	s := &legacyRoom{client: o}
 	s.seat = &client.Seat{Room: room, User: o.user, Data: s}
-	err := checkPrivateName(room, comms.Person{User: o.user})
-	if outside := o.conn.router.opts.Names.CheckLogin(o.user, ""); outside != nil {
+	err := CheckPrivateName(room, comms.Person{User: o.user})
+	if outside := o.relay.opts.Names.CheckLogin(o.user, ""); outside != nil {
 		err = &client.RefusedError{Code: comms.AsError(outside).Code, Message: comms.AsError(outside).Message}
 	}
 	o.mu.Lock()
@@ -84,7 +86,7 @@ func (o *legacyClient) join(room string) {
 }
 
 // leave leaves a room, once the client's messages there are stored.
-func (o *legacyClient) leave(room string) {
+func (o *Legacy) leave(room string) {
 	o.mu.Lock()
 	s := o.rooms[room]
 	o.mu.Unlock()
@@ -92,14 +94,14 @@ func (o *legacyClient) leave(room string) {
 		o.reject(room, client.ErrNotJoined)
 		return
 	}
-	o.mu.await(o.conn.router.ctx, progressTimeout, func() bool { return s.messages == 0 })
+	o.mu.Await(o.relay.ctx, progressTimeout, func() bool { return s.messages == 0 })
 	if s.remove() {
 		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended, or the router ends
 	}
 }
 
 // post sends a message to the room's shard.
-func (o *legacyClient) post(m comms.SendMessage) {
+func (o *Legacy) post(m comms.SendMessage) {
 	o.mu.Lock()
 	s := o.rooms[m.Room]
 	if s != nil {
@@ -113,13 +115,13 @@ func (o *legacyClient) post(m comms.SendMessage) {
 	}
 	record := client.Pending{Room: m.Room, Content: m.Content, Kind: comms.KindMessage}
 	if err := o.relay.session.Post(s.seat, record, false); err != nil {
-		s.posted(client.Said{Record: record, Err: err})
+		s.Posted(client.Said{Record: record, Err: err})
 	}
 }
 
 // reject tells the client why a command failed. Legacy clients do not display error events, so the reason is also
 // sent as a chat message. Those messages are rate limited, so that a bot that replies to every message does not loop.
-func (o *legacyClient) reject(room string, err error) {
+func (o *Legacy) reject(room string, err error) {
 	refusal := comms.Error{Code: comms.CodeNotJoined, Message: "join the room first", Room: room}
 	var refused *client.RefusedError
 	switch {
@@ -140,13 +142,13 @@ func (o *legacyClient) reject(room string, err error) {
 	}
 }
 
-// close removes a client that has quit or disconnected from its rooms. It first waits for the backlog to be stored,
+// Close removes a client that has quit or disconnected from its rooms. It first waits for the backlog to be stored,
 // as long as there is progress, and for the client's own last messages to be written back to it.
-func (o *legacyClient) close() {
-	o.mu.await(o.conn.router.ctx, progressTimeout, func() bool { return o.backlog == 0 })
-	ctx, cancel := context.WithTimeout(o.conn.router.ctx, progressTimeout)
+func (o *Legacy) Close() {
+	o.mu.Await(o.relay.ctx, progressTimeout, func() bool { return o.backlog == 0 })
+	ctx, cancel := context.WithTimeout(o.relay.ctx, progressTimeout)
 	defer cancel()
-	o.conn.out.WaitWritten(ctx) //nolint:errcheck // the connection ends in any case
+	o.conn.Writer().WaitWritten(ctx) //nolint:errcheck // the connection ends in any case
 	o.mu.Lock()
 	rooms := o.rooms
 	o.rooms = nil
@@ -168,15 +170,15 @@ func (s *legacyRoom) completeJoin() (in bool) {
 	return o.rooms[s.seat.Room] == s
 }
 
-// joined implements subscriber.
-func (s *legacyRoom) joined(a *relayRoom, _ comms.UserJoinedRoom) {
+// Joined implements Subscriber.
+func (s *legacyRoom) Joined(a *Room, _ comms.UserJoinedRoom) {
 	if s.completeJoin() {
 		a.addLegacy(s)
 	}
 }
 
-// left implements subscriber.
-func (s *legacyRoom) left(a *relayRoom, err error) {
+// Left implements Subscriber.
+func (s *legacyRoom) Left(a *Room, err error) {
 	s.completeJoin()
 	evicted, entered := s.remove(), s.entered
 	if evicted {
@@ -190,9 +192,9 @@ func (s *legacyRoom) left(a *relayRoom, err error) {
 	}
 }
 
-// posted implements subscriber. It reports only rejections, because a stored message reaches the client through the
+// Posted implements Subscriber. It reports only rejections, because a stored message reaches the client through the
 // room's ring.
-func (s *legacyRoom) posted(e client.Said) {
+func (s *legacyRoom) Posted(e client.Said) {
 	o := s.client
 	o.reject(s.seat.Room, e.Err)
 	o.mu.Lock()
@@ -214,7 +216,7 @@ func (s *legacyRoom) remove() (wasIn bool) {
 }
 
 // shrinkBacklog subtracts n bytes from the backlog. The caller holds mu.
-func (o *legacyClient) shrinkBacklog(n int) {
+func (o *Legacy) shrinkBacklog(n int) {
 	o.backlog -= n
-	o.mu.broadcast()
+	o.mu.Broadcast()
 }
