@@ -91,7 +91,7 @@ func auditPage(ctx context.Context, s *client.Session, operator *operator, ask c
 	if operator == nil {
 		return s.Acts(ctx, ask.Before, ask.Limit)
 	}
-	answer, err := operator.ask(ctx, s, ask)
+	answer, err := operator.Ask(ctx, s, ask)
 	list, _ := answer.(comms.ActList)
 	return list.Acts, err
 }

@@ -84,7 +84,7 @@ func (d *deletion) history(q comms.History) (page comms.HistoryPage, err error) 
 			page, err = d.session.History(ctx, q)
 			return err
 		}
-		answer, err := d.operator.ask(ctx, d.session, q)
+		answer, err := d.operator.Ask(ctx, d.session, q)
 		page, _ = answer.(comms.HistoryPage)
 		return err
 	})
@@ -129,7 +129,7 @@ func (d *deletion) delete(seqs []uint64) error {
 			if d.operator == nil {
 				return d.session.SetFact(ctx, d.room, change)
 			}
-			return d.operator.change(ctx, d.session, comms.SetFact{Room: d.room, Key: change.Key})
+			return d.operator.Change(ctx, d.session, comms.SetFact{Room: d.room, Key: change.Key})
 		}); err != nil {
 			return err
 		}

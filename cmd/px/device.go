@@ -125,11 +125,11 @@ func withAccount(c *cli.Context, name string, do func(context.Context, accountAc
 	}
 	return operator.query("", func(ctx context.Context, s *client.Session) error {
 		devices := func(ctx context.Context) ([]comms.Device, error) {
-			answer, err := operator.ask(ctx, s, comms.ListDevices{User: name})
+			answer, err := operator.Ask(ctx, s, comms.ListDevices{User: name})
 			list, _ := answer.(comms.DeviceList)
 			return list.Devices, err
 		}
-		change := func(ctx context.Context, change comms.ChangeName) error { return operator.change(ctx, s, change) }
+		change := func(ctx context.Context, change comms.ChangeName) error { return operator.Change(ctx, s, change) }
 		return do(ctx, accountAccess{s, devices, change})
 	})
 }

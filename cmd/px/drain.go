@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
@@ -43,7 +44,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	name := c.Args().First()
 	secret, err := readSecret(c)
 	if err == nil {
-		err = checkDataDirCluster(c, report)
+		err = admin.CheckDataDir(secretDataDir(c), report)
 	}
 	if err != nil {
 		return err
@@ -85,7 +86,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		fmt.Fprintf(os.Stderr, "px: %s %s; px status shows it\n", name, fate)
 		return service.ErrInterrupted
 	}
-	return explainSecret(c, name, err)
+	return admin.ExplainSecret(secretSource(c), name, err)
 }
 
 // awaitUnlisted waits until the router no longer lists a node that has left, so that the next command does not show

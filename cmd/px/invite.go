@@ -75,7 +75,7 @@ func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
 		return nil, err
 	}
 	err = operator.query("", func(ctx context.Context, s *client.Session) error {
-		answer, err := operator.ask(ctx, s, comms.ListInvitations{})
+		answer, err := operator.Ask(ctx, s, comms.ListInvitations{})
 		page, _ := answer.(comms.InvitationList)
 		list = page.Invitations
 		return err

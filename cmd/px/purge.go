@@ -8,12 +8,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -21,18 +20,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// purge holds the state of a command that finds, and usually deletes, user activity since a given time.
-type purge struct {
-	operator *operator
-	session  *client.Session
-	log      roomlog.Log
-	names    *accounts.Directory
-	since    time.Time
-}
-
 // withPurge reads the cluster secret, opens storage and an operator session, and calls do. It sets no timeout,
 // because there may be a lot to delete.
-func withPurge(c *cli.Context, since time.Time, do func(context.Context, *purge) error) error {
+func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.Purge) error) error {
 	operator, err := newOperator(c)
 	if err != nil {
 		return err
@@ -42,20 +32,17 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *purge)
 		return err
 	}
 	defer log.Close() //nolint:errcheck // only read
-	p := &purge{operator: operator, log: log, names: accounts.New(), since: since}
-	if err := roomlog.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), p.names); err != nil {
+	names := accounts.New()
+	if err := roomlog.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
 		return err
 	}
-	if p.session, err = operator.connect(); err != nil {
+	s, err := operator.connect()
+	if err != nil {
 		return err
 	}
-	defer p.session.Close() //nolint:errcheck // never fails
-	return do(c.Context, p)
+	defer s.Close() //nolint:errcheck // never fails
+	return do(c.Context, admin.NewPurge(operator.Client, s, log, names, since))
 }
-
-// guestBlockTime is how long a purge blocks a guest's name. It is limited because someone else may want the name
-// later.
-const guestBlockTime = 24 * time.Hour
 
 // runPurge runs px people out. It blocks recent guests and new accounts, or the users named on the command line, and
 // deletes their activity within --last. If it is interrupted, running it again resumes the work.
@@ -67,8 +54,12 @@ func runPurge(c *cli.Context) error {
 			return cmdline.Usagef("%s", err)
 		}
 	}
-	return withPurge(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, p *purge) error {
-		names, older, uncertain, err := p.selectUsers(ctx, typed)
+	return withPurge(c, time.Now().Add(-c.Duration("last")), func(ctx context.Context, p *admin.Purge) error {
+		networks, err := parseNetworks(c.StringSlice("address"))
+		if err != nil {
+			return err
+		}
+		names, older, uncertain, err := p.SelectUsers(ctx, typed, networks)
 		if err != nil {
 			return err
 		}
@@ -79,7 +70,7 @@ func runPurge(c *cli.Context) error {
 		if len(names) == 0 {
 			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px people arrivals lists recent logins"))
 		}
-		activity, err := p.findActivity(ctx, names)
+		activity, err := p.FindActivity(ctx, names)
 		if err != nil {
 			return err
 		}
@@ -96,39 +87,13 @@ func runPurge(c *cli.Context) error {
 		if err := cmdline.LogAndConfirm(c, "Do it?", effects...); err != nil {
 			return err
 		}
-		rejected, err := p.block(ctx, names)
+		rejected, err := p.RemoveUsers(ctx, names)
 		if err != nil {
-			return err
-		}
-		if err := p.undo(ctx, names, purgeFacts); err != nil {
 			return err
 		}
 		fmt.Printf("%s put out\n", count(len(names)-len(rejected), "name"))
 		return errors.Join(append(rejected, skipped)...)
 	})
-}
-
-// selectUsers returns the users to remove: the typed ones, or else all recent guests and new accounts. names maps
-// each to whether it is an account. Older accounts that logged in recently stay, and so do uncertain users (see
-// recentLogins).
-func (p *purge) selectUsers(ctx context.Context, typed []string) (names, older map[string]bool, uncertain []string, err error) {
-	names, older = map[string]bool{}, map[string]bool{}
-	if len(typed) > 0 {
-		for _, name := range typed {
-			names[name] = p.names.Claimed(name)
-		}
-		_, err := parseNetworks(p.operator.c.StringSlice("address"))
-		return names, nil, nil, err
-	}
-	all, uncertain, err := p.recentLogins(ctx)
-	for _, n := range all {
-		if n.isNew(p.since) {
-			names[n.User] = n.Own
-		} else {
-			older[n.User] = true
-		}
-	}
-	return names, older, uncertain, err
 }
 
 // abbreviateNames lists the first few names, or all of them in a dry run.
@@ -141,45 +106,7 @@ func abbreviateNames(c *cli.Context, names map[string]bool) string {
 	return strings.Join(sorted, ", ")
 }
 
-// block blocks accounts permanently and guests for guestBlockTime. A name that the cluster refuses to block does not
-// stop the others: rejected has an error for each such name.
-func (p *purge) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
-	var mu sync.Mutex
-	var tasks []func() error
-	for name, own := range names {
-		change := comms.ChangeName{User: name, Do: comms.BlockName, Why: p.operator.c.String("why")}
-		if !own {
-			change.Value = guestBlockTime.String()
-		}
-		tasks = append(tasks, func() error {
-			err := p.operator.change(ctx, p.session, change)
-			var refused *comms.Error
-			if !errors.As(err, &refused) {
-				return err
-			}
-			// These two codes mean that a look-alike name is blocked or registered, which makes this one unusable too.
-			if refused.Code != comms.CodeNameBlocked && refused.Code != comms.CodeNameTaken {
-				mu.Lock()
-				defer mu.Unlock()
-				rejected = append(rejected, fmt.Errorf("the messages of %s are deleted, but the name cannot be blocked: %w", name, err))
-			}
-			return nil
-		})
-	}
-	err = runParallel(tasks)
-	return rejected, err
-}
-
-// purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
-// closed.
-func purgeFacts(d roomlog.UserActivity) []comms.Fact {
-	if d.SoleAuthor {
-		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
-	}
-	return d.UndoFacts()
-}
-
-// describeClosedRooms returns a clause with the number of rooms that purgeFacts closes.
+// describeClosedRooms returns a clause with the number of rooms that a purge closes.
 func describeClosedRooms(activity []roomlog.UserActivity) string {
 	n := 0
 	for _, d := range activity {

@@ -171,7 +171,7 @@ func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 		operator, err := newOperator(c)
 		if err == nil {
 			err = operator.query(room, func(ctx context.Context, s *client.Session) error {
-				answer, err := operator.ask(ctx, s, comms.ListFacts{Room: room})
+				answer, err := operator.Ask(ctx, s, comms.ListFacts{Room: room})
 				list, _ := answer.(comms.RoomFacts)
 				facts = list.Facts
 				return err
@@ -226,7 +226,7 @@ func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 		return err
 	}
 	return operator.query(room, func(ctx context.Context, s *client.Session) error {
-		if err := operator.setFact(ctx, s, room, fact); err != nil {
+		if err := operator.SetFact(ctx, s, room, fact); err != nil {
 			return err
 		}
 		return printPageURL(ctx, s, room, fact)

@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
 
@@ -46,15 +45,6 @@ func hasExplicitSecret(c *cli.Context) bool {
 	return c.String("secret-file") != "" || os.Getenv("PX_SECRET") != ""
 }
 
-// explainSecret adds the source of the secret to err if a node rejected the secret.
-func explainSecret(c *cli.Context, shard string, err error) error {
-	var refused *comms.Error
-	if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket {
-		return fmt.Errorf("%s has another cluster's secret than %s: name the right --data or --secret-file; if the secret was changed, copy its file anew", secretSource(c), shard)
-	}
-	return err
-}
-
 // secretSource returns where readSecret reads the cluster secret from.
 func secretSource(c *cli.Context) string {
 	switch file := c.String("secret-file"); {
@@ -64,4 +54,12 @@ func secretSource(c *cli.Context) string {
 		return "PX_SECRET"
 	}
 	return filepath.Join(c.String("data"), "secret")
+}
+
+// secretDataDir returns the data directory that readSecret reads the cluster secret from, or "" if it uses none.
+func secretDataDir(c *cli.Context) string {
+	if hasExplicitSecret(c) {
+		return ""
+	}
+	return c.String("data")
 }

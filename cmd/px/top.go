@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/client/tui/top"
-	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
@@ -128,7 +128,7 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 		addr := w.routers[0]
 		attempt, cancel := context.WithTimeout(ctx, topTimeout())
 		var answer comms.Event
-		answer, err = app.AskAsOperator(attempt, o.dial, addr, o.secret.Present, comms.Status{Focus: &focus})
+		answer, err = o.AskNode(attempt, addr, comms.Status{Focus: &focus})
 		cancel()
 		var refused *comms.Error
 		switch report, _ := answer.(comms.StatusReport); {
@@ -140,7 +140,7 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 		case errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed: // Older routers accept no operator login.
 			err = errOldRouter
 		case refused != nil:
-			err = explainSecret(w.c, "the router at "+addr, err)
+			err = admin.ExplainSecret(secretSource(w.c), "the router at "+addr, err)
 		case tlsconn.IsConfigError(err):
 			err = fmt.Errorf("router %s: %w", addr, err)
 		case w.reached:
@@ -156,11 +156,8 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 // drain drains a shard like px drain, but prints nothing.
 func (w *topAdmin) drain(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error {
 	o, err := newOperator(w.c)
-	if err == nil {
-		err = checkDataDirCluster(w.c, report)
-	}
 	if err != nil {
 		return err
 	}
-	return explainSecret(w.c, shard.Name, app.Drain(ctx, o.dial, shard.Client, shard.Name, o.secret.Present, func(comms.DrainProgress) {}))
+	return o.Drain(ctx, report, shard)
 }

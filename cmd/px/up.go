@@ -120,7 +120,7 @@ func runUp(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		return self.grantOperator(ctx, s)
+		return self.GrantOperator(ctx, s)
 	}
 	dial, err := nodeDialer(c)
 	if err == nil {

@@ -159,7 +159,7 @@ func changeName(c *cli.Context, change comms.ChangeName) error {
 	if err != nil {
 		return err
 	}
-	return operator.query("", func(ctx context.Context, s *client.Session) error { return operator.change(ctx, s, change) })
+	return operator.query("", func(ctx context.Context, s *client.Session) error { return operator.Change(ctx, s, change) })
 }
 
 // listUsers prints all registered, reserved and blocked names.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,11 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/membership"
-	"positivity-exchange/shard/roomlog"
 )
 
 // deleteLeftovers describes what px people delete does not remove. It is part of the confirmation prompt.
@@ -29,7 +26,7 @@ func deleteUser(c *cli.Context, name string) error {
 	case err != nil:
 		return err
 	case user == "":
-		return withPurge(c, time.Time{}, func(ctx context.Context, p *purge) error { return p.deleteUser(ctx, name) })
+		return withPurge(c, time.Time{}, func(ctx context.Context, p *admin.Purge) error { return deleteAccount(ctx, c, p, name) })
 	case user != name:
 		return cmdline.Usagef("px people delete takes the cluster's secret for other people's names, and no --user")
 	}
@@ -57,15 +54,15 @@ func undeleteUser(c *cli.Context, name string) error {
 	return err
 }
 
-// deleteUser deletes an account and everything stored about its user. If it is interrupted, running it again resumes
-// the work.
-func (p *purge) deleteUser(ctx context.Context, name string) error {
-	entry, claimed := p.names.Entry(name)
+// deleteAccount deletes an account and everything stored about its user, after confirmation. If it is interrupted,
+// running it again resumes the work.
+func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name string) error {
+	entry, claimed := p.Account(name)
 	if !claimed {
 		return fmt.Errorf("nobody has claimed the name %[1]s; px people out %[1]s deletes what a guest has said", name)
 	}
 	names := map[string]bool{name: true}
-	activity, err := p.findActivity(ctx, names)
+	activity, err := p.FindActivity(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -73,52 +70,17 @@ func (p *purge) deleteUser(ctx context.Context, name string) error {
 	if entry.DeletionRequested == 0 && !entry.Deleted {
 		effects = append(effects, name+" has not asked for it")
 	}
-	if err := cmdline.LogAndConfirm(p.operator.c, "Do it?", effects...); err != nil {
+	if err := cmdline.LogAndConfirm(c, "Do it?", effects...); err != nil {
 		return err
 	}
-	if err := p.deleteAccount(ctx, name); err != nil {
+	if err := p.DeleteUser(ctx, name); err != nil {
 		return err
 	}
-	if err := p.undo(ctx, names, func(d roomlog.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }); err != nil {
-		return err
-	}
-	if err := p.closePersonalRoom(ctx, name); err != nil {
-		return err
-	}
-	if data := p.operator.c.String("data"); data != "" { // Earlier versions of px ssh stored drafts there.
+	if data := c.String("data"); data != "" { // Earlier versions of px ssh stored drafts there.
 		if err := os.RemoveAll(filepath.Join(data, "visitors", name)); err != nil {
 			return err
 		}
 	}
 	fmt.Printf("%s is deleted; the texts leave the cluster's files once their rooms are quiet for a minute, or after 12 hours\n", name)
 	return nil
-}
-
-// deleteAccount marks the account as deleted and erases its earlier records. Each request erases only a batch, so it
-// repeats until none is left.
-func (p *purge) deleteAccount(ctx context.Context, name string) error {
-	change := comms.ChangeName{User: name, Do: comms.DeleteName, Why: p.operator.c.String("why")}
-	for {
-		if err := p.operator.change(ctx, p.session, change); err != nil {
-			return err
-		}
-		left, err := roomlog.RedactAccountEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
-		if err != nil || len(left) == 0 {
-			return err
-		}
-	}
-}
-
-// closePersonalRoom closes the room that holds the state shared by the user's clients. Closing makes storage erase
-// all of its facts.
-func (p *purge) closePersonalRoom(ctx context.Context, name string) error {
-	room := comms.PersonalRoom(name)
-	_, info, err := p.log.Head(ctx, membership.Partition(room), room)
-	if errors.Is(err, roomlog.ErrNoRoom) || info.IsClosed() {
-		return nil
-	}
-	if err == nil {
-		err = p.operator.setFact(ctx, p.session, room, comms.Fact{Key: comms.FactClosed, Value: "yes"})
-	}
-	return err
 }

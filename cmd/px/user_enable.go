@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,9 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -56,11 +54,9 @@ func enableAccounts(c *cli.Context) error {
 // must be renamed.
 func printReservedAuthors(c *cli.Context, log roomlog.Log) error {
 	defer startWaitNotice(c, "reading who has spoken here, as some names are reserved from now on").Stop()
-	where := map[string][]string{} // the rooms in which each name has posted
-	for p := range membership.Partitions {
-		if err := findReservedAuthors(c.Context, log, p, where); err != nil {
-			return err
-		}
+	where, err := admin.ReservedAuthors(c.Context, log)
+	if err != nil {
+		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(where)) {
 		rooms := where[name]
@@ -69,28 +65,6 @@ func printReservedAuthors(c *cli.Context, log roomlog.Log) error {
 			more = fmt.Sprintf(" and %s more", count(len(rooms)-3, "room"))
 		}
 		fmt.Printf("%s has spoken in %s%s: nobody can use that name once names can be claimed, so give that program another one\n", name, strings.Join(rooms[:min(3, len(rooms))], ", "), more)
-	}
-	return nil
-}
-
-// findReservedAuthors scans a partition for records by reserved names, and adds their rooms to where, keyed by name.
-func findReservedAuthors(ctx context.Context, log roomlog.Log, partition int, where map[string][]string) error {
-	for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
-		if err != nil {
-			return err
-		}
-		names := map[string]bool{}
-		for r, err := range roomlog.EachRecord(ctx, log, partition, room.Name, 1) {
-			if err != nil {
-				return fmt.Errorf("#%s: %w", room.Name, err)
-			}
-			if accounts.CheckNotReserved(r.User) != nil {
-				names[r.User] = true
-			}
-		}
-		for name := range names {
-			where[name] = append(where[name], "#"+room.Name)
-		}
 	}
 	return nil
 }

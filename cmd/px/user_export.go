@@ -38,7 +38,7 @@ func exportUser(c *cli.Context, name string) error {
 				page, err = s.Said(ctx, *from)
 				return err
 			}
-			answer, err := operator.askRouter(ctx, s, comms.ListSaid{User: name, From: *from})
+			answer, err := operator.AskRouter(ctx, s, comms.ListSaid{User: name, From: *from})
 			page, _ = answer.(comms.SaidPage)
 			return err
 		})

@@ -1,4 +1,4 @@
-package main
+package admin
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 // lostLogins returns the new accounts and the posting guests whose login no router has recorded. recent are those who
 // count as having logged in during the period. A guest is uncertain unless a router's restart explains the missing login:
 // the guest may have been connected for longer than routers keep logins, or through a router that does not answer.
-func (p *purge) lostLogins(ctx context.Context, known routerLogins) (recent []recentLogin, uncertain []string, err error) {
+func (p *Purge) lostLogins(ctx context.Context, known routerLogins) (recent []Login, uncertain []string, err error) {
 	guests, err := p.postingGuests(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -29,14 +29,14 @@ func (p *purge) lostLogins(ctx context.Context, known routerLogins) (recent []re
 			delete(guests, e.Name)
 		}
 		if _, recorded := known.byName[e.Name]; !recorded && e.Claimed && !e.WebhookOnly && !e.Deleted && !e.Operator && !e.Keyless && e.Since >= p.since.UnixMilli() {
-			recent = append(recent, recentLogin{Arrival: comms.Arrival{User: e.Name, Time: e.Since, Own: true}, invitedBy: e.InvitedBy, since: e.Since, lost: true})
+			recent = append(recent, Login{Arrival: comms.Arrival{User: e.Name, Time: e.Since, Own: true}, InvitedBy: e.InvitedBy, since: e.Since, Lost: true})
 		}
 	}
 	for name, posted := range guests {
 		switch _, recorded := known.byName[name]; {
 		case recorded:
 		case !known.incomplete && time.UnixMilli(posted).Before(known.lastStart):
-			recent = append(recent, recentLogin{Arrival: comms.Arrival{User: name, Time: posted}, lost: true})
+			recent = append(recent, Login{Arrival: comms.Arrival{User: name, Time: posted}, Lost: true})
 		default:
 			uncertain = append(uncertain, name)
 		}
@@ -46,7 +46,7 @@ func (p *purge) lostLogins(ctx context.Context, known routerLogins) (recent []re
 
 // postingGuests returns the guests who have messages or topics from the period that are not deleted, each with the time of
 // the oldest one in Unix milliseconds.
-func (p *purge) postingGuests(ctx context.Context) (map[string]int64, error) {
+func (p *Purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 	var mu sync.Mutex
 	guests := map[string]int64{}
 	note := func(r *roomlog.Record) {
@@ -67,7 +67,7 @@ func (p *purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 }
 
 // eachRecent calls visit for each record from the period in a partition's public rooms. Guests cannot enter private ones.
-func (p *purge) eachRecent(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
+func (p *Purge) eachRecent(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
 	for room, err := range roomlog.EachRoom(ctx, p.log, partition, "") {
 		if err != nil {
 			return err

@@ -1,10 +1,9 @@
-package main
+package admin
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
@@ -23,13 +22,13 @@ const (
 	blockPropagation = 1500 * time.Millisecond
 )
 
-// findActivity returns the activity of the named users, with one entry per room.
-func (p *purge) findActivity(ctx context.Context, names map[string]bool) ([]roomlog.UserActivity, error) {
+// FindActivity returns the activity of the named users, with one entry per room.
+func (p *Purge) FindActivity(ctx context.Context, names map[string]bool) ([]roomlog.UserActivity, error) {
 	return p.findActivityIn(ctx, names, func(int) bool { return true })
 }
 
-// findActivityIn is like findActivity, but only searches the partitions for which searches returns true.
-func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.UserActivity, err error) {
+// findActivityIn is like FindActivity, but only searches the partitions for which searches returns true.
+func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.UserActivity, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
 	var tasks []func() error
@@ -51,11 +50,11 @@ func (p *purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 
 // undo reverts the activity of users who have just been blocked, by setting the facts that factsFor returns. It makes
 // a second pass once all nodes know of the block.
-func (p *purge) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.UserActivity) []comms.Fact) error {
+func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.UserActivity) []comms.Fact) error {
 	known := time.Now().Add(blockPropagation)
 	hasReactions := map[int]bool{} // keyed by partition
 	for isLast := false; ; isLast = true {
-		all, err := p.findActivity(ctx, names)
+		all, err := p.FindActivity(ctx, names)
 		if err != nil {
 			return err
 		}
@@ -82,7 +81,7 @@ func (p *purge) undo(ctx context.Context, names map[string]bool, factsFor func(r
 
 // deleteReactionRecords deletes the records in some partitions that show how the users have reacted. It runs after the
 // reactions were removed from their messages, because each removal is such a record.
-func (p *purge) deleteReactionRecords(ctx context.Context, names map[string]bool, partitions map[int]bool) error {
+func (p *Purge) deleteReactionRecords(ctx context.Context, names map[string]bool, partitions map[int]bool) error {
 	all, err := p.findActivityIn(ctx, names, func(partition int) bool { return partitions[partition] })
 	if err != nil {
 		return err
@@ -92,7 +91,7 @@ func (p *purge) deleteReactionRecords(ctx context.Context, names map[string]bool
 		tasks = append(tasks, func() error {
 			err := p.setFacts(ctx, d.Room, roomlog.Deletions(d.ReactionRecords))
 			if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
-				fmt.Fprintf(os.Stderr, "px: cannot delete the history of reactions in #%s: %s; upgrade all shards and run this command again\n", d.Room, err)
+				fmt.Fprintf(p.client.opts.Warnings, "px: cannot delete the history of reactions in #%s: %s; upgrade all shards and run this command again\n", d.Room, err)
 				return nil
 			}
 			return err
@@ -102,9 +101,9 @@ func (p *purge) deleteReactionRecords(ctx context.Context, names map[string]bool
 }
 
 // setFacts sets facts of a room, in order.
-func (p *purge) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
+func (p *Purge) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
 	for _, fact := range facts {
-		err := p.operator.setFact(ctx, p.session, room, fact)
+		err := p.client.SetFact(ctx, p.session, room, fact)
 		if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadRange {
 			continue // Retention has removed the message in the meantime.
 		}

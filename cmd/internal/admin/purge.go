@@ -1,0 +1,104 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Purge finds, and on request deletes, user activity since a given time. It reads storage directly, and makes all
+// changes through the shards. Its changes are idempotent, so an interrupted purge can be run again.
+type Purge struct {
+	client  *Client
+	session *client.Session
+	log     roomlog.Log
+	names   *accounts.Directory
+	since   time.Time
+}
+
+// NewPurge returns a purge of the activity since a time. session is a router session with c.SessionOptions, and names
+// holds the accounts that are stored in log.
+func NewPurge(c *Client, session *client.Session, log roomlog.Log, names *accounts.Directory, since time.Time) *Purge {
+	return &Purge{client: c, session: session, log: log, names: names, since: since}
+}
+
+// SelectUsers returns the users to remove: the typed ones, or else all recent guests and new accounts from networks.
+// names maps each to whether it is an account. Older accounts that logged in recently stay, and so do uncertain users
+// (see RecentLogins).
+func (p *Purge) SelectUsers(ctx context.Context, typed []string, networks []netip.Prefix) (names, older map[string]bool, uncertain []string, err error) {
+	names, older = map[string]bool{}, map[string]bool{}
+	if len(typed) > 0 {
+		for _, name := range typed {
+			names[name] = p.names.Claimed(name)
+		}
+		return names, nil, nil, nil
+	}
+	all, uncertain, err := p.RecentLogins(ctx, networks)
+	for _, n := range all {
+		if n.IsNew(p.since) {
+			names[n.User] = n.Own
+		} else {
+			older[n.User] = true
+		}
+	}
+	return names, older, uncertain, err
+}
+
+// RemoveUsers blocks the users that SelectUsers returned, and deletes their activity. rejected has an error for each
+// name that could not be blocked.
+func (p *Purge) RemoveUsers(ctx context.Context, names map[string]bool) (rejected []error, err error) {
+	if rejected, err = p.block(ctx, names); err != nil {
+		return nil, err
+	}
+	return rejected, p.undo(ctx, names, purgeFacts)
+}
+
+// guestBlockTime is how long a purge blocks a guest's name. It is limited because someone else may want the name
+// later.
+const guestBlockTime = 24 * time.Hour
+
+// block blocks accounts permanently and guests for guestBlockTime. A name that the cluster refuses to block does not
+// stop the others: rejected has an error for each such name.
+func (p *Purge) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
+	var mu sync.Mutex
+	var tasks []func() error
+	for name, own := range names {
+		change := comms.ChangeName{User: name, Do: comms.BlockName, Why: p.client.opts.Why}
+		if !own {
+			change.Value = guestBlockTime.String()
+		}
+		tasks = append(tasks, func() error {
+			err := p.client.Change(ctx, p.session, change)
+			var refused *comms.Error
+			if !errors.As(err, &refused) {
+				return err
+			}
+			// These two codes mean that a look-alike name is blocked or registered, which makes this one unusable too.
+			if refused.Code != comms.CodeNameBlocked && refused.Code != comms.CodeNameTaken {
+				mu.Lock()
+				defer mu.Unlock()
+				rejected = append(rejected, fmt.Errorf("the messages of %s are deleted, but the name cannot be blocked: %w", name, err))
+			}
+			return nil
+		})
+	}
+	err = runParallel(tasks)
+	return rejected, err
+}
+
+// purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
+// closed.
+func purgeFacts(d roomlog.UserActivity) []comms.Fact {
+	if d.SoleAuthor {
+		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
+	}
+	return d.UndoFacts()
+}

@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"context"
+	"errors"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Account returns the account with a name, and whether the name is registered.
+func (p *Purge) Account(name string) (accounts.Entry, bool) { return p.names.Entry(name) }
+
+// DeleteUser deletes an account and everything that storage has about its user. The purge must cover all time.
+func (p *Purge) DeleteUser(ctx context.Context, name string) error {
+	if err := p.deleteAccount(ctx, name); err != nil {
+		return err
+	}
+	factsFor := func(d roomlog.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }
+	if err := p.undo(ctx, map[string]bool{name: true}, factsFor); err != nil {
+		return err
+	}
+	return p.closePersonalRoom(ctx, name)
+}
+
+// deleteAccount marks the account as deleted and erases its earlier records. Each request erases only a batch, so it
+// repeats until none is left.
+func (p *Purge) deleteAccount(ctx context.Context, name string) error {
+	change := comms.ChangeName{User: name, Do: comms.DeleteName, Why: p.client.opts.Why}
+	for {
+		if err := p.client.Change(ctx, p.session, change); err != nil {
+			return err
+		}
+		left, err := roomlog.RedactAccountEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
+		if err != nil || len(left) == 0 {
+			return err
+		}
+	}
+}
+
+// closePersonalRoom closes the room that holds the state shared by the user's clients. Closing makes storage erase
+// all of its facts.
+func (p *Purge) closePersonalRoom(ctx context.Context, name string) error {
+	room := comms.PersonalRoom(name)
+	_, info, err := p.log.Head(ctx, membership.Partition(room), room)
+	if errors.Is(err, roomlog.ErrNoRoom) || info.IsClosed() {
+		return nil
+	}
+	if err == nil {
+		err = p.client.SetFact(ctx, p.session, room, comms.Fact{Key: comms.FactClosed, Value: "yes"})
+	}
+	return err
+}
