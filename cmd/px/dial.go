@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -254,47 +252,6 @@ func askWithTimeout(c *cli.Context, room string, ask func(context.Context) error
 	default:
 		return err
 	}
-}
-
-// fatalSessionError returns an error if the event means that the session cannot recover: another cluster answers at
-// the router's address, or the routers reject the user's name. Without this check the command would wait forever.
-func fatalSessionError(e client.Event) error {
-	link, is := e.(client.RouterLink)
-	var refused *client.RefusedError
-	switch {
-	case is && errors.Is(link.Err, client.ErrAnotherCluster):
-		return fmt.Errorf("%w at %s", link.Err, link.Addr)
-	case is && errors.As(link.Err, &refused):
-		return refused
-	}
-	return nil
-}
-
-// recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
-// a command without a timeout would wait silently.
-func recordOutage(c *cli.Context, outage *tui.Outage, e client.Event) {
-	outage.Observe(e)
-	if held, is := e.(client.Held); is {
-		printRefusal(c, held.Room, held.Err)
-	}
-}
-
-// printOutage prints what the command is waiting for during an outage.
-func printOutage(c *cli.Context, outage *tui.Outage) {
-	for _, line := range outage.Lines() {
-		fmt.Fprintf(c.App.ErrWriter, "px: %s; trying again\n", tui.Clean(line))
-	}
-}
-
-// printRefusal prints why a room's shard is temporarily rejecting a request, and reports whether it printed anything.
-// If codes are given, it only prints errors with one of those codes.
-func printRefusal(c *cli.Context, room string, err error, codes ...string) bool {
-	var refused *client.RefusedError
-	if !errors.As(err, &refused) || len(codes) > 0 && !slices.Contains(codes, refused.Code) {
-		return false
-	}
-	fmt.Fprintf(c.App.ErrWriter, "px: #%s: %s; trying again\n", room, tui.Clean(refused.Error()))
-	return true
 }
 
 // defaultRouter is the address that commands use if no router is configured.

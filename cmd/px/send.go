@@ -5,16 +5,16 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/base32"
-	"errors"
+	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/comms"
 )
 
@@ -47,9 +47,6 @@ func sendCommand() *cli.Command {
 	}
 }
 
-// maxInFlight is the maximum number of unacknowledged messages in px send.
-const maxInFlight = 256
-
 func runSend(c *cli.Context) error {
 	room, user, err := sendTarget(c)
 	if err != nil {
@@ -59,98 +56,45 @@ func runSend(c *cli.Context) error {
 	if c.Args().Present() && comms.IsBlank(text) {
 		return cmdline.Usagef("there is nothing in the text to send")
 	}
-	ctx, giveUp := context.WithCancelCause(c.Context)
-	defer giveUp(nil)
-	if d := c.Duration("timeout"); d > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, d)
-		defer cancel()
-	}
 	id := c.String("id")
 	if id != "" && !comms.IsPrivate(room) {
 		user = cmp.Or(user, guestNameForID(id))
 	}
-	s, err := connectFor(ctx, c, room, client.Options{User: user})
-	if err != nil {
-		return err
+	connect := func(ctx context.Context) (*client.Session, error) {
+		return connectFor(ctx, c, room, client.Options{User: user})
 	}
-	defer s.Close() //nolint:errcheck // never fails
-	acks, refusals := make(chan client.Message, maxInFlight), make(chan client.SendFailed, maxInFlight)
-	go func() {
-		var outage tui.Outage
-		var refused error // why the routers now reject the user
-		for {
-			select {
-			case <-outage.Due:
-				printOutage(c, &outage)
-			case e, ok := <-s.Events():
-				if !ok {
-					return
-				}
-				switch e := e.(type) {
-				case client.Message:
-					if e.Mine {
-						acks <- e
-					}
-				case client.SendFailed:
-					refusals <- e
-				case client.Left: // All unstored messages have been reported as failed.
-					if refused != nil {
-						giveUp(refused)
-					}
-				default:
-					if err := fatalSessionError(e); errors.Is(err, client.ErrAnotherCluster) {
-						giveUp(err)
-					} else if err != nil {
-						refused = err
-					}
-					recordOutage(c, &outage, e)
-				}
-			}
-		}
-	}()
-	notice := startWaitNotice(c, shardWaitText(room))
-	err = s.Join(ctx, room, nil)
-	if to := c.String("to"); err == nil && to != "" {
-		err = s.Invite(ctx, to, room)
-	}
-	var to comms.Answer
-	if err == nil {
-		to, err = replyTarget(ctx, s, room, c.Uint64("answer"))
-	}
-	notice.Stop()
-	if err != nil {
-		switch {
-		case c.Context.Err() != nil:
-			fmt.Fprintln(c.App.ErrWriter, "px: interrupted: nothing was sent")
-			return service.ErrInterrupted
-		case errors.Is(context.Cause(ctx), client.ErrAnotherCluster):
-			return fmt.Errorf("%w: nothing was sent", context.Cause(ctx))
-		case ctx.Err() != nil:
-			nothing := fmt.Errorf("#%s could not be joined within %s: nothing was sent", room, c.Duration("timeout"))
-			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) {
-				return fmt.Errorf("%w: %w", nothing, refused)
-			}
-			return nothing
-		}
-		return err
-	}
-	return (&sender{c: c, ctx: ctx, session: s, room: room, text: text, id: id, replyTo: to, posted: map[string]int{}}).run(acks, refusals)
+	return pipe.Send(c.Context, connect, pipe.SendOptions{
+		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"),
+		ID: id, ReplyTo: c.Uint64("answer"), Timeout: c.Duration("timeout"),
+		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
+		Notices:    c.App.ErrWriter,
+		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },
+		BeforeRead: func() { printTypingHint(c) },
+		Stored:     func(m client.Message) error { return printStored(c, m) },
+	})
 }
 
-// replyTarget returns the reference for a reply to message seq. If seq is 0, it returns the zero value.
-func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64) (to comms.Answer, err error) {
-	if seq == 0 {
-		return to, nil
+// printTypingHint explains px send to a user who types its input.
+func printTypingHint(c *cli.Context) {
+	switch isTyped := cmdline.IsTerminal(c.App.Reader); {
+	case isTyped && c.Bool("whole"):
+		fmt.Fprintln(c.App.ErrWriter, "px: all that you type is one message; Ctrl-D sends it")
+	case isTyped:
+		fmt.Fprintln(c.App.ErrWriter, "px: each line that you type is a message; Ctrl-D ends")
 	}
-	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
-	if err != nil {
-		return to, err
+}
+
+// printStored prints an acknowledged message if --json is set.
+func printStored(c *cli.Context, m client.Message) error {
+	if !c.Bool("json") {
+		return nil
 	}
-	if len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return to, fmt.Errorf("#%s has no message %d to be answered", room, seq)
-	}
-	return comms.Answer{User: page.Records[0].User, Seq: seq}, nil
+	return json.NewEncoder(c.App.Writer).Encode(struct {
+		Room  string `json:"room"`
+		ID    string `json:"id"`
+		Seq   uint64 `json:"seq"`
+		Epoch uint64 `json:"epoch"`
+	}{m.Room, m.ID, m.Seq, m.Epoch})
 }
 
 // guestNameForID derives a guest name from a message ID. IDs are deduplicated per user, so a retry must use the same

@@ -1,4 +1,4 @@
-package main
+package pipe
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 	"testing/iotest"
+	"time"
 )
 
 // TestReadAheadChangesNothing, whether memory has it all or the file must help, and however the
@@ -53,7 +54,7 @@ func TestReadAheadIsClosed(t *testing.T) {
 		r.close()
 		select {
 		case <-r.ended:
-		case <-patient(t).Done():
+		case <-time.After(time.Minute):
 			t.Fatal("the input is held up for ever")
 		}
 		if len(r.memory) > 0 {

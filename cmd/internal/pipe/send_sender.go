@@ -1,31 +1,26 @@
-package main
+package pipe
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
 	"positivity-exchange/client"
 	"positivity-exchange/client/tui"
-	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
-// sender holds the state of px send after it has joined the room.
+// sender holds the state of Send after it has joined the room.
 type sender struct {
-	c       *cli.Context
-	ctx     context.Context // cancelled by a signal, by --timeout, or on a fatalSessionError
+	opts    SendOptions
+	parent  context.Context // cancelled by a signal
+	ctx     context.Context // cancelled with parent, by opts.Timeout, or on a fatalSessionError
 	session *client.Session
-	room    string
 	text    string       // empty: send the lines of standard input
-	id      string       // ID of the first message; empty: the session generates IDs
 	replyTo comms.Answer // what the first message replies to; zero if it is not a reply
 
 	input     *spool         // standard input; nil if text is given
@@ -44,17 +39,12 @@ type sender struct {
 func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
 	lines := make(chan tui.InputLine)
 	if s.text == "" {
-		switch isTyped := cmdline.IsTerminal(s.c.App.Reader); {
-		case isTyped && s.c.Bool("whole"):
-			fmt.Fprintln(s.c.App.ErrWriter, "px: all that you type is one message; Ctrl-D sends it")
-		case isTyped:
-			fmt.Fprintln(s.c.App.ErrWriter, "px: each line that you type is a message; Ctrl-D ends")
-		}
+		s.opts.BeforeRead()
 		ahead := int64(spoolFileLimit)
-		if remoteUserFrom(s.ctx) != nil {
-			ahead = 0 // Many SSH users could fill the gateway's disk.
+		if s.opts.NoTempFile {
+			ahead = 0
 		}
-		s.input = newSpool(s.c.App.Reader, ahead)
+		s.input = newSpool(s.opts.Input, ahead)
 		defer s.input.close()
 		done := make(chan struct{})
 		defer close(done)
@@ -95,10 +85,10 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 	return s.err
 }
 
-// window returns how many messages may be unacknowledged. With --id, the first message is sent alone: the shard
+// window returns how many messages may be unacknowledged. With opts.ID, the first message is sent alone: the shard
 // searches the room for a duplicate of it, and for later messages only from that position on.
 func (s *sender) window() int {
-	if s.id != "" && s.newest == 0 {
+	if s.opts.ID != "" && s.newest == 0 {
 		return 1
 	}
 	return maxInFlight
@@ -114,7 +104,7 @@ func (s *sender) read(lines chan<- tui.InputLine) <-chan error {
 			ended <- nil
 			return
 		}
-		if s.c.Bool("whole") {
+		if s.opts.Whole {
 			text, err := readWhole(s.ctx, s.input)
 			if err == nil {
 				lines <- tui.InputLine{Text: text}
@@ -137,7 +127,7 @@ func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	}
 	select {
 	case <-time.After(backlogNoticeDelay):
-		fmt.Fprintf(s.c.App.ErrWriter, "px: the input has ended, and #%s does not take it so fast: px send ends once all is stored\n", s.room)
+		fmt.Fprintf(s.opts.Notices, "px: the input has ended, and #%s does not take it so fast: px send ends once all is stored\n", s.opts.Room)
 	case <-done:
 	}
 }
@@ -155,10 +145,10 @@ func (s *sender) postLine(line tui.InputLine) {
 		return
 	}
 	s.messages++
-	if s.c.Bool("whole") {
+	if s.opts.Whole {
 		s.text = line.Text // From here on, treat the input like text from the arguments.
 	}
-	p := client.Pending{Room: s.room, Content: line.Text, ID: s.currentID(), Seen: s.newest}
+	p := client.Pending{Room: s.opts.Room, Content: line.Text, ID: s.currentID(), Seen: s.newest}
 	if s.replyTo.Seq != 0 && s.messages == 1 {
 		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
@@ -173,16 +163,16 @@ func (s *sender) postLine(line tui.InputLine) {
 
 // currentID returns the ID for the message being posted, or "" if the session generates it.
 func (s *sender) currentID() string {
-	if s.id == "" || s.messages == 1 {
-		return s.id
+	if s.opts.ID == "" || s.messages == 1 {
+		return s.opts.ID
 	}
-	return fmt.Sprint(s.id, ".", s.messages)
+	return fmt.Sprint(s.opts.ID, ".", s.messages)
 }
 
 // recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
 func (s *sender) recordUnsent(line int, err error) {
 	var refused *client.RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeConflict && s.id != "" {
+	if errors.As(err, &refused) && refused.Code == comms.CodeConflict && s.opts.ID != "" {
 		err = errors.New("another text was sent with this --id, and stays; a new text takes a new id")
 	}
 	if s.text != "" {
@@ -193,25 +183,17 @@ func (s *sender) recordUnsent(line int, err error) {
 	if errors.Is(err, client.ErrNotJoined) {
 		s.left, also = true, ", nor is what follows"
 	}
-	fmt.Fprintf(s.c.App.ErrWriter, "px: line %d of the input is not sent%s: %s\n", line, also, tui.Clean(err.Error()))
+	fmt.Fprintf(s.opts.Notices, "px: line %d of the input is not sent%s: %s\n", line, also, tui.Clean(err.Error()))
 	if line != s.lastLine {
 		s.unsent, s.lastLine = s.unsent+1, line
 	}
 }
 
-// handleAck records that a message is stored, and prints it with --json. It only fails if writing the output fails.
+// handleAck records that a message is stored, and passes it to opts.Stored.
 func (s *sender) handleAck(m client.Message) error {
 	delete(s.posted, m.ID)
 	s.newest = max(s.newest, m.Seq)
-	if !s.c.Bool("json") {
-		return nil
-	}
-	return json.NewEncoder(s.c.App.Writer).Encode(struct {
-		Room  string `json:"room"`
-		ID    string `json:"id"`
-		Seq   uint64 `json:"seq"`
-		Epoch uint64 `json:"epoch"`
-	}{m.Room, m.ID, m.Seq, m.Epoch})
+	return s.opts.Stored(m)
 }
 
 // handleFailure records that a posted message was rejected, and returns its ID.
@@ -224,7 +206,7 @@ func (s *sender) handleFailure(f client.SendFailed) string {
 // messages are unacknowledged, and any earlier error.
 func (s *sender) abortError() error {
 	over, stopped := "timed out", s.ctx.Err()
-	if cause := context.Cause(s.ctx); s.c.Context.Err() != nil {
+	if cause := context.Cause(s.ctx); s.parent.Err() != nil {
 		over = "interrupted"
 	} else if cause != stopped { // See fatalSessionError.
 		over = cause.Error()
@@ -233,8 +215,8 @@ func (s *sender) abortError() error {
 	if s.err != nil && !errors.Is(s.err, stopped) {
 		err = fmt.Errorf("%w; what stands before it: %w", s.err, err)
 	}
-	if s.c.Context.Err() != nil {
-		fmt.Fprintln(s.c.App.ErrWriter, "px:", tui.Clean(err.Error()))
+	if s.parent.Err() != nil {
+		fmt.Fprintln(s.opts.Notices, "px:", tui.Clean(err.Error()))
 		return service.ErrInterrupted
 	}
 	return err
@@ -260,4 +242,12 @@ func (s *sender) describeStored() string {
 		parts = append(parts, fmt.Sprintf("%s not acknowledged: %s", count(len(ids), "message"), strings.Join(ids, " ")))
 	}
 	return cmp.Or(strings.Join(parts, "; "), "nothing was sent")
+}
+
+// count formats a number with a noun: "1 session", "2 sessions".
+func count(n int, thing string) string {
+	if n == 1 {
+		return "1 " + thing
+	}
+	return fmt.Sprint(n, " ", thing, "s")
 }

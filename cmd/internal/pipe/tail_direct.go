@@ -1,12 +1,11 @@
-package main
+package pipe
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
-
-	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
@@ -15,12 +14,19 @@ import (
 	"positivity-exchange/comms"
 )
 
+// DirectOptions configures TailDirect. Only Count is optional.
+type DirectOptions struct {
+	User    string                     // the account that the session is logged in to
+	Count   int                        // stop after this many messages; 0: never
+	Notices io.Writer                  // receives outages
+	Print   func(client.Message) error // called for each message; an error ends the run
+}
+
 // directTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
 // while it runs. The facts of the user's personal room list these rooms.
 type directTail struct {
-	c       *cli.Context
+	opts    DirectOptions
 	session *client.Session
-	user    string
 	since   time.Time                 // start of the run, minus the allowed clock skew
 	st      state.State               // holds the facts of the personal room
 	joined  map[string]bool           // rooms that are joined, or are being joined; all values are true
@@ -31,21 +37,13 @@ type directTail struct {
 	failed chan error        // receives the error that ends the run
 }
 
-// tailDirect runs px tail --direct.
-func tailDirect(c *cli.Context) error {
-	user, err := accountName(c)
-	if err != nil {
-		return err
-	}
-	s, err := connectAccount(c.Context, c, client.Options{User: user})
-	if err != nil {
-		return err
-	}
-	defer s.Close() //nolint:errcheck // never fails
-	ctx, cancel := context.WithCancel(c.Context)
+// TailDirect passes the new messages in all private rooms of a user to opts.Print. It returns service.ErrInterrupted
+// if ctx is cancelled.
+func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) error {
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	d := &directTail{
-		c: c, session: s, user: user, since: time.Now().Add(-comms.ClockSkew), joined: map[string]bool{}, last: map[string]comms.Position{},
+		opts: opts, session: s, since: time.Now().Add(-comms.ClockSkew), joined: map[string]bool{}, last: map[string]comms.Position{},
 		facts: make(chan []comms.Fact, 1), denied: make(chan string), failed: make(chan error, 1),
 	}
 	go d.loadPersonalRoom(ctx)
@@ -106,7 +104,7 @@ func (d *directTail) forgetRoom(ctx context.Context, room string) {
 		return // While accounts cannot be verified, all private rooms are inaccessible.
 	}
 	for _, fact := range d.st.Personal.About(room) {
-		go d.session.SetFact(ctx, comms.PersonalRoom(d.user), comms.Fact{Key: fact.Key}) //nolint:errcheck // px client does the same
+		go d.session.SetFact(ctx, comms.PersonalRoom(d.opts.User), comms.Fact{Key: fact.Key}) //nolint:errcheck // px client does the same
 	}
 }
 
@@ -116,12 +114,12 @@ func (d *directTail) follow(ctx context.Context) error {
 	var after *comms.Position // nil at first: existing rooms are followed from their newest message
 	for printed := 0; ; {
 		select {
-		case <-d.c.Context.Done():
+		case <-ctx.Done():
 			return service.ErrInterrupted
 		case err := <-d.failed:
 			return err
 		case <-outage.Due:
-			printOutage(d.c, &outage)
+			printOutage(d.opts.Notices, &outage)
 		case room := <-d.denied:
 			d.forgetRoom(ctx, room)
 		case facts := <-d.facts:
@@ -137,11 +135,11 @@ func (d *directTail) follow(ctx context.Context) error {
 			if err := fatalSessionError(e); err != nil {
 				return err
 			}
-			recordOutage(d.c, &outage, e)
+			recordOutage(d.opts.Notices, &outage, e)
 			switch e := e.(type) {
 			case client.Left:
 				if comms.IsPersonal(e.Room) {
-					return fmt.Errorf("what is written to %s is followed no more: %w", d.user, e.Err)
+					return fmt.Errorf("what is written to %s is followed no more: %w", d.opts.User, e.Err)
 				}
 				if delete(d.joined, e.Room); errors.Is(e.Err, client.ErrNoRoom) {
 					d.forgetRoom(ctx, e.Room)
@@ -154,10 +152,10 @@ func (d *directTail) follow(ctx context.Context) error {
 				if !d.handleRecord(ctx, e) {
 					continue
 				}
-				if err := printRecord(d.c, "#"+comms.RoomTitle(e.Room, d.user)+" ", e.Room, e.Record); err != nil {
+				if err := d.opts.Print(e); err != nil {
 					return err
 				}
-				if printed++; printed == d.c.Int("count") {
+				if printed++; printed == d.opts.Count {
 					return nil
 				}
 			}

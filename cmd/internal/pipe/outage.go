@@ -1,0 +1,52 @@
+package pipe
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/tui"
+)
+
+// fatalSessionError returns an error if the event means that the session cannot recover: another cluster answers at
+// the router's address, or the routers reject the user's name. Without this check the command would wait forever.
+func fatalSessionError(e client.Event) error {
+	link, is := e.(client.RouterLink)
+	var refused *client.RefusedError
+	switch {
+	case is && errors.Is(link.Err, client.ErrAnotherCluster):
+		return fmt.Errorf("%w at %s", link.Err, link.Addr)
+	case is && errors.As(link.Err, &refused):
+		return refused
+	}
+	return nil
+}
+
+// recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
+// a command without a timeout would wait silently.
+func recordOutage(w io.Writer, outage *tui.Outage, e client.Event) {
+	outage.Observe(e)
+	if held, is := e.(client.Held); is {
+		printRefusal(w, held.Room, held.Err)
+	}
+}
+
+// printOutage prints what the command is waiting for during an outage.
+func printOutage(w io.Writer, outage *tui.Outage) {
+	for _, line := range outage.Lines() {
+		fmt.Fprintf(w, "px: %s; trying again\n", tui.Clean(line))
+	}
+}
+
+// printRefusal prints why a room's shard is temporarily rejecting a request, and reports whether it printed anything.
+// If codes are given, it only prints errors with one of those codes.
+func printRefusal(w io.Writer, room string, err error, codes ...string) bool {
+	var refused *client.RefusedError
+	if !errors.As(err, &refused) || len(codes) > 0 && !slices.Contains(codes, refused.Code) {
+		return false
+	}
+	fmt.Fprintf(w, "px: #%s: %s; trying again\n", room, tui.Clean(refused.Error()))
+	return true
+}

@@ -1,0 +1,132 @@
+package pipe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/tui"
+	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms"
+)
+
+// maxInFlight is the maximum number of unacknowledged messages in px send.
+const maxInFlight = 256
+
+// SendOptions configures Send. Room, Notices and the three functions are required.
+type SendOptions struct {
+	Room       string
+	Invite     string        // user to invite to the room first, for a direct message
+	Text       string        // the message; empty: send the lines of Input
+	Input      io.Reader     // may still be read after Send has returned, because a read cannot be cancelled
+	Whole      bool          // send all of Input as one message
+	ID         string        // ID of the first message, from which the others are derived; empty: generate IDs
+	ReplyTo    uint64        // sequence number of the message that the first one replies to; 0: none
+	Timeout    time.Duration // limits the whole run; 0: no limit
+	NoTempFile bool          // buffer Input in memory only
+
+	Notices    io.Writer                  // receives outages and the lines that were not sent
+	WaitNotice func() *time.Timer         // called before joining; Send stops the timer afterwards
+	BeforeRead func()                     // called after joining, if Input is going to be read
+	Stored     func(client.Message) error // called for each acknowledged message; an error ends the run
+}
+
+// Send opens a session with connect, joins a room, and posts the text or the input. It returns once each message is
+// acknowledged or rejected. If parent is cancelled, it reports what is stored and returns service.ErrInterrupted.
+func Send(parent context.Context, connect func(context.Context) (*client.Session, error), opts SendOptions) error {
+	ctx, giveUp := context.WithCancelCause(parent)
+	defer giveUp(nil)
+	if opts.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, opts.Timeout)
+		defer cancel()
+	}
+	s, err := connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close() //nolint:errcheck // never fails
+	acks, refusals := make(chan client.Message, maxInFlight), make(chan client.SendFailed, maxInFlight)
+	go watchSession(s, opts.Notices, acks, refusals, giveUp)
+	notice := opts.WaitNotice()
+	err = s.Join(ctx, opts.Room, nil)
+	if err == nil && opts.Invite != "" {
+		err = s.Invite(ctx, opts.Invite, opts.Room)
+	}
+	var to comms.Answer
+	if err == nil {
+		to, err = replyTarget(ctx, s, opts.Room, opts.ReplyTo)
+	}
+	notice.Stop()
+	if err != nil {
+		switch {
+		case parent.Err() != nil:
+			fmt.Fprintln(opts.Notices, "px: interrupted: nothing was sent")
+			return service.ErrInterrupted
+		case errors.Is(context.Cause(ctx), client.ErrAnotherCluster):
+			return fmt.Errorf("%w: nothing was sent", context.Cause(ctx))
+		case ctx.Err() != nil:
+			nothing := fmt.Errorf("#%s could not be joined within %s: nothing was sent", opts.Room, opts.Timeout)
+			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) {
+				return fmt.Errorf("%w: %w", nothing, refused)
+			}
+			return nothing
+		}
+		return err
+	}
+	return (&sender{opts: opts, parent: parent, ctx: ctx, session: s, text: opts.Text, replyTo: to, posted: map[string]int{}}).run(acks, refusals)
+}
+
+// replyTarget returns the reference for a reply to message seq. If seq is 0, it returns the zero value.
+func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64) (to comms.Answer, err error) {
+	if seq == 0 {
+		return to, nil
+	}
+	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
+	if err != nil {
+		return to, err
+	}
+	if len(page.Records) == 0 || page.Records[0].Seq != seq {
+		return to, fmt.Errorf("#%s has no message %d to be answered", room, seq)
+	}
+	return comms.Answer{User: page.Records[0].User, Seq: seq}, nil
+}
+
+// watchSession forwards the results of posts to acks and refusals, and reports outages, until the session is closed.
+// It calls giveUp if the session cannot recover.
+func watchSession(s *client.Session, notices io.Writer, acks chan<- client.Message, refusals chan<- client.SendFailed, giveUp context.CancelCauseFunc) {
+	var outage tui.Outage
+	var refused error // why the routers now reject the user
+	for {
+		select {
+		case <-outage.Due:
+			printOutage(notices, &outage)
+		case e, ok := <-s.Events():
+			if !ok {
+				return
+			}
+			switch e := e.(type) {
+			case client.Message:
+				if e.Mine {
+					acks <- e
+				}
+			case client.SendFailed:
+				refusals <- e
+			case client.Left: // All unstored messages have been reported as failed.
+				if refused != nil {
+					giveUp(refused)
+				}
+			default:
+				if err := fatalSessionError(e); errors.Is(err, client.ErrAnotherCluster) {
+					giveUp(err)
+				} else if err != nil {
+					refused = err
+				}
+				recordOutage(notices, &outage, e)
+			}
+		}
+	}
+}
