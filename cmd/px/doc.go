@@ -3,7 +3,8 @@
 //
 // This package handles flags, wiring, signals, exit codes and output. It does not implement the servers or the
 // client: cmd/internal/app runs cluster nodes, client/tui draws the screen, and package client provides the
-// connections.
+// connections. The logic of larger commands is below cmd/internal: admin has the operator actions, and pipe has px send
+// and px tail. cmdline has the shared flag helpers and prompts, and service has signals and log files.
 //
 // Start with main.go. main turns signals into context cancellation and calls FlagsFirst, so that flags may follow
 // arguments. The command-line library parses the flags, and checkFlags rejects invalid values before anything is
@@ -13,7 +14,7 @@
 // Each command is in the file of its name, and further files of a command share that prefix. The exceptions are:
 //
 //   - px people is dispatched in user.go. Its subcommands are in user_*.go, device.go, invite.go, registration.go and
-//     purge*.go.
+//     purge.go.
 //   - px hook is in webhook.go.
 //
 // Commands connect through dial.go, or through admin.go if they authenticate with the cluster secret. serverflags.go

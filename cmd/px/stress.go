@@ -157,9 +157,9 @@ func stressProgress(line *cmdline.ProgressLine) func(stress.Progress) {
 	return func(p stress.Progress) {
 		text := fmt.Sprintf("%-8s %4.0f s  %d sessions  %d sent  %d unacknowledged  %.0f deliveries/s  %d wrong", p.Phase, p.Elapsed.Seconds(),
 			p.Sessions, p.Tally.Sent, p.Tally.Sent-p.Tally.Acknowledged, p.Rate, p.Tally.Wrong())
-		line.Write(text)
-		if calls++; !line.On && calls%10 == 1 {
-			fmt.Fprintln(line.W, text)
+		line.Set(text)
+		if calls++; !line.OnTerminal && calls%10 == 1 {
+			fmt.Fprintln(line.Out, text)
 		}
 	}
 }

@@ -73,14 +73,14 @@ const (
 
 func (p *transferProgress) show(done, total uint64) {
 	now := time.Now()
-	if !p.On || now.Sub(p.last) < showEvery {
+	if !p.OnTerminal || now.Sub(p.last) < showEvery {
 		return
 	}
 	if p.last.IsZero() {
 		p.start, p.first = now, done
 	}
 	p.last = now
-	p.Write(transferLine(done, total, done-min(p.first, done), now.Sub(p.start)))
+	p.Set(transferLine(done, total, done-min(p.first, done), now.Sub(p.start)))
 }
 
 // transferLine formats the progress bar for done records out of total. recent of them were transferred within

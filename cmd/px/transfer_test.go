@@ -104,7 +104,7 @@ func TestTransferLine(t *testing.T) {
 
 func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
 	var b bytes.Buffer
-	p := &transferProgress{ProgressLine: cmdline.ProgressLine{W: &b, On: true}}
+	p := &transferProgress{ProgressLine: cmdline.ProgressLine{Out: &b, OnTerminal: true}}
 	p.show(1, 2)
 	p.last = time.Now().Add(time.Hour) // so that the next one is too soon to be seen, however long it takes until then
 	p.show(2, 2)
@@ -113,7 +113,7 @@ func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 	b.Reset()
-	p = &transferProgress{ProgressLine: cmdline.ProgressLine{W: &b}}
+	p = &transferProgress{ProgressLine: cmdline.ProgressLine{Out: &b}}
 	p.show(1, 2)
 	p.Clear()
 	if b.Len() > 0 {

@@ -106,6 +106,7 @@ func FlagName(arg string) string {
 	return name
 }
 
+// IsHelp reports whether arg is the help flag.
 func IsHelp(arg string) bool {
 	name, ok := strings.CutPrefix(arg, "-")
 	return ok && slices.Contains(cli.HelpFlag.Names(), strings.TrimPrefix(name, "-"))

@@ -15,10 +15,12 @@ func StringFlag(name, value, usage string) *cli.StringFlag {
 	return &cli.StringFlag{Name: name, Value: value, Usage: usage, EnvVars: []string{EnvName(name)}}
 }
 
+// BoolFlag returns a boolean flag that can also be set with its PX_ environment variable.
 func BoolFlag(name, usage string) *cli.BoolFlag {
 	return &cli.BoolFlag{Name: name, Usage: usage, DisableDefaultText: true, EnvVars: []string{EnvName(name)}}
 }
 
+// JSONFlag returns the --json flag.
 func JSONFlag(usage string) *cli.BoolFlag { return BoolFlag("json", usage) }
 
 // TimeFlag returns a duration flag that also accepts days and weeks, as in 2d. Read it with c.Duration.

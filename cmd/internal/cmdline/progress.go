@@ -8,20 +8,22 @@ import (
 	"golang.org/x/term"
 )
 
-// ProgressLine rewrites one line at the bottom of a terminal. It writes nothing if w is not a terminal.
+// ProgressLine rewrites one line at the bottom of a terminal. It writes nothing if Out is not a terminal.
 type ProgressLine struct {
-	W     io.Writer
-	On    bool // w is a terminal
-	shown bool
+	Out        io.Writer
+	OnTerminal bool // Out is a terminal
+	shown      bool
 }
 
+// NewProgressLine returns a progress line that writes to f.
 func NewProgressLine(f *os.File) ProgressLine {
-	return ProgressLine{W: f, On: term.IsTerminal(int(f.Fd()))}
+	return ProgressLine{Out: f, OnTerminal: term.IsTerminal(int(f.Fd()))}
 }
 
-func (l *ProgressLine) Write(text string) {
-	if l.On {
-		fmt.Fprintf(l.W, "\r%s\x1b[K", text)
+// Set replaces the text of the line.
+func (l *ProgressLine) Set(text string) {
+	if l.OnTerminal {
+		fmt.Fprintf(l.Out, "\r%s\x1b[K", text)
 		l.shown = true
 	}
 }
@@ -29,7 +31,7 @@ func (l *ProgressLine) Write(text string) {
 // Clear removes the line.
 func (l *ProgressLine) Clear() {
 	if l.shown {
-		fmt.Fprint(l.W, "\r\x1b[K")
+		fmt.Fprint(l.Out, "\r\x1b[K")
 		l.shown = false
 	}
 }

@@ -10,14 +10,17 @@ import (
 // ErrUsage marks command-line errors.
 var ErrUsage = errors.New("usage")
 
+// OnUsageError turns the library's flag errors into usage errors. It is a cli.OnUsageErrorFunc.
 func OnUsageError(c *cli.Context, err error, _ bool) error {
 	return fmt.Errorf("%w: %w; px COMMAND --help lists the flags", ErrUsage, explainFlagError(c.Command, err))
 }
 
+// Usagef formats an error that wraps ErrUsage.
 func Usagef(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrUsage, fmt.Sprintf(format, args...))
 }
 
+// NoArgs returns a usage error if there are any arguments.
 func NoArgs(c *cli.Context) error {
 	if c.Args().Present() {
 		return Usagef("%q is not expected; px %s --help shows what is", c.Args().First(), c.Command.Name)

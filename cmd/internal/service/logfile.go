@@ -18,6 +18,7 @@ type LogFile struct {
 	limit int64 // 0: not a regular file, so never rotated
 }
 
+// OpenLogFile opens or creates the log file at path, which is rotated at limit bytes.
 func OpenLogFile(path string, limit int64) (*LogFile, error) {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
