@@ -6,7 +6,7 @@
 // connections. The logic of larger commands is below cmd/internal: admin has the operator actions, and pipe has px send
 // and px tail. cmdline has the shared flag helpers and prompts, and service has signals and log files.
 //
-// Start with main.go. main turns signals into context cancellation and calls FlagsFirst, so that flags may follow
+// Start with main.go. main turns signals into context cancellation and calls cmdline.FlagsFirst, so that flags may follow
 // arguments. The command-line library parses the flags, and checkFlags rejects invalid values before anything is
 // opened. The command's Action then runs, and main prints its error and chooses the exit code: 0 for success, 1 for
 // failure, 2 for a usage error and 130 for an interrupt.

@@ -192,7 +192,7 @@ func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 // roomDryRuns names the actions of px room that delete data.
 const roomDryRuns = "close and history TIME"
 
-// confirmRoomChange calls confirm if setting the fact deletes messages.
+// confirmRoomChange calls cmdline.Confirm if setting the fact deletes messages.
 func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	var effect string
 	switch removes := state.ExpiryWarning(fact); {

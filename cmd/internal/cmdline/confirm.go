@@ -37,13 +37,13 @@ func RejectDryRun(c *cli.Context, supported string) error {
 	return nil
 }
 
-// Prompts reports whether confirm waits for an answer.
+// Prompts reports whether Confirm waits for an answer.
 func Prompts(c *cli.Context) bool {
 	return IsTerminal(os.Stdin) && !c.Bool("yes") && !c.Bool("dry-run")
 }
 
 // Confirm must precede every irreversible change, and returns nil if the change may be made. effects describe the change,
-// one line each. With --dry-run, confirm prints them and returns ErrDryRun. If standard input is a terminal, it shows them
+// one line each. With --dry-run, Confirm prints them and returns ErrDryRun. If standard input is a terminal, it shows them
 // there with the question, wherever output is redirected.
 func Confirm(c *cli.Context, question string, effects ...string) error {
 	switch {
@@ -66,7 +66,7 @@ func Confirm(c *cli.Context, question string, effects ...string) error {
 	return readYes(c.Context, tty)
 }
 
-// LogAndConfirm is confirm for commands that also record their effects on standard error, for the logs of scripts.
+// LogAndConfirm is Confirm for commands that also record their effects on standard error, for the logs of scripts.
 func LogAndConfirm(c *cli.Context, question string, effects ...string) error {
 	if !c.Bool("dry-run") && (!Prompts(c) || !IsTerminal(os.Stderr)) {
 		fmt.Fprint(os.Stderr, effectLines("px: ", effects))
