@@ -143,7 +143,9 @@ func (r *Router) watchAccounts(ctx context.Context) {
 		if now := r.opts.Names.State(); now != seen {
 			seen = now
 			r.closeUnauthorized()
-			r.closeStreams((*streamReader).IsRevoked)
+			if r.api != nil {
+				r.api.CloseRevokedStreams()
+			}
 		}
 	}
 }

@@ -16,10 +16,11 @@
 //   - login.go, accounts.go, rotation.go: authentication, account commands and secret rotation.
 //   - placement.go, failover.go: which node serves a room, and notices when that changes.
 //   - status.go, health.go, metrics.go, ops_http.go: monitoring.
-//   - relay.go: starts the relay and connects it to the router.
-//   - http_*.go: the webhook port, which serves webhooks, room streams and published pages.
+//   - relay.go, webhookport.go: connect packages relay and httpapi to the router.
 //   - internal/directory: the list of all rooms.
 //   - internal/relay: relayed rooms, for legacy clients, px clients and HTTP streams.
+//   - internal/httpapi: the webhook port, which serves webhooks, room streams and published pages.
+//   - internal/webhook, internal/page: webhook requests, and the HTML of published pages.
 //
 // # The relay
 //

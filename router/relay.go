@@ -16,7 +16,7 @@ const selfAddr = "self"
 func (r *Router) startRelay() *relay.Relay {
 	started := relay.New(r.ctx, relay.Options{
 		Name: r.opts.Name, Boot: r.opts.Boot, Public: r.opts.Public, Router: selfAddr, Dial: r.dialForRelay,
-		Keys: r.opts.Keys, Names: r.opts.Names, RefreshAccounts: r.refreshAccounts, CloseStreams: r.closeRoomStreams,
+		Keys: r.opts.Keys, Names: r.opts.Names, RefreshAccounts: r.refreshAccounts, CloseStreams: r.closeStreams,
 		Limiter: r.limiter, Pool: r.pool, Go: r.wg.Go, Logger: r.logger,
 	})
 	r.wg.Go(started.Run)
@@ -31,11 +31,6 @@ func (r *Router) dialForRelay(ctx context.Context, addr string) (net.Conn, error
 	ours, theirs := net.Pipe()
 	r.wg.Go(func() { r.serve(theirs, true) })
 	return ours, nil
-}
-
-// closeRoomStreams disconnects a user's HTTP readers of a room, or all its readers if user is empty.
-func (r *Router) closeRoomStreams(room, user string) {
-	r.closeStreams(func(l *streamReader) bool { return l.room == room && (user == "" || l.user.User == user) })
 }
 
 // relayConn adapts a conn to relay.Conn.

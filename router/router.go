@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/membership"
 	"positivity-exchange/router/internal/directory"
+	"positivity-exchange/router/internal/httpapi"
 	"positivity-exchange/router/internal/relay"
 )
 
@@ -78,12 +79,10 @@ type Router struct {
 
 	idleWatcher *idle.Watcher       // watches idle connections, which have no reader goroutine
 	relay       func() *relay.Relay // returns the relay; the first call starts it
-	api         *apiServer          // serves Options.WebhookListener; nil without a webhook port
+	api         *httpapi.Server     // serves Options.WebhookListener; nil without a webhook port
 
 	directory *directory.Directory
 	logins    recentLogins
-
-	dayIndexes dayIndexes // for published rooms
 
 	exportSlot chan struct{} // semaphore that allows one exportUser at a time
 
@@ -91,9 +90,8 @@ type Router struct {
 	namingDevice atomic.Bool // nameDevice is running
 	warnUnbound  sync.Once   // logs the first TLS connection without a channel binding
 
-	mu      sync.Mutex
-	conns   map[*conn]struct{}
-	readers map[*streamReader]struct{}
+	mu    sync.Mutex
+	conns map[*conn]struct{}
 
 	shardStatus statusCache
 }
@@ -117,13 +115,13 @@ func New(opts Options) *Router {
 	}
 	r := &Router{
 		opts: opts, logger: opts.Logger, lobby: limits.NewPreLogin(0), limiter: opts.Limiter,
-		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewWatcher(), conns: map[*conn]struct{}{}, readers: map[*streamReader]struct{}{},
+		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewWatcher(), conns: map[*conn]struct{}{},
 		directory: directory.New(opts.Rooms, opts.Logger), exportSlot: make(chan struct{}, 1),
 	}
 	r.relay = sync.OnceValue(r.startRelay)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	if opts.WebhookListener != nil {
-		r.api = newAPIServer(r)
+		r.api = r.newAPIServer()
 	}
 	return r
 }
@@ -132,7 +130,9 @@ func New(opts Options) *Router {
 func (r *Router) Run(ctx context.Context) error {
 	defer r.runPool()()
 	defer r.wg.Wait()
-	defer r.closeStreams(func(*streamReader) bool { return true })
+	if r.api != nil {
+		defer r.api.CloseStreams() // after cancel, so that a stream that starts later closes itself
+	}
 	defer r.cancel()
 	stop := context.AfterFunc(ctx, r.cancel)
 	defer stop()
@@ -141,7 +141,7 @@ func (r *Router) Run(ctx context.Context) error {
 	}
 	if r.api != nil {
 		defer r.api.Close() //nolint:errcheck // it is over
-		r.api.start()
+		r.api.Start()
 	}
 	r.wg.Go(func() {
 		if err := r.idleWatcher.Run(r.ctx); err != nil && r.ctx.Err() == nil {

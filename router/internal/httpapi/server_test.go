@@ -1,4 +1,4 @@
-package router
+package httpapi
 
 import (
 	"crypto/tls"
@@ -8,8 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-
-	"positivity-exchange/comms/server/accounts"
 )
 
 // TestPagesOfOthersReachNothing: a web page has its reader's browser post, or read at a name of its own that leads to
@@ -20,8 +18,7 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	r := New(Options{WebhookListener: ln, WebhookURL: "http://chat.example.org:8082", Names: accounts.New()})
-	defer r.cancel()
+	s := newServer(t, Options{Listener: ln, URL: "http://chat.example.org:8082"})
 	for _, c := range []struct {
 		request, host string
 		headers       string // name and value
@@ -50,7 +47,7 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 			req.TLS = &tls.ConnectionState{}
 		}
 		answer := httptest.NewRecorder()
-		r.api.Handler.ServeHTTP(answer, req)
+		s.http.Handler.ServeHTTP(answer, req)
 		if answer.Code != c.want {
 			t.Errorf("%s at %s, %q: got %d %s, want %d", c.request, c.host, c.headers, answer.Code, answer.Body, c.want)
 		}
@@ -64,12 +61,11 @@ func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	r := New(Options{WebhookListener: ln, Names: accounts.New()})
-	defer r.cancel()
+	s := newServer(t, Options{Listener: ln})
 	ask := func(from string, write http.HandlerFunc) int {
 		req, answer := httptest.NewRequest("GET", "/", nil), httptest.NewRecorder()
 		req.RemoteAddr = from
-		r.limitPerAddress(write)(answer, req)
+		s.limitPerAddress(write)(answer, req)
 		return answer.Code
 	}
 	begun, taken := make(chan bool), make(chan struct{})
@@ -86,7 +82,7 @@ func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
 	}
 	close(taken)
 	slow.Wait()
-	if got := ask("192.0.2.1:2", atOnce); got != 200 || len(r.api.responses) != 0 {
-		t.Errorf("later: got %d, and %v are counted", got, r.api.responses)
+	if got := ask("192.0.2.1:2", atOnce); got != 200 || len(s.responses) != 0 {
+		t.Errorf("later: got %d, and %v are counted", got, s.responses)
 	}
 }

@@ -1,4 +1,4 @@
-package router
+package httpapi
 
 import (
 	"crypto/tls"
@@ -15,11 +15,18 @@ import (
 	"positivity-exchange/router/internal/relay"
 )
 
+const (
+	parkAfter    = time.Second    // time before a stream's connection is parked
+	forever      = 24 * time.Hour // time for which it is parked
+	closeTimeout = time.Second    // how long a disconnected reader has to read its last events
+)
+
 // streamReader is an HTTP client that reads or follows a room. It is not listed as present, and its connection needs
-// neither a goroutine nor a buffer while the room is idle. It implements subscriber and idle.Owner.
+// neither a goroutine nor a buffer while the room is idle. It implements relay.Subscriber, relay.Reader and
+// idle.Owner.
 type streamReader struct {
 	historyReader
-	router   *Router
+	server   *Server
 	seat     client.Seat
 	sse      bool            // send server-sent events instead of lines
 	after    *comms.Position // position of the last record that the client has; nil if none
@@ -36,7 +43,7 @@ type streamReader struct {
 // follow streams the room to nc until the client disconnects or loses access. The response header must already be
 // written. follow returns once the connection is parked or closed.
 func (l *streamReader) follow(nc net.Conn) {
-	r := l.router
+	s := l.server
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
 	beneath := nc
 	if secure, is := nc.(*tls.Conn); is {
@@ -45,12 +52,12 @@ func (l *streamReader) follow(nc net.Conn) {
 	if descriptor := rawconn.Of(beneath); descriptor != nil {
 		l.idleEntry, l.canPark = idle.NewEntry(l, descriptor), true
 	}
-	l.out = r.pool.NewWriter(nc, func(error) { r.idleWatcher.Wake(&l.idleEntry) })
-	r.mu.Lock()
-	r.readers[l] = struct{}{}
-	r.mu.Unlock()
+	l.out = s.opts.Pool.NewWriter(nc, func(error) { s.opts.IdleWatcher.Wake(&l.idleEntry) })
+	s.readersMu.Lock()
+	s.readers[l] = struct{}{}
+	s.readersMu.Unlock()
 	l.relay.Join(&l.seat) //nolint:errcheck // fails if the router ends
-	if r.ctx.Err() != nil {
+	if s.ctx.Err() != nil {
 		l.HangUp()
 	}
 	l.waitForClose()
@@ -59,7 +66,7 @@ func (l *streamReader) follow(nc net.Conn) {
 // waitForClose blocks until the connection is closed or parked, and cleans up after a close. A client that sends more
 // data has not understood that the response is endless, and is disconnected.
 func (l *streamReader) waitForClose() {
-	r := l.router
+	s := l.server
 	for {
 		var until time.Time // no deadline
 		if l.canPark {
@@ -69,24 +76,24 @@ func (l *streamReader) waitForClose() {
 		if _, err := l.nc.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
 			break
 		}
-		if r.idleWatcher.Park(&l.idleEntry, time.Now().Add(forever)) {
+		if s.opts.IdleWatcher.Park(&l.idleEntry, time.Now().Add(forever)) {
 			return // Wake may have been called already
 		}
 		l.canPark = false
 	}
 	l.HangUp()
 	l.relay.Leave(&l.seat) //nolint:errcheck // it may have ended
-	r.mu.Lock()
-	delete(r.readers, l)
-	r.mu.Unlock()
-	r.releaseHTTPConn(l.nc)
+	s.readersMu.Lock()
+	delete(s.readers, l)
+	s.readersMu.Unlock()
+	s.releaseHTTPConn(l.nc)
 }
 
 // Wake implements idle.Owner.
 func (l *streamReader) Wake(bool) { go l.waitForClose() }
 
 // HangUp closes the connection. waitForClose then cleans up.
-func (l *streamReader) HangUp() { l.out.Close(nil, goodbyeTimeout) }
+func (l *streamReader) HangUp() { l.out.Close(nil, closeTimeout) }
 
 // Joined implements relay.Subscriber.
 func (l *streamReader) Joined(a *relay.Room, _ comms.UserJoinedRoom) {
@@ -97,16 +104,16 @@ func (l *streamReader) Joined(a *relay.Room, _ comms.UserJoinedRoom) {
 		return
 	}
 	// The reader may have lost access since the request was checked. Later losses end the stream as they happen.
-	r := l.router
-	r.wg.Go(func() {
+	s := l.server
+	s.opts.Running.Go(func() {
 		if l.hasToken() {
-			r.relay().RefreshTokens()
+			s.opts.Relay().RefreshTokens()
 		}
-		if _, err := l.newest(r.ctx, 1); err != nil || l.IsRevoked() {
+		if _, err := l.newest(s.ctx, 1); err != nil || l.IsRevoked() {
 			l.HangUp()
 			return
 		}
-		r.relay().Do(func() { l.feed.Attach(l) })
+		s.opts.Relay().Do(func() { l.feed.Attach(l) })
 	})
 }
 
@@ -127,7 +134,7 @@ func (l *streamReader) hasToken() bool { return l.user.Key != "" }
 // IsRevoked reports whether the accounts known to the router shut the reader out: its token is revoked, its user is
 // blocked or deleted, or guests are no longer admitted.
 func (l *streamReader) IsRevoked() bool {
-	names := l.router.opts.Names
+	names := l.server.opts.Names
 	if _, valid := names.Webhook(l.user.Key); l.hasToken() && !valid {
 		return true
 	}
@@ -137,12 +144,23 @@ func (l *streamReader) IsRevoked() bool {
 // Posted implements relay.Subscriber.
 func (l *streamReader) Posted(client.Said) {}
 
+// CloseStreams disconnects all stream readers.
+func (s *Server) CloseStreams() { s.closeStreams(func(*streamReader) bool { return true }) }
+
+// CloseRoomStreams disconnects a user's readers of a room, or all its readers if user is empty.
+func (s *Server) CloseRoomStreams(room, user string) {
+	s.closeStreams(func(l *streamReader) bool { return l.room == room && (user == "" || l.user.User == user) })
+}
+
+// CloseRevokedStreams disconnects the readers to whom the current accounts deny access.
+func (s *Server) CloseRevokedStreams() { s.closeStreams((*streamReader).IsRevoked) }
+
 // closeStreams disconnects the HTTP readers for which match returns true. Their access is checked again when they
 // reconnect.
-func (r *Router) closeStreams(match func(*streamReader) bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for l := range r.readers {
+func (s *Server) closeStreams(match func(*streamReader) bool) {
+	s.readersMu.Lock()
+	defer s.readersMu.Unlock()
+	for l := range s.readers {
 		if match(l) {
 			l.HangUp()
 		}

@@ -1,4 +1,4 @@
-package router
+package httpapi
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ const maxPages = 8
 
 // pageHandler serves the web pages of published rooms.
 type pageHandler struct {
-	router *Router
+	server *Server
 	slots  chan struct{} // semaphore for pages being rendered
 }
 
@@ -53,8 +53,8 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		h.Set("Content-Security-Policy", page.Policy)
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("X-Content-Type-Options", "nosniff")
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpWriteTimeout)) //nolint:errcheck // then the write fails, too
-		w.Write(text)                                                                    //nolint:errcheck // the browser went away
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) //nolint:errcheck // then the write fails, too
+		w.Write(text)                                                                //nolint:errcheck // the browser went away
 	}
 }
 
@@ -69,7 +69,7 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 		return nil, "", ctx.Err()
 	}
 	room, which := req.PathValue("room"), req.PathValue("which")
-	a := historyReader{p.router.relay().Session(), room, guest()}
+	a := historyReader{p.server.opts.Relay().Session(), room, guest()}
 	facts, err := a.relay.Facts(ctx, a.user, room)
 	if err != nil {
 		return nil, "", err
@@ -78,8 +78,8 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 	if i < 0 || comms.IsPrivate(room) {
 		return nil, "", errNoPage
 	}
-	found := page.Page{Room: room, Topic: p.router.directory.Topic(room), Found: facts.Facts[i].Value == comms.PageFound}
-	pages := roomPages{a.page, p.router.dayIndexes.of(room)}
+	found := page.Page{Room: room, Topic: p.server.opts.Topic(room), Found: facts.Facts[i].Value == comms.PageFound}
+	pages := roomPages{a.page, p.server.dayIndexes.of(room)}
 	if at, err = pages.fill(ctx, &found, which, req.URL.Query().Get("part")); err != nil || at != "" {
 		return nil, at, err
 	}

@@ -1,4 +1,4 @@
-package router
+package httpapi
 
 import (
 	"bytes"
@@ -16,23 +16,23 @@ import (
 	"positivity-exchange/comms"
 )
 
-// httpWriteTimeout is how long an HTTP client has to accept one chunk of a response.
-const httpWriteTimeout = time.Minute
+// writeTimeout is how long an HTTP client has to accept one chunk of a response.
+const writeTimeout = time.Minute
 
 // errTokenRequired is the same for every room, so it does not reveal which ones exist.
 var errTokenRequired = errors.New("anonymous reading is off: create a token for this room with px hook --read, and send it in the header Authorization: Bearer TOKEN")
 
 // readRoom serves a room's records in the format of px tail --json. The response ends after the newest record, unless
 // the client follows the room.
-func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
+func (s *Server) readRoom(w http.ResponseWriter, req *http.Request) {
 	room, query := req.PathValue("room"), req.URL.Query()
 	since, err := comms.ParsePosition(cmp.Or(req.Header.Get("Last-Event-ID"), query.Get("since")))
 	if err != nil {
 		http.Error(w, "since: "+err.Error(), http.StatusBadRequest)
 		return
 	}
-	who, err := r.authenticateReader(req, room)
-	l := &streamReader{router: r, historyReader: historyReader{r.relay().Session(), room, who}, sse: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
+	who, err := s.authenticateReader(req, room)
+	l := &streamReader{server: s, historyReader: historyReader{s.opts.Relay().Session(), room, who}, sse: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
 	follows := l.sse || query.Has("follow")
 	if err == nil {
 		err = l.begin(req.Context(), since, follows)
@@ -60,7 +60,7 @@ func (r *Router) readRoom(w http.ResponseWriter, req *http.Request) {
 		l.preamble = nil
 		l.follow(nc)
 	default:
-		r.limitPerAddress(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w) })(w, req)
+		s.limitPerAddress(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w) })(w, req)
 	}
 }
 
@@ -105,22 +105,22 @@ func writeReadError(w http.ResponseWriter, err error, events bool) {
 
 // authenticateReader returns the user as whom a request reads a room: the owner of a read token for that room, or
 // else a guest.
-func (r *Router) authenticateReader(req *http.Request, room string) (comms.Person, error) {
+func (s *Server) authenticateReader(req *http.Request, room string) (comms.Person, error) {
 	if secret, has := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer "); has {
 		key := comms.HookKey(secret)
-		hook, known := r.opts.Names.Webhook(key)
+		hook, known := s.opts.Names.Webhook(key)
 		if !known { // the token may be new
-			r.refreshAccounts(req.Context())
-			hook, known = r.opts.Names.Webhook(key)
+			s.opts.RefreshAccounts(req.Context())
+			hook, known = s.opts.Names.Webhook(key)
 		}
 		switch {
 		case known && hook.Reads && hook.Room == room:
 			return comms.Person{User: hook.User, Key: key}, nil
-		case !known && !r.opts.Names.Loaded():
+		case !known && !s.opts.Names.Loaded():
 			return comms.Person{}, errors.New("it is not known yet which hooks there are")
 		}
 	}
-	if r.opts.NoAnonymousRead {
+	if s.opts.NoAnonymousRead {
 		return comms.Person{}, errTokenRequired
 	}
 	return guest(), nil
@@ -194,7 +194,7 @@ func (l *streamReader) copyTo(ctx context.Context, w http.ResponseWriter) {
 			}
 			next = rec.Seq + 1
 		}
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(httpWriteTimeout)) //nolint:errcheck // then the write fails, too
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) //nolint:errcheck // then the write fails, too
 		if _, err := w.Write(lines); err != nil {
 			return
 		}

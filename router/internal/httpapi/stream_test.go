@@ -1,4 +1,4 @@
-package router
+package httpapi
 
 import (
 	"bufio"
@@ -12,26 +12,24 @@ import (
 )
 
 // letFollow has somebody follow #go over a connection.
-func (r *Router) letFollow(nc net.Conn, who comms.Person) {
-	r.limiter.Add()
-	r.wg.Add(1)
-	go (&streamReader{router: r, historyReader: historyReader{r.relay().Session(), "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
+func (s *Server) letFollow(nc net.Conn, who comms.Person) {
+	s.opts.Limiter.Add()
+	s.opts.Running.Add(1)
+	go (&streamReader{server: s, historyReader: historyReader{s.opts.Relay().Session(), "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
 }
 
-func (r *Router) countReaders() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.readers)
+func (s *Server) countReaders() int {
+	s.readersMu.Lock()
+	defer s.readersMu.Unlock()
+	return len(s.readers)
 }
 
 // TestReadersHearThatARoomIsSilent every 15 s, and are forgotten once they hang up.
 func TestReadersHearThatARoomIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
-		defer stop()
-		r.opts.Dial = owner{}.dial(r)
+		s := newServer(t, Options{})
 		ours, theirs := net.Pipe()
-		r.letFollow(theirs, comms.Person{})
+		s.letFollow(theirs, comms.Person{})
 		lines := bufio.NewScanner(ours)
 		onRecord := time.Now()
 		for _, want := range []string{":", "", ":", "", ":", ""} {
@@ -45,7 +43,7 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 		}
 		ours.Close()
 		synctest.Wait()
-		if n := r.countReaders(); n != 0 {
+		if n := s.countReaders(); n != 0 {
 			t.Errorf("there are %d readers", n)
 		}
 	})
@@ -54,9 +52,8 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 // TestReaderHangsUpInSilence while nobody reads from the connection: the system tells of its end.
 func TestReaderHangsUpInSilence(t *testing.T) {
 	t.Parallel()
-	r := start(t)
-	r.opts.Dial = owner{}.dial(r.Router)
-	r.gossip.set(shardAt("s1", "s1"))
+	s := newServer(t, Options{})
+	s.opts.Running.Go(func() { s.opts.IdleWatcher.Run(s.ctx) }) //nolint:errcheck // ends with ctx
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -70,13 +67,13 @@ func TestReaderHangsUpInSilence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.letFollow(theirs, comms.Person{})
-	for r.countReaders() != 1 && t.Context().Err() == nil {
+	s.letFollow(theirs, comms.Person{})
+	for s.countReaders() != 1 && t.Context().Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
 	time.Sleep(parkAfter + parkAfter/2) // else its reader may still be there, which notices it, too
 	ours.Close()
-	for r.countReaders() != 0 && t.Context().Err() == nil {
+	for s.countReaders() != 0 && t.Context().Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -84,11 +81,9 @@ func TestReaderHangsUpInSilence(t *testing.T) {
 // TestReaderWhoseRightHasJustEnded: it was checked before the reader came into the room.
 func TestReaderWhoseRightHasJustEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
-		defer stop()
-		r.opts.Dial = owner{}.dial(r) // which lets nobody read
+		s := newServer(t, Options{}) // its shard lets nobody read
 		ours, theirs := net.Pipe()
-		r.letFollow(theirs, comms.Person{User: "ada", Key: "hook"})
+		s.letFollow(theirs, comms.Person{User: "ada", Key: "hook"})
 		ours.SetReadDeadline(time.Now().Add(time.Minute)) //nolint:errcheck // never fails
 		if _, err := io.ReadAll(ours); err != nil {
 			t.Errorf("it goes on: %v", err)

@@ -1,4 +1,4 @@
-package router
+package httpapi
 
 import (
 	"cmp"
@@ -21,7 +21,7 @@ const (
 
 // webhookRooms gives webhooks access to rooms through the relay. It implements webhook.Rooms.
 type webhookRooms struct {
-	router     *Router
+	server     *Server
 	deliveries *deliveryIndexes
 }
 
@@ -66,7 +66,7 @@ func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, o
 	}
 	s = &webhookSeat{granted: make(chan comms.UserJoinedRoom, 1), result: make(chan error, 1), onRecord: onRecord}
 	seat = &client.Seat{Room: room, User: who.User, Key: who.Key, Data: s}
-	session := t.router.relay().Session()
+	session := t.server.opts.Relay().Session()
 	session.Join(seat) //nolint:errcheck // fails if the router ends
 	select {
 	case joined = <-s.granted:
@@ -107,7 +107,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 	if err != nil {
 		return 0, err
 	}
-	session := t.router.relay().Session()
+	session := t.server.opts.Relay().Session()
 	defer session.Leave(seat) //nolint:errcheck // it may have ended
 	for i, p := range parts {
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
@@ -136,13 +136,13 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 // Edit implements webhook.Rooms.
 func (t webhookRooms) Edit(ctx context.Context, who comms.Person, room string, seq uint64, text string) error {
 	change := comms.ChangeOf(seq, text)
-	_, err := t.router.relay().Session().SetFact(ctx, who, comms.SetFact{Room: room, Key: change.Key, Value: change.Value})
+	_, err := t.server.opts.Relay().Session().SetFact(ctx, who, comms.SetFact{Room: room, Key: change.Key, Value: change.Value})
 	return err
 }
 
 // History implements webhook.Rooms.
 func (t webhookRooms) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
-	return t.router.relay().Session().History(ctx, comms.Person{}, q)
+	return t.server.opts.Relay().Session().History(ctx, comms.Person{}, q)
 }
 
 // Follow implements webhook.Rooms.
@@ -152,12 +152,12 @@ func (t webhookRooms) Follow(ctx context.Context, who comms.Person, room string,
 		return nil, err
 	}
 	ended := make(chan struct{})
-	t.router.wg.Go(func() {
+	t.server.opts.Running.Go(func() {
 		defer close(ended)
 		select {
 		case <-s.result:
 		case <-ctx.Done():
-			t.router.relay().Session().Leave(seat) //nolint:errcheck // it may have ended
+			t.server.opts.Relay().Session().Leave(seat) //nolint:errcheck // it may have ended
 		}
 	})
 	return ended, nil
