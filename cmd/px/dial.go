@@ -161,12 +161,12 @@ func parseRouters(list string) ([]string, error) {
 	return routers, nil
 }
 
-// query connects as a guest and calls ask with a deadline of requestTimeout. If usage is not nil, it returns that
+// runQuery connects as a guest and calls ask with a deadline of requestTimeout. If usage is not nil, it returns that
 // error instead. room is the room whose shard ask contacts, or "" for a router; it is only used in messages.
 //
 // ask must be safe to repeat: while registration is closed, a router admits guests for such queries, but disconnects
 // them whenever an account changes.
-func query(c *cli.Context, usage error, room string, ask func(context.Context, *client.Session) error) error {
+func runQuery(c *cli.Context, usage error, room string, ask func(context.Context, *client.Session) error) error {
 	if usage != nil {
 		return usage
 	}

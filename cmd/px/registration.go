@@ -24,7 +24,7 @@ func registrationFlags() []cli.Flag {
 // runRegistration runs px people door, which sets or prints the registration policy.
 func runRegistration(c *cli.Context) error {
 	if c.Args().Len() == 1 {
-		return query(c, nil, "", func(ctx context.Context, s *client.Session) error {
+		return runQuery(c, nil, "", func(ctx context.Context, s *client.Session) error {
 			report, err := s.Status(ctx)
 			if err == nil {
 				fmt.Println(describeRegistration(report.Door))

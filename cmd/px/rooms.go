@@ -22,7 +22,7 @@ func roomsCommand() *cli.Command {
 		Flags:       []cli.Flag{routerFlag(), cmdline.StringFlag("prefix", "", "only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print an array of objects")},
 		Action: func(c *cli.Context) error {
 			prefix := strings.TrimPrefix(c.String("prefix"), "#")
-			return query(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
+			return runQuery(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
 				type line struct {
 					Name        string `json:"name"`
 					Description string `json:"description"`

@@ -29,7 +29,7 @@ func statusCommand() *cli.Command {
 			"faults and hooks, of the object, and others of members are described in comms/PROTOCOL.md.",
 		Flags: []cli.Flag{routerFlag(), cmdline.JSONFlag("print an object")},
 		Action: func(c *cli.Context) error {
-			return query(c, cmdline.NoArgs(c), "", func(ctx context.Context, s *client.Session) error {
+			return runQuery(c, cmdline.NoArgs(c), "", func(ctx context.Context, s *client.Session) error {
 				report, err := s.Status(ctx)
 				if err != nil {
 					return err
