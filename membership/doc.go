@@ -20,7 +20,7 @@
 //   - one for each node that is not yet known to use the same storage.
 //
 // Nodes that run on a copy of the storage may have the same secret and storage ID. They take part in gossip, but this
-// package omits them from everything that it reports; see Witness.
+// package omits them from everything that it reports; see StoreCheck.
 //
 // A cluster's partition count can never change, because a room's partition is its hash modulo that count.
 // cmd/LARGE-CLUSTERS.md explains how to choose it, and the cost of many nodes.

@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // changeAccount handles an account change, such as registering, blocking or unregistering a name. Routers send the
@@ -36,7 +37,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 	}
 	var former []roomlog.Record
 	if c.Do == comms.DeleteName { // The caller repeats the command if there are more entries.
-		former, err = roomlog.RedactAccountEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
+		former, err = query.RedactAccountEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
 		if err != nil {
 			req.reject(storageError(err, accounts.Room), accounts.Room)
 			return
@@ -154,7 +155,7 @@ func (s *Server) enterAccountsRoom(ctx context.Context) (p *partition, r *openRo
 		return p, r, nil
 	}
 	p.mu.Unlock()
-	if err := roomlog.ReadAccounts(ctx, s.opts.Log, p.id, s.opts.Accounts); err != nil {
+	if err := query.ReadAccounts(ctx, s.opts.Log, p.id, s.opts.Accounts); err != nil {
 		return nil, nil, storageError(err, accounts.Room)
 	}
 	if r, err = p.openRoom(ctx, accounts.Room); err != nil {

@@ -15,12 +15,13 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // The audit log is part of accounts.Room, and request.changeAccount writes all its entries. An account change and its
 // audit entry are one record. An action in any other room is stored in another partition, so it needs two notes: one
 // before the action, without which the action is rejected, and one with the outcome. If the second is lost, the log
-// shows the action with an unknown outcome; see roomlog.ReadAudit.
+// shows the action with an unknown outcome; see query.ReadAudit.
 
 // audit tracks one SetFact command until its outcome is known.
 type audit struct {
@@ -226,7 +227,7 @@ func (req request) listAuditEntries(c comms.ListActs) {
 		req.reply(*accounts.ErrNotOperator)
 		return
 	}
-	acts, err := roomlog.ReadAudit(req.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
+	acts, err := query.ReadAudit(req.session.ctx, s.opts.Log, membership.Partition(accounts.Room), c.Before, c.Limit)
 	if err != nil {
 		req.reject(storageError(err, ""), "")
 		return

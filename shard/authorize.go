@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // checkVersion rejects facts while storage is at the format version of the first release. Shards of that release may
@@ -95,7 +96,7 @@ func (s *Server) isDeleted(ctx context.Context, user string) bool {
 
 // refreshAccounts brings the account directory up to date. It leaves the directory as it is if storage fails.
 func (s *Server) refreshAccounts(ctx context.Context) {
-	if err := roomlog.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
+	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		s.logger.Debug("read the names", "err", err) // The periodic refresh logs a warning.
 	}
 }

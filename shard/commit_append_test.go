@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -87,7 +88,7 @@ func TestRefusedMessagesAreSentAgain(t *testing.T) {
 // partitionOf makes partition 7 of a shard that does not run and logs to said.
 func partitionOf(log roomlog.Log, said *lines) *partition {
 	opts := Options{Log: log, Logger: said.logger(), Gossip: alone{membership.Member{Name: "s1", Boot: membership.NewBoot()}}}
-	opts.Monitor = ownership.NewMonitor(log, roomlog.Process{Name: "s1"}, ownership.MonitorOptions{Alive: opts.Gossip.Alive})
+	opts.Monitor = liveness.NewMonitor(log, roomlog.Process{Name: "s1"}, liveness.Options{Alive: opts.Gossip.Alive})
 	return newPartition(New(opts), ownership.Holding{Partition: 7, Epoch: 1})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -97,7 +98,7 @@ func sendUntil(t *testing.T, log roomlog.Log, logger *slog.Logger, is func(comms
 		t.Fatal(err)
 	}
 	gossip := alone{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}
-	census := ownership.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, ownership.MonitorOptions{Alive: gossip.Alive})
+	census := liveness.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, liveness.Options{Alive: gossip.Alive})
 	if err := census.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/ownership"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -118,7 +118,7 @@ func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	gossip := &joining{alone: alone{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}, kick: make(chan struct{}, 1)}
-	census := ownership.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, ownership.MonitorOptions{Alive: gossip.Alive})
+	census := liveness.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, liveness.Options{Alive: gossip.Alive})
 	if err := census.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -7,13 +7,13 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
 )
 
 // A push notification involves two shards. The shard of the message's room finds the recipients, and sends a
 // comms.Call to the shard of each recipient's personal room. That shard learns from the user's clients whether the
-// user is active, and posts the notification. See package phone.
+// user is active, and posts the notification. See package push.
 
 const (
 	// recheckTimeout bounds the storage reads before a push notification is posted.
@@ -44,7 +44,7 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 		}
 		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
 		s.wg.Go(func() {
-			if call.Text = phone.Preview(text); isFor(user, call.Room, text) {
+			if call.Text = push.Preview(text); isFor(user, call.Room, text) {
 				s.sendCall(call)
 			}
 		})
@@ -83,7 +83,7 @@ func (req request) handleCall(c comms.Call) {
 		}
 		if c.Room == "" {
 			p.recordPushResult(c.User, c.Failure)
-		} else if phone.Wants(r.Facts().Set, c) {
+		} else if push.Wants(r.Facts().Set, c) {
 			p.pushQueue(c.User).Add(c, time.Now())
 		}
 		p.mu.Unlock()
@@ -92,9 +92,9 @@ func (req request) handleCall(c comms.Call) {
 }
 
 // pushQueue returns a user's pending push notifications. The caller holds mu.
-func (p *partition) pushQueue(user string) *phone.Queue {
+func (p *partition) pushQueue(user string) *push.Queue {
 	if p.pushQueues[user] == nil {
-		p.pushQueues[user] = &phone.Queue{}
+		p.pushQueues[user] = &push.Queue{}
 	}
 	return p.pushQueues[user]
 }
@@ -126,15 +126,15 @@ func (p *partition) push(user string, calls []comms.Call) {
 	current, err := s.recheckCalls(ctx, user, calls)
 	if err != nil {
 		s.outages.push.Observe(err)
-		p.updatePushQueue(user, func(c *phone.Queue) { c.Retry(calls, time.Now().Add(recheckRetryDelay)) })
+		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(calls, time.Now().Add(recheckRetryDelay)) })
 		return
 	}
 	to := s.opts.Accounts.PushTarget(user)
 	if len(current) == 0 || to.URL == "" {
 		return
 	}
-	failure, retryAt := s.post(to, phone.Notification(current, to.Text))
-	p.updatePushQueue(user, func(c *phone.Queue) {
+	failure, retryAt := s.post(to, push.Notification(current, to.Text))
+	p.updatePushQueue(user, func(c *push.Queue) {
 		if s.opts.Accounts.PushTarget(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
 			p.recordPushResult(user, failure)
 		}
@@ -148,14 +148,14 @@ func (p *partition) push(user string, calls []comms.Call) {
 func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt time.Time) {
 	err := s.opts.Push.Post(s.ctx, to.URL, notice)
 	s.outages.push.Observe(err)
-	if failed, is := errors.AsType[*phone.Failure](err); is {
+	if failed, is := errors.AsType[*push.Failure](err); is {
 		return failed.Summary(), failed.RetryAt
 	}
 	return "", time.Time{}
 }
 
 // updatePushQueue calls update with mu held. If the partition has moved, it forwards the result to the new owner.
-func (p *partition) updatePushQueue(user string, update func(*phone.Queue)) {
+func (p *partition) updatePushQueue(user string, update func(*push.Queue)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	update(p.pushQueue(user))

@@ -9,16 +9,17 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // recheckCalls returns the calls that the user should still be notified of, each with the current text of its message.
 // Calls wait before they are posted, and meanwhile messages, rights and accounts may change. The rooms may belong to other
 // shards, so their state is read from storage.
 func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Call) (current []comms.Call, err error) {
-	if err := roomlog.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
+	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		return nil, fmt.Errorf("read accounts: %w", err)
 	}
 	personal, err := s.storedFacts(ctx, comms.PersonalRoom(user))
@@ -34,7 +35,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 			}
 			readable[call.Room] = mayBeNotified(facts.At(time.Now()), user)
 		}
-		if !readable[call.Room] || s.opts.Accounts.IsBlocked(call.By) || !phone.Wants(personal.Set, call) {
+		if !readable[call.Room] || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue
 		}
 		if call.Seq == 0 { // An older shard sent the call. Its text cannot be verified, so it is left out.
@@ -47,7 +48,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 			return nil, err
 		}
 		if text != "" && isFor(user, call.Room, text) {
-			call.Text = phone.Preview(text)
+			call.Text = push.Preview(text)
 			current = append(current, call)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
@@ -42,9 +42,9 @@ func newPushRig(t *testing.T) *pushRig {
 	t.Cleanup(mock.Close)
 	pool := peer.NewPool(keys, "s2", "boot", nil)
 	t.Cleanup(func() { pool.Close() })
-	hosts, _ := phone.ParseHosts([]string{strings.TrimPrefix(mock.URL, "http://")})
+	hosts, _ := push.ParseHosts([]string{strings.TrimPrefix(mock.URL, "http://")})
 	opts := optionsOn(t, memlog.NewStore().Open())
-	rig.addr, opts.Push, opts.PushDelay = opts.Listener.Addr().String(), phone.NewPoster(hosts), time.Hour
+	rig.addr, opts.Push, opts.PushDelay = opts.Listener.Addr().String(), push.NewPoster(hosts), time.Hour
 	opts.SendPush = func(ctx context.Context, call comms.Call) error {
 		if rig.dropsSeq.Load() {
 			call.Seq = 0

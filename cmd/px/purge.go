@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // withPurge reads the cluster secret, opens storage and an operator session, and calls do. It sets no timeout,
@@ -33,7 +33,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 	}
 	defer log.Close() //nolint:errcheck // only read
 	names := accounts.New()
-	if err := roomlog.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
+	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
 		return err
 	}
 	s, err := operator.connect()
@@ -107,7 +107,7 @@ func abbreviateNames(c *cli.Context, names map[string]bool) string {
 }
 
 // describeClosedRooms returns a clause with the number of rooms that a purge closes.
-func describeClosedRooms(activity []roomlog.UserActivity) string {
+func describeClosedRooms(activity []query.UserActivity) string {
 	n := 0
 	for _, d := range activity {
 		if d.SoleAuthor {
@@ -118,7 +118,7 @@ func describeClosedRooms(activity []roomlog.UserActivity) string {
 }
 
 // describeActivity summarizes how much a purge or deletion removes.
-func describeActivity(activity []roomlog.UserActivity) string {
+func describeActivity(activity []query.UserActivity) string {
 	messages, rooms, reactions, invitations, reports := 0, 0, 0, 0, 0
 	for _, d := range activity {
 		if d.HasInitialTopic {

@@ -6,12 +6,12 @@ import (
 	"os"
 
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/push"
 )
 
 // readPushTokens loads the access tokens of --push-token-file into hosts. Errors omit the path, which may be a token
 // that was passed by mistake.
-func readPushTokens(path string, hosts *phone.Hosts) error {
+func readPushTokens(path string, hosts *push.Hosts) error {
 	text, err := os.ReadFile(path)
 	if failed, is := errors.AsType[*fs.PathError](err); is {
 		return cmdline.Usagef("cannot read --push-token-file: %v; give the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)

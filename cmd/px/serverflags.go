@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/push"
 )
 
 // nodeFlags returns the flags of every command that runs a cluster node.
@@ -106,7 +106,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		return app.Config{}, err
 	}
 	var bad string
-	if cfg.PushHosts, bad = phone.ParseHosts(c.StringSlice("phones")); bad != "" {
+	if cfg.PushHosts, bad = push.ParseHosts(c.StringSlice("phones")); bad != "" {
 		return app.Config{}, cmdline.Usagef("--phones %q: give a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
 	}
 	if path := c.String("push-token-file"); path != "" {

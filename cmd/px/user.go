@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 func userCommand() *cli.Command {
@@ -170,7 +170,7 @@ func listUsers(c *cli.Context) error {
 	}
 	defer log.Close() //nolint:errcheck // only read
 	directory := accounts.New()
-	if err := roomlog.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), directory); err != nil {
+	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), directory); err != nil {
 		return err
 	}
 	return printTable(os.Stdout, func(w io.Writer) {

@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -44,12 +45,12 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 		return Holding{}, &RedirectError{where}
 	}
 	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
-	err := s.changing.lock(waiting)
+	err := s.changing.Lock(waiting)
 	cancel()
 	if err != nil {
 		return Holding{}, cmp.Or(ctx.Err(), ErrNotReady)
 	}
-	defer s.changing.unlock()
+	defer s.changing.Unlock()
 	if h := s.held.Load(); h != nil {
 		if k.Fresh(partition, h.Epoch) || k.recheck(ctx, partition) {
 			return *h, nil
@@ -123,7 +124,7 @@ func (k *Manager) gatherView(ctx context.Context, partition int) (view, error) {
 	v := view{self: k.gossip.Self(), record: record}
 	v.tableOwner, _ = k.gossip.Table().Owner(partition)
 	if record.Epoch != 0 && !record.Released && record.Boot != v.self.Boot {
-		v.gone, v.stalled = k.monitor.classify(record.Boot)
+		v.gone, v.stalled = k.monitor.Status(record.Boot)
 	}
 	v.releaserDead = record.Released && record.Boot != v.self.Boot && !k.gossip.Alive(record.Boot)
 	if record.Released && record.NextName != "" {
@@ -139,7 +140,7 @@ func (k *Manager) gatherView(ctx context.Context, partition int) (view, error) {
 // askHolder asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
 // this shard's heartbeats advertise that it wants the partition.
 func (k *Manager) askHolder(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
-	age, wanted := k.monitor.wants.age(partition)
+	age, wanted := k.monitor.Wants().Age(partition)
 	if wanted && age < wantDelay {
 		return ErrNotReady
 	}
@@ -151,9 +152,9 @@ func (k *Manager) askHolder(ctx context.Context, partition int, holder roomlog.O
 	answer, err := k.peers.Yield(asking, holder.Addr, partition)
 	cancel()
 	if err != nil {
-		k.monitor.wants.add(partition)
+		k.monitor.Wants().Add(partition)
 		k.logger.Debug("yield", "partition", partition, "owner", where.Name, "err", err)
-		if wanted && k.monitor.isBeatingNow(holder.Boot) {
+		if wanted && k.monitor.IsBeatingNow(holder.Boot) {
 			// The owner is alive and unreachable from here, but the client may be able to reach it. If no client can,
 			// the owner sees no activity in the partition and releases it.
 			return &RedirectError{where}
@@ -171,8 +172,8 @@ func (k *Manager) askHolder(ctx context.Context, partition int, holder roomlog.O
 
 // acquire takes a partition by compare-and-swap on the owner record in v. The caller holds the slot's lock.
 func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, error) {
-	start := k.monitor.now()
-	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
+	start := k.monitor.Now()
+	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
 	s := &k.slots[partition]
 	s.writing.Store(true)
 	defer s.writing.Store(false)
@@ -185,13 +186,13 @@ func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, 
 		h.Handover = NewHandover(v.record.Handover)
 	}
 	s.askedFor.Store(false)
-	s.confirmedAt.Store(k.monitor.monotonic(start))
-	if settles(v, k.monitor.wants.remove(partition)) {
-		s.settledUntil.Store(k.monitor.monotonic(k.monitor.now()) + int64(settleTime))
+	s.confirmedAt.Store(k.monitor.Monotonic(start))
+	if settles(v, k.monitor.Wants().Remove(partition)) {
+		s.settledUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)
 	k.logger.Info("acquired", "partition", partition, "epoch", h.Epoch, "crashed", h.Crashed)
-	if k.monitor.since(start) >= freshnessWindow {
+	if k.monitor.Since(start) >= liveness.FreshnessWindow {
 		return Holding{}, ErrNotReady // This process may have been frozen and replaced. The next use rereads the record.
 	}
 	return *h, nil
@@ -201,10 +202,10 @@ func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, 
 // off any delayed write from the old epoch.
 func (k *Manager) Reacquire(ctx context.Context, partition int, epoch uint64) (Holding, error) {
 	s := &k.slots[partition]
-	if err := s.changing.lock(ctx); err != nil {
+	if err := s.changing.Lock(ctx); err != nil {
 		return Holding{}, err
 	}
-	defer s.changing.unlock()
+	defer s.changing.Unlock()
 	v, err := k.gatherView(ctx, partition)
 	if err != nil {
 		return Holding{}, err

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// background runs goroutines that outlive the call that started them. Sessions may call a Keeper after its Run has
+// background runs goroutines that outlive the call that started them. Sessions may call a Manager after its Run has
 // returned; no goroutine is started then.
 type background struct {
 	ctx    context.Context // cancelled when Run returns

@@ -14,7 +14,7 @@ import (
 // killed.
 const killBlockerAfter = 500 * time.Millisecond
 
-// HandleWriteError inspects the error of a storage write, which may be nil. If another process blocked the write, the Keeper
+// HandleWriteError inspects the error of a storage write, which may be nil. If another process blocked the write, the Manager
 // kills that process where permitted. It may be a shard that lost the race for the partition and froze inside its
 // transaction.
 func (k *Manager) HandleWriteError(err error) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/liveness"
 )
 
 // TestClockSetBack: machines start with clocks that are hours fast, and NTP sets
@@ -28,9 +29,9 @@ func TestClockSetBack(t *testing.T) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			membershiptest.Within(t, "b has seen a's heartbeat", 2*time.Second, func() bool { return b.census.isBeatingNow(a.self.Boot) })
+			membershiptest.Within(t, "b has seen a's heartbeat", 2*time.Second, func() bool { return b.census.IsBeatingNow(a.self.Boot) })
 			a.stop()
-			membershiptest.Within(t, "b has read a's last heartbeat", 2*time.Second, func() bool { return !b.census.isBeatingNow(a.self.Boot) })
+			membershiptest.Within(t, "b has read a's last heartbeat", 2*time.Second, func() bool { return !b.census.IsBeatingNow(a.self.Boot) })
 			b.astray.Store(-int64(2 * time.Hour))
 			b.lose(a)
 			b.setTable(b.Self())
@@ -53,7 +54,7 @@ func TestClockSetBack(t *testing.T) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			a.keeper.slots[p].settledUntil.Store(a.census.monotonic(a.census.now()) + int64(settleTime))
+			a.keeper.slots[p].settledUntil.Store(a.census.Monotonic(a.census.Now()) + int64(settleTime))
 			a.astray.Store(-int64(2 * time.Hour))
 			b.set(func() { b.deaf["a"] = true })
 			b.setTable(b.Self())
@@ -75,7 +76,7 @@ func TestShardThatStoodStillIsNotCutOff(t *testing.T) {
 				a, b := w.start("a"), w.start("b")
 				p := a.partitionOf(a)
 				a.mustHold(p, 0)
-				time.Sleep(heartbeatInterval / 4) // not in step
+				time.Sleep(liveness.HeartbeatInterval / 4) // not in step
 				a.astray.Store(int64(time.Hour))
 				if drains {
 					if err := a.keeper.Drain(t.Context(), nil); err != nil {
@@ -100,12 +101,12 @@ func TestMachineIsSuspended(t *testing.T) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		time.Sleep(heartbeatInterval + heartbeatInterval/4) // not in step
-		was := a.census.lastBeatTime()
+		time.Sleep(liveness.HeartbeatInterval + liveness.HeartbeatInterval/4) // not in step
+		was := a.lastBeatTime()
 		a.astray.Store(int64(time.Hour))
 		membershiptest.Within(t, "a reads its record again", 2*time.Second, func() bool {
-			fresh, read := a.keeper.Fresh(p, 1), a.keeper.slots[p].confirmedAt.Load() > a.census.monotonic(moment{at: was})
-			if fresh && !(read && a.census.lastBeatTime().After(was)) {
+			fresh, read := a.keeper.Fresh(p, 1), a.keeper.slots[p].confirmedAt.Load() > a.census.Monotonic(liveness.Moment{At: was})
+			if fresh && !(read && a.lastBeatTime().After(was)) {
 				t.Fatal("a would answer as if it had not slept")
 			}
 			return fresh

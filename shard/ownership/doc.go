@@ -8,7 +8,7 @@
 // redirect the client. No shard takes a partition from a live owner, so nodes with different tables cannot fight.
 //
 // A shard is gone if gossip considers it dead (or its port refuses connections) and its heartbeat in the heartbeat
-// registry has stopped. The Census (monitor.go) detects that, and writes this process's own heartbeat. An owner whose
+// registry has stopped. Package liveness detects that, and writes this process's own heartbeat. An owner whose
 // last heartbeat is more than a second old rereads its owner record before each response. So does an owner whose
 // heartbeats had a gap since it last read the record, because it may have been replaced during the gap.
 //

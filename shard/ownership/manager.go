@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -22,7 +24,7 @@ const (
 	settleTime = time.Minute
 )
 
-// Options configures a Keeper. Zero values select the defaults.
+// Options configures a Manager. Zero values select the defaults.
 type Options struct {
 	Logger       *slog.Logger
 	NoFenceKill  bool          // never kill a process that blocks storage
@@ -33,7 +35,7 @@ type Options struct {
 // another shard has taken them.
 type Manager struct {
 	log     roomlog.Log
-	monitor *Monitor
+	monitor *liveness.Monitor
 	gossip  Gossip
 	peers   Peers
 	rooms   Rooms
@@ -53,7 +55,7 @@ type Manager struct {
 type slot struct {
 	// changing is held during a change of the partition's owner, including the storage I/O. Readers of the other
 	// fields do not need it.
-	changing ctxLock
+	changing ctxsync.Mutex
 
 	held     atomic.Pointer[Holding] // nil if this shard does not own the partition
 	writing  atomic.Bool             // this shard is writing the owner record, which may change before held does
@@ -64,24 +66,8 @@ type slot struct {
 	settledUntil atomic.Int64 // other shards' wants are ignored until this time
 }
 
-// ctxLock is a mutex that may be held during I/O. Waiting for it can be cancelled with a context.
-type ctxLock chan struct{}
-
-func newCtxLock() ctxLock { return make(ctxLock, 1) }
-
-func (l ctxLock) lock(ctx context.Context) error {
-	select {
-	case l <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (l ctxLock) unlock() { <-l }
-
-// NewManager returns a Keeper. Its loops do not start until Run is called.
-func NewManager(log roomlog.Log, monitor *Monitor, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Manager {
+// NewManager returns a Manager. Its loops do not start until Run is called.
+func NewManager(log roomlog.Log, monitor *liveness.Monitor, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Manager {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -96,7 +82,7 @@ func NewManager(log roomlog.Log, monitor *Monitor, gossip Gossip, peers Peers, r
 	}
 	k.background.ctx, k.background.cancel = context.WithCancel(context.Background())
 	for i := range k.slots {
-		k.slots[i].changing = newCtxLock()
+		k.slots[i].changing = ctxsync.NewMutex()
 	}
 	return k
 }
@@ -119,15 +105,15 @@ func (k *Manager) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-changed:
-			signal(k.movesDue)
+			ctxsync.Signal(k.movesDue)
 		case <-k.monitor.RegistryRead():
 			k.serveWants(ctx)
 		case <-tick.C:
 			now := time.Now()
-			wasSuspended := now.Sub(last) > freshnessWindow+recheckInterval/2
+			wasSuspended := now.Sub(last) > liveness.FreshnessWindow+recheckInterval/2
 			k.recheckAll(ctx, wasSuspended)
 			last = now
-			signal(k.movesDue)
+			ctxsync.Signal(k.movesDue)
 		}
 	}
 }
@@ -136,7 +122,7 @@ func (k *Manager) Run(ctx context.Context) error {
 // lock and does not allocate.
 func (k *Manager) Fresh(partition int, epoch uint64) bool {
 	c := k.monitor
-	return k.Holds(partition, epoch) && mayServe(c.sinceBeat(), c.own.unbrokenSince.Load(), k.slots[partition].confirmedAt.Load())
+	return k.Holds(partition, epoch) && mayServe(c.SinceBeat(), c.UnbrokenSince(), k.slots[partition].confirmedAt.Load())
 }
 
 // Holds reports whether this shard currently owns a partition under epoch. It does no I/O.
@@ -172,7 +158,7 @@ func (k *Manager) storageStateLoop(ctx context.Context) {
 		away := k.storageUnreachable()
 		k.gossip.SetCut(away)
 		if wait = storageCheckInterval; !away {
-			wait = max(wait, unreachableAfter-k.monitor.sinceBeat()) // Storage cannot count as unreachable any sooner.
+			wait = max(wait, unreachableAfter-k.monitor.SinceBeat()) // Storage cannot count as unreachable any sooner.
 		}
 	}
 }
@@ -182,6 +168,6 @@ func (k *Manager) storageStateLoop(ctx context.Context) {
 // was attempted does not count, because the process or machine was suspended.
 func (k *Manager) storageUnreachable() bool {
 	c := k.monitor
-	tried := c.own.triedSince.Load()
-	return c.own.lastBeat.Load() != nil && c.sinceBeat() > unreachableAfter && tried != nil && c.since(*tried) > unreachableAfter/2
+	tried := c.TriedSince()
+	return c.LastBeat() != nil && c.SinceBeat() > unreachableAfter && tried != nil && c.Since(*tried) > unreachableAfter/2
 }

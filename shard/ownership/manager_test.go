@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -187,7 +189,7 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 		b.lose(a) // as the flag makes all others see it
 		b.setTable(b.Self())
 		b.log.CutOff(false)
-		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.census.lastBeatTime()) < freshnessWindow })
+		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.lastBeatTime()) < liveness.FreshnessWindow })
 		for start := time.Now(); time.Since(start) < 700*time.Millisecond; time.Sleep(10 * time.Millisecond) {
 			if h, err := b.keeper.Hold(t.Context(), p); err == nil {
 				t.Fatalf("b took it %s after its log came back: %+v", time.Since(start), h)
@@ -263,8 +265,8 @@ func TestWantsReachAHolderWithoutConnections(t *testing.T) {
 		b.set(func() { b.deaf["a"] = true })
 		b.setTable(b.Self())
 		a.uneasy.Store(true) // nobody answers its probes
-		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.census.isBeatingNow(b.self.Boot) })
-		time.Sleep(heartbeatInterval) // until a's next rest
+		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.census.IsBeatingNow(b.self.Boot) })
+		time.Sleep(liveness.HeartbeatInterval) // until a's next rest
 		// The client waits, or is sent to a, which it does not reach, and comes again.
 		took := membershiptest.Within(t, "b holds it", 450*time.Millisecond, func() bool {
 			h, err := b.keeper.Hold(t.Context(), p)
@@ -365,29 +367,16 @@ func TestDrainTellsWhatItCouldNotGiveUp(t *testing.T) {
 	})
 }
 
-func TestNameBelongsToOneBoot(t *testing.T) {
+// TestShardThatEnrollsIsNotCut: it may wait for its name, and reaches the log.
+func TestShardThatEnrollsIsNotCut(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		a := w.start("a")
-		twin := w.boot("a")
-		w.nodes["a"], w.nodes["twin"] = a, twin
-		start := time.Now()
-		err := twin.census.Register(t.Context())
-		if err == nil || !strings.Contains(err.Error(), `"a"`) {
-			t.Errorf("a twin of a living shard: %v", err)
-		}
-		if took := time.Since(start); took < 5*time.Second || took > 6*time.Second {
-			t.Errorf("it was refused after %s", took)
-		}
-		// The first one stands still, and is replaced: waking, it finds the newer.
-		twin.lose(a)
-		a.log.CutOff(true)
-		if err := twin.census.Register(t.Context()); err != nil {
-			t.Fatalf("after the first one fell silent: %v", err)
-		}
-		a.log.CutOff(false)
-		<-a.censusEnded
-		if !errors.Is(a.err, roomlog.ErrNameTaken) {
-			t.Errorf("it ended with %v", a.err)
+		a := w.boot("a")
+		ctx, cancel := context.WithCancel(t.Context())
+		a.cancel = cancel
+		a.ended.Go(func() { a.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
+		time.Sleep(unreachableAfter + 2*storageCheckInterval)
+		if a.Self().Cut {
+			t.Error("it says that it is cut off from the log")
 		}
 	})
 }

@@ -120,7 +120,7 @@ func (m *model) finishAcquire(s *modelState, i int) (broken string) {
 	return broken
 }
 
-// endBlocker is Keeper.killBlocker: i's write waits for process l, frozen in a transaction.
+// endBlocker is Manager.killBlocker: i's write waits for process l, frozen in a transaction.
 func (m *model) endBlocker(s *modelState, i, l, p int) (changed bool, broken string) {
 	if m.design.lockHeld {
 		return false, "" // the lock says nothing of a transaction

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -298,14 +299,14 @@ func (m *model) canBeat(s *modelState, i int) bool {
 	return s.run[i] == running && !s.hasFlag(i, logCut) && !s.hasFlag(i, beatsLost)
 }
 
-// judge is Census.classify: what o knows of h.
+// judge is Monitor.Status: what o knows of h.
 func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	silent := !s.hasFlag(h, beating)
 	if m.design.rollPerProcess && h < 2 && m.canBeat(s, 1-h) {
 		silent = false // a and b live in one process, which beats
 	}
 	alive := s.seesAlive(o, h)
-	gone, quiet = classifyOwner(alive, s.hasFlag(h, listed), silent && s.hasFlag(o, beating), silent)
+	gone, quiet = liveness.Classify(alive, s.hasFlag(h, listed), silent && s.hasFlag(o, beating), silent)
 	switch d := &m.design; {
 	case d.goneByGossip:
 		gone = !alive
@@ -317,7 +318,7 @@ func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	return gone, quiet
 }
 
-// gatherView is Keeper.gatherView.
+// gatherView is Manager.gatherView.
 func (m *model) gatherView(s *modelState, i, p int) view {
 	v := view{self: s.member(i)}
 	if t := m.tableOwner(s, i, p); t != noProc {

@@ -19,7 +19,7 @@ const (
 	restless        = "comes to rest"
 )
 
-// use is a client's command for p at process i, as in Keeper.Hold, up to its first write.
+// use is a client's command for p at process i, as in Manager.Hold, up to its first write.
 // With empty, no session is in the rooms of a holder that is asked to yield. to is the
 // process that the client is sent to, noProc if it has to wait.
 func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, broken string) {
@@ -72,7 +72,7 @@ func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, 
 	return to, *s != before, broken
 }
 
-// yield is Keeper.Yield at h; i asks.
+// yield is Manager.Yield at h; i asks.
 func (m *model) yield(s *modelState, h, i, p int, empty bool) {
 	if s.underway[h].kind != noOp {
 		return // h is busy with another operation: its answer comes too late
@@ -89,7 +89,7 @@ func (m *model) yield(s *modelState, h, i, p int, empty bool) {
 	}
 }
 
-// releaseUnserved is Keeper.releaseUnserved at h.
+// releaseUnserved is Manager.releaseUnserved at h.
 func (m *model) releaseUnserved(s *modelState, h, to, p int) (changed bool) {
 	if !s.recordNames(h, p, s.record[p].epoch) || s.record[p].epoch == 0 || s.hasFlag(h, logCut) || s.lockedBy[p] != 0 && int(s.lockedBy[p]) != h+1 {
 		return false
@@ -107,7 +107,7 @@ func (m *model) release(s *modelState, p, to int) {
 	}
 }
 
-// reread is Keeper.recheck.
+// reread is Manager.recheck.
 func (m *model) reread(s *modelState, i, p int) (changed bool) {
 	if s.run[i] != running || s.heldEpoch[i][p] == 0 || s.hasFlag(i, logCut) || s.underway[i].kind == releasing {
 		return false
@@ -139,7 +139,7 @@ func (m *model) gap(s *modelState, i int) (changed bool) {
 	return true
 }
 
-// beat is Census.beat. After a success gossip no longer says that i is cut off.
+// beat is Monitor.beat. After a success gossip no longer says that i is cut off.
 func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 	if !m.canBeat(s, i) {
 		return false, ""

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -104,7 +105,7 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 	if announce {
 		if sessions, _ := k.rooms.Load(partition); sessions > 0 {
 			k.rooms.Announce(partition, to)
-			if err := pause(ctx, announceDelay); err != nil {
+			if err := ctxsync.Sleep(ctx, announceDelay); err != nil {
 				return err
 			}
 			if err := k.stops.wait(ctx); err != nil {
@@ -112,10 +113,10 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 			}
 		}
 	}
-	if err := s.changing.lock(ctx); err != nil {
+	if err := s.changing.Lock(ctx); err != nil {
 		return err
 	}
-	defer s.changing.unlock()
+	defer s.changing.Unlock()
 	h := s.held.Load()
 	if h == nil {
 		return roomlog.ErrFenced
@@ -163,14 +164,14 @@ func (p *pacer) wait(ctx context.Context) error {
 	delay := max(0, p.next.Sub(now))
 	p.next = now.Add(delay + moveInterval)
 	p.mu.Unlock()
-	return pause(ctx, delay)
+	return ctxsync.Sleep(ctx, delay)
 }
 
 // serveWants releases the partitions that other shards want but cannot ask for directly, provided that no clients of
 // those partitions are reaching this shard either.
 func (k *Manager) serveWants(ctx context.Context) {
 	self := k.gossip.Self()
-	for _, e := range k.monitor.heartbeats.newest() {
+	for _, e := range k.monitor.Entries() {
 		if e.Boot == self.Boot {
 			continue
 		}
@@ -180,8 +181,8 @@ func (k *Manager) serveWants(ctx context.Context) {
 			}
 			s := &k.slots[p]
 			_, heard := k.rooms.Load(p)
-			settled := k.monitor.monotonic(k.monitor.now()) < s.settledUntil.Load()
-			if !servesWant(k.monitor.isBeating(e.Boot), settled, heard) {
+			settled := k.monitor.Monotonic(k.monitor.Now()) < s.settledUntil.Load()
+			if !servesWant(k.monitor.IsBeating(e.Boot), settled, heard) {
 				continue
 			}
 			var err error

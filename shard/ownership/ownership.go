@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// Gossip is the part of the cluster membership that a Keeper uses. *membership.Cluster implements it.
+// Gossip is the part of the cluster membership that a Manager uses. *membership.Cluster implements it.
 type Gossip interface {
 	Self() membership.Member
 	Table() *membership.Table
@@ -31,7 +31,7 @@ type Peers interface {
 	Offer(ctx context.Context, addr string, partition int, draining bool) (bool, error)
 }
 
-// Rooms is implemented by the server that hosts the rooms of the Keeper's partitions. The Keeper may call it from any
+// Rooms is implemented by the server that hosts the rooms of the Manager's partitions. The Manager may call it from any
 // goroutine.
 type Rooms interface {
 	// Announce tells a partition's sessions that it will soon move to another shard.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -30,7 +31,7 @@ func (k *Manager) canSkipRecheck(h Holding) bool {
 	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Active() {
 		return false
 	}
-	readAgo := time.Duration(k.monitor.monotonic(k.monitor.now()) - k.slots[h.Partition].confirmedAt.Load())
+	readAgo := time.Duration(k.monitor.Monotonic(k.monitor.Now()) - k.slots[h.Partition].confirmedAt.Load())
 	return readAgo < recheckSkipTime || !k.rooms.AnyOpen(h.Partition)
 }
 
@@ -46,7 +47,7 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	if h == nil {
 		return false
 	}
-	start := k.monitor.now()
+	start := k.monitor.Now()
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil {
 		k.recordOutage.Observe(err, "partition", partition)
@@ -54,10 +55,10 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	}
 	k.recordOutage.Observe(nil)
 	if record.Epoch == h.Epoch && !record.Released {
-		s.confirmedAt.Store(k.monitor.monotonic(start))
-		return k.monitor.since(start) < freshnessWindow // Otherwise this process may have been frozen and replaced after the read.
+		s.confirmedAt.Store(k.monitor.Monotonic(start))
+		return k.monitor.Since(start) < liveness.FreshnessWindow // Otherwise this process may have been frozen and replaced after the read.
 	}
-	if record.Boot == k.monitor.self.Boot && s.writing.Load() {
+	if record.Boot == k.monitor.Boot() && s.writing.Load() {
 		return false // The record shows this shard's own change in progress.
 	}
 	if s.held.CompareAndSwap(h, nil) {

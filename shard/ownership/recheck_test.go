@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -19,7 +20,7 @@ func TestReacquiredSlowlyIsReacquired(t *testing.T) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		old := a.mustHold(p, 0)
-		a.keeper.log = &frozenInAcquire{Log: a.log, during: func() { time.Sleep(2 * freshnessWindow) }}
+		a.keeper.log = &frozenInAcquire{Log: a.log, during: func() { time.Sleep(2 * liveness.FreshnessWindow) }}
 		h, err := a.keeper.Reacquire(t.Context(), p, old.Epoch)
 		if err != nil || h.Epoch != old.Epoch+1 {
 			t.Errorf("reacquired from epoch %d: %d, %v", old.Epoch, h.Epoch, err)
@@ -52,7 +53,7 @@ func TestReleasedSlowlyIsReleased(t *testing.T) {
 type frozenInRelease struct{ roomlog.Log }
 
 func (l *frozenInRelease) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
-	defer time.Sleep(2 * freshnessWindow)
+	defer time.Sleep(2 * liveness.FreshnessWindow)
 	return l.Log.Release(ctx, partition, epoch, r)
 }
 

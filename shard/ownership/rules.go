@@ -4,23 +4,11 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/liveness"
 )
 
-// These rules and decide are the whole protocol, apart from I/O and waiting. They are pure functions, and the model
-// in the tests calls them directly.
-
-// classifyOwner reports whether an owner is gone and whether it is stalled. It is gone if gossip considers it dead,
-// and it is silent in the heartbeat registry or missing from it. It is stalled, and thus unresponsive, if its
-// heartbeat has stopped.
-//
-// alive is gossip's view. listed means that the owner is in the registry. silent means that its heartbeat did not
-// change while one of this process's succeeded. still means only that it did not change.
-func classifyOwner(alive, listed, silent, still bool) (gone, stalled bool) {
-	if !listed {
-		return !alive, !alive
-	}
-	return !alive && silent, still
-}
+// These rules, decide and liveness.Classify are the whole protocol, apart from I/O and waiting. They are pure
+// functions, and the model in the tests calls them directly.
 
 // mayServe reports whether an owner may respond without rereading its owner record. An owner that was silent may have
 // been replaced, which a new heartbeat alone does not reveal.
@@ -29,7 +17,7 @@ func classifyOwner(alive, listed, silent, still bool) (gone, stalled bool) {
 // heartbeats without a gap long enough to look silent. confirmedAt is the start of the last read or write that
 // confirmed it as owner. Both are in monotonic nanoseconds.
 func mayServe(sinceBeat time.Duration, unbrokenSince, confirmedAt int64) bool {
-	return sinceBeat < freshnessWindow && confirmedAt >= unbrokenSince
+	return sinceBeat < liveness.FreshnessWindow && confirmedAt >= unbrokenSince
 }
 
 // yieldAction is what a shard does when another shard asks for one of its partitions.

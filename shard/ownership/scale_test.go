@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -38,7 +39,7 @@ type fleetMember struct {
 	*membership.Cluster
 	fleet  *fleet
 	host   *membershiptest.Host
-	census *Monitor
+	census *liveness.Monitor
 	keeper *Manager
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
@@ -57,7 +58,7 @@ func (f *fleet) start(name string) *fleetMember {
 		f.t.Fatal(err)
 	}
 	log, self := f.store.Open(), m.Self()
-	m.census = NewMonitor(log, roomlog.Process{Name: name, Boot: self.Boot, Role: "shard", Client: self.Client}, MonitorOptions{Alive: m.Alive})
+	m.census = liveness.NewMonitor(log, roomlog.Process{Name: name, Boot: self.Boot, Role: "shard", Client: self.Client}, liveness.Options{Alive: m.Alive})
 	m.keeper = NewManager(log, m.census, m.Cluster, m, m, Options{})
 	f.mu.Lock()
 	f.members[self.Client] = m

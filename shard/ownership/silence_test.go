@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"positivity-exchange/membership/membershiptest"
@@ -25,13 +24,13 @@ func TestHeartbeatAloneDoesNotMakeADeposedOwnerAnswer(t *testing.T) {
 		b.lose(a)
 		b.setTable(b.Self())
 		b.mustHold(p, 3*time.Second)
-		was := a.census.lastBeatTime()
+		was := a.lastBeatTime()
 		a.log.CutOff(false)
 		membershiptest.Within(t, "a beats again and learns", 2*time.Second, func() bool {
 			if a.keeper.Fresh(p, 1) {
-				t.Fatalf("a would answer for a partition that is b's, %s after its last heartbeat", time.Since(a.census.lastBeatTime()))
+				t.Fatalf("a would answer for a partition that is b's, %s after its last heartbeat", time.Since(a.lastBeatTime()))
 			}
-			return a.census.lastBeatTime().After(was) && len(a.keeper.Held()) == 0
+			return a.lastBeatTime().After(was) && len(a.keeper.Held()) == 0
 		})
 	})
 }
@@ -157,44 +156,17 @@ func TestWantsOfTheDeadDoNotCount(t *testing.T) {
 	})
 }
 
-// stalled is a log that takes no heartbeats while everything else works, or
-// whose reads of the roll end long after they read.
+// stalled is a log that can reject heartbeats while everything else works.
 type stalled struct {
 	roomlog.Log
-	process roomlog.Process
-	stall   atomic.Bool
-	slow    atomic.Pointer[chan struct{}] // a heartbeat, having read the roll, writes its entry when this is closed
-	frozen  atomic.Pointer[chan struct{}]
+	stall atomic.Bool
 }
 
 func (s *stalled) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	if s.stall.Load() {
 		return nil, roomlog.ErrRefused
 	}
-	if goOn := s.slow.Load(); goOn != nil {
-		entries, err := s.Log.Beat(ctx, boot, wants)
-		if err != nil {
-			return nil, err
-		}
-		<-*goOn
-		return entries, s.Log.Register(ctx, s.process)
-	}
-	entries, err := s.Log.Beat(ctx, boot, wants)
-	s.freeze()
-	return entries, err
-}
-
-func (s *stalled) Entries(ctx context.Context) ([]roomlog.Entry, error) {
-	entries, err := s.Log.Entries(ctx)
-	s.freeze()
-	return entries, err
-}
-
-// freeze stands still between a read and its end.
-func (s *stalled) freeze() {
-	if wake := s.frozen.Load(); wake != nil {
-		<-*wake
-	}
+	return s.Log.Beat(ctx, boot, wants)
 }
 
 // frozenInAcquire is a log whose process stands still, once, between an
@@ -296,63 +268,6 @@ func TestWhatCameFromOneOutOfReachStays(t *testing.T) {
 			if _, err := a.keeper.Hold(t.Context(), p); err == nil {
 				t.Fatalf("it went back after %s", time.Since(start))
 			}
-		}
-	})
-}
-
-// TestFrozenWhileReadingTheRoll: what was read before a shard stood still says
-// nothing of the time after it.
-func TestFrozenWhileReadingTheRoll(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		a := w.start("a")
-		time.Sleep(heartbeatInterval / 4) // not in step
-		b := w.start("b")
-		a.lose(b)
-		membershiptest.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.census.isBeatingNow(b.self.Boot) })
-		// b is late once, so that a's last heartbeat is newer than b's.
-		b.roll.stall.Store(true)
-		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
-			seen, _ := a.census.heartbeats.of(b.self.Boot)
-			return a.census.lastBeatTime().After(seen.changedAt)
-		})
-		wake := make(chan struct{})
-		a.roll.frozen.Store(&wake)
-		gone := make(chan bool)
-		go func() { gone <- a.census.Gone(b.self.Boot) }()
-		synctest.Wait()
-		b.roll.stall.Store(false)
-		time.Sleep(5 * time.Second) // b beats on
-		a.roll.frozen.Store(nil)
-		close(wake)
-		if <-gone {
-			t.Error("a takes b for gone, which beat all the time")
-		}
-	})
-}
-
-// TestNoHeartbeatFollowsTheStrike: a member that has left in order has not lost
-// its name, though its entry is not on the roll any more; and a heartbeat that
-// was under way must not put the entry back.
-func TestNoHeartbeatFollowsTheStrike(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		a := w.start("a")
-		goOn := make(chan struct{})
-		a.roll.slow.Store(&goOn)
-		time.Sleep(2 * heartbeatInterval) // a heartbeat is under way, and stands
-		struck := make(chan error)
-		go func() { struck <- a.census.Deregister(t.Context()) }()
-		time.Sleep(heartbeatInterval)
-		close(goOn)
-		if err := <-struck; err != nil {
-			t.Fatal(err)
-		}
-		select {
-		case <-a.censusEnded:
-			t.Errorf("the census ended with %v after the strike", a.err)
-		case <-time.After(5 * heartbeatInterval):
-		}
-		if entries, err := a.log.Entries(t.Context()); err != nil || len(entries) != 0 {
-			t.Errorf("on the roll after the strike: %v, %v", entries, err)
 		}
 	})
 }

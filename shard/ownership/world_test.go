@@ -16,6 +16,8 @@ import (
 	"go.uber.org/goleak"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 )
@@ -36,13 +38,10 @@ type node struct {
 	log    *memlog.Log
 	roll   *stalled // the same log, for the census
 	keeper *Manager
-	census *Monitor
+	census *liveness.Monitor
 	astray atomic.Int64 // by how much its wall clock was set, nanoseconds
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
-	err    error // of the census, once censusEnded is closed
-
-	censusEnded chan struct{}
 
 	mu       sync.Mutex
 	self     membership.Member
@@ -100,11 +99,11 @@ func (w *world) boot(name string) *node {
 	n := &node{world: w, log: w.store.Open(), dead: map[string]bool{}, deaf: map[string]bool{}, table: membership.NewTable(nil)}
 	n.self = membership.Member{Name: name, Boot: membership.NewBoot() + name, Role: membership.RoleShard, State: membership.StateActive, Client: name + ":1"}
 	process := roomlog.Process{Name: name, Boot: n.self.Boot, Role: "shard", Client: n.self.Client, Alone: true}
-	n.roll = &stalled{Log: n.log, process: process}
+	n.roll = &stalled{Log: n.log}
 	logger := slog.New(slog.NewTextHandler(n, nil))
-	n.census = NewMonitor(n.roll, process, MonitorOptions{Logger: logger, Alive: n.Alive, ProbesFailing: n.uneasy.Load})
 	// All clocks say a year before 1970, so that epochs count 1, 2, 3 ...
-	n.census.wall = func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.astray.Load() }
+	wall := func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.astray.Load() }
+	n.census = liveness.NewMonitor(n.roll, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.uneasy.Load, WallClock: wall})
 	n.keeper = NewManager(n.log, n.census, n, n, n, Options{Logger: logger})
 	w.nodes[name] = n
 	return n
@@ -113,11 +112,7 @@ func (w *world) boot(name string) *node {
 func (n *node) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
-	n.censusEnded = make(chan struct{})
-	n.ended.Go(func() {
-		defer close(n.censusEnded)
-		n.err = n.census.Run(ctx)
-	})
+	n.ended.Go(func() { n.census.Run(ctx) }) //nolint:errcheck // ends with ctx
 	n.ended.Go(func() { n.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
 }
 
@@ -309,7 +304,7 @@ func (n *node) tell(format string, args ...any) {
 
 func (n *node) Announce(p int, to membership.Member) { n.tell("announce %d %s", p, to.Name) }
 func (n *node) Stop(ctx context.Context, _ int) ([]byte, error) {
-	return []byte("present"), pause(ctx, n.stops)
+	return []byte("present"), ctxsync.Sleep(ctx, n.stops)
 }
 func (n *node) Resume(p int)                      { n.tell("resume %d", p) }
 func (n *node) Released(p int, _ uint64, w Where) { n.tell("released %d %s", p, w.Name) }
@@ -341,9 +336,9 @@ func inBubble(t *testing.T, f func(*testing.T, *world)) {
 }
 
 // lastBeatTime is when the last successful heartbeat began; zero if none.
-func (c *Monitor) lastBeatTime() time.Time {
-	if last := c.own.lastBeat.Load(); last != nil {
-		return last.at
+func (n *node) lastBeatTime() time.Time {
+	if last := n.census.LastBeat(); last != nil {
+		return last.At
 	}
 	return time.Time{}
 }

@@ -5,6 +5,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -38,7 +39,7 @@ func (k *Manager) Yield(ctx context.Context, partition int, name, boot string) s
 			return comms.YieldReleased // A concurrent move released it, or another shard took it.
 		}
 	}
-	signal(k.movesDue)
+	ctxsync.Signal(k.movesDue)
 	return comms.YieldQueued
 }
 
@@ -46,10 +47,10 @@ func (k *Manager) Yield(ctx context.Context, partition int, name, boot string) s
 // serve it. That happens when the response to an acquire is lost.
 func (k *Manager) releaseUnserved(ctx context.Context, partition int, to membership.Member) (released bool, err error) {
 	s := &k.slots[partition]
-	if err := s.changing.lock(ctx); err != nil {
+	if err := s.changing.Lock(ctx); err != nil {
 		return false, err
 	}
-	defer s.changing.unlock()
+	defer s.changing.Unlock()
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil || record.Boot != k.gossip.Self().Boot || record.Released || s.held.Load() != nil {
 		return false, err

@@ -1,13 +1,9 @@
 package roomlog
 
 import (
-	"context"
-	"errors"
-	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/accounts"
 )
 
 // NameContent returns the Content of a KindName record: the changed account entry, if any, and the audit entry act,
@@ -56,46 +52,4 @@ func (r Record) WithoutEntry() Record {
 	}
 	r.Kind, r.Content = KindChanged, NameContent(comms.Fact{}, act)
 	return r
-}
-
-// RedactAccountEntries returns replacements, made by WithoutEntry, for up to most records of accounts.Room that still
-// contain an account entry of the deleted user name.
-func RedactAccountEntries(ctx context.Context, log Log, partition int, name string, most int) (former []Record, err error) {
-	for r, err := range EachRecord(ctx, log, partition, accounts.Room, 1) {
-		if err != nil || len(former) == most {
-			return former, err
-		}
-		if entry, ok := r.Name(); ok && entry.Key == name && !accounts.IsTombstone(entry) {
-			former = append(former, r.WithoutEntry())
-		}
-	}
-	return former, nil
-}
-
-// ReadAudit returns the newest audit entries with a sequence below before, oldest first; before 0 means no bound.
-// partition must be that of accounts.Room. An action in a room appears once if it was done or its outcome is unknown.
-func ReadAudit(ctx context.Context, log Log, partition int, before uint64, limit int) (acts []comms.Act, err error) {
-	if before == 0 {
-		before = comms.MaxSeq
-	}
-	notes, err := newNoteFilter(ctx, log, partition, before)
-	if err != nil {
-		return nil, err
-	}
-	for r, err := range EachRecordBackward(ctx, log, partition, accounts.Room, before) {
-		if errors.Is(err, ErrNoRoom) {
-			break
-		}
-		if err != nil {
-			return nil, err
-		}
-		if act, ok := r.AuditEntry(); ok && notes.shows(r) {
-			acts = append(acts, act)
-		}
-		if len(acts) == limit {
-			break
-		}
-	}
-	slices.Reverse(acts)
-	return acts, nil
 }

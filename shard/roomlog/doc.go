@@ -9,5 +9,6 @@
 //
 // The implementations are in subpackages: sqlitelog uses files on one host, jetstreamlog uses NATS streams, and
 // memlog keeps everything in memory for tests. All must pass the suite in roomlogtest. Package transfer exports and
-// imports logs. This package starts no goroutines and does not deal with sessions or permissions.
+// imports logs, and package query reads accounts, the audit log and user data from them. This package starts no
+// goroutines and does not deal with sessions or permissions.
 package roomlog

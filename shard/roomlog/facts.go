@@ -32,3 +32,12 @@ func WithFact(facts map[string]string, set comms.Fact) map[string]string {
 	facts[set.Key] = set.Value
 	return facts
 }
+
+// Name returns the account entry that a KindName record sets, in the form that accounts.Directory expects. ok is
+// false for other kinds.
+func (r *Record) Name() (fact comms.Fact, ok bool) {
+	if r.Kind != KindName {
+		return fact, false
+	}
+	return r.parseFact()
+}

@@ -1,7 +1,6 @@
 package roomlog
 
 import (
-	"context"
 	"fmt"
 	"hash/crc32"
 
@@ -29,31 +28,6 @@ func (i *RoomInfo) RemovedTopic() (topic Record, ok bool) {
 	var checksum uint16
 	_, err := fmt.Sscanf(i.Facts[FactTopicAuthor], "%d %q %d %d", &topic.Seq, &topic.User, &topic.Time, &checksum)
 	return topic, err == nil && topic.Seq < i.First && topic.Content != "" && checksum == topicChecksum(topic.Content)
-}
-
-// creationOf returns a room's creation record. Older versions exported no creator, and imported the newest topic as
-// the initial one. For such a room, User and Time come from the topic record with that text, and isCreation is false.
-// Failing that, they come from the first record if it made the creator the room owner.
-func creationOf(ctx context.Context, log Log, partition int, room string) (made Record, isCreation bool, err error) {
-	made, err = log.Creation(ctx, partition, room)
-	if err != nil || made.User != "" || made.Time != 0 || comms.RoomPeople(room) != nil {
-		return made, true, err
-	}
-	for r, err := range EachRecord(ctx, log, partition, room, 1) {
-		switch {
-		case err != nil:
-			return made, true, err
-		case r.Seq == 1 && r.Kind == KindSet && r.Words() == RoomCreatedText:
-			made.User, made.Time = r.User, r.Time
-		case r.Kind == KindTopic && r.User != comms.NoticeUser && r.Content == made.Content:
-			made.User, made.Time = r.User, r.Time
-			return made, false, nil
-		}
-		if made.Content == "" {
-			break
-		}
-	}
-	return made, true, nil
 }
 
 // RoomCreatedText is the text of a room's first record, which makes its creator the owner.

@@ -3,8 +3,6 @@ package roomlog
 import (
 	"context"
 	"fmt"
-
-	"positivity-exchange/comms/server/accounts"
 )
 
 // Storage format versions. A program refuses to open a log whose version it does not support.
@@ -14,6 +12,9 @@ const (
 	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
 	NewestVersion = VersionCuts
 )
+
+// accountsRoom must equal accounts.Room. It is repeated here so that storage does not depend on package accounts.
+const accountsRoom = "@people"
 
 // CheckNodeVersions returns an error if any live node does not support the given storage format version.
 func CheckNodeVersions(ctx context.Context, log Log, version int) error {
@@ -31,7 +32,7 @@ func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 // VersionFacts, and all live nodes must support VersionCuts. accounts.Room can never be truncated, because accounts
 // are rebuilt from its records.
 func AllowCuts(ctx context.Context, log Log, room string) error {
-	if room == accounts.Room {
+	if room == accountsRoom {
 		return fmt.Errorf("%w: %s keeps all records", ErrRefused, room)
 	}
 	version, err := log.Version(ctx)

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // Purge finds, and on request deletes, user activity since a given time. It reads storage directly, and makes all
@@ -96,7 +97,7 @@ func (p *Purge) block(ctx context.Context, names map[string]bool) (rejected []er
 
 // purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
 // closed.
-func purgeFacts(d roomlog.UserActivity) []comms.Fact {
+func purgeFacts(d query.UserActivity) []comms.Fact {
 	if d.SoleAuthor {
 		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	}

@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // Account returns the account with a name, and whether the name is registered.
@@ -18,7 +19,7 @@ func (p *Purge) DeleteUser(ctx context.Context, name string) error {
 	if err := p.deleteAccount(ctx, name); err != nil {
 		return err
 	}
-	factsFor := func(d roomlog.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }
+	factsFor := func(d query.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }
 	if err := p.undo(ctx, map[string]bool{name: true}, factsFor); err != nil {
 		return err
 	}
@@ -33,7 +34,7 @@ func (p *Purge) deleteAccount(ctx context.Context, name string) error {
 		if err := p.client.Change(ctx, p.session, change); err != nil {
 			return err
 		}
-		left, err := roomlog.RedactAccountEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
+		left, err := query.RedactAccountEntries(ctx, p.log, membership.Partition(accounts.Room), name, 1)
 		if err != nil || len(left) == 0 {
 			return err
 		}

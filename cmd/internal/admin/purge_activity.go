@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 const (
@@ -23,12 +23,12 @@ const (
 )
 
 // FindActivity returns the activity of the named users, with one entry per room.
-func (p *Purge) FindActivity(ctx context.Context, names map[string]bool) ([]roomlog.UserActivity, error) {
+func (p *Purge) FindActivity(ctx context.Context, names map[string]bool) ([]query.UserActivity, error) {
 	return p.findActivityIn(ctx, names, func(int) bool { return true })
 }
 
 // findActivityIn is like FindActivity, but only searches the partitions for which searches returns true.
-func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []roomlog.UserActivity, err error) {
+func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searches func(partition int) bool) (all []query.UserActivity, err error) {
 	by := func(user string) bool { _, is := names[user]; return is }
 	var mu sync.Mutex
 	var tasks []func() error
@@ -37,7 +37,7 @@ func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 			continue
 		}
 		tasks = append(tasks, func() error {
-			return roomlog.FindUserActivity(ctx, p.log, partition, by, p.since.Add(-maxClockSkew), func(d roomlog.UserActivity) {
+			return query.FindUserActivity(ctx, p.log, partition, by, p.since.Add(-maxClockSkew), func(d query.UserActivity) {
 				mu.Lock()
 				defer mu.Unlock()
 				all = append(all, d)
@@ -50,7 +50,7 @@ func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 
 // undo reverts the activity of users who have just been blocked, by setting the facts that factsFor returns. It makes
 // a second pass once all nodes know of the block.
-func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(roomlog.UserActivity) []comms.Fact) error {
+func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(query.UserActivity) []comms.Fact) error {
 	known := time.Now().Add(blockPropagation)
 	hasReactions := map[int]bool{} // keyed by partition
 	for isLast := false; ; isLast = true {
@@ -89,7 +89,7 @@ func (p *Purge) deleteReactionRecords(ctx context.Context, names map[string]bool
 	var tasks []func() error
 	for _, d := range all {
 		tasks = append(tasks, func() error {
-			err := p.setFacts(ctx, d.Room, roomlog.Deletions(d.ReactionRecords))
+			err := p.setFacts(ctx, d.Room, query.Deletions(d.ReactionRecords))
 			if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
 				fmt.Fprintf(p.client.opts.Warnings, "px: cannot delete the history of reactions in #%s: %s; upgrade all shards and run this command again\n", d.Room, err)
 				return nil

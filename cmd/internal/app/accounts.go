@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 const (
@@ -52,12 +53,12 @@ func newAccountCache(cfg Config, log roomlog.Log) *accountCache {
 
 // read applies the account changes stored since the last call.
 func (n *accountCache) read(ctx context.Context) error {
-	return roomlog.ReadAccounts(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
+	return query.ReadAccounts(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
 }
 
-// readAudit returns audit entries; see roomlog.ReadAudit.
+// readAudit returns audit entries; see query.ReadAudit.
 func (n *accountCache) readAudit(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
-	return roomlog.ReadAudit(ctx, n.log, membership.Partition(accounts.Room), before, limit)
+	return query.ReadAudit(ctx, n.log, membership.Partition(accounts.Room), before, limit)
 }
 
 // refresh calls read, or returns the previous result if another node of the process has just done so. It writes a

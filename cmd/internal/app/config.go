@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/comms/server/ratelimit"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources"
-	"positivity-exchange/shard/phone"
+	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
 )
 
@@ -65,7 +65,7 @@ type Config struct {
 	// proxy. nil means the loopback networks.
 	LimitExempt []netip.Prefix
 
-	PushHosts phone.Hosts   // hosts to which shards may send push notifications
+	PushHosts push.Hosts    // hosts to which shards may send push notifications
 	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: PushDelay
 
 	Sync         string // empty: roomlog.SyncNormal

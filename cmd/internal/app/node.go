@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/ownership"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -24,7 +24,7 @@ type node struct {
 	secure   security
 	peers    *peer.Pool
 	cluster  *membership.Cluster
-	liveness *ownership.Monitor
+	liveness *liveness.Monitor
 	log      roomlog.Log
 	accounts *accountCache // shared by the nodes of the process
 	linker   *linker
@@ -94,11 +94,11 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 		return nil, errors.Join(err, m.peers.Close())
 	}
 	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly, Version: roomlog.NewestVersion}
-	livenessOpts := ownership.MonitorOptions{Logger: logger, Alive: m.cluster.Alive}
+	livenessOpts := liveness.Options{Logger: logger, Alive: m.cluster.Alive}
 	if role == membership.RoleShard {
 		livenessOpts.ProbesFailing = m.cluster.ProbesFailing // Routers own no partitions that others could want.
 	}
-	m.liveness = ownership.NewMonitor(log, process, livenessOpts)
+	m.liveness = liveness.NewMonitor(log, process, livenessOpts)
 	return m, nil
 }
 

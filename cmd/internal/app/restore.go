@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // ErrNoAccounts is returned by Rekey for the first release's data, which has no place for the cluster's identity.
@@ -29,7 +30,7 @@ type Reseal func(stored string, former membership.Secret, secret []byte) (string
 // revoked, because the backup does not show who has left since.
 func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secret, reseal Reseal) (done Rekeyed, err error) {
 	names := accounts.New()
-	if err := roomlog.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {
+	if err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {
 		return done, err
 	}
 	if !names.Enabled() {

@@ -7,12 +7,12 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
-	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // readUserData returns a page of the data stored about a user; see comms.ListSaid.
 func (n *accountCache) readUserData(ctx context.Context, user string, from comms.Place) (page comms.SaidPage, err error) {
-	found, err := roomlog.FindUserData(ctx, n.log, membership.Partitions, user, from)
+	found, err := query.FindUserData(ctx, n.log, membership.Partitions, user, from)
 	if err != nil {
 		return page, err
 	}

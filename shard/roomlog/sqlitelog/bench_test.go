@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms"
 	people "positivity-exchange/comms/server/accounts"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // fillRoom opens a log and writes a room of partition 0 with n records of a kind, which set facts.
@@ -64,7 +65,7 @@ func BenchmarkReadNames(b *testing.B) {
 	before, d := heap(), people.New()
 	for b.Loop() {
 		d = people.New()
-		if err := roomlog.ReadAccounts(b.Context(), l, 0, d); err != nil {
+		if err := query.ReadAccounts(b.Context(), l, 0, d); err != nil {
 			b.Fatal(err)
 		}
 	}

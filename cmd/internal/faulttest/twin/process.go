@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/membership/membershiptest"
 	"positivity-exchange/router"
 	"positivity-exchange/shard"
+	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/ownership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -29,7 +30,7 @@ type process struct {
 	view    *membershiptest.View // its view of the membership
 	addr    string               // host:port for clients
 	log     *faultyLog
-	monitor *ownership.Monitor
+	monitor *liveness.Monitor
 	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
 	ending  context.Context    // done once cancel has been called
 	end     context.CancelFunc // stops it immediately
@@ -64,8 +65,8 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	p.view = c.views.Add(h, self)
 	p.log = &faultyLog{Log: c.defect.open(c), host: h, late: &c.late, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	p.monitor = ownership.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
-		ownership.MonitorOptions{Logger: logger, Alive: p.view.Alive})
+	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
+		liveness.Options{Logger: logger, Alive: p.view.Alive})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
 	if role == membership.RoleShard {

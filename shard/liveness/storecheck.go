@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"context"
@@ -39,17 +39,17 @@ func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
 		return true, true
 	}
 	// A stale entry proves nothing while this process cannot renew its own.
-	return false, c.sinceBeat() < freshnessWindow && s.latestRead.Sub(s.changedAt) > foreignStoreAfter
+	return false, c.SinceBeat() < FreshnessWindow && s.latestRead.Sub(s.changedAt) > foreignStoreAfter
 }
 
 // readForStoreCheck reads the registry, unless a heartbeat or another check has just done so. A new node checks all
 // other nodes at once, and one read serves them all.
 func (c *Monitor) readForStoreCheck(ctx context.Context) error {
 	since := time.Now().Add(-storeCheckMaxAge)
-	if err := c.storeCheckLock.lock(ctx); err != nil {
+	if err := c.storeCheckLock.Lock(ctx); err != nil {
 		return err
 	}
-	defer c.storeCheckLock.unlock()
+	defer c.storeCheckLock.Unlock()
 	if c.heartbeats.readSince(since) {
 		return nil
 	}

@@ -1,7 +1,7 @@
-package ownership
+package liveness
 
 import (
-	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -41,7 +41,7 @@ func TestEnrollStrikesKilledProcessesOffTheRoll(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := NewMonitor(log, roomlog.Process{Name: "r9", Boot: "9", OS: roomlog.ThisProcess()}, MonitorOptions{Alive: func(string) bool { return false }})
+	c := NewMonitor(log, roomlog.Process{Name: "r9", Boot: "9", OS: roomlog.ThisProcess()}, Options{Alive: func(string) bool { return false }})
 	if err := c.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -67,27 +67,13 @@ func TestNameOfTheDeadIsFreeAfterAStandstill(t *testing.T) {
 		next := w.boot("a")
 		next.lose(dead)
 		wake := make(chan struct{})
-		next.roll.frozen.Store(&wake)
+		next.registry.frozen.Store(&wake)
 		time.AfterFunc(2*nameTimeout, func() {
-			next.roll.frozen.Store(nil)
+			next.registry.frozen.Store(nil)
 			close(wake)
 		})
-		if err := next.census.Register(t.Context()); err != nil {
+		if err := next.monitor.Register(t.Context()); err != nil {
 			t.Error(err)
-		}
-	})
-}
-
-// TestShardThatEnrollsIsNotCut: it may wait for its name, and reaches the log.
-func TestShardThatEnrollsIsNotCut(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		a := w.boot("a")
-		ctx, cancel := context.WithCancel(t.Context())
-		a.cancel = cancel
-		a.ended.Go(func() { a.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
-		time.Sleep(unreachableAfter + 2*storageCheckInterval)
-		if a.Self().Cut {
-			t.Error("it says that it is cut off from the log")
 		}
 	})
 }
@@ -98,7 +84,7 @@ func TestEnrollWaitsForTheLog(t *testing.T) {
 		a := w.boot("a")
 		a.log.CutOff(true)
 		enrolled := make(chan error, 1)
-		go func() { enrolled <- a.census.Register(t.Context()) }()
+		go func() { enrolled <- a.monitor.Register(t.Context()) }()
 		time.Sleep(30 * time.Second)
 		if lines := a.said(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for the room log") {
 			t.Errorf("it said %q", lines)
@@ -106,6 +92,33 @@ func TestEnrollWaitsForTheLog(t *testing.T) {
 		a.log.CutOff(false)
 		if err := <-enrolled; err != nil {
 			t.Errorf("once the log answers: %v", err)
+		}
+	})
+}
+
+func TestNameBelongsToOneBoot(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		a := w.start("a")
+		twin := w.boot("a")
+		w.nodes["a"], w.nodes["twin"] = a, twin
+		start := time.Now()
+		err := twin.monitor.Register(t.Context())
+		if err == nil || !strings.Contains(err.Error(), `"a"`) {
+			t.Errorf("a twin of a living shard: %v", err)
+		}
+		if took := time.Since(start); took < 5*time.Second || took > 6*time.Second {
+			t.Errorf("it was refused after %s", took)
+		}
+		// The first one stands still, and is replaced: waking, it finds the newer.
+		twin.lose(a)
+		a.log.CutOff(true)
+		if err := twin.monitor.Register(t.Context()); err != nil {
+			t.Fatalf("after the first one fell silent: %v", err)
+		}
+		a.log.CutOff(false)
+		<-a.monitorEnded
+		if !errors.Is(a.err, roomlog.ErrNameTaken) {
+			t.Errorf("it ended with %v", a.err)
 		}
 	})
 }

@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"context"
@@ -26,7 +26,7 @@ func TestWhoUsesTheSameLog(t *testing.T) {
 		}
 		register("renewed")
 		register("copied")
-		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, MonitorOptions{Alive: func(string) bool { return true }})
+		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, Options{Alive: func(string) bool { return true }})
 		check := func(when, boot string, uses, known bool) {
 			t.Helper()
 			if u, k := c.Uses(t.Context(), boot); u != uses || k != known {
@@ -68,7 +68,7 @@ func (l *slowRoll) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 func TestOneReadingAnswersForAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &slowRoll{Log: memlog.NewStore().Open()}
-		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, MonitorOptions{Alive: func(string) bool { return true }})
+		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, Options{Alive: func(string) bool { return true }})
 		var asking sync.WaitGroup
 		for i := range 100 {
 			asking.Go(func() { c.Uses(t.Context(), fmt.Sprint(i)) })

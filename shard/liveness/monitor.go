@@ -1,4 +1,4 @@
-package ownership
+package liveness
 
 import (
 	"context"
@@ -10,77 +10,89 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/roomlog"
 )
 
+// HeartbeatInterval is the time between a process's heartbeats.
+const HeartbeatInterval = 500 * time.Millisecond
+
+// FreshnessWindow is how long after a heartbeat a partition owner may respond without rereading its owner records.
+const FreshnessWindow = time.Second
+
 const (
-	heartbeatInterval   = 500 * time.Millisecond
 	fastReadInterval    = 100 * time.Millisecond // time between registry reads while gossip is missing responses
 	silenceTimeout      = time.Second            // an entry is silent if its heartbeat is unchanged for this long
-	nameTimeout         = 5 * time.Second        // how long Enroll waits for a name that a live process is using
-	storageStartTimeout = time.Minute            // how long Enroll waits for unresponsive storage, which may also be denying writes
+	nameTimeout         = 5 * time.Second        // how long Register waits for a name that a live process is using
+	storageStartTimeout = time.Minute            // how long Register waits for unresponsive storage, which may also be denying writes
 	minNameChecks       = 40                     // minimum number of checks of the name (2 s), in case this process is suspended
-	freshnessWindow     = time.Second            // how long after a heartbeat an owner may respond without rereading its records
 )
 
 // roleShard is the role of shards in the heartbeat registry.
 const roleShard = string(membership.RoleShard)
 
-// MonitorOptions configures a Census.
-type MonitorOptions struct {
+// Options configures a Monitor.
+type Options struct {
 	Logger        *slog.Logger
 	Alive         func(boot string) bool // gossip's view (membership.Cluster.Alive); required
 	ProbesFailing func() bool            // reports whether gossip is currently missing responses; nil means never
+
+	// WallClock returns the wall clock reading of a time in Unix nanoseconds; nil means time.Time.UnixNano. Tests use it
+	// to simulate a clock change or a suspend.
+	WallClock func(time.Time) int64
 }
 
 // Monitor maintains this process's entry in the heartbeat registry, and determines which other processes are gone.
 // Every shard and router has one. Processes are identified by their boot ID, which is unique to each start.
 type Monitor struct {
-	log    roomlog.Log
-	self   roomlog.Process
-	alive  func(boot string) bool // CensusOptions.Alive
-	uneasy func() bool            // CensusOptions.ProbesFailing
-	logger *slog.Logger
-	outage *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
+	log           roomlog.Log
+	self          roomlog.Process
+	alive         func(boot string) bool // Options.Alive
+	probesFailing func() bool            // Options.ProbesFailing
+	logger        *slog.Logger
+	outage        *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
 	clock
 
 	own          ownEntry
 	heartbeats   heartbeats    // what has been read from the registry
-	wants        wantList      // partitions that this shard's heartbeats ask for
+	wants        WantList      // partitions that this shard's heartbeats ask for
 	registryRead chan struct{} // signalled when Run has read the registry
 
-	storeCheckLock ctxLock // held while Uses reads the registry
+	storeCheckLock ctxsync.Mutex // held while Uses reads the registry
 }
 
 // ownEntry is the state of this process's entry in the heartbeat registry.
 type ownEntry struct {
-	writing      ctxLock     // held while a heartbeat or Strike writes the entry
-	deregistered atomic.Bool // Strike was called, so no heartbeat may follow
+	writing      ctxsync.Mutex // held while a heartbeat or Deregister writes the entry
+	deregistered atomic.Bool   // Deregister was called, so no heartbeat may follow
 
-	lastBeat   atomic.Pointer[moment] // start of the last successful heartbeat; nil if none
-	triedSince atomic.Pointer[moment] // start of the first heartbeat tried after lastBeat; nil if none
+	lastBeat   atomic.Pointer[Moment] // start of the last successful heartbeat; nil if none
+	triedSince atomic.Pointer[Moment] // start of the first heartbeat tried after lastBeat; nil if none
 
 	// unbrokenSince is the monotonic start time of the current unbroken series of heartbeats, in which no gap was
 	// long enough for another shard to replace this one. It is stored before lastBeat.
 	unbrokenSince atomic.Int64
 }
 
-// NewMonitor returns a Census for the process p, using the heartbeat registry in log.
-func NewMonitor(log roomlog.Log, p roomlog.Process, opts MonitorOptions) *Monitor {
+// NewMonitor returns a Monitor for the process p, using the heartbeat registry in log.
+func NewMonitor(log roomlog.Log, p roomlog.Process, opts Options) *Monitor {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
 	if opts.ProbesFailing == nil {
 		opts.ProbesFailing = func() bool { return false }
 	}
+	if opts.WallClock == nil {
+		opts.WallClock = time.Time.UnixNano
+	}
 	return &Monitor{
-		log: log, self: p, alive: opts.Alive, uneasy: opts.ProbesFailing, logger: opts.Logger,
+		log: log, self: p, alive: opts.Alive, probesFailing: opts.ProbesFailing, logger: opts.Logger,
 		outage:       roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
-		clock:        clock{origin: time.Now(), wall: time.Time.UnixNano},
-		own:          ownEntry{writing: newCtxLock()},
+		clock:        clock{origin: time.Now(), wall: opts.WallClock},
+		own:          ownEntry{writing: ctxsync.NewMutex()},
 		heartbeats:   heartbeats{byBoot: map[string]heartbeatState{}},
-		wants:        wantList{byPartition: map[int]want{}, added: make(chan struct{}, 1)},
-		registryRead: make(chan struct{}, 1), storeCheckLock: newCtxLock(),
+		wants:        WantList{byPartition: map[int]want{}, added: make(chan struct{}, 1)},
+		registryRead: make(chan struct{}, 1), storeCheckLock: ctxsync.NewMutex(),
 	}
 }
 
@@ -95,13 +107,13 @@ func (c *Monitor) Register(ctx context.Context) error {
 			return err
 		}
 		waiting.Observe(err)
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := ctxsync.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
 }
 
-// register makes one attempt at Enroll, and fails if storage does not respond.
+// register makes one attempt at Register, and fails if storage does not respond.
 func (c *Monitor) register(ctx context.Context) error {
 	deadline := time.Now().Add(nameTimeout)
 	for checks := 1; ; checks++ {
@@ -115,7 +127,7 @@ func (c *Monitor) register(ctx context.Context) error {
 		if checks > minNameChecks && time.Now().After(deadline) {
 			return fmt.Errorf("the name %q belongs to a living process (pid %d, %s): choose another --name, or stop it first", c.self.Name, holder.OS.PID, holder.Client)
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := ctxsync.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -163,7 +175,7 @@ func (c *Monitor) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry,
 // roomlog.ErrNameTaken, and the caller must exit.
 func (c *Monitor) Run(ctx context.Context) error {
 	for {
-		due := time.Now().Add(heartbeatInterval)
+		due := time.Now().Add(HeartbeatInterval)
 		err := c.beat(ctx)
 		switch {
 		case c.own.deregistered.Load():
@@ -184,7 +196,7 @@ func (c *Monitor) Run(ctx context.Context) error {
 func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 	for {
 		left := time.Until(due)
-		if left > fastReadInterval && c.uneasy() {
+		if left > fastReadInterval && c.probesFailing() {
 			left = fastReadInterval
 		}
 		select {
@@ -200,52 +212,63 @@ func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 		if _, err := c.readRegistry(ctx); err != nil {
 			c.logger.Debug("read the roll", "err", err)
 		}
-		signal(c.registryRead)
-	}
-}
-
-// signal wakes the loop that receives from c, which must have a capacity of one. Signals sent before the loop
-// receives are coalesced.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		ctxsync.Signal(c.registryRead)
 	}
 }
 
 // beat writes one heartbeat with the partitions that this shard wants, and records the registry entries that storage
 // returns.
 func (c *Monitor) beat(ctx context.Context) error {
-	if err := c.own.writing.lock(ctx); err != nil {
+	if err := c.own.writing.Lock(ctx); err != nil {
 		return err
 	}
-	defer c.own.writing.unlock()
+	defer c.own.writing.Unlock()
 	if c.own.deregistered.Load() {
 		return nil
 	}
-	start := c.now()
+	start := c.Now()
 	c.own.triedSince.CompareAndSwap(nil, &start)
-	entries, err := c.log.Beat(ctx, c.self.Boot, c.wants.advertised(start.at))
+	entries, err := c.log.Beat(ctx, c.self.Boot, c.wants.advertised(start.At))
 	if err != nil {
 		return err
 	}
-	c.heartbeats.record(entries, start.at)
-	signal(c.registryRead)
-	if c.sinceBeat() > freshnessWindow {
-		c.own.unbrokenSince.Store(c.monotonic(start))
+	c.heartbeats.record(entries, start.At)
+	ctxsync.Signal(c.registryRead)
+	if c.SinceBeat() > FreshnessWindow {
+		c.own.unbrokenSince.Store(c.Monotonic(start))
 	}
 	c.own.lastBeat.Store(&start)
 	c.own.triedSince.Store(nil)
 	return nil
 }
 
-// sinceBeat returns how long ago the last successful heartbeat began, or the maximum duration if there was none.
-func (c *Monitor) sinceBeat() time.Duration {
+// SinceBeat returns how long ago the last successful heartbeat began, or the maximum duration if there was none.
+func (c *Monitor) SinceBeat() time.Duration {
 	if last := c.own.lastBeat.Load(); last != nil {
-		return c.since(*last)
+		return c.Since(*last)
 	}
 	return math.MaxInt64
 }
+
+// LastBeat returns the start of the last successful heartbeat, or nil if there was none. The caller must not change it.
+func (c *Monitor) LastBeat() *Moment { return c.own.lastBeat.Load() }
+
+// TriedSince returns the start of the first heartbeat attempted after LastBeat, or nil if there was none. The caller
+// must not change it.
+func (c *Monitor) TriedSince() *Moment { return c.own.triedSince.Load() }
+
+// UnbrokenSince returns the Monotonic start time of the current series of heartbeats in which no gap was long enough
+// for another shard to replace this one.
+func (c *Monitor) UnbrokenSince() int64 { return c.own.unbrokenSince.Load() }
+
+// Boot returns the boot ID of this process.
+func (c *Monitor) Boot() string { return c.self.Boot }
+
+// Wants returns the list of partitions that this process's heartbeats ask for.
+func (c *Monitor) Wants() *WantList { return &c.wants }
+
+// Entries returns the result of the latest registry read, without I/O. The caller must not change it.
+func (c *Monitor) Entries() []roomlog.Entry { return c.heartbeats.newest() }
 
 // readRegistry reads the heartbeat registry and records every entry's heartbeat.
 func (c *Monitor) readRegistry(ctx context.Context) ([]roomlog.Entry, error) {
@@ -287,22 +310,22 @@ func (c *Monitor) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
 	if unbroken := c.origin.Add(time.Duration(c.own.unbrokenSince.Load())); unbroken.After(since) {
 		since = unbroken
 	}
-	return last != nil && s.latestRead.Sub(since) >= silenceTimeout && last.at.After(since) && last.at.Before(s.latestRead)
+	return last != nil && s.latestRead.Sub(since) >= silenceTimeout && last.At.After(since) && last.At.Before(s.latestRead)
 }
 
 // Gone reports whether a process is gone: gossip considers it dead, and it is silent in the registry, missing from
 // it, or known to have exited. Only a shard that is gone can be replaced without its consent.
 func (c *Monitor) Gone(boot string) bool {
 	if c.alive(boot) {
-		return false // classify would agree, but reads the registry first.
+		return false // Status would agree, but reads the registry first.
 	}
-	gone, _ := c.classify(boot)
+	gone, _ := c.Status(boot)
 	return gone
 }
 
-// classify reads the registry and reports whether a process is gone, and whether its heartbeat has at least stalled.
+// Status reads the registry and reports whether a process is gone, and whether its heartbeat has at least stalled.
 // A stalled shard is unresponsive and may soon be gone.
-func (c *Monitor) classify(boot string) (gone, stalled bool) {
+func (c *Monitor) Status(boot string) (gone, stalled bool) {
 	entries, err := c.readRegistry(context.Background())
 	if err != nil {
 		return false, false
@@ -310,23 +333,23 @@ func (c *Monitor) classify(boot string) (gone, stalled bool) {
 	for _, e := range entries {
 		if e.Boot == boot {
 			silent := c.silent(e, true)
-			return classifyOwner(c.alive(boot), true, silent, silent || c.silent(e, false))
+			return Classify(c.alive(boot), true, silent, silent || c.silent(e, false))
 		}
 	}
-	return classifyOwner(c.alive(boot), false, false, false)
+	return Classify(c.alive(boot), false, false, false)
 }
 
-// isBeatingNow is isBeating after a fresh read of the registry.
-func (c *Monitor) isBeatingNow(boot string) bool {
+// IsBeatingNow is IsBeating after a fresh read of the registry.
+func (c *Monitor) IsBeatingNow(boot string) bool {
 	_, err := c.readRegistry(context.Background())
-	return err == nil && c.isBeating(boot)
+	return err == nil && c.IsBeating(boot)
 }
 
-// isBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
+// IsBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
 // the first time does not count, because its process may be dead.
-func (c *Monitor) isBeating(boot string) bool {
+func (c *Monitor) IsBeating(boot string) bool {
 	s, ok := c.heartbeats.of(boot)
-	return ok && s.hasChanged && time.Since(s.changedAt) < heartbeatInterval+heartbeatInterval/2
+	return ok && s.hasChanged && time.Since(s.changedAt) < HeartbeatInterval+HeartbeatInterval/2
 }
 
 // Outage returns the tracker of heartbeat failures.
@@ -347,18 +370,8 @@ func (c *Monitor) SilentShards() (names []string) {
 // afterwards, because it would either report the name as taken or restore the entry permanently.
 func (c *Monitor) Deregister(ctx context.Context) error {
 	c.own.deregistered.Store(true)
-	if c.own.writing.lock(ctx) == nil { // Otherwise storage is hanging in a heartbeat, and will hang in this call too.
-		defer c.own.writing.unlock()
+	if c.own.writing.Lock(ctx) == nil { // Otherwise storage is hanging in a heartbeat, and will hang in this call too.
+		defer c.own.writing.Unlock()
 	}
 	return c.log.Deregister(ctx, c.self.Boot)
-}
-
-// pause sleeps for d, or returns an error if ctx ends first.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

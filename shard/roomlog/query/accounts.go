@@ -1,4 +1,4 @@
-package roomlog
+package query
 
 import (
 	"context"
@@ -6,20 +6,12 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/roomlog"
 )
-
-// Name returns the account entry that a KindName record sets, in the form that accounts.Directory expects. ok is
-// false for other kinds.
-func (r *Record) Name() (fact comms.Fact, ok bool) {
-	if r.Kind != KindName {
-		return fact, false
-	}
-	return r.parseFact()
-}
 
 // ReadAccounts applies to d the records of accounts.Room that it has not seen yet. partition must be that of
 // accounts.Room. A log of VersionFirst has no accounts.
-func ReadAccounts(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
+func ReadAccounts(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
 	err := readNames(ctx, log, partition, d)
 	if err == nil {
 		d.MarkLoaded()
@@ -28,10 +20,10 @@ func ReadAccounts(ctx context.Context, log Log, partition int, d *accounts.Direc
 }
 
 // readNames implements ReadAccounts without marking the directory as read.
-func readNames(ctx context.Context, log Log, partition int, d *accounts.Directory) error {
+func readNames(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
 	if !d.Enabled() {
 		version, err := log.Version(ctx)
-		if err != nil || version < VersionFacts {
+		if err != nil || version < roomlog.VersionFacts {
 			return err
 		}
 		d.Enable()
@@ -40,7 +32,7 @@ func readNames(ctx context.Context, log Log, partition int, d *accounts.Director
 		known := d.LastApplied()
 		// Read the newest known record again. If it is missing or different, the log has lost its tail.
 		page, err := log.Read(ctx, partition, accounts.Room, known.Seq, 1000, 1<<20)
-		if err != nil && !errors.Is(err, ErrNoRoom) {
+		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 			return err
 		}
 		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {

@@ -1,4 +1,4 @@
-package phone
+package push
 
 import (
 	"context"

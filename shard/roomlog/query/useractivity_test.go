@@ -1,4 +1,4 @@
-package roomlog_test
+package query_test
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // logWith returns a log whose partition 0 has one room. The first record is its creation.
@@ -27,9 +28,9 @@ func logWith(t *testing.T, room string, records ...roomlog.Record) roomlog.Log {
 	return log
 }
 
-func deedsOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found roomlog.UserActivity) {
+func deedsOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found query.UserActivity) {
 	t.Helper()
-	if err := roomlog.FindUserActivity(t.Context(), log, 0, func(name string) bool { return name == user }, since, func(d roomlog.UserActivity) { found = d }); err != nil {
+	if err := query.FindUserActivity(t.Context(), log, 0, func(name string) bool { return name == user }, since, func(d query.UserActivity) { found = d }); err != nil {
 		t.Fatal(err)
 	}
 	return found
@@ -63,7 +64,7 @@ func TestAuthorsInAnExportOfAnEarlierVersion(t *testing.T) {
 	if d := deedsOf(t, log, "ada", now.Add(-time.Hour)); !d.HasInitialTopic || !d.SoleAuthor {
 		t.Errorf("of the creator: %+v", d)
 	}
-	if said, err := roomlog.FindUserData(t.Context(), log, 1, "ada", comms.Place{}); err != nil || len(said.Records) == 0 || said.Records[0].Content != "ada's" {
+	if said, err := query.FindUserData(t.Context(), log, 1, "ada", comms.Place{}); err != nil || len(said.Records) == 0 || said.Records[0].Content != "ada's" {
 		t.Errorf("her export has %+v, %v", said.Records, err)
 	}
 	log = logWith(t, "go", roomlog.Record{Content: "bob's"}, made, roomlog.Record{Kind: roomlog.KindTopic, User: "bob", Content: "bob's", Time: now.UnixMilli()})

@@ -1,4 +1,4 @@
-package roomlog
+package query
 
 import (
 	"context"
@@ -8,24 +8,26 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/roomlog"
 )
 
 const (
-	userDataTimeLimit = 500 * time.Millisecond // time limit for one call of FindUserData
-	userDataMaxBytes  = 128 << 10              // approximate limit on the content that one call returns
+	userDataTimeLimit  = 500 * time.Millisecond // time limit for one call of FindUserData
+	userDataMaxBytes   = 128 << 10              // approximate limit on the content that one call returns
+	userDataCheckEvery = 1000                   // number of records between checks of the time limit
 )
 
 // UserData is one page of the data that a room stores about a user.
 type UserData struct {
-	Room    string       // accounts.Room tells the caller to add the user's account entry
-	Facts   []comms.Fact // facts about the user
-	Records []Record     // the user's records, oldest first
-	Next    comms.Place  // where the next call continues
+	Room    string           // accounts.Room tells the caller to add the user's account entry
+	Facts   []comms.Fact     // facts about the user
+	Records []roomlog.Record // the user's records, oldest first
+	Next    comms.Place      // where the next call continues
 }
 
 // FindUserData scans rooms for a user's data, starting at from, until a room has some or the time limit expires. The scan
 // is complete when Next.Partition equals partitions.
-func FindUserData(ctx context.Context, log Log, partitions int, user string, from comms.Place) (found UserData, err error) {
+func FindUserData(ctx context.Context, log roomlog.Log, partitions int, user string, from comms.Place) (found UserData, err error) {
 	found.Next = from
 	until := time.Now().Add(userDataTimeLimit)
 	if from.Seq > 0 {
@@ -38,13 +40,13 @@ func FindUserData(ctx context.Context, log Log, partitions int, user string, fro
 }
 
 // scanPartition scans the rest of the partition at Next, and stops at the first room with data.
-func (s *UserData) scanPartition(ctx context.Context, log Log, user string, until time.Time) error {
-	for room, err := range EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
+func (s *UserData) scanPartition(ctx context.Context, log roomlog.Log, user string, until time.Time) error {
+	for room, err := range roomlog.EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
 		if err != nil {
 			return err
 		}
 		s.Next.Room = room.Name
-		if s.Facts = room.factsOf(user); len(s.Facts) > 0 || room.Name == accounts.Room {
+		if s.Facts = factsOf(&room, user); len(s.Facts) > 0 || room.Name == accounts.Room {
 			s.Room = room.Name
 		}
 		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms have only facts, closed rooms no text
@@ -63,11 +65,11 @@ func (s *UserData) scanPartition(ctx context.Context, log Log, user string, unti
 
 // readTopics reads the user's topics that are not among the room's records: the initial topic if the user created the
 // room, and the current topic if retention has removed its record.
-func (s *UserData) readTopics(ctx context.Context, log Log, room *RoomInfo, user string) error {
+func (s *UserData) readTopics(ctx context.Context, log roomlog.Log, room *roomlog.RoomInfo, user string) error {
 	made, isCreation, err := creationOf(ctx, log, s.Next.Partition, room.Name)
-	if err == nil && isCreation && made.User == user && made.Kind == KindCreated && made.Content != "" {
-		made.Kind = KindTopic
-		s.Room, s.Records = room.Name, []Record{made}
+	if err == nil && isCreation && made.User == user && made.Kind == roomlog.KindCreated && made.Content != "" {
+		made.Kind = roomlog.KindTopic
+		s.Room, s.Records = room.Name, []roomlog.Record{made}
 	}
 	if topic, removed := room.RemovedTopic(); removed && topic.User == user {
 		s.Room, s.Records = room.Name, append(s.Records, topic)
@@ -76,9 +78,9 @@ func (s *UserData) readTopics(ctx context.Context, log Log, room *RoomInfo, user
 }
 
 // readRecords collects the user's records in the room at Next, and advances Next.
-func (s *UserData) readRecords(ctx context.Context, log Log, user string, until time.Time) error {
+func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string, until time.Time) error {
 	size := 0
-	for r, err := range EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {
+	for r, err := range roomlog.EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {
 		if err != nil {
 			return err
 		}
@@ -86,7 +88,7 @@ func (s *UserData) readRecords(ctx context.Context, log Log, user string, until 
 			s.Room, s.Records = s.Next.Room, append(s.Records, *r)
 			size += len(r.Content)
 		}
-		if s.Next.Seq = r.Seq + 1; size > userDataMaxBytes || len(s.Records) == comms.MaxPage || r.Seq%iterPageSize == 0 && time.Now().After(until) {
+		if s.Next.Seq = r.Seq + 1; size > userDataMaxBytes || len(s.Records) == comms.MaxPage || r.Seq%userDataCheckEvery == 0 && time.Now().After(until) {
 			return nil
 		}
 	}
@@ -96,10 +98,10 @@ func (s *UserData) readRecords(ctx context.Context, log Log, user string, until 
 
 // factsOf returns a room's facts about a user, sorted by key: all facts of the user's personal room, and elsewhere
 // the user's role or ban. Facts in other users' personal rooms, such as whom they ignore, belong to those users.
-func (i *RoomInfo) factsOf(user string) (facts []comms.Fact) {
-	for _, key := range slices.Sorted(maps.Keys(i.Facts)) {
-		if i.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactStatus+user || key == comms.FactUntil+user {
-			facts = append(facts, comms.Fact{Key: key, Value: i.Facts[key]})
+func factsOf(room *roomlog.RoomInfo, user string) (facts []comms.Fact) {
+	for _, key := range slices.Sorted(maps.Keys(room.Facts)) {
+		if room.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactStatus+user || key == comms.FactUntil+user {
+			facts = append(facts, comms.Fact{Key: key, Value: room.Facts[key]})
 		}
 	}
 	return facts

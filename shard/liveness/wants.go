@@ -1,17 +1,19 @@
-package ownership
+package liveness
 
 import (
 	"slices"
 	"sync"
 	"time"
+
+	"positivity-exchange/shard/internal/ctxsync"
 )
 
 // wantTTL is how long heartbeats advertise a want after the last client request for the partition.
 const wantTTL = 2 * time.Second
 
-// wantList holds this shard's wants: the partitions that it should own and whose owner it cannot reach. Heartbeats
+// WantList holds this shard's wants: the partitions that it should own and whose owner it cannot reach. Heartbeats
 // advertise them in the registry, where the owner reads them.
-type wantList struct {
+type WantList struct {
 	mu          sync.Mutex
 	byPartition map[int]want
 	added       chan struct{} // signalled when the next heartbeat should be sent immediately
@@ -23,8 +25,8 @@ type want struct {
 	until time.Time // heartbeats advertise the want until this time
 }
 
-// add advertises a want in the coming heartbeats. A new want triggers a heartbeat immediately.
-func (w *wantList) add(partition int) {
+// Add advertises a want in the coming heartbeats. A new want triggers a heartbeat immediately.
+func (w *WantList) Add(partition int) {
 	now := time.Now()
 	w.mu.Lock()
 	wanted := w.byPartition[partition]
@@ -36,12 +38,12 @@ func (w *wantList) add(partition int) {
 	w.byPartition[partition] = wanted
 	w.mu.Unlock()
 	if isNew {
-		signal(w.added)
+		ctxsync.Signal(w.added)
 	}
 }
 
-// age returns for how long partition has been wanted; ok is false if it is not.
-func (w *wantList) age(partition int) (age time.Duration, ok bool) {
+// Age returns for how long partition has been wanted; ok is false if it is not.
+func (w *WantList) Age(partition int) (age time.Duration, ok bool) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -49,8 +51,8 @@ func (w *wantList) age(partition int) (age time.Duration, ok bool) {
 	return now.Sub(wanted.since), now.Before(wanted.until)
 }
 
-// remove deletes the want for a partition that was acquired, and reports whether there was one.
-func (w *wantList) remove(partition int) bool {
+// Remove deletes the want for a partition that was acquired, and reports whether there was one.
+func (w *WantList) Remove(partition int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	wanted := w.byPartition[partition]
@@ -59,7 +61,7 @@ func (w *wantList) remove(partition int) bool {
 }
 
 // advertised returns the partitions for a heartbeat at now in ascending order, and deletes the expired wants.
-func (w *wantList) advertised(now time.Time) []int {
+func (w *WantList) advertised(now time.Time) []int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var partitions []int

@@ -1,4 +1,4 @@
-package roomlog
+package query
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/timeline"
+	"positivity-exchange/shard/roomlog"
 )
 
 // UserActivity is the activity of a set of users in one room since a given time.
@@ -29,7 +30,7 @@ type UserActivity struct {
 	ReactionRecords []uint64
 }
 
-// UndoFacts returns the facts that undo the activity, except for Roles, Alone and ReactionRecords.
+// UndoFacts returns the facts that undo the activity, except for Roles, SoleAuthor and ReactionRecords.
 func (d *UserActivity) UndoFacts() []comms.Fact {
 	facts := slices.Clone(d.Invitations)
 	for _, reaction := range d.Reactions {
@@ -52,8 +53,8 @@ func Deletions(seqs []uint64) (facts []comms.Fact) {
 
 // FindUserActivity calls found for each room of a partition in which the users selected by the function by were active or
 // have a role. It reads each room backwards until since, as timeline.Recent does.
-func FindUserActivity(ctx context.Context, log Log, partition int, by func(user string) bool, since time.Time, found func(UserActivity)) error {
-	for room, err := range EachRoom(ctx, log, partition, "") {
+func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, by func(user string) bool, since time.Time, found func(UserActivity)) error {
+	for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
 		if err != nil {
 			return err
 		}
@@ -65,7 +66,7 @@ func FindUserActivity(ctx context.Context, log Log, partition int, by func(user 
 		if !comms.IsPersonal(room.Name) {
 			err = d.findRecords(ctx, log, partition, &room, by, since)
 		}
-		if err != nil && !errors.Is(err, ErrNoRoom) {
+		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 			return err
 		}
 		if len(d.UndoFacts())+len(d.Roles)+len(d.ReactionRecords) > 0 || d.SoleAuthor {
@@ -95,7 +96,7 @@ func (d *UserActivity) findFacts(facts map[string]string, by func(user string) b
 var reportPrefix = regexp.MustCompile(`^report: #\S+ \d+, (\S+): `)
 
 // quotes reports whether a record is a report with a copy of a text by one of the users, or a report of such a report.
-func (r *Record) quotes(by func(user string) bool) bool {
+func quotes(r *roomlog.Record, by func(user string) bool) bool {
 	if !r.IsMessage() || len(comms.RoomPeople(r.Room)) != 2 {
 		return false
 	}
@@ -109,16 +110,16 @@ func (r *Record) quotes(by func(user string) bool) bool {
 }
 
 // findRecords collects the users' messages and reactions in the room, and the reports that quote them.
-func (d *UserActivity) findRecords(ctx context.Context, log Log, partition int, room *RoomInfo, by func(user string) bool, since time.Time) error {
+func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partition int, room *roomlog.RoomInfo, by func(user string) bool, since time.Time) error {
 	recent := timeline.Recent[activityItem]{Since: since.UnixMilli()}
 	others, topicHasRecord, readAll := false, false, true
-	for r, err := range EachRecordBackward(ctx, log, partition, d.Room, comms.MaxSeq) {
+	for r, err := range roomlog.EachRecordBackward(ctx, log, partition, d.Room, comms.MaxSeq) {
 		if err != nil {
 			return err
 		}
 		isSystem := r.User == comms.NoticeUser || r.User == comms.OperatorUser
 		others = others || !by(r.User) && !isSystem
-		topicHasRecord = topicHasRecord || r.Kind == KindTopic && r.User != comms.NoticeUser && r.Content == room.Description
+		topicHasRecord = topicHasRecord || r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == room.Description
 		if readAll = recent.Look(r.Time, activityIn(r, by)...); !readAll {
 			break
 		}
@@ -133,7 +134,7 @@ func (d *UserActivity) findRecords(ctx context.Context, log Log, partition int, 
 			return err
 		}
 		if isCreator = isCreation; by(made.User) {
-			recent.Look(made.Time, activityItem{hasText: made.Kind == KindCreated && made.Content != ""})
+			recent.Look(made.Time, activityItem{hasText: made.Kind == roomlog.KindCreated && made.Content != ""})
 		}
 	}
 	reacted := map[comms.Reaction]bool{}
@@ -166,7 +167,7 @@ type activityItem struct {
 }
 
 // activityIn returns one item if the record is by or about one of the users, and nil otherwise.
-func activityIn(r *Record, by func(user string) bool) []activityItem {
+func activityIn(r *roomlog.Record, by func(user string) bool) []activityItem {
 	if to, reacts := r.Reaction(); reacts {
 		if to.Of = cmp.Or(to.Of, r.User); by(to.Of) {
 			return []activityItem{{seq: r.Seq, reaction: to}}
@@ -176,7 +177,7 @@ func activityIn(r *Record, by func(user string) bool) []activityItem {
 	if _, hasText := r.Text(); hasText && !r.IsDeleted() && by(r.User) {
 		return []activityItem{{seq: r.Seq, hasText: true}}
 	}
-	if r.quotes(by) {
+	if quotes(r, by) {
 		return []activityItem{{seq: r.Seq, isReport: true}}
 	}
 	return nil

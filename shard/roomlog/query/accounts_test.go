@@ -1,4 +1,4 @@
-package roomlog_test
+package query_test
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
+	"positivity-exchange/shard/roomlog/query"
 )
 
 // readsFail is a log that answers so many reads, and no more.
@@ -42,17 +43,17 @@ func TestNamesAreNeverForgotten(t *testing.T) {
 		}
 		return log
 	}
-	if err := roomlog.ReadAccounts(ctx, store(1, "ada", "bob"), 0, known); err != nil {
+	if err := query.ReadAccounts(ctx, store(1, "ada", "bob"), 0, known); err != nil {
 		t.Fatal(err)
 	}
 	lost := store(2, "ada")
 	for after := range 3 {
-		err := roomlog.ReadAccounts(ctx, &readsFail{lost, after}, 0, known)
+		err := query.ReadAccounts(ctx, &readsFail{lost, after}, 0, known)
 		if _, taken := known.Check("ada", ""); taken == nil || !errors.Is(err, roomlog.ErrRefused) {
 			t.Errorf("after %d reads that fail with %v, anybody may use ada's name", after, err)
 		}
 	}
-	if err := roomlog.ReadAccounts(ctx, lost, 0, known); err != nil {
+	if err := query.ReadAccounts(ctx, lost, 0, known); err != nil {
 		t.Fatal(err)
 	}
 	if all := known.All(); len(all) != 1 || all[0].Name != "ada" || known.LastApplied() != (comms.Position{Seq: 1, Epoch: 2}) {

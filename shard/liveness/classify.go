@@ -1,0 +1,14 @@
+package liveness
+
+// Classify reports whether an owner is gone and whether it is stalled. It is gone if gossip considers it dead,
+// and it is silent in the heartbeat registry or missing from it. It is stalled, and thus unresponsive, if its
+// heartbeat has stopped.
+//
+// alive is gossip's view. listed means that the owner is in the registry. silent means that its heartbeat did not
+// change while one of this process's succeeded. still means only that it did not change.
+func Classify(alive, listed, silent, still bool) (gone, stalled bool) {
+	if !listed {
+		return !alive, !alive
+	}
+	return !alive && silent, still
+}

@@ -1,0 +1,13 @@
+// Package liveness writes a process's heartbeats to the heartbeat registry in storage, and determines which other
+// processes are gone. It does not decide which shard owns a partition; package ownership does that with its results.
+// Start with monitor.go.
+//
+// A process is gone if gossip considers it dead and its heartbeat has stopped. Neither is enough alone: gossip fails
+// when the network between nodes does, and heartbeats fail when storage does. Classify is that rule as a pure
+// function, which the model in the tests of package ownership calls.
+//
+// The registry has three other uses. It keeps node names unique (Monitor.Register), shows whether a node uses the same
+// storage (storecheck.go), and carries requests for partitions between shards that cannot reach each other (wants.go).
+//
+// The package starts no goroutines. The caller runs Monitor.Run.
+package liveness

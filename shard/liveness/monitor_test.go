@@ -1,0 +1,125 @@
+package liveness
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/memlog"
+)
+
+// counted is a log that counts how often the roll is read.
+type counted struct {
+	roomlog.Log
+	reads int
+}
+
+func (l *counted) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+	l.reads++
+	return l.Log.Entries(ctx)
+}
+
+// TestGoneDoesNotReadTheRollForALivingBoot: a router asks several times a second whether a
+// shard is gone that it has sent a client to and that the table does not name any more.
+func TestGoneDoesNotReadTheRollForALivingBoot(t *testing.T) {
+	log := &counted{Log: memlog.NewStore().Open()}
+	c := NewMonitor(log, roomlog.Process{Name: "r1", Boot: "1"}, Options{Alive: func(boot string) bool { return boot == "2" }})
+	if c.Gone("2") || log.reads != 0 {
+		t.Errorf("one that gossip has alive: the roll was read %d times", log.reads)
+	}
+	if !c.Gone("3") || log.reads != 1 {
+		t.Errorf("one that is nowhere: the roll was read %d times", log.reads)
+	}
+}
+
+// TestShardThatHasLeftIsNotMissed, although its process ends before the roll is read again.
+func TestShardThatHasLeftIsNotMissed(t *testing.T) {
+	ended := roomlog.ThisProcess()
+	ended.PID = 1<<22 + 1 // above the highest that Linux gives
+	if known, gone := roomlog.ProcessGone(ended); !known || !gone {
+		t.Skip("this system does not tell which processes have ended")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		store := memlog.NewStore()
+		for _, name := range []string{"drained", "killed"} {
+			shard := NewMonitor(store.Open(), roomlog.Process{Name: name, Boot: name, Role: roleShard, OS: ended}, Options{})
+			if err := shard.Register(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		router := NewMonitor(store.Open(), roomlog.Process{Name: "r1", Boot: "1"}, Options{})
+		router.readRegistry(t.Context()) //nolint:errcheck // it is in memory
+		if err := store.Open().Deregister(t.Context(), "drained"); err != nil {
+			t.Fatal(err)
+		}
+		if missed := router.SilentShards(); slices.Contains(missed, "drained") {
+			t.Errorf("at once %v are missed", missed)
+		}
+		time.Sleep(silenceTimeout)
+		router.readRegistry(t.Context()) //nolint:errcheck // the same
+		if missed := router.SilentShards(); !slices.Equal(missed, []string{"killed"}) {
+			t.Errorf("later %v are missed", missed)
+		}
+	})
+}
+
+// TestFrozenWhileReadingTheRoll: what was read before a shard stood still says
+// nothing of the time after it.
+func TestFrozenWhileReadingTheRoll(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		a := w.start("a")
+		time.Sleep(HeartbeatInterval / 4) // not in step
+		b := w.start("b")
+		a.lose(b)
+		membershiptest.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
+		// b is late once, so that a's last heartbeat is newer than b's.
+		b.registry.stall.Store(true)
+		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
+			seen, _ := a.monitor.heartbeats.of(b.self.Boot)
+			return a.monitor.LastBeat().At.After(seen.changedAt)
+		})
+		wake := make(chan struct{})
+		a.registry.frozen.Store(&wake)
+		gone := make(chan bool)
+		go func() { gone <- a.monitor.Gone(b.self.Boot) }()
+		synctest.Wait()
+		b.registry.stall.Store(false)
+		time.Sleep(5 * time.Second) // b beats on
+		a.registry.frozen.Store(nil)
+		close(wake)
+		if <-gone {
+			t.Error("a takes b for gone, which beat all the time")
+		}
+	})
+}
+
+// TestNoHeartbeatFollowsTheStrike: a member that has left in order has not lost
+// its name, though its entry is not on the roll any more; and a heartbeat that
+// was under way must not put the entry back.
+func TestNoHeartbeatFollowsTheStrike(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		a := w.start("a")
+		goOn := make(chan struct{})
+		a.registry.slow.Store(&goOn)
+		time.Sleep(2 * HeartbeatInterval) // a heartbeat is under way, and stands
+		struck := make(chan error)
+		go func() { struck <- a.monitor.Deregister(t.Context()) }()
+		time.Sleep(HeartbeatInterval)
+		close(goOn)
+		if err := <-struck; err != nil {
+			t.Fatal(err)
+		}
+		select {
+		case <-a.monitorEnded:
+			t.Errorf("the monitor ended with %v after the strike", a.err)
+		case <-time.After(5 * HeartbeatInterval):
+		}
+		if entries, err := a.log.Entries(t.Context()); err != nil || len(entries) != 0 {
+			t.Errorf("on the roll after the strike: %v, %v", entries, err)
+		}
+	})
+}

@@ -1,0 +1,162 @@
+package liveness
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"go.uber.org/goleak"
+
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/memlog"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// world is a set of monitors that share one store.
+type world struct {
+	t     *testing.T
+	store *memlog.Store
+	nodes map[string]*node
+}
+
+// node is one monitor with its storage connection and its view of gossip.
+type node struct {
+	self     roomlog.Process
+	log      *memlog.Log
+	registry *stalled // wraps log for the monitor
+	monitor  *Monitor
+
+	cancel       context.CancelFunc // nil unless the monitor was started
+	monitorEnded chan struct{}
+	err          error // result of Run, once monitorEnded is closed
+
+	mu    sync.Mutex
+	dead  map[string]bool // boot IDs that its gossip considers dead
+	words []string        // lines that it logged
+}
+
+// inBubble runs f on virtual time, and then stops the nodes.
+func inBubble(t *testing.T, f func(*testing.T, *world)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t, store: memlog.NewStore(), nodes: map[string]*node{}}
+		defer func() {
+			for _, n := range w.nodes {
+				if n.cancel != nil {
+					n.stop()
+				}
+			}
+		}()
+		f(t, w)
+	})
+}
+
+// boot creates a node that is neither registered nor running.
+func (w *world) boot(name string) *node {
+	n := &node{log: w.store.Open(), dead: map[string]bool{}}
+	n.self = roomlog.Process{Name: name, Boot: membership.NewBoot() + name, Role: roleShard, Client: name + ":1", Alone: true}
+	n.registry = &stalled{Log: n.log, process: n.self}
+	n.monitor = NewMonitor(n.registry, n.self, Options{Logger: slog.New(slog.NewTextHandler(n, nil)), Alive: n.alive})
+	w.nodes[name] = n
+	return n
+}
+
+// start creates, registers and runs a node.
+func (w *world) start(name string) *node {
+	w.t.Helper()
+	n := w.boot(name)
+	if err := n.monitor.Register(w.t.Context()); err != nil {
+		w.t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	n.cancel, n.monitorEnded = cancel, make(chan struct{})
+	go func() {
+		defer close(n.monitorEnded)
+		n.err = n.monitor.Run(ctx)
+	}()
+	return n
+}
+
+// stop ends the node as a kill does, without deregistering it.
+func (n *node) stop() {
+	n.cancel()
+	<-n.monitorEnded
+}
+
+// lose makes n's gossip consider other dead.
+func (n *node) lose(other *node) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.dead[other.self.Boot] = true
+}
+
+func (n *node) alive(boot string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return !n.dead[boot]
+}
+
+// Write takes a line of the node's log.
+func (n *node) Write(line []byte) (int, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.words = append(n.words, string(line))
+	return len(line), nil
+}
+
+// said lists what the node logged at a level.
+func (n *node) said(level slog.Level) (lines []string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, line := range n.words {
+		if strings.Contains(line, "level="+level.String()+" ") {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// stalled is a log that takes no heartbeats while everything else works, or
+// whose reads of the roll end long after they read.
+type stalled struct {
+	roomlog.Log
+	process roomlog.Process
+	stall   atomic.Bool
+	slow    atomic.Pointer[chan struct{}] // a heartbeat, having read the roll, writes its entry when this is closed
+	frozen  atomic.Pointer[chan struct{}]
+}
+
+func (s *stalled) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
+	if s.stall.Load() {
+		return nil, roomlog.ErrRefused
+	}
+	if goOn := s.slow.Load(); goOn != nil {
+		entries, err := s.Log.Beat(ctx, boot, wants)
+		if err != nil {
+			return nil, err
+		}
+		<-*goOn
+		return entries, s.Log.Register(ctx, s.process)
+	}
+	entries, err := s.Log.Beat(ctx, boot, wants)
+	s.freeze()
+	return entries, err
+}
+
+func (s *stalled) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+	entries, err := s.Log.Entries(ctx)
+	s.freeze()
+	return entries, err
+}
+
+// freeze stands still between a read and its end.
+func (s *stalled) freeze() {
+	if wake := s.frozen.Load(); wake != nil {
+		<-*wake
+	}
+}

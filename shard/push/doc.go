@@ -1,0 +1,11 @@
+// Package push sends push notifications for messages that users have not seen. It does not decide who receives them
+// or which shard queues them; package shard does that. Start with queue.go.
+//
+// A Queue holds one user's messages, and drops them when the user is active in a client. Whatever remains after a
+// delay is combined into one Notification. A Poster posts it to the user's topic URL, if the host is among
+// the Hosts that the operators allow.
+//
+// Delivery is at most once. A Queue is kept only in memory, and a message taken from it, to post it or to forward it to
+// another shard, gets one attempt. A notification is retried only if it certainly was not delivered: the server rate
+// limited it, or it was never posted.
+package push

@@ -1,0 +1,91 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/shard/roomlog"
+)
+
+// RedactAccountEntries returns replacements, made by WithoutEntry, for up to most records of accounts.Room that still
+// contain an account entry of the deleted user name.
+func RedactAccountEntries(ctx context.Context, log roomlog.Log, partition int, name string, most int) (former []roomlog.Record, err error) {
+	for r, err := range roomlog.EachRecord(ctx, log, partition, accounts.Room, 1) {
+		if err != nil || len(former) == most {
+			return former, err
+		}
+		if entry, ok := r.Name(); ok && entry.Key == name && !accounts.IsTombstone(entry) {
+			former = append(former, r.WithoutEntry())
+		}
+	}
+	return former, nil
+}
+
+// ReadAudit returns the newest audit entries with a sequence below before, oldest first; before 0 means no bound.
+// partition must be that of accounts.Room. An action in a room appears once if it was done or its outcome is unknown.
+func ReadAudit(ctx context.Context, log roomlog.Log, partition int, before uint64, limit int) (acts []comms.Act, err error) {
+	if before == 0 {
+		before = comms.MaxSeq
+	}
+	notes, err := newNoteFilter(ctx, log, partition, before)
+	if err != nil {
+		return nil, err
+	}
+	for r, err := range roomlog.EachRecordBackward(ctx, log, partition, accounts.Room, before) {
+		if errors.Is(err, roomlog.ErrNoRoom) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		if act, ok := r.AuditEntry(); ok && notes.shows(r) {
+			acts = append(acts, act)
+		}
+		if len(acts) == limit {
+			break
+		}
+	}
+	slices.Reverse(acts)
+	return acts, nil
+}
+
+// noteWindow is how long after its first note an action can have another, in milliseconds. It is generous, because the
+// notes may be dated by different shards.
+const noteWindow = 10 * 60 * 1000
+
+// noteFilter selects the last note of each action while accounts.Room is read backwards.
+type noteFilter map[string]bool // IDs of the actions that have a later note
+
+// newNoteFilter returns the filter for a page of the audit log that ends before a sequence. An action's last note may be
+// on the next page, so it reads ahead.
+func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before uint64) (noteFilter, error) {
+	f := noteFilter{}
+	if before >= comms.MaxSeq {
+		return f, nil
+	}
+	var until int64
+	for r, err := range roomlog.EachRecord(ctx, log, partition, accounts.Room, before) {
+		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
+			return nil, err
+		}
+		if err != nil || until != 0 && r.Time > until {
+			break
+		}
+		until = cmp.Or(until, r.Time+noteWindow)
+		f.shows(r)
+	}
+	return f, nil
+}
+
+// shows reports whether the audit log lists a record. It omits actions that were not done, and notes that a later one
+// supersedes.
+func (f noteFilter) shows(r *roomlog.Record) bool {
+	id, outcome := r.Note()
+	superseded := id != "" && f[id]
+	f[id] = true
+	return !superseded && outcome != roomlog.OutcomeNone
+}
