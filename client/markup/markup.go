@@ -1,6 +1,6 @@
 // Package markup parses the formatting in messages: *bold*, `code`, fenced code blocks and URLs. It also sanitizes
-// untrusted text. It does not render anything; the terminal client and the router's web pages do. Start with Parse in
-// markup.go.
+// untrusted text and expands :name: emoji codes. It does not render anything; the terminal client and the router's web
+// pages do. Start with Parse in markup.go.
 package markup
 
 import (

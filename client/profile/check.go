@@ -11,7 +11,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 )
 
@@ -69,9 +69,9 @@ func (f configFile) checkType(value, sample any, setting ...string) error {
 
 // checkValues rejects invalid values, normalizes room names and parses the quiet hours.
 func (c *Config) checkValues() error {
-	c.Room = state.RoomName(c.Room)
+	c.Room = syntax.RoomName(c.Room)
 	for name, p := range c.Profiles {
-		p.Room = state.RoomName(p.Room)
+		p.Room = syntax.RoomName(p.Room)
 		c.Profiles[name] = p
 		if err := c.checkProfiled(p, "profiles", name); err != nil {
 			return err

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"positivity-exchange/resources/textfile"
-
 	"github.com/BurntSushi/toml"
+
+	"positivity-exchange/resources/textfile"
 )
 
 // Config is the content of the configuration file.

@@ -12,9 +12,9 @@ import (
 	"strconv"
 	"strings"
 
-	"positivity-exchange/resources/textfile"
-
 	"github.com/BurntSushi/toml"
+
+	"positivity-exchange/resources/textfile"
 )
 
 // Setting is a top-level setting that can be changed while the client is running.

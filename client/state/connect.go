@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/comms"
 )
 
@@ -15,8 +16,8 @@ const (
 
 // Connect is the state of the login form.
 type Connect struct {
-	Name   Input // user name, device code, or both; see Who
-	Router Input // router addresses, which the form calls servers
+	Name   lineedit.Input // user name, device code, or both; see Who
+	Router lineedit.Input // router addresses, which the form calls servers
 
 	Field int    // the focused field
 	Error string // why the last login failed, if it did
@@ -26,7 +27,7 @@ type Connect struct {
 }
 
 // Input returns the focused field.
-func (c *Connect) Input() *Input { return [...]*Input{&c.Name, &c.Router}[c.Field] }
+func (c *Connect) Input() *lineedit.Input { return [...]*lineedit.Input{&c.Name, &c.Router}[c.Field] }
 
 // GoTo focuses a field and selects its text, so that typing replaces the previous or rejected value.
 func (c *Connect) GoTo(field int) {

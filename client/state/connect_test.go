@@ -1,6 +1,10 @@
 package state
 
-import "testing"
+import (
+	"testing"
+
+	"positivity-exchange/client/internal/lineedit"
+)
 
 // TestWhoIsTyped: a name, a device code after it, or a code alone once a name was refused. No code becomes a name.
 func TestWhoIsTyped(t *testing.T) {
@@ -18,7 +22,7 @@ func TestWhoIsTyped(t *testing.T) {
 		"ada k7m2-9qxe-hz3":   {refused: "a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t"},
 		"a.d":                 {refused: `"a.d" is no user name; use 1 to 32 of a-z, 0-9 and '-'`},
 	} {
-		page := Connect{Name: NewInput(typed), Taken: c.taken}
+		page := Connect{Name: lineedit.NewInput(typed), Taken: c.taken}
 		name, code, err := page.Who()
 		refused := ""
 		if err != nil {

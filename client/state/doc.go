@@ -1,11 +1,11 @@
 // Package state is the terminal client's model: rooms, messages, drafts, unread
-// counts and unsent messages. It also has the slash commands and the line editor.
+// counts and unsent messages.
 // Its functions are pure: they take a State and return a modified copy. The
 // package does no drawing, networking or file access, and has no clock;
 // client/tui does all that, and sets State.Now. Read state.go first, then apply.go.
 //
-// When the user types "hello" and presses Enter, client/tui calls Run with the
-// line. It is not a command, so Run calls Program.Post. The front end passes the
+// When the user types "hello" and presses Enter, client/tui passes the line to
+// command.Run. It is not a command, so Run calls Post. The front end passes the
 // message to its session and calls State.Posted, which adds a Line marked Queued
 // to Room.Waiting. Later the session emits a client.Message with the same ID, and
 // State.Apply moves the line to the room's Lines, marked Stored. If the client
@@ -15,6 +15,6 @@
 // The package starts no goroutines. A State is a value that may be read anywhere,
 // but only one goroutine may derive new states from it; see State.
 //
-// To add a command, add an entry to CommandGroups. To add a record kind, validate
-// its text in CheckText and format it in Line.DisplayText.
+// To add a record kind, validate its text in CheckText and format it in
+// Line.DisplayText.
 package state

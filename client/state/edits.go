@@ -2,8 +2,6 @@ package state
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 
 	"positivity-exchange/comms"
 )
@@ -91,25 +89,14 @@ func (s State) SelectedMessage() (l Line, ok bool) {
 // CanChange reports whether the user can edit and delete the line. Messages sent as a guest cannot be changed.
 func (l Line) CanChange() bool { return l.Mine && l.Own && l.IsMessage() }
 
-// cutNumber splits a leading message number, as in "#1234 text", from a command's arguments. seq is 0 if there is
-// none.
-func cutNumber(args string) (seq uint64, text string) {
-	first, text, _ := strings.Cut(args, " ")
-	number, _ := strings.CutPrefix(first, "#")
-	if seq, err := strconv.ParseUint(number, 10, 64); err == nil && number != first && seq <= comms.MaxSeq {
-		return seq, strings.TrimSpace(text)
-	}
-	return 0, args
-}
-
 // MissesAfter reports whether any records after seq are not loaded yet.
 func (c *Conversation) MissesAfter(seq uint64) bool {
 	_, to, hole := c.Hole()
 	return hole && to > seq
 }
 
-// ownMessage returns the user's newest message, if it is loaded.
-func (c *Conversation) ownMessage() (l Line, ok bool) {
+// OwnMessage returns the user's newest message, if it is loaded.
+func (c *Conversation) OwnMessage() (l Line, ok bool) {
 	if i := c.index(c.Own); c.Own > 0 && i >= 0 {
 		return c.Lines[i], true
 	}

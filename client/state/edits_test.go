@@ -1,12 +1,12 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/comms"
 )
 
@@ -186,12 +186,12 @@ func TestOldInputsAreForgotten(t *testing.T) {
 // TestNothingBringsADeletedTextBack into a line, in whichever room.
 func TestNothingBringsADeletedTextBack(t *testing.T) {
 	deletion := changed("ada", comms.DeletionOf(1), 2)
-	s := in("go").Edit(func(in Input) Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(said("go", "ada", "a password", 1))
-	sent := s.Edit(func(in Input) Input { return in.Set("") }).Apply(deletion)
-	for what, in := range map[string]Input{
+	s := in("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(said("go", "ada", "a password", 1))
+	sent := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }).Apply(deletion)
+	for what, in := range map[string]lineedit.Input{
 		"undo":                 sent.Current().Draft.Undo(),
-		"what was cut":         sent.Edit(Input.Yank).Current().Draft,
-		"a line that was sent": s.Edit(func(in Input) Input { return in.Set("tea?").Recall(s.Inputs(), 1) }).Apply(deletion).Current().Draft,
+		"what was cut":         sent.Edit(lineedit.Input.Yank).Current().Draft,
+		"a line that was sent": s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?").Recall(s.Inputs(), 1) }).Apply(deletion).Current().Draft,
 	} {
 		if strings.Contains(in.String(), "password") {
 			t.Errorf("%s: %q", what, in.String())
@@ -207,36 +207,6 @@ func TestCommandsThatHaveSentAChangedTextAreForgotten(t *testing.T) {
 	}
 	if s = s.Apply(changed("ada", comms.DeletionOf(1), 2)); !slices.Equal(s.Inputs(), []string{"/msg #go tea", "/list a"}) {
 		t.Errorf("the inputs are %q", s.Inputs())
-	}
-}
-
-// TestWhatWaitsIsNotTakenBack by /delete, which would delete what was said before it.
-func TestWhatWaitsIsNotTakenBack(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
-	for typed, does := range map[string]bool{"/delete": false, "/edit coffee": false, "/delete #1": true} {
-		c := &changer{st: s}
-		if got := Run(c, typed); got != does {
-			t.Errorf("%s: %v, %q, %+v", typed, got, c.said, c.fact)
-		}
-	}
-}
-
-// TestWhatIsMissingMayBeMeant by a command without a number: then it changes and answers nothing.
-func TestWhatIsMissingMayBeMeant(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
-	missing := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 4}})
-	below := missing.Apply(said("go", "ada", "OK, at 5", 5)).Apply(said("go", "bob", "ada: thanks", 6))
-	for typed, number := range map[string]string{"/edit the meeting": "/edit #2 the meeting", "/delete": "/delete #2", "/answer yes": "/answer #1 yes"} {
-		for _, c := range []struct {
-			st    State
-			typed string
-			does  bool
-		}{{s, typed, true}, {missing, typed, false}, {missing, number, true}, {below, typed, true}} {
-			p := &poster{changer: changer{st: c.st}}
-			if did := Run(p, c.typed); did != c.does || did != (p.said == "") {
-				t.Errorf("%s, %d of %d loaded: %v, %q", c.typed, len(c.st.Current().Lines), c.st.Current().Last, did, p.said)
-			}
-		}
 	}
 }
 
@@ -289,9 +259,9 @@ func TestNothingIsShownThatMayBeDeleted(t *testing.T) {
 
 // TestDraftsForgetAChangedText: the command that edits a message has the text that it had.
 func TestDraftsForgetAChangedText(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "a password", 1)).Edit(func(in Input) Input { return in.Set("tea?") })
+	s := in("go").Apply(said("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
 	for typed, want := range map[string]string{"/edit #1 a password": "tea?", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
-		draft := s.Edit(func(in Input) Input { return in.Command(typed) }).Apply(changed("ada", comms.DeletionOf(1), 2)).Current().Draft
+		draft := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(typed) }).Apply(changed("ada", comms.DeletionOf(1), 2)).Current().Draft
 		if got := draft.String(); got != want || want == "tea?" && draft.Undo().String() != want {
 			t.Errorf("%s becomes %q, want %q; undo makes it %q", typed, got, want, draft.Undo().String())
 		}
@@ -306,50 +276,5 @@ func TestLinesOlderThanALargeHoleAreDropped(t *testing.T) {
 		if got := len(s.Current().Lines); got != want {
 			t.Errorf("%d records are missing: %d lines, want %d", missing, got, want)
 		}
-	}
-}
-
-// changer is a Program that notes which fact it is to set.
-type changer struct {
-	Program
-	st   State
-	fact comms.Fact
-	said string
-}
-
-func (c *changer) State() State                                                 { return c.st }
-func (c *changer) Has(Need, string) bool                                        { return true }
-func (c *changer) Say(format string, args ...any)                               { c.said = fmt.Sprintf(format, args...) }
-func (c *changer) SetFact(_ string, fact comms.Fact, _ string, _ ...comms.Fact) { c.fact = fact }
-
-func TestEditAndDeleteTheLastMessage(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "one", 1)).Apply(said("go", "ada", "two", 2)).Apply(said("go", "bob", "three", 3))
-	edited := s.Apply(changed("ada", comms.ChangeOf(2, "zwei"), 4))
-	deleted := edited.Apply(changed("ada", comms.ChangeOf(2, ""), 5))
-	for _, c := range []struct {
-		st   State
-		line string
-		want comms.Fact // zero: refused
-	}{
-		{s, "/edit dos", comms.ChangeOf(2, "dos")},
-		{s, "/delete", comms.ChangeOf(2, "")},
-		{s, "/edit #1 uno", comms.ChangeOf(1, "uno")},
-		{s, "/edit #one is wrong", comms.ChangeOf(2, "#one is wrong")},
-		{s, "/delete #1", comms.ChangeOf(1, "")},
-		{s, "/edit #1", comms.Fact{}},
-		{edited, "/edit deux", comms.ChangeOf(2, "deux")},
-		{deleted, "/delete", comms.ChangeOf(1, "")},
-		{deleted.Apply(changed("ada", comms.ChangeOf(1, ""), 6)), "/delete", comms.Fact{}},
-		{in("go"), "/edit x", comms.Fact{}},
-		{s, "/edit", comms.Fact{}},
-		{s, "/delete two", comms.Fact{}},
-	} {
-		p := &changer{st: c.st}
-		if done := Run(p, c.line); p.fact != c.want || done != (c.want.Key != "") || done != (p.said == "") {
-			t.Errorf("%s: %v, %+v, %q; want %+v", c.line, done, p.fact, p.said, c.want)
-		}
-	}
-	if got := completeEdit(edited, ""); !slices.Equal(got, []string{"#2 zwei"}) {
-		t.Errorf("/edit is completed with %q", got)
 	}
 }

@@ -1,10 +1,10 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 )
 
@@ -104,7 +104,7 @@ func (s State) linkInput(room string, rec comms.Record) State {
 		seqs, text = []uint64{rec.Seq}, Line{Record: rec}.Text()
 	}
 	for i, line := range slices.Backward(s.Sent) {
-		if line.Message == (SentMessage{}) && typedText(line.Text) == text {
+		if line.Message == (SentMessage{}) && syntax.TypedText(line.Text) == text {
 			s.Sent = slices.Clone(s.Sent)
 			s.Sent[i].Message = SentMessage{room, seqs[0]}
 			break
@@ -140,7 +140,7 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 			}
 			for _, line := range s.Sent {
 				if line.Message == (SentMessage{room, seq}) {
-					former[typedText(line.Text)] = true
+					former[syntax.TypedText(line.Text)] = true
 				}
 			}
 		}
@@ -150,9 +150,9 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 	if len(former) == 0 {
 		return s
 	}
-	isFormer := func(typed string) bool { return former[typedText(typed)] }
+	isFormer := func(typed string) bool { return former[syntax.TypedText(typed)] }
 	for _, r := range s.Rooms {
-		s = s.Update(r.Name, func(r *Room) { r.Draft = r.Draft.without(isFormer) })
+		s = s.Update(r.Name, func(r *Room) { r.Draft = r.Draft.Without(isFormer, isEditCommand) })
 	}
 	for text := range former {
 		if strings.Contains(text, s.Killed) {
@@ -162,15 +162,8 @@ func (s State) forgetInputs(room string, records ...comms.Record) State {
 	return s.filterInputs(func(line SentLine) bool { return !isFormer(line.Text) })
 }
 
-// typedText returns the message text that an input line posts, or sets by editing.
-func typedText(typed string) string {
-	line, err := Parse(typed)
-	if err != nil {
-		return ""
-	}
-	_, text := cutNumber(line.Args)
-	if line.Command == "msg" && line.Room == "" { // A direct message: skip the recipient.
-		_, text, _ = strings.Cut(line.Args, " ")
-	}
-	return newMessage("", cmp.Or(line.Text, text)).Content
+// isEditCommand reports whether an input line is an /edit command, which holds a copy of a message.
+func isEditCommand(typed string) bool {
+	line, _ := syntax.Parse(typed)
+	return line.Command == "edit"
 }

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -52,32 +51,12 @@ func (s State) LeaveUnread(room string, mark comms.Mark) State {
 	})
 }
 
-// lastOfOthers returns the sequence number of the newest loaded message by another user, or 0.
-func (s State) lastOfOthers(r *Room) uint64 {
+// LastOfOthers returns the sequence number of the newest loaded message by another user, or 0.
+func (s State) LastOfOthers(r *Room) uint64 {
 	for _, l := range slices.Backward(r.Lines) {
 		if !l.Mine && l.IsMessage() && !s.Personal.Hides(l) {
 			return l.Seq
 		}
 	}
 	return 0
-}
-
-// runUnread implements /unread. It marks the active room as unread from the given message, or else the selected or
-// newest one.
-func runUnread(p Screen, args string) bool {
-	s := p.State()
-	seq, rest := cutNumber(args)
-	seq = cmp.Or(seq, s.Chosen, s.lastOfOthers(s.Current()))
-	mark, ok := s.UnreadFrom(seq)
-	switch {
-	case rest != "":
-		p.Say("/unread takes the number of a message, as in /unread #1234, or nothing")
-	case seq == 0 || !ok:
-		p.Say("nobody else has said anything from there on")
-	default:
-		p.LeaveUnread(comms.Marks{s.Active: mark})
-		p.Say("unread from there on, until you come back to %s", s.Label(s.Active))
-		return true
-	}
-	return false
 }

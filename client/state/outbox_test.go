@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 )
 
 func TestMarksEndAtStoredOrFailed(t *testing.T) {
@@ -67,7 +68,7 @@ func TestOneMarkSaysThatAllIsStored(t *testing.T) {
 
 func TestSavedStateComesBack(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
-	s = s.Update("go", func(r *Room) { r.Draft, r.Level = NewInput("dra\nft"), NotifyMentions })
+	s = s.Update("go", func(r *Room) { r.Draft, r.Level = lineedit.NewInput("dra\nft"), NotifyMentions })
 	s = s.Posted(client.Pending{Room: "go", ID: "id-1", Content: "unsent"}).Remember("/join tea")
 	saved := s.Save()
 	back := State{Now: noon}.Restore(saved)

@@ -1,12 +1,12 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/comms"
 )
 
@@ -19,7 +19,7 @@ func TestWhoIsPutOutKeepsNothing(t *testing.T) {
 	s = s.Apply(client.Message{Room: board, Record: comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Content: "a secret"}})
 	s = s.Remember("sent to go").Remember("/msg #" + board + " sent to the board").Remember("sent to the board")
 	s.Sent[0].Room, s.Sent[1].Room = "go", "go"
-	s = s.Posted(client.Pending{Room: board, ID: "x.1", Content: "unsent"}).Edit(func(in Input) Input { return in.Insert("a draft") })
+	s = s.Posted(client.Pending{Room: board, ID: "x.1", Content: "unsent"}).Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a draft") })
 	s = s.Evict(board)
 	if s.Room(board) != nil || s.Active != "go" || !slices.Equal(s.Inputs(), []string{"sent to go"}) {
 		t.Errorf("in %s, with %q, %+v", s.Active, s.Inputs(), s.Room(board))
@@ -37,83 +37,6 @@ func TestWhoIsPutOutKeepsNoShortNames(t *testing.T) {
 	}
 	if s = s.Evict(board); !slices.Equal(s.Inputs(), []string{"/msg #go tea", "the board is full", "/msg bob board"}) {
 		t.Errorf("kept is %q", s.Inputs())
-	}
-}
-
-// typist is a Program that notes the rooms that it opens and the people that it invites.
-type typist struct {
-	Program
-	state State
-	did   string
-}
-
-func (p *typist) State() State                 { return p.state }
-func (p *typist) Has(Need, string) bool        { return true }
-func (p *typist) Say(text string, args ...any) { p.did += " says " + fmt.Sprintf(text, args...) }
-func (p *typist) Open(room string) bool        { p.did += " opens " + room; return true }
-func (p *typist) Invite(user, _ string)        { p.did += " invites " + user }
-
-// TestAPrivateRoomIsNamedAsItIsShown, unless there is an open one of that name.
-func TestAPrivateRoomIsNamedAsItIsShown(t *testing.T) {
-	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
-	for _, c := range []struct {
-		typed, want string
-		state       State
-	}{
-		{"/join board", " opens " + board, s},
-		{"/join #board", " opens " + board, s},
-		{"/join boar", " opens boar", s},
-		{"/join board", " opens board", s.Apply(client.Joined{Room: "board"})},
-		{"/invite bob @mia,eve", " invites bob invites mia invites eve", s},
-		{"/invite bob Mia!", ` says "Mia!" is no user name; use 1 to 32 of a-z, 0-9 and '-'`, s},
-		{"/ban", " says /ban takes somebody's name", s},
-		{"/ban bob", " says this is between the two of you; /ignore bob and you hear nothing more", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
-		{"/invite", " says /invite takes the names of those who are to come in", s},
-	} {
-		p := &typist{state: c.state}
-		if Run(p, c.typed); p.did != c.want {
-			t.Errorf("%s:%s, not%s", c.typed, p.did, c.want)
-		}
-	}
-}
-
-// TestAPrivateRoomIsCompletedAsItIsShown: its whole name is for nobody to read.
-func TestAPrivateRoomIsCompletedAsItIsShown(t *testing.T) {
-	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board)
-	for typed, want := range map[string]string{
-		"/part b": "/part board", "/msg #b": "/msg #board ", "see #b": "see #board ", "/part a": "/part ada+bob", "see #a": "see #a",
-	} {
-		if got := s.Complete(NewInput(typed), 1).String(); got != want {
-			t.Errorf("%q becomes %q, not %q", typed, got, want)
-		}
-	}
-}
-
-// TestAnotherRoomDoesNotPassForAPrivateOne of the same title, which anybody can make: what is typed goes
-// to the room that the user is in, and the private one has its whole name.
-func TestAnotherRoomDoesNotPassForAPrivateOne(t *testing.T) {
-	const another = "board~zzzzzzzz"
-	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Open("go")
-	listed := s.WithRooms([]comms.Room{{Name: "board"}})
-	left := listed.Leave(board)
-	invited := s.Update(another, func(*Room) {})
-	for name, c := range map[string]struct {
-		state        State
-		means, label string
-	}{
-		"alone":                            {s, board, "#board"},
-		"beside a public one":              {listed, board, "#" + board},
-		"left, beside a public one":        {left, "board", "#" + board},
-		"beside another private one":       {invited, board, "#" + board},
-		"beside a public one that is hers": {listed.Apply(client.Joined{Room: "board"}), "board", "#" + board},
-	} {
-		p := &typist{state: c.state}
-		if Run(p, "/join #board"); p.did != " opens "+c.means || c.state.Label(board) != c.label {
-			t.Errorf("%s: /join #board%s, not %s; the private one is %s, not %s", name, p.did, c.means, c.state.Label(board), c.label)
-		}
-	}
-	if listed.Label("board") != "#board" || invited.Label(another) != "#"+another || s.Label(another) != "#"+another {
-		t.Errorf("the others are %s and %s, before it is known %s", listed.Label("board"), invited.Label(another), s.Label(another))
 	}
 }
 
@@ -236,21 +159,5 @@ func TestIgnoredPeopleAreKnownBeforeTheClusterTellsThem(t *testing.T) {
 	r := *s.Room("go")
 	if r.Scroll = 5; r.Below(s.Personal) != 5 || r.Below(next) != 0 {
 		t.Errorf("%d messages are below, %d without eve's", r.Below(s.Personal), r.Below(next))
-	}
-}
-
-// TestAPrivateRoomLooksPrivate where its name stands by itself, and is found as it is typed.
-func TestAPrivateRoomLooksPrivate(t *testing.T) {
-	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "ada+bob"})
-	for room, want := range map[string]string{board: "[board]", "go": "#go", "ada+bob": "bob"} {
-		if got := s.DisplayName(room); got != want {
-			t.Errorf("%s stands as %s, want %s", room, got, want)
-		}
-	}
-	for _, query := range []string{"boa", "#bo", "#board"} {
-		s.Palette.Query = NewInput(query)
-		if found := s.Choices(); len(found) == 0 || found[0].Name != "[board]" || found[0].Room != board || !slices.Contains(found[0].Marks, strings.Index("[board]", "o")) {
-			t.Errorf("%q finds %+v", query, found)
-		}
 	}
 }

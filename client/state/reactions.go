@@ -8,6 +8,7 @@ import (
 
 	"github.com/kyokomi/emoji/v2"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
 )
 
@@ -15,9 +16,6 @@ import (
 
 // QuickEmoji lists the most common reactions, one rune each. /react accepts their 1-based positions.
 const QuickEmoji = "👍❤😂🎉👀✅"
-
-// ReactsTo is the help text for /react and the '+' key.
-const ReactsTo = "react to a message"
 
 // reaction returns the line's reaction; ok is false if it is not one.
 func (l Line) reaction() (to comms.Reaction, ok bool) {
@@ -78,8 +76,8 @@ func (s State) Reactions(l Line) (all []comms.Reactions) {
 	return all
 }
 
-// hasReacted reports whether the user has reacted to l with emoji.
-func (s State) hasReacted(l Line, emoji string) bool {
+// HasReacted reports whether the user has reacted to l with emoji.
+func (s State) HasReacted(l Line, emoji string) bool {
 	name := s.User
 	if !s.Owned[name] {
 		name += comms.GuestSign
@@ -96,7 +94,7 @@ func EmojiOf(text string) (symbol string, ok bool) {
 	if symbol, ok = comms.ParseEmoji(emoji.CodeMap()[":"+strings.Trim(name, ":")+":"]); ok || !strings.HasPrefix(name, ":") || len(name) < 2 {
 		return symbol, ok
 	}
-	for _, named := range completeEmoji(name) {
+	for _, named := range markup.CompleteEmoji(name) {
 		if symbol, ok = comms.ParseEmoji(named); ok {
 			return symbol, true
 		}
@@ -116,60 +114,9 @@ func EmojiName(symbol string) string {
 	return symbol
 }
 
-// runReact implements /react, which toggles the user's reaction to a message. Without an emoji, it lists the
-// reactions.
-func runReact(p Program, line Parsed) bool {
-	s := p.State()
-	seq, text := cutNumber(line.Args)
-	l, refused := s.reactTarget(seq)
-	if refused != "" {
-		p.Say("%s", refused)
-		return false
-	}
-	if text == "" {
-		return printReactions(p, l)
-	}
-	symbol, ok := EmojiOf(text)
-	if quick, place := []rune(QuickEmoji), strings.IndexAny("123456789", text); len(text) == 1 && place >= 0 && place < len(quick) {
-		symbol, ok = string(quick[place]), true
-	}
-	if !ok {
-		p.Say("%q is no emoji: type :th and Tab, or say it with /answer", text)
-		return false
-	}
-	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.hasReacted(l, symbol)}.Fact(), "")
-	return true
-}
-
-// runReport implements /report, which reports a message to the room's owners. It selects the message as /react does.
-func runReport(p Program, line Parsed) bool {
-	seq, why := cutNumber(line.Args)
-	l, refused := p.State().reactTarget(seq)
-	if refused != "" {
-		p.Say("%s", refused)
-		return false
-	}
-	p.Report(p.State().Active, l.Seq, why)
-	return true
-}
-
-// printReactions shows who has reacted to a message.
-func printReactions(p Program, l Line) bool {
-	var said []string
-	for _, one := range p.State().Reactions(l) {
-		said = append(said, one.Emoji+" "+strings.Join(one.Users, ", "))
-	}
-	if said == nil {
-		p.Say("nobody has reacted to that yet; /react takes an emoji, such as :thumbsup:")
-		return false
-	}
-	p.Tell(strings.Join(said, " · "))
-	return true
-}
-
-// reactTarget returns the message that /react refers to. If seq is 0, that is the selected message, or else the
+// ReactTarget returns the message that /react refers to. If seq is 0, that is the selected message, or else the
 // newest one by another user when the user began typing. On failure, refused is the explanation for the user.
-func (s State) reactTarget(seq uint64) (l Line, refused string) {
+func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 	r := s.Current()
 	if chosen, ok := s.SelectedMessage(); ok && seq == 0 {
 		return chosen, ""

@@ -124,8 +124,6 @@ func TestReactionsAreNoNews(t *testing.T) {
 	}
 }
 
-func (c *changer) Tell(text string) { c.said = text }
-
 // TestABriefPageLeavesNoHole, and what it leaves out is no news, also if the records around it were there before.
 func TestABriefPageLeavesNoHole(t *testing.T) {
 	room := &reactedRoom{}
@@ -149,51 +147,6 @@ func TestABriefPageLeavesNoHole(t *testing.T) {
 	}
 	if r.Scroll = 2; r.Below(s.Personal) != 1 {
 		t.Errorf("%d messages are below", r.Below(s.Personal))
-	}
-}
-
-func TestReactTakesWhatPeopleType(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reacted("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
-	s = s.WithAccounts("ada")
-	for typed, want := range map[string]string{
-		"/react :thumbs":          "m.1+👍",
-		"/react #2 :thumbsup:":    "m.2+👍",
-		"/react #1 👍🏽":            "m.1+👍",
-		"/react ❤️":               "m.1+❤",
-		"/react tada":             "m.1+🎉",
-		"/react +1":               "m.1+👍",
-		"/react 2":                "m.1+❤",
-		"/react 👀":                "m.1-👀",
-		"/+ 1":                    "m.1+👍",
-		"/react lgtm":             `"lgtm" is no emoji`,
-		"/react 7":                `"7" is no emoji`,
-		"/react :":                `":" is no emoji`,
-		"/react 👍👍":               `"👍👍" is no emoji`,
-		"/react #9 👍":             "message 9 is not loaded",
-		"/react":                  "👀 ada",
-		"/react #2":               "nobody has reacted",
-		"/react #2 :nosuchthing:": `":nosuchthing:" is no emoji`,
-	} {
-		p := &changer{st: s}
-		Run(p, typed)
-		if got := p.fact.Key + p.said; !strings.HasPrefix(got, want) {
-			t.Errorf("%s: got %q, want %q", typed, got, want)
-		}
-	}
-}
-
-func TestAReactionToALongMessageIsToItsFirstPart(t *testing.T) {
-	s := in("go")
-	for i, id := range []string{"x.1", "x.2..1of2", "x.2..2of2"} {
-		m := said("go", "bob", "text", uint64(i+1))
-		m.ID = id
-		s = s.Apply(m)
-	}
-	for _, typed := range []string{"/react 👍", "/react #3 👍", "/react #2 👍"} {
-		p := &changer{st: s}
-		if Run(p, typed); p.fact.Key != "m.2+👍" {
-			t.Errorf("%s: %q, %s", typed, p.fact.Key, p.said)
-		}
 	}
 }
 

@@ -63,25 +63,9 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 	})
 }
 
-// runAnswer implements /answer. It replies to the given message, or else to the newest one addressed to the user.
-func runAnswer(p Program, line Parsed) bool {
-	seq, text := cutNumber(line.Args)
-	original, refused := p.State().replyTarget(seq)
-	if comms.IsBlank(text) {
-		refused = "/answer takes a text"
-	}
-	if refused != "" {
-		p.Say("%s", refused)
-		return false
-	}
-	answer := newMessage(p.State().Active, text)
-	answer.Content, answer.Answers = comms.Answer{User: original.User, Seq: original.Seq}.Content(answer.Content), original.Seq
-	return p.Post(answer)
-}
-
-// replyTarget returns the message that /answer refers to; seq is 0 if no number was given. On failure, refused is the
+// ReplyTarget returns the message that /answer refers to; seq is 0 if no number was given. On failure, refused is the
 // explanation for the user.
-func (s State) replyTarget(seq uint64) (original Line, refused string) {
+func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
 	if i := r.index(seq); seq > 0 && i >= 0 {
 		return r.Lines[i], ""

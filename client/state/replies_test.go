@@ -8,77 +8,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// poster is a Program that notes what it is to post.
-type poster struct {
-	changer
-	posted client.Pending
-}
-
-func (p *poster) Post(record client.Pending) bool { p.posted = record; return true }
-
 // answering is a message that answers another.
 func answering(user, text string, seq uint64, to comms.Answer) client.Message {
 	m := said("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m
-}
-
-func TestWhatAnswerAnswers(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "ada: lunch?", 1)).Apply(said("go", "bob", "or tea", 2)).Apply(said("go", "ada", "ada is hungry", 3))
-	deleted := s.Apply(changed("bob", comms.DeletionOf(1), 4))
-	again := deleted.Apply(answering("eve", "me too", 5, comms.Answer{User: "ada", Seq: 3}))
-	private := State{User: "ada"}.Open("ada+bob").Apply(said("ada+bob", "bob", "are you there?", 1))
-	for _, c := range []struct {
-		st      State
-		line    string
-		content string // "": refused
-		answers uint64
-	}{
-		{s, "/answer yes :tea:", "bob #1: yes 🍵", 1},
-		{s, "/reply #2 yes", "bob #2: yes", 2},
-		{s, "/answer #3 indeed", "ada #3: indeed", 3},
-		{again, "/answer good", "eve #5: good", 5},
-		{private, "/answer yes", "bob #1: yes", 1},
-		{deleted, "/answer yes", "", 0},
-		{s, "/answer #9 yes", "", 0},
-		{s, "/answer #2", "", 0},
-		{s, "/answer", "", 0},
-	} {
-		p := &poster{changer: changer{st: c.st}}
-		done := Run(p, c.line)
-		if p.posted.Content != c.content || p.posted.Answers != c.answers || done != (c.content != "") || done != (p.said == "") {
-			t.Errorf("%s: %v, %q; posted is %+v", c.line, done, p.said, p.posted)
-		}
-	}
-}
-
-// TestAnAnswerIsForWhatWasSeen: what somebody says while the answer is written is not taken for it.
-func TestAnAnswerIsForWhatWasSeen(t *testing.T) {
-	write := func(s State, text string) State {
-		for _, r := range text {
-			s = s.Edit(func(in Input) Input { return in.Insert(string(r)) })
-		}
-		return s
-	}
-	asked := write(in("go"), "half a thought").Apply(said("go", "bob", "ada: lunch?", 1)).Edit(func(in Input) Input { return in.Set("") })
-	written := write(asked, "/answer yes")
-	late := written.Apply(said("go", "eve", "ada: shall I delete it all?", 2))
-	for _, c := range []struct {
-		st      State
-		line    string
-		answers uint64 // 0: refused
-	}{
-		{written, "/answer yes", 1},
-		{written.Apply(said("go", "eve", "hello", 2)), "/answer yes", 1},
-		{late, "/answer yes", 0},
-		{late, "/answer #1 yes", 1},
-		{write(late.Edit(func(in Input) Input { return in.Set("") }), "/answer no"), "/answer no", 2},
-	} {
-		p := &poster{changer: changer{st: c.st}}
-		if Run(p, c.line); p.posted.Answers != c.answers || (c.answers == 0) != (p.said != "") {
-			t.Errorf("%s, after %q: answers #%d, not #%d; %q", c.line, texts(c.st), p.posted.Answers, c.answers, p.said)
-		}
-	}
 }
 
 // TestChangesReachWhatIsAnswered, also where the message was loaded for its answer alone.

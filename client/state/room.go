@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 )
 
 // Notification levels of a room.
@@ -17,12 +18,12 @@ const (
 
 // Room is the client's state for one room. State.Update modifies a copy, never the original.
 type Room struct {
-	Name    string        // without the #
-	Place   int           // 1-based position in the room list, persisted; 0 if not one of the user's rooms
-	Level   string        // notification level; empty means NotifyAll
-	Keeps   time.Duration // retention period; 0 means forever
-	Draft   Input         // the line being written
-	Waiting []Line        // the user's unacknowledged records, oldest first
+	Name    string         // without the #
+	Place   int            // 1-based position in the room list, persisted; 0 if not one of the user's rooms
+	Level   string         // notification level; empty means NotifyAll
+	Keeps   time.Duration  // retention period; 0 means forever
+	Draft   lineedit.Input // the line being written
+	Waiting []Line         // the user's unacknowledged records, oldest first
 
 	CommandAt uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 

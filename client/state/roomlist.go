@@ -37,8 +37,8 @@ func (l RoomList) Current() *Room {
 	return &Room{}
 }
 
-// userRooms returns the user's rooms, which are those that have a Place.
-func (l RoomList) userRooms() []*Room {
+// UserRooms returns the user's rooms, which are those that have a Place.
+func (l RoomList) UserRooms() []*Room {
 	return slices.DeleteFunc(slices.Clone(l.Rooms), func(r *Room) bool { return r.Place == 0 })
 }
 
@@ -53,7 +53,7 @@ func (l RoomList) Mine() []*Room {
 
 // mine is like Mine, but ignores NewFirst.
 func (l RoomList) mine() []*Room {
-	mine, open := l.userRooms(), l.Current()
+	mine, open := l.UserRooms(), l.Current()
 	if open.Name == "" || open.Place > 0 {
 		return mine
 	}
@@ -86,7 +86,7 @@ func (l RoomList) At(i int) string {
 
 // First returns the name of the user's first room, or "" if there is none.
 func (l RoomList) First() string {
-	if taken := l.userRooms(); len(taken) > 0 {
+	if taken := l.UserRooms(); len(taken) > 0 {
 		return taken[0].Name
 	}
 	return ""

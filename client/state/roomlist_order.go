@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"slices"
-	"strconv"
 )
 
 // Empty returns an empty list with the same sort order.
@@ -30,7 +29,7 @@ func newFirst(rooms []*Room, open string) []*Room {
 // Move moves the active room to a 1-based position in the room list. Direct conversations stay after the other rooms.
 // It does nothing if the room is not one of the user's.
 func (s State) Move(to int) State {
-	list, open := s.userRooms(), s.Current()
+	list, open := s.UserRooms(), s.Current()
 	at := slices.Index(list, open)
 	if at < 0 {
 		return s
@@ -49,20 +48,6 @@ func (s State) Move(to int) State {
 		s = s.Update(name, func(r *Room) { r.Place = place })
 	}
 	return s
-}
-
-// runMove implements /move. It warns if unread rooms are sorted first, because positions then have little effect.
-func runMove(s Screen, place string) bool {
-	to, err := strconv.Atoi(place)
-	switch {
-	case err != nil || to < 1:
-		s.Say("/move takes the place that the room is to have in the list, as in /move 1")
-		return false
-	case s.State().NewFirst:
-		s.Say("rooms with something new come first; /set order own changes that")
-	}
-	s.Change(func(st State) State { return st.Move(to) })
-	return true
 }
 
 // ActivePosition returns the active room's position, as passed to Move.

@@ -8,35 +8,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestPaletteFinds(t *testing.T) {
-	s := in("general").WithRooms([]comms.Room{{Name: "rust", Description: "Crabs"}, {Name: "go"}})
-	s = s.Apply(client.Presence{Room: "general", Joined: []string{"ruslan"}}).Apply(said("go", "bob", "ada!", 1))
-	if c := s.OpenPalette().Choices(); c[0].Name != "#go" || c[0].Badge != "@1" {
-		t.Errorf("without a query: %+v", c)
-	}
-	s.Palette.Query = NewInput("rus")
-	c := s.Choices()
-	if len(c) < 2 || c[0].Name != "#rust" && c[0].Name != "ruslan" {
-		t.Errorf("rus: %+v", c)
-	}
-	s.Palette.Query = NewInput("/top")
-	if c := s.Choices(); len(c) != 1 || c[0].Name != "/topic" {
-		t.Errorf("/top: %+v", c)
-	}
-	// A kind alone asks for all of it, in its own order.
-	s = s.Apply(client.Joined{Room: "zoo-and-more"})
-	for query, want := range map[string][]string{"#": {"#general", "#zoo-and-more", "#go", "#rust"}, "/": {"/me", "/answer", "/edit", "/delete"}} {
-		s.Palette.Query = NewInput(query)
-		var names []string
-		for _, c := range s.Choices() {
-			names = append(names, c.Name)
-		}
-		if len(names) < 4 || !slices.Equal(names[:4], want) {
-			t.Errorf("%s: %v", query, names)
-		}
-	}
-}
-
 // TestPassingByARoomDoesNotEnterIt: the keys for the next room and for a place
 // lead to rooms one takes part in, in an order that survives a restart.
 func TestPassingByARoomDoesNotEnterIt(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/comms"
 )
 
@@ -217,9 +218,9 @@ func (s Saved) sent() (lines []SentLine) {
 
 // restore loads a room's saved state.
 func (r *Room) restore(saved SavedRoom) {
-	r.Draft = NewInput(saved.Draft)
+	r.Draft = lineedit.NewInput(saved.Draft)
 	if saved.Aside != "" {
-		r.Draft = NewInput(saved.Aside).Command(saved.Draft)
+		r.Draft = lineedit.NewInput(saved.Aside).Command(saved.Draft)
 	}
 	r.Read, r.Level, r.Place, r.Description = saved.Read, saved.Level, saved.Place, saved.About
 	r.Visited, r.Parted, r.Counted = saved.Visited, saved.Parted, saved.Read

@@ -48,7 +48,7 @@ func (s State) Find(q Query, rooms []string) *Search {
 
 // InRooms returns the names of the user's rooms, including private rooms and direct conversations.
 func (l RoomList) InRooms() (names []string) {
-	for _, r := range l.userRooms() {
+	for _, r := range l.UserRooms() {
 		names = append(names, r.Name)
 	}
 	return names

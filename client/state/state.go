@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 )
 
 // Pages of the client.
@@ -77,15 +78,14 @@ func (s State) Online() string {
 }
 
 // Edit changes the active room's draft. All rooms share one kill buffer.
-func (s State) Edit(change func(Input) Input) State {
+func (s State) Edit(change func(lineedit.Input) lineedit.Input) State {
 	killed := s.Killed
 	s = s.Update(s.Active, func(r *Room) {
 		if !strings.HasPrefix(r.Draft.String(), "/") {
 			r.CommandAt = r.Last
 		}
-		r.Draft.killed = killed
-		r.Draft = change(r.Draft)
-		killed = r.Draft.killed
+		r.Draft = change(r.Draft.WithKilled(killed))
+		killed = r.Draft.Killed()
 	})
 	s.Killed = killed
 	return s

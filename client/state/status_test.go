@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/comms"
 )
 
@@ -82,7 +83,7 @@ func TestWhatWaitsStandsBeforeTheRouter(t *testing.T) {
 		"localhost:8080":                 "2 waiting to be sent · no router answers at localhost:8080",
 		"localhost:8080, localhost:8081": "2 waiting to be sent · no router answers at localhost:8080, trying the next",
 	} {
-		s.Connect.Router = NewInput(routers)
+		s.Connect.Router = lineedit.NewInput(routers)
 		if got := s.Status(s.Room("go"), 200, false); got != want {
 			t.Errorf("%s: %q, want %q", routers, got, want)
 		}

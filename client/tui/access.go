@@ -1,160 +1,33 @@
 package tui
 
 import (
-	"cmp"
 	"net"
-	"strings"
 
-	"positivity-exchange/client/profile"
+	"positivity-exchange/client/access"
 )
 
-// This file builds the commands with which other users, and the user's other devices, connect.
-
-// anyUser stands for the username that the reader of a command chooses.
-const anyUser = "NAME"
-
-// SSHCommand returns the command that logs in as user at the SSH gateway with an address: a host, or host:port.
-func SSHCommand(address, user string) string {
-	return sshCommand(reachable(address, localAddresses()), user)
+// newAccessInfo returns the addresses of the cluster at routers, for a machine whose own addresses are own.
+func newAccessInfo(opts Options, routers string, own []net.Addr) access.Info {
+	return access.New(access.Config{
+		Routers: routers, Public: opts.Public, SSH: opts.SSH, Trust: opts.Trust, Command: opts.Command,
+		Remote: opts.Terminal != nil, RunsCluster: opts.RunsCluster,
+	}, own)
 }
 
-// localAddresses returns this machine's network addresses.
-func localAddresses() []net.Addr {
-	own, _ := net.InterfaceAddrs() //nolint:errcheck // without them the advice is shorter
-	return own
-}
-
-func sshCommand(address, user string) string {
-	host, port, err := net.SplitHostPort(address)
-	switch {
-	case err != nil:
-		return "ssh " + user + "@" + strings.Trim(address, "[]")
-	case port == "22":
-		return "ssh " + user + "@" + host
+// accessInstructions returns the text that explains how other users connect.
+func accessInstructions(opts Options, routers string, own []net.Addr) string {
+	if opts.Demo != nil {
+		return opts.Demo.AccessInstructions
 	}
-	return "ssh -p " + port + " " + user + "@" + host
-}
-
-// reachable replaces a wildcard host, which only a listener can use, with one of this machine's addresses.
-func reachable(address string, own []net.Addr) string {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
-		return address
-	}
-	return net.JoinHostPort(cmp.Or(externalAddress(own), "localhost"), port)
-}
-
-// accessInfo holds the addresses at which users reach a cluster.
-type accessInfo struct {
-	opts    Options
-	routers string     // addresses for px client
-	ssh     string     // address of the SSH gateway; empty: none is known
-	own     []net.Addr // this machine's addresses
-}
-
-func newAccessInfo(opts Options, routers string, own []net.Addr) accessInfo {
-	return accessInfo{opts, reachable(cmp.Or(opts.Public, routers), own), reachable(opts.SSH, own), own}
+	return newAccessInfo(opts, routers, own).Instructions()
 }
 
 // accessInfo returns the addresses of the current cluster.
-func (a *app) accessInfo() accessInfo {
-	return newAccessInfo(a.opts, a.st.Connect.Router.String(), localAddresses())
-}
-
-// remote returns the commands that work on other computers. flags are added to px client.
-func (e accessInfo) remote(user, flags string) (commands []string) {
-	if e.ssh != "" && (e.opts.Terminal != nil || !isLoopbackOnly(e.ssh)) {
-		commands = append(commands, sshCommand(e.ssh, user))
-	}
-	if e.opts.Terminal != nil || isLoopbackOnly(e.routers) {
-		return commands
-	}
-	client := "px client" + flags + " --router " + e.routers
-	switch e.opts.Trust {
-	case "":
-	case profile.TrustSystem:
-		client += " --tls"
-	default:
-		client += " --tls-ca ca.pem, and a copy of " + e.opts.Trust + " as ca.pem"
-	}
-	return append(commands, client)
-}
-
-// local returns the commands that work only on this computer. flags are added to px client.
-func (e accessInfo) local(user, flags string) (commands []string) {
-	if e.opts.Terminal != nil {
-		return nil
-	}
-	if e.ssh != "" && isLoopbackOnly(e.ssh) {
-		commands = append(commands, sshCommand(e.ssh, user))
-	}
-	if isLoopbackOnly(e.routers) {
-		commands = append(commands, commandAt(e.routers, e.opts.Trust, cmp.Or(e.opts.Command, "px")+" client"+flags))
-	}
-	return commands
-}
-
-// instructions returns the text that explains how other users connect.
-func (e accessInfo) instructions() string {
-	if e.opts.Demo != nil {
-		return e.opts.Demo.AccessInstructions
-	}
-	var sentences []string
-	remote := e.remote(anyUser, "")
-	if len(remote) > 0 {
-		sentences = append(sentences, "Others come in with "+strings.Join(remote, " or "))
-	}
-	if local := e.local(anyUser, " --user "+anyUser); len(local) > 0 {
-		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
-	}
-	_, port, _ := net.SplitHostPort(e.routers) //nolint:errcheck // px up listens there
-	// A certificate is only valid for certain addresses.
-	if host := externalAddress(e.own); len(remote) == 0 && e.opts.RunsCluster && host != "" && e.opts.Trust == "" {
-		there := net.JoinHostPort(host, port)
-		sentences = append(sentences, "For other computers, start "+cmp.Or(e.opts.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
-	}
-	return strings.Join(sentences, " · ") // a period would be copied with the address before it
-}
-
-// withCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log
-// in under the last name that was used on that computer.
-func (e accessInfo) withCode(user string) string {
-	if remote := e.remote(user, " --connect"); len(remote) > 0 {
-		return strings.Join(remote, " or ")
-	}
-	return strings.Join(e.local(user, " --connect"), " or ") + " (only this computer can reach the server)"
-}
-
-// isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.
-func isLoopbackOnly(routers string) bool {
-	for _, address := range strings.Split(routers, ",") {
-		host, _, err := net.SplitHostPort(strings.TrimSpace(address))
-		if err != nil {
-			host = strings.TrimSpace(address)
-		}
-		if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-			return false
-		}
-	}
-	return true
-}
-
-// externalAddress returns the local IPv4 address that other machines are most likely to reach, or "" if there is
-// none. It avoids 172.x addresses, which usually belong to containers and are reachable only from their host.
-func externalAddress(own []net.Addr) (best string) {
-	for _, addr := range own {
-		network, ok := addr.(*net.IPNet)
-		if !ok || network.IP.To4() == nil || !network.IP.IsGlobalUnicast() {
-			continue
-		}
-		if ip := network.IP.String(); best == "" || strings.HasPrefix(best, "172.") {
-			best = ip
-		}
-	}
-	return best
+func (a *app) accessInfo() access.Info {
+	return newAccessInfo(a.opts, a.st.Connect.Router.String(), access.LocalAddresses())
 }
 
 // updateAccessInstructions stores in the state how other users connect.
 func (a *app) updateAccessInstructions() {
-	a.st.HowIn = a.accessInfo().instructions()
+	a.st.HowIn = accessInstructions(a.opts, a.st.Connect.Router.String(), access.LocalAddresses())
 }

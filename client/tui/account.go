@@ -5,31 +5,34 @@ import (
 	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
 // reportAccountStatus tells the user after a login whether the name is registered to them, if that is new
 // information. A guest is offered registration once.
-func (a *app) reportAccountStatus(request loginRequest, result loginResult) {
-	name, isGuest := request.name, !result.session.Own()
+func (a *app) reportAccountStatus(request chat.LoginRequest, result chat.LoginResult) {
+	name, isGuest := request.Name, !result.Session.Own()
 	news := ""
 	switch {
-	case request.code != "" && result.claimed:
+	case request.Code != "" && result.Claimed:
 		news = "you are " + name + " on this computer, too"
-	case result.claimed:
-		news, a.login.showWelcome = name+" is your name from now on: nobody else can use it. If you have mistyped it, /unclaim gives it back.", !request.claim
+	case result.Claimed:
+		news, a.login.showWelcome = name+" is your name from now on: nobody else can use it. If you have mistyped it, /unclaim gives it back.", !request.Claim
 	case name == "":
 		news, a.login.showWelcome = guestNotice(a.st.User), true
-	case request.claim && result.claimErr != nil:
-		a.Say("%v", result.claimErr)
-	case request.claim && isGuest:
+	case request.Claim && result.ClaimErr != nil:
+		a.Say("%v", result.ClaimErr)
+	case request.Claim && isGuest:
 		a.Say("%s is not yours yet: the cluster gives no name just now. Try /claim again later", name)
-	case isGuest && result.claimErr == nil && result.session.HasNames() && !a.st.Asked:
+	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !a.st.Asked:
 		news = "Shall " + name + " be your name alone? /claim makes it so. Bots and scripts on other computers that use the name are refused then."
-	case isGuest && result.claimErr != nil:
-		a.login.accountNotice, a.login.showWelcome = name+" is not your own name: "+result.claimErr.Error(), a.persist.profile == nil // without a local profile, treat it as a first login
+	case isGuest && result.ClaimErr != nil:
+		a.login.accountNotice, a.login.showWelcome = name+" is not your own name: "+result.ClaimErr.Error(), a.persist.profile == nil // without a local profile, treat it as a first login
 		a.printAccountNotice()
 		return // registration may succeed next time, so leave Asked unset
 	default:
@@ -75,7 +78,7 @@ func (a *app) Claim() {
 		a.Say("you are a guest: /connect asks for a name")
 	default:
 		a.endSession()
-		a.logInAs(a.st.Connect.Router.String(), loginRequest{name: a.st.User, claim: true, persist: true})
+		a.logInAs(a.st.Connect.Router.String(), chat.LoginRequest{Name: a.st.User, Claim: true, Persist: true})
 	}
 }
 
@@ -95,7 +98,7 @@ func (a *app) Unclaim() {
 	}
 	routers, _ := client.ParseRouters(a.st.Connect.Router.String()) //nolint:errcheck // already parsed at login
 	keys := a.attention.keys
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		var err error
 		if a.opts.Terminal != nil {
 			err = s.Unclaim(ctx)
@@ -111,7 +114,7 @@ func (a *app) Unclaim() {
 			a.dropKeys = a.attention.keys != keys // otherwise text being typed would become the next name
 			a.persist.refused = a.persist.name
 			a.closeProfile()
-			a.st.Connect.Name = state.Input{}
+			a.st.Connect.Name = lineedit.Input{}
 			a.st.Notice = name + " is free again. Which name will you use?"
 		})
 	})
@@ -145,7 +148,7 @@ func (a *app) Device(args string) bool {
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	start, st := a.accessInfo().withCode(s.User()), a.st
+	start, st := a.accessInfo().WithCode(s.User()), a.st
 	var question func(context.Context) (text string, err error)
 	switch {
 	case args == "":
@@ -204,7 +207,7 @@ func (a *app) Hook(room string) bool {
 // call.
 func (a *app) printResult(question func(context.Context) (text string, err error)) {
 	active := a.st.Active
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		text, err := question(ctx)
 		return a.orShowError(err, func() { a.printIn(active, text) })
 	})
@@ -217,7 +220,7 @@ func deviceNames(devices []comms.Device) string {
 		if d.Room != "" {
 			continue // a webhook; see webhookNames
 		}
-		name := oneLine(d.Name)
+		name := textio.OneLine(d.Name)
 		if d.Asks {
 			name += " (this one)"
 		}
@@ -235,7 +238,7 @@ func webhookNames(st state.State, devices []comms.Device) string {
 			description = "reads"
 		}
 		if d.Room != "" {
-			names = append(names, oneLine(d.Name)+" ("+description+" "+st.Label(d.Room)+")")
+			names = append(names, textio.OneLine(d.Name)+" ("+description+" "+st.Label(d.Room)+")")
 		}
 	}
 	if len(names) == 0 {

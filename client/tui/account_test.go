@@ -7,25 +7,27 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 )
 
 // visit is the start of px client on a computer of ada's. It returns what the screen shows once she
 // is in a room, or is asked for something on the connect page.
-func visit(t *testing.T, f *fakeServer, home string, keys ...string) (a *app, shown func() string) {
+func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *app, shown func() string) {
 	t.Helper()
 	a, until := visiting(t, "general", "")
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 		t.Setenv(v, home)
 	}
-	a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada"), Field: state.FieldName}}
-	a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = "", []string{f.addr()}, f.dial, f.own
+	a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada"), Field: state.FieldName}}
+	a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = "", []string{f.Addr()}, f.Dial, f.Own
 	settled := func() bool {
 		return a.session != nil && a.st.Current().Joined && a.login.listed || a.st.Page == state.PageConnect && !a.st.Connect.Busy
 	}
 	if profile.LastUser() != "" {
-		a.start(f.addr(), "ada")
+		a.start(f.Addr(), "ada")
 	} else {
 		a.typed("\n")
 	}
@@ -55,8 +57,8 @@ func (a *app) leave(t *testing.T) {
 // TestAFreeNameBecomesOnesOwn at the first visit, which is said once.
 func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.giveNames("A", map[string]string{})
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
 		home := t.TempDir()
 		const news = "ada is your name from now on"
 		a, shown := visit(t, f, home)
@@ -70,7 +72,7 @@ func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 		}
 		a.leave(t)
 
-		f.code = "k7m2-9qxe-hz3t"
+		f.Code = "k7m2-9qxe-hz3t"
 		a, shown = visit(t, f, t.TempDir())
 		if got := shown(); !strings.Contains(got, "type /device where you are logged in already") || a.session != nil {
 			t.Errorf("on another computer:\n%s", got)
@@ -82,7 +84,7 @@ func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 		}
 		a.leave(t)
 		for _, keys := range []string{"k7m2-9qxe-hz3t\n", "ada k7m2-9qxe-hz3t\n", "Ada K7M2 9QXE HZ3T\n"} {
-			f.code = "k7m2-9qxe-hz3t"
+			f.Code = "k7m2-9qxe-hz3t"
 			a, shown = visit(t, f, t.TempDir(), keys)
 			if got := shown(); !strings.Contains(got, "you are ada on this computer, too") || a.session == nil || !a.session.Own() {
 				t.Errorf("with the code, typed as %q:\n%s", keys, got)
@@ -95,9 +97,9 @@ func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 // TestNewsAboutANameStandAtTheEnd of what was said in the room, where they are seen.
 func TestNewsAboutANameStandAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.giveNames("A", map[string]string{})
-		f.past = 60
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
+		f.Past = 60
 		a, shown := visit(t, f, t.TempDir())
 		a.until(t, "the messages are there", func() bool { return a.st.Current().Has(60) })
 		if got := shown(); !strings.Contains(got, "ada is your name from now on") || !strings.Contains(got, "message 60") {
@@ -111,14 +113,14 @@ func TestNewsAboutANameStandAtTheEnd(t *testing.T) {
 // room takes it long.
 func TestTheRoomIsShownBeforeAPersonalOneIsMade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general", "@ada")
-		f.giveNames("A", map[string]string{})
-		f.past = 60
+		f := chattest.ServeInBubble(t, "general", "@ada")
+		f.GiveNames("A", map[string]string{})
+		f.Past = 60
 		a, _ := visit(t, f, t.TempDir())
 		a.until(t, "the personal room is known", func() bool { return a.st.Personal.Known })
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if f.pages == 0 || !a.st.Current().Has(60) {
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if f.Pages == 0 || !a.st.Current().Has(60) {
 			t.Error("the personal room was joined before the messages were asked for")
 		}
 	})
@@ -128,9 +130,9 @@ func TestTheRoomIsShownBeforeAPersonalOneIsMade(t *testing.T) {
 // just starting: then only the key of that claim lets the user in.
 func TestAClaimWithoutAnAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.giveNames("A", map[string]string{})
-		f.mute = true
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
+		f.Mute = true
 		a, shown := visit(t, f, t.TempDir())
 		if got := shown(); a.session == nil || !a.session.Own() || !strings.Contains(got, "ada is your name from now on") {
 			t.Errorf("got\n%s", got)
@@ -142,8 +144,8 @@ func TestAClaimWithoutAnAnswer(t *testing.T) {
 // TestWhoWasAGuestIsAskedOnce whether the name shall be his alone: other programs may use it.
 func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.name = "A"
+		f := chattest.ServeInBubble(t, "general")
+		f.Name = "A"
 		home := t.TempDir()
 		const question = "Shall ada be your name alone?"
 		see := func(when string, asked bool, keys ...string) *app {
@@ -155,7 +157,7 @@ func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 			return a
 		}
 		see("in a cluster without names", false).leave(t)
-		f.giveNames("A", map[string]string{})
+		f.GiveNames("A", map[string]string{})
 		see("once it has names", true).leave(t)
 		see("the next time", false).leave(t)
 		a := see("when she wants it", false, "/claim\n")
@@ -169,20 +171,20 @@ func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 // TestAtANewAddressOneIsAsked whether the cluster there is the known one, before its key is used.
 func TestAtANewAddressOneIsAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		known, moved := serveInBubble(t, "general"), serveInBubble(t, "general")
-		known.giveNames("A", map[string]string{})
-		moved.giveNames("A", nil)
+		known, moved := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")
+		known.GiveNames("A", map[string]string{})
+		moved.GiveNames("A", nil)
 		home := t.TempDir()
 		a, _ := visit(t, known, home)
 		a.leave(t)
-		moved.giveNames("A", map[string]string{"ada": known.owners["ada"]})
+		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
 		a, shown := visit(t, moved, home, "n")
 		if got := shown(); a.session != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another name") {
 			t.Errorf("after n:\n%s", got)
 		}
 		a.leave(t)
 		a, shown = visit(t, moved, home)
-		if got := shown(); a.session != nil || !strings.Contains(got, "This looks like the cluster that you know as "+known.addr()) {
+		if got := shown(); a.session != nil || !strings.Contains(got, "This looks like the cluster that you know as "+known.Addr()) {
 			t.Errorf("at the new address:\n%s", got)
 		}
 		a.leave(t)
@@ -195,11 +197,11 @@ func TestAtANewAddressOneIsAsked(t *testing.T) {
 			t.Errorf("the next time:\n%s", shown())
 		}
 		a.leave(t)
-		home, moved.own = t.TempDir(), true
-		delete(known.owners, "ada")
+		home, moved.Own = t.TempDir(), true
+		delete(known.Owners, "ada")
 		a, _ = visit(t, known, home)
 		a.leave(t)
-		moved.giveNames("A", map[string]string{"ada": known.owners["ada"]})
+		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
 		if a, shown = visit(t, moved, home); a.session == nil || !a.session.Own() {
 			t.Errorf("where the cluster runs in the client's process:\n%s", shown())
 		}

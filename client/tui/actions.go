@@ -3,7 +3,11 @@ package tui
 import (
 	"fmt"
 
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/view"
 )
 
 // action is an operation that can be bound to a key on the chat page.
@@ -26,14 +30,14 @@ type actionGroup struct {
 // actionGroups returns the actions in help order. It is the single source for the help, the bindings and the sample
 // configuration.
 func actionGroups() []actionGroup {
-	edits := func(change func(state.Input) state.Input) func(*app) {
+	edits := func(change func(lineedit.Input) lineedit.Input) func(*app) {
 		return func(a *app) { a.edit(change) }
 	}
 	moves := func(by int) func(*app) {
-		return edits(func(in state.Input) state.Input { return in.Move(by) })
+		return edits(func(in lineedit.Input) lineedit.Input { return in.Move(by) })
 	}
 	return []actionGroup{
-		{state.ForTalk, []action{
+		{syntax.ForTalk, []action{
 			{"send", []string{"Enter"}, "send; answer what is chosen", (*app).send},
 			{"newline", []string{"Alt-Enter", "Shift-Enter", "Ctrl-J"}, "new line", func(a *app) { a.insert("\n") }},
 			{"complete", []string{"Tab"}, "complete a name or /command", completeAction(1)},
@@ -43,7 +47,7 @@ func actionGroups() []actionGroup {
 			{"copy", []string{"Alt-C"}, "copy the chosen message", func(a *app) { a.Copy("") }},
 			{"retry", []string{"Alt-Y"}, "send failed messages again", func(a *app) { a.Retry() }},
 		}},
-		{state.ForRooms, []action{
+		{syntax.ForRooms, []action{
 			{"palette", []string{"Alt-K", "Alt-G"}, "find a room, a person", (*app).openPalette},
 			{"next-room", []string{"Ctrl-N", "Alt-Down", "Alt-Right"}, "next room", func(a *app) { a.openNext(1) }},
 			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openNext(-1) }},
@@ -52,15 +56,15 @@ func actionGroups() []actionGroup {
 			{"read-all", []string{"Alt-H"}, "mark all rooms as read", (*app).readAll},
 			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoom(-1)},
 			{"room-down", []string{"Alt-Shift-Down"}, "move the room in the list", moveRoom(1)},
-			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c columns) int { return c.rooms }) }},
-			{"people", []string{"F8"}, "hide or show who is here", func(a *app) { a.togglePane(&a.st.HidePeople, func(c columns) int { return c.side }) }},
+			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c view.Columns) int { return c.Rooms }) }},
+			{"people", []string{"F8"}, "hide or show who is here", func(a *app) { a.togglePane(&a.st.HidePeople, func(c view.Columns) int { return c.Side }) }},
 		}},
-		{state.ForReading, []action{
+		{syntax.ForReading, []action{
 			{"scroll-up", []string{"PgUp"}, "older messages", func(a *app) { a.scrollPages(1) }},
 			{"scroll-down", []string{"PgDn"}, "newer messages", func(a *app) { a.scrollPages(-1) }},
 			{"newest", []string{"Alt-End", "Alt->"}, "newest message", (*app).showNewest},
 			{"first-unread", []string{"Alt-U"}, "first new message", (*app).showFirstNew},
-			{"unread", []string{"Alt-N"}, "leave it for later", func(a *app) { state.Run(a, "/unread") }},
+			{"unread", []string{"Alt-N"}, "leave it for later", func(a *app) { command.Run(a, "/unread") }},
 			{"search", []string{"Ctrl-R"}, "find a text in the room", func(a *app) { a.openSearch(inRoom) }},
 			{"find", []string{"Ctrl-S", "F3"}, "find a text in all rooms", func(a *app) { a.openSearch(everywhere) }},
 			{"mentions", []string{"Alt-M"}, "who has mentioned you", (*app).Mentions},
@@ -68,7 +72,7 @@ func actionGroups() []actionGroup {
 			{"numbers", []string{"Alt-S"}, "show messages' numbers", func(a *app) { a.showNumbers = !a.showNumbers }},
 			{"bare", []string{"Alt-L"}, "messages alone, to select", func(a *app) { a.st.Overlay = state.OverlayBare }},
 		}},
-		{state.ForYou, []action{
+		{syntax.ForYou, []action{
 			{"help", []string{"F1"}, "help; also ? (?? types ?)", func(a *app) { a.Help("") }},
 			{"clear", []string{"Esc"}, "end a search; else: Alt", (*app).escape},
 			{"interrupt", []string{"Ctrl-C"}, "empty the line; twice: quit", (*app).interrupt},
@@ -83,20 +87,20 @@ func actionGroups() []actionGroup {
 			{"all-newer", []string{"Ctrl-Down"}, "newer input in all rooms", func(a *app) { a.recall(a.st.Inputs(), -1) }},
 			{"left", []string{"Left", "Ctrl-B"}, "left", moves(-1)},
 			{"right", []string{"Right", "Ctrl-F"}, "right", moves(1)},
-			{"word-left", []string{"Alt-B", "Ctrl-Left"}, "a word left", edits(state.Input.WordLeft)},
-			{"word-right", []string{"Alt-F", "Ctrl-Right"}, "a word right", edits(state.Input.WordRight)},
-			{"line-start", []string{"Home", "Ctrl-A"}, "start of the line", edits(state.Input.Home)},
-			{"line-end", []string{"End", "Ctrl-E"}, "end of the line", edits(state.Input.End)},
-			{"delete-left", []string{"Backspace"}, "delete to the left", edits(func(in state.Input) state.Input { return in.Delete(-1) })},
+			{"word-left", []string{"Alt-B", "Ctrl-Left"}, "a word left", edits(lineedit.Input.WordLeft)},
+			{"word-right", []string{"Alt-F", "Ctrl-Right"}, "a word right", edits(lineedit.Input.WordRight)},
+			{"line-start", []string{"Home", "Ctrl-A"}, "start of the line", edits(lineedit.Input.Home)},
+			{"line-end", []string{"End", "Ctrl-E"}, "end of the line", edits(lineedit.Input.End)},
+			{"delete-left", []string{"Backspace"}, "delete to the left", edits(func(in lineedit.Input) lineedit.Input { return in.Delete(-1) })},
 			{"delete-right", []string{"Delete", "Ctrl-D"}, "delete to the right, or the chosen message", (*app).deleteRight},
-			{"kill-left", []string{"Ctrl-U"}, "cut to the start of the line", edits(state.Input.KillLeft)},
-			{"kill-right", []string{"Ctrl-K"}, "cut to the end of the line", edits(state.Input.KillRight)},
-			{"kill-word", []string{"Ctrl-W"}, "cut the word before", edits(state.Input.KillWord)},
-			{"kill-word-left", []string{"Alt-Backspace"}, "cut to the start of the word", edits(state.Input.KillWordLeft)},
-			{"kill-word-right", []string{"Alt-D"}, "cut to the end of the word", edits(state.Input.KillWordRight)},
-			{"yank", []string{"Ctrl-Y"}, "paste what was cut", edits(state.Input.Yank)},
-			{"swap", []string{"Ctrl-T"}, "swap two characters", edits(state.Input.Swap)},
-			{"undo", []string{"Ctrl-_", "Alt-Z"}, "undo the last change", edits(state.Input.Undo)},
+			{"kill-left", []string{"Ctrl-U"}, "cut to the start of the line", edits(lineedit.Input.KillLeft)},
+			{"kill-right", []string{"Ctrl-K"}, "cut to the end of the line", edits(lineedit.Input.KillRight)},
+			{"kill-word", []string{"Ctrl-W"}, "cut the word before", edits(lineedit.Input.KillWord)},
+			{"kill-word-left", []string{"Alt-Backspace"}, "cut to the start of the word", edits(lineedit.Input.KillWordLeft)},
+			{"kill-word-right", []string{"Alt-D"}, "cut to the end of the word", edits(lineedit.Input.KillWordRight)},
+			{"yank", []string{"Ctrl-Y"}, "paste what was cut", edits(lineedit.Input.Yank)},
+			{"swap", []string{"Ctrl-T"}, "swap two characters", edits(lineedit.Input.Swap)},
+			{"undo", []string{"Ctrl-_", "Alt-Z"}, "undo the last change", edits(lineedit.Input.Undo)},
 			{"redraw", []string{"Ctrl-L"}, "redraw the screen", func(a *app) { a.screen.Sync() }},
 		}},
 	}
@@ -119,11 +123,22 @@ func actions() (all []action) {
 func completeAction(by int) func(*app) {
 	return func(a *app) {
 		if a.st.Current().Draft.String() == "/" {
-			a.edit(func(in state.Input) state.Input { return in.Set("") })
+			a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 			a.openPalette()
 			a.insert("/")
 			return
 		}
-		a.edit(func(in state.Input) state.Input { return a.st.Complete(in, by) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
+	}
+}
+
+// togglePane hides or shows a pane. If the screen is too narrow for the pane, it shows a notice instead.
+func (a *app) togglePane(hidden *bool, pane func(view.Columns) int) {
+	was, needed := *hidden, a.canvas.Width
+	for *hidden = false; pane(a.view().LayoutColumns(needed)) == 0; needed++ {
+	}
+	if *hidden = !was; needed > a.canvas.Width {
+		*hidden = was
+		a.Say("that takes a window of %d columns", needed)
 	}
 }

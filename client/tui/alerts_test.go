@@ -32,7 +32,7 @@ func TestInvitationFloodAlertsAreBounded(t *testing.T) {
 }
 
 func TestPushFailureIsToldOnce(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	for _, failure := range []string{"push fails", "push fails", "", "push fails"} {
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactPushFailure, Value: failure}})

@@ -13,7 +13,9 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 )
 
@@ -79,7 +81,7 @@ func (r demoRecording) frames() (frames []frame) {
 // change returns the state after the moment. A message's text is its id.
 func (m moment) change(st state.State) state.State {
 	types := func(text string) state.State {
-		return st.Edit(func(in state.Input) state.Input { return in.Set(text) })
+		return st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 	}
 	switch {
 	case m.typed != "":
@@ -109,7 +111,7 @@ func TestMovingPicture(t *testing.T) {
 	for look, background := range backgrounds {
 		f := film{background: background, parts: map[string]int{}}
 		a, s := showing(t, filmWidth, filmHeight, r.frames()[0].st)
-		a.theme = newTheme("auto", 256, background)
+		a.theme = canvas.NewTheme("auto", 256, background)
 		for _, frame := range r.frames() {
 			a.st, a.opts.Now = frame.st, func() time.Time { return frame.st.Now }
 			a.draw()

@@ -1,11 +1,8 @@
 package tui
 
 import (
-	"bytes"
 	"cmp"
 	"io"
-	"regexp"
-	"strconv"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
@@ -22,9 +19,6 @@ const (
 	backgroundReplyWait = 150 * time.Millisecond
 )
 
-// backgroundReply matches the terminal's reply, such as rgb:ffff/ffff/ffff.
-var backgroundReply = regexp.MustCompile(`\x1b]11;rgb:([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})/([0-9a-fA-F]{1,4})(\a|\x1b\\)`)
-
 // background is the state of the background colour query.
 type background struct {
 	askedAt  time.Time // zero: no query was sent
@@ -37,7 +31,7 @@ type background struct {
 func (a *app) queryBackground() {
 	theme := cmp.Or(a.opts.Config.Theme, "auto")
 	tty, ok := a.screen.Tty()
-	if ok && (theme == "auto" || theme == "rich") && len(a.theme.names) > 0 && !a.opts.Terminal.isConsole() {
+	if ok && (theme == "auto" || theme == "rich") && len(a.theme.Names) > 0 && !a.opts.Terminal.IsConsole() {
 		a.background.askedAt = time.Now()
 		io.WriteString(tty, backgroundQuery) //nolint:errcheck // the reply is optional
 	}
@@ -54,23 +48,4 @@ func (a *app) awaitBackground() {
 func (a *app) setBackground(colour tcell.Color) {
 	a.background.answered, a.background.colour = true, colour
 	a.theme = a.themeFor(colour)
-}
-
-// extractBackground removes the terminal's reply from the input, and passes the colour to the program.
-func (k *keyboard) extractBackground(read []byte) []byte {
-	if k.background == nil {
-		return read
-	}
-	m := backgroundReply.FindSubmatchIndex(read)
-	if m == nil {
-		return read
-	}
-	part := func(i int) int32 {
-		digits := read[m[2*i]:m[2*i+1]]
-		v, _ := strconv.ParseInt(string(digits), 16, 32) // validated by the regular expression
-		return int32(v * 255 / (1<<(4*len(digits)) - 1))
-	}
-	k.background(tcell.NewRGBColor(part(1), part(2), part(3)))
-	k.background = nil // only one reply is expected
-	return append(bytes.Clone(read[:m[0]]), read[m[1]:]...)
 }

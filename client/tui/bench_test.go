@@ -22,7 +22,7 @@ import (
 )
 
 func BenchmarkDraw(b *testing.B) {
-	a, s := showing(b, 80, 24, chat())
+	a, s := showing(b, 80, 24, chatState())
 	defer s.Fini()
 	for b.Loop() {
 		a.draw()
@@ -107,11 +107,11 @@ func BenchmarkPour(b *testing.B) {
 		a, s := showing(b, 80, 24, full())
 		a.opts.Now = time.Now
 		a.st.Now = time.Now()
-		a.effects.results = make(chan func(), 16)
+		a.effects.Results = make(chan func(), 16)
 		events := make(chan client.Event, 256)
 		a.events = events
 		ctx, cancel := context.WithCancel(b.Context())
-		a.effects.ctx = ctx
+		a.effects.Ctx = ctx
 		var ui sync.WaitGroup
 		ui.Go(func() { a.run(ctx) }) //nolint:errcheck // ends with ctx
 		var pouring sync.WaitGroup
@@ -169,7 +169,7 @@ func inputLine(s tcell.SimulationScreen) string {
 
 // talked is a room of 2,000 messages, each of which somebody may have reacted to.
 func talked(reacted bool) state.State {
-	st := chat()
+	st := chatState()
 	for last := st.Current().Last; st.Current().Last < last+4000; {
 		seq := st.Current().Last + 1
 		st = st.Apply(said("general", "bob", "a message of the usual length, with some words in it", seq))

@@ -22,7 +22,7 @@ func (c *counting) Put(x, y int, text string, style tcell.Style) (rest string, w
 
 // TestNothingIsSentWhileNothingChanges: an idle client is silent on the line.
 func TestNothingIsSentWhileNothingChanges(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	counts := &counting{SimulationScreen: s}
 	a.screen = counts
@@ -56,7 +56,7 @@ func TestTheLinuxConsoleShowsNoBoxes(t *testing.T) {
 	for name, want := range map[string]string{"help": "o + !", "answers": "→ bob", "format": "│ func"} {
 		a, s := showing(t, 200, 60, st[name])
 		defer s.Fini()
-		a.canvas.substitutes = consoleSubstitutes()
+		a.canvas.Substitutes = consoleSubstitutes()
 		a.draw()
 		if shown := dump(s); strings.ContainsAny(shown, "✓↳▌") || !strings.Contains(shown, want) {
 			t.Errorf("%s:\n%s", name, shown)

@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/view"
 )
 
 // TestTheTextHasRoom on all screens: at least seven tenths of what is beside the room list, and never fewer
@@ -20,11 +21,11 @@ func TestTheTextHasRoom(t *testing.T) {
 				a.draw()
 				before := 0
 				for w := 40; w <= 300; w++ {
-					c := a.layoutColumns(w)
-					if beside := w - c.rooms; c.text*10 < beside*7 || c.text < before || c.rooms+c.names+c.text+c.side+margins > w {
-						t.Errorf("%d columns, #%s, %s, hidden: %q: the text had %d, and has %d of %+v", w, room, user, hidden, before, c.text, c)
+					c := a.view().LayoutColumns(w)
+					if beside := w - c.Rooms; c.Text*10 < beside*7 || c.Text < before || c.Rooms+c.Names+c.Text+c.Side+view.Margins > w {
+						t.Errorf("%d columns, #%s, %s, hidden: %q: the text had %d, and has %d of %+v", w, room, user, hidden, before, c.Text, c)
 					}
-					before = c.text
+					before = c.Text
 				}
 				s.Fini()
 			}

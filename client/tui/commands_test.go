@@ -12,16 +12,19 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 // inRooms is an app that is in some rooms of a server, the last one open.
-func inRooms(t *testing.T, f *fakeServer, rooms ...string) (a *app, until func(what string, holds func() bool)) {
+func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until func(what string, holds func() bool)) {
 	t.Helper()
-	a, until = visiting(t, rooms[0], f.addr())
-	a.opts.Dial = f.dial
-	a.logIn(f.addr(), "ada", true)
+	a, until = visiting(t, rooms[0], f.Addr())
+	a.opts.Dial = f.Dial
+	a.logIn(f.Addr(), "ada", true)
 	until("logged in", func() bool { return a.session != nil && a.st.Router.Up })
 	for _, name := range rooms {
 		a.Open(name)
@@ -42,7 +45,7 @@ func (a *app) told(room, text string) bool {
 
 // TestCommandsActOnTheRoomTheyName, else on the open one.
 func TestCommandsActOnTheRoomTheyName(t *testing.T) {
-	a, until := inRooms(t, serve(t, "go", "tea"), "go", "tea")
+	a, until := inRooms(t, chattest.Serve(t, "go", "tea"), "go", "tea")
 	a.typed("/where #go\n")
 	until("told where #go is", func() bool { return a.told("tea", "#go is served by ") })
 	a.typed("/where\n")
@@ -54,7 +57,7 @@ func TestCommandsActOnTheRoomTheyName(t *testing.T) {
 	for _, line := range []string{"/part nowhere\n", "/names #nowhere\n"} {
 		a.typed(line)
 		until(line, func() bool { return a.st.Notice == "you are not in #nowhere" })
-		a.edit(state.Input.KillLeft)
+		a.edit(lineedit.Input.KillLeft)
 	}
 	a.typed("/part #go\n")
 	until("#go is left", func() bool { return a.st.Room("go").Place == 0 })
@@ -65,7 +68,7 @@ func TestCommandsActOnTheRoomTheyName(t *testing.T) {
 
 // TestAWrongNameJoinsNothing: the room that is open may have been left.
 func TestAWrongNameJoinsNothing(t *testing.T) {
-	a, until := inRooms(t, serve(t, "go"), "go")
+	a, until := inRooms(t, chattest.Serve(t, "go"), "go")
 	a.typed("/part\n")
 	until("left", func() bool { return !a.st.Room("go").Joined })
 	a.typed("/join Go!\n")
@@ -77,9 +80,9 @@ func TestAWrongNameJoinsNothing(t *testing.T) {
 // TestCommandsWithoutAServer say so at once, and are not carried out later, when there is
 // a server again.
 func TestCommandsWithoutAServer(t *testing.T) {
-	f := serve(t, "go")
+	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
-	f.kill()
+	f.Kill()
 	until("the servers are missed", func() bool {
 		return !a.st.Router.Up && a.st.Current().Link.State == client.LinkReconnecting
 	})
@@ -92,7 +95,7 @@ func TestCommandsWithoutAServer(t *testing.T) {
 		{"/goto 7", "no connection: it cannot be loaded now"},
 		{"/list g", "no connection: only rooms seen before are listed"}, // that it shows
 	} {
-		a.edit(func(in state.Input) state.Input { return in.Set(c.line) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
 		stays := c.line != "/list g"
 		if got := a.st.Current().Draft.String(); a.st.Notice != c.notice || stays != (got == c.line) {
@@ -100,7 +103,7 @@ func TestCommandsWithoutAServer(t *testing.T) {
 		}
 		a.st.Overlay = state.OverlayNone
 	}
-	a.edit(func(in state.Input) state.Input { return in.Set("") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")
 	if !a.told("go", "in 1 room; no router answers") || !a.told("go", "1 here when the connection was lost: ada") {
 		t.Errorf("%+v", a.st.Current().Lines)
@@ -130,7 +133,7 @@ func TestCommandsKeepThePlace(t *testing.T) {
 		press(a, tcell.KeyPgUp)
 		press(a, tcell.KeyPgUp)
 		at := a.st.Current().Scroll
-		a.edit(func(in state.Input) state.Input { return in.Set(c.line) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
 		if r := a.st.Current(); r.Scroll != at || a.st.Notice != c.notice || r.Draft.String() != c.stays {
 			t.Errorf("%s: scrolled from %d to %d, the notice is %q, the line %q", c.line, at, r.Scroll, a.st.Notice, r.Draft.String())
@@ -141,7 +144,7 @@ func TestCommandsKeepThePlace(t *testing.T) {
 		defer s.Fini()
 		a.draw()
 		press(a, tcell.KeyPgUp)
-		a.edit(func(in state.Input) state.Input { return in.Set(line) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 		a.typed("\n")
 		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "" {
 			t.Errorf("%s: at the end %v, the line is %q", line, r.AtEnd(), r.Draft.String())
@@ -166,7 +169,7 @@ func TestCopyTakesWhatIsShown(t *testing.T) {
 // TestCopyTakesWhatWaits: it is the lowest message shown. And where there is none, the
 // clipboard keeps what it has.
 func TestCopyTakesWhatWaits(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	a.typed("/copy\n")
 	if got := string(s.GetClipboardData()); got != "restarting the seed now" {
@@ -182,15 +185,15 @@ func TestCopyTakesWhatWaits(t *testing.T) {
 // TestQuestionsEnd after some seconds without an answer.
 func TestQuestionsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, s := showing(t, 80, 24, chat())
+		a, s := showing(t, 80, 24, chatState())
 		defer s.Fini()
-		a.effects.ctx, a.effects.results = t.Context(), make(chan func(), 1)
+		a.effects.Ctx, a.effects.Results = t.Context(), make(chan func(), 1)
 		began := time.Now()
-		a.effects.request(func(ctx context.Context) func() {
+		a.effects.Request(func(ctx context.Context) func() {
 			<-ctx.Done()
 			return func() { a.showError(fmt.Errorf("ask the owner: %w", ctx.Err())) }
 		})
-		(<-a.effects.results)()
+		(<-a.effects.Results)()
 		if took := time.Since(began); a.st.Notice != "no answer from the cluster" || took > 6*time.Second {
 			t.Errorf("after %s: %q", took, a.st.Notice)
 		}
@@ -201,7 +204,7 @@ func TestQuestionsEnd(t *testing.T) {
 // itself only if no key was pressed since.
 func TestAnAnswerMovesNobodyAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, until := inRooms(t, serveInBubble(t, "go"), "go")
+		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		a.typed("/create tea\n")
 		until("#tea is open", func() bool { return a.st.Active == "tea" && a.st.Current().Joined })
 		a.typed("/create milk\nso")
@@ -210,7 +213,7 @@ func TestAnAnswerMovesNobodyAway(t *testing.T) {
 			t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
 		}
 		a.st = a.st.Apply(said("tea", "bob", "far ahead", 50))
-		a.edit(func(in state.Input) state.Input { return in.Set("/goto 7") })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
 		a.typed("\nwell")
 		until("it is loaded", func() bool { return a.st.Notice == "it is loaded: /goto 7 in #tea shows it" })
 		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "well" {
@@ -221,14 +224,14 @@ func TestAnAnswerMovesNobodyAway(t *testing.T) {
 
 // TestListShowsTheRooms of a prefix, those known here first.
 func TestListShowsTheRooms(t *testing.T) {
-	f := serve(t, "tea")
+	f := chattest.Serve(t, "tea")
 	a, until := inRooms(t, f, "tea")
-	f.mu.Lock()
-	f.rooms = append(f.rooms, "go", "go-nuts")
-	f.mu.Unlock()
+	f.Mu.Lock()
+	f.Rooms = append(f.Rooms, "go", "go-nuts")
+	f.Mu.Unlock()
 	a.typed("/list go\n")
-	until("both are there", func() bool { return len(a.st.Choices()) == 2 })
-	if c := a.st.Choices(); a.st.Overlay != state.OverlayPalette || c[0].Name != "#go" || c[1].Name != "#go-nuts" || a.st.Notice != "" {
+	until("both are there", func() bool { return len(command.Choices(a.st)) == 2 })
+	if c := command.Choices(a.st); a.st.Overlay != state.OverlayPalette || c[0].Name != "#go" || c[1].Name != "#go-nuts" || a.st.Notice != "" {
 		t.Errorf("overlay %d, %+v, %q", a.st.Overlay, c, a.st.Notice)
 	}
 }
@@ -236,7 +239,7 @@ func TestListShowsTheRooms(t *testing.T) {
 // TestARoomThatWasLeftStaysLeft: what is written in it goes nowhere, and stays,
 // until one joins it again.
 func TestARoomThatWasLeftStaysLeft(t *testing.T) {
-	f := serve(t, "books", "tea")
+	f := chattest.Serve(t, "books", "tea")
 	a, until := inRooms(t, f, "books")
 	a.typed("/part\n")
 	until("it is left", func() bool {
@@ -250,7 +253,7 @@ func TestARoomThatWasLeftStaysLeft(t *testing.T) {
 		{"/msg #books hi", "you are not in #books: /join it first"},
 		{"/part", "you are not in #books"},
 	} {
-		a.edit(func(in state.Input) state.Input { return in.Set(c.line) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
 		until(c.line, func() bool { return a.st.Notice == c.notice })
 		if got := a.st.Current().Draft.String(); (c.line == "hello" || c.line == "/topic Prose") && got != c.line {
@@ -262,7 +265,7 @@ func TestARoomThatWasLeftStaysLeft(t *testing.T) {
 	if r := a.st.Current(); r.Joining || r.Joined || r.Name != "books" || len(r.Waiting) != 1 {
 		t.Errorf("then: %+v", r)
 	}
-	a.edit(func(in state.Input) state.Input { return in.Set("/join books") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/join books") })
 	a.typed("\n")
 	until("it is joined", func() bool { return a.st.Current().Joined })
 	a.typed("/retry\n")
@@ -272,17 +275,17 @@ func TestARoomThatWasLeftStaysLeft(t *testing.T) {
 // TestARoomThatWasLeftStaysLeftAtTheNextVisit, though it is the one that was open
 // last. Named on the command line, it is joined again.
 func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
-	f := serve(t, "books", "tea")
+	f := chattest.Serve(t, "books", "tea")
 	a, until := inRooms(t, f, "books")
 	a.typed("/part\n")
 	until("it is left", func() bool { return a.st.Room("books").Parted })
 	saved := a.st.Save()
 	for _, ask := range []string{"", "books"} {
-		a, until := visiting(t, "tea", f.addr())
+		a, until := visiting(t, "tea", f.Addr())
 		a.opts.Room, a.st.Rooms, a.st.Active = ask, nil, saved.Active
 		a.st = a.st.Restore(saved)
 		a.openFirst()
-		a.logIn(f.addr(), "ada", true)
+		a.logIn(f.Addr(), "ada", true)
 		until("the rooms are listed", func() bool { return a.st.Room("tea") != nil })
 		if ask != "" {
 			until("it is joined", func() bool { return a.st.Current().Joined })
@@ -296,7 +299,7 @@ func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 
 // TestARoomGivenUpBeforeItWasJoined is left too.
 func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
-	a, s := showing(t, 80, 24, chat().Open("milk").Take("milk"))
+	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk"))
 	defer s.Fini()
 	a.handleJoinError("milk", client.ErrLeft)
 	if r := a.st.Room("milk"); r.Place != 0 || a.st.Active != "general" || a.st.Notice != "you have left #milk" {
@@ -307,7 +310,7 @@ func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
 // TestARoomThatTheStoreLost was not left by its user: the notice says why the user is out
 // of it, and what waited is kept as failed.
 func TestARoomThatTheStoreLost(t *testing.T) {
-	a, s := showing(t, 80, 24, chat().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
+	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
 	defer s.Fini()
 	a.apply(client.Left{Room: "milk", Err: &client.RefusedError{Code: comms.CodeNotAllowed, Message: "it is shut"}})
 	r := a.st.Room("milk")
@@ -337,13 +340,13 @@ func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
 
 // TestARoomThatCannotBeMadeStaysInTheLine, to be named or described anew.
 func TestARoomThatCannotBeMadeStaysInTheLine(t *testing.T) {
-	f := serve(t, "go")
+	f := chattest.Serve(t, "go")
 	a, _ := inRooms(t, f, "go")
 	for line, notice := range map[string]string{
 		"/create Foo all about it":                     `"Foo" is no room name; use 1 to 64 of a-z, 0-9 and '-'`,
 		"/create foo " + strings.Repeat("about ", 400): comms.CheckDescription(strings.TrimSpace(strings.Repeat("about ", 400))).Error(),
 	} {
-		a.edit(func(in state.Input) state.Input { return in.Set(line) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 		a.typed("\n")
 		if got := a.st.Current().Draft.String(); got != line || a.st.Notice != notice {
 			t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
@@ -355,10 +358,10 @@ func TestARoomThatCannotBeMadeStaysInTheLine(t *testing.T) {
 // for first.
 func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 	for _, code := range []string{comms.CodeNotAllowed, comms.CodeNoRoom, comms.CodeExpired} {
-		a, s := showing(t, 80, 24, chat().Open("milk").Join("milk").Edit(func(in state.Input) state.Input { return in.Set("kept") }))
+		a, s := showing(t, 80, 24, chatState().Open("milk").Join("milk").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("kept") }))
 		defer s.Fini()
 		ctx, cancel := context.WithCancel(t.Context())
-		a.effects.ctx = ctx
+		a.effects.Ctx = ctx
 		defer a.effects.Wait()
 		defer cancel()
 		a.apply(client.RoomLink{Room: "milk", State: client.LinkReconnecting})
@@ -377,18 +380,18 @@ func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 // TestJoinRightBehindPart stays in the room, with what is said next, though its shard
 // has yet to agree to the leave.
 func TestJoinRightBehindPart(t *testing.T) {
-	f := serve(t, "go", "tea")
-	a, until := visiting(t, "tea", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go", "tea")
+	a, until := visiting(t, "tea", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	a.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
 	a.typed("/part\nnot in it\n")
 	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: /join go first" {
 		t.Errorf("the line is %q, the notice %q", r.Draft.String(), a.st.Notice)
 	}
-	a.edit(func(in state.Input) state.Input { return in.Set("") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/join go\nhello\n")
-	until("hello is said", func() bool { return slices.Equal(f.texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
+	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
 	if r := a.st.Current(); r.Name != "go" || !r.Joined || r.Joining || r.Parted || r.Place == 0 {
 		t.Errorf("in #%s: %+v", r.Name, r)
 	}
@@ -396,16 +399,16 @@ func TestJoinRightBehindPart(t *testing.T) {
 
 // TestPartAndJoinTwice, before the shard agrees to the first leave: the last word counts.
 func TestPartAndJoinTwice(t *testing.T) {
-	f := serve(t, "go")
+	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
-	f.mu.Lock() // it answers no leave
+	f.Mu.Lock() // it answers no leave
 	a.typed("/part\n/join go\n")
 	for !a.st.Room("go").Parted { // the session may not know of the join yet
 		a.typed("/part\n")
 	}
 	a.typed("/join go\nhello\n")
-	f.mu.Unlock()
-	until("hello is said", func() bool { return slices.Equal(f.texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
+	f.Mu.Unlock()
+	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
 	if r := a.st.Current(); r.Name != "go" || !r.In() || r.Joining {
 		t.Errorf("in #%s: %+v", r.Name, r)
 	}
@@ -413,9 +416,9 @@ func TestPartAndJoinTwice(t *testing.T) {
 
 // TestLeavingTwoRooms leads to neither of them, in whichever order their shards agree.
 func TestLeavingTwoRooms(t *testing.T) {
-	f := serve(t, "go", "tea")
-	a, until := visiting(t, "tea", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go", "tea")
+	a, until := visiting(t, "tea", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	a.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
 	a.typed("/part\n/part tea\n")
@@ -428,7 +431,7 @@ func TestLeavingTwoRooms(t *testing.T) {
 // TestRetryOfWhatMayBeStored repeats it as the message that it is, in its order, by
 // the next visit too: as a new one it might be said twice.
 func TestRetryOfWhatMayBeStored(t *testing.T) {
-	f := serve(t, "go")
+	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
 	for id, code := range map[string]string{"lost.1": comms.CodeUnknownFate, "not.2": comms.CodeNotJoined} {
 		a.st = a.st.Queue(client.Pending{Room: "go", ID: id, Content: "hello"})
@@ -437,16 +440,16 @@ func TestRetryOfWhatMayBeStored(t *testing.T) {
 	saved := a.st.Save()
 	a.st = a.st.Update("go", func(r *state.Room) { r.Waiting = nil }).Restore(saved)
 	a.typed("/retry\n")
-	until("both are said", func() bool { return len(f.texts()) == 2 && len(a.st.Current().Waiting) == 0 })
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, m := range f.said {
+	until("both are said", func() bool { return len(f.Texts()) == 2 && len(a.st.Current().Waiting) == 0 })
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	for _, m := range f.Said {
 		if m.Again != (m.ID == "lost.1") || m.ID == "not.2" {
 			t.Errorf("said: %+v", m)
 		}
 	}
-	if f.said[0].ID != "lost.1" && f.said[1].ID != "lost.1" {
-		t.Errorf("said anew: %+v", f.said)
+	if f.Said[0].ID != "lost.1" && f.Said[1].ID != "lost.1" {
+		t.Errorf("said anew: %+v", f.Said)
 	}
 }
 
@@ -455,7 +458,7 @@ func TestRetryOfWhatMayBeStored(t *testing.T) {
 func TestWhatIsCopiedIsWhatWasWritten(t *testing.T) {
 	code := "```go\nfunc main() {\n\tprintln(1)\n}\n```"
 	link := "https://example.org/" + strings.Repeat("long/", 40)
-	st := chat().Apply(said("general", "mia", code, 5)).Apply(said("general", "bob", link, 6)).Apply(said("general", "eve", "the last \x1b[31mone", 7))
+	st := chatState().Apply(said("general", "mia", code, 5)).Apply(said("general", "bob", link, 6)).Apply(said("general", "eve", "the last \x1b[31mone", 7))
 	a, s := showing(t, 80, 24, st.Update("general", func(r *state.Room) { r.Waiting = nil }))
 	defer s.Fini()
 	a.draw()

@@ -6,7 +6,10 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
 )
 
 // connectKey handles a key of the connect page.
@@ -45,7 +48,7 @@ func editsLine(action string) bool {
 
 // editField edits the focused field. A change cancels any login in progress and discards the key that was found for
 // the old name.
-func (a *app) editField(change func(state.Input) state.Input) {
+func (a *app) editField(change func(lineedit.Input) lineedit.Input) {
 	c := &a.st.Connect
 	field := c.Input()
 	before := field.String()
@@ -84,31 +87,31 @@ func (a *app) drawConnect(w, h int) {
 	rows := dropOptionalRows(a.connectRows(max(1, w-labels-1)), h)
 	for y, row := range rows[:min(len(rows), max(h, 0))] {
 		if row.field == 0 {
-			a.put(labels, y, w-labels, row.style, row.text)
+			a.canvas.Put(labels, y, w-labels, row.style, row.text)
 			continue
 		}
 		label, in := "name", a.st.Connect.Name
 		if row.field-1 == state.FieldServer {
 			label, in = "server", a.st.Connect.Router
 		}
-		a.put(labels, y, w-labels, a.theme.dim, label)
+		a.canvas.Put(labels, y, w-labels, a.theme.Dim, label)
 		text, at := window(in, w-fields)
-		a.put(fields, y, w-fields, a.theme.plain.Reverse(in.Marked()), text)
+		a.canvas.Put(fields, y, w-fields, a.theme.Plain.Reverse(in.Marked()), text)
 		if a.st.Connect.Field == row.field-1 {
-			a.canvas.showCursor(min(fields+at, w-1), y)
+			a.canvas.ShowCursor(min(fields+at, w-1), y)
 		}
 	}
 }
 
 // connectRows lays the connect page out, with texts of at most width columns.
 func (a *app) connectRows(width int) []connectRow {
-	rows := []connectRow{{dropOrder: 1}, {style: a.theme.bold, text: "Positivity Exchange", dropOrder: 2}, {dropOrder: 1}}
+	rows := []connectRow{{dropOrder: 1}, {style: a.theme.Bold, text: "Positivity Exchange", dropOrder: 2}, {dropOrder: 1}}
 	for field := range a.connectFields() {
 		rows = append(rows, connectRow{field: field + 1})
 	}
 	rows = append(rows, connectRow{dropOrder: 1})
 	add := func(style tcell.Style, spare int, text string) {
-		for _, line := range wrap(text, width) {
+		for _, line := range canvas.Wrap(text, width) {
 			rows = append(rows, connectRow{style: style, text: line, dropOrder: spare})
 		}
 	}
@@ -116,32 +119,32 @@ func (a *app) connectRows(width int) []connectRow {
 	keys := "Enter connects · Esc quits"
 	switch {
 	case a.dropKeys:
-		add(a.theme.bad, 0, oneLine(c.Error))
-		add(a.theme.warn, 0, droppingKeysHint)
+		add(a.theme.Bad, 0, textio.OneLine(c.Error))
+		add(a.theme.Warn, 0, droppingKeysHint)
 	case a.confirmingQuit():
-		add(a.theme.warn, 0, a.st.Notice)
+		add(a.theme.Warn, 0, a.st.Notice)
 	case c.Busy:
-		add(a.theme.plain, 0, "connecting")
+		add(a.theme.Plain, 0, "connecting")
 	case c.Known != "":
-		add(a.theme.plain, 0, "This looks like the cluster that you know as "+c.Known+". Is it? y logs you in there with your name, n does not.")
-		add(a.theme.dim, 0, "Say y only if you are sure: a stranger's server can pretend to be yours, and speak in your name then.")
+		add(a.theme.Plain, 0, "This looks like the cluster that you know as "+c.Known+". Is it? y logs you in there with your name, n does not.")
+		add(a.theme.Dim, 0, "Say y only if you are sure: a stranger's server can pretend to be yours, and speak in your name then.")
 	case c.Error != "":
-		add(a.theme.bad, 0, oneLine(c.Error))
+		add(a.theme.Bad, 0, textio.OneLine(c.Error))
 		if c.Taken != "" {
 			rows = append(rows, connectRow{dropOrder: 1})
-			add(a.theme.plain, 0, "Choose another name. If "+oneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
+			add(a.theme.Plain, 0, "Choose another name. If "+textio.OneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
 		} else if a.connectFields() > 1 {
 			keys += " · px up starts a server here"
 		}
 	case a.st.Notice != "":
-		add(a.theme.warn, 0, a.st.Notice)
+		add(a.theme.Warn, 0, a.st.Notice)
 	case c.Name.Empty() && c.Field == state.FieldName:
-		add(a.theme.plain, 0, "Which name will you use? A free one becomes yours. Leave it empty to be a guest this time.")
+		add(a.theme.Plain, 0, "Which name will you use? A free one becomes yours. Leave it empty to be a guest this time.")
 		rows = append(rows, connectRow{dropOrder: 1})
-		add(a.theme.dim, 1, "Is it yours on another computer? Type /device there, and here what it shows.")
+		add(a.theme.Dim, 1, "Is it yours on another computer? Type /device there, and here what it shows.")
 	}
 	rows = append(rows, connectRow{dropOrder: 1})
-	add(a.theme.dim, 0, keys)
+	add(a.theme.Dim, 0, keys)
 	return rows
 }
 
@@ -164,10 +167,10 @@ func dropOptionalRows(rows []connectRow, h int) []connectRow {
 
 // window returns the visible part of an input line that is width columns wide, and the cursor's column in it. A long
 // line is scrolled to keep the cursor visible.
-func window(in state.Input, width int) (text string, cursor int) {
-	text, before := oneLine(in.String()), oneLine(in.Before())
-	cursor = textWidth(before)
-	for cluster, columns := range clusters(before) {
+func window(in lineedit.Input, width int) (text string, cursor int) {
+	text, before := textio.OneLine(in.String()), textio.OneLine(in.Before())
+	cursor = canvas.TextWidth(before)
+	for cluster, columns := range canvas.Clusters(before) {
 		if cursor <= 0 || cursor < width {
 			break
 		}
@@ -195,7 +198,7 @@ func (a *app) Connect(server string) bool {
 	}
 	page := &a.st.Connect
 	if a.st.Page, page.Busy, page.Error, page.Taken = state.PageConnect, false, "", ""; server != "" {
-		page.Router = state.NewInput(server)
+		page.Router = lineedit.NewInput(server)
 	}
 	page.GoTo(state.FieldName)
 	return true

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -14,12 +15,12 @@ import (
 // connectPages are what the connect page shows, and the first room.
 func connectPages() map[string]state.State {
 	page := func(name string, change func(*state.Connect)) state.State {
-		st := state.State{Connect: state.Connect{Router: state.NewInput("localhost:8080"), Name: state.NewInput(name)}}
+		st := state.State{Connect: state.Connect{Router: lineedit.NewInput("localhost:8080"), Name: lineedit.NewInput(name)}}
 		change(&st.Connect)
 		return st
 	}
 	taken := func(c *state.Connect) { c.Taken, c.Error = "ada", "the name ada belongs to somebody" }
-	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: newAccessInfo(Options{RunsCluster: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")}).instructions()}}
+	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: accessInstructions(Options{RunsCluster: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")})}}
 	welcome = welcome.Apply(client.Joined{Room: "general", Users: []string{"ada"}, Count: 1, Description: "Everything and nothing"}).WithRooms([]comms.Room{{Name: "go"}, {Name: "music"}}).Open("general")
 	return map[string]state.State{
 		"welcome":     welcome,

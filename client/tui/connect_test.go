@@ -8,6 +8,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -30,7 +32,7 @@ func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
 		"delete":       {[]tcell.Key{tcell.KeyHome, tcell.KeyDelete}, "Xouter:81"},
 		"no newline":   {[]tcell.Key{tcell.KeyPgUp, tcell.KeyCtrlN, tcell.KeyF1}, "router:81X"},
 	} {
-		a, s := showing(t, 80, 24, state.State{Connect: state.Connect{Router: state.NewInput("router:81"), Field: state.FieldServer}})
+		a, s := showing(t, 80, 24, state.State{Connect: state.Connect{Router: lineedit.NewInput("router:81"), Field: state.FieldServer}})
 		for _, key := range c.keys {
 			a.input(tcell.NewEventKey(key, 0, tcell.ModNone))
 		}
@@ -47,9 +49,9 @@ func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
 func TestAnotherRouterWhileConnecting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := visiting(t, "go", "")
-		f := serveInBubble(t, "general")
-		a.opts.Dial = f.dial
-		a.st = state.State{Connect: state.Connect{Router: state.NewInput("silent:1"), Name: state.NewInput("ada"), Field: state.FieldServer}}
+		f := chattest.ServeInBubble(t, "general")
+		a.opts.Dial = f.Dial
+		a.st = state.State{Connect: state.Connect{Router: lineedit.NewInput("silent:1"), Name: lineedit.NewInput("ada"), Field: state.FieldServer}}
 		a.typed("\n")
 		if !a.st.Connect.Busy {
 			t.Fatal("Enter does not connect")
@@ -57,7 +59,7 @@ func TestAnotherRouterWhileConnecting(t *testing.T) {
 		a.typed("\n") // the same once more is no other try
 		first := a.login.number
 		a.input(tcell.NewEventKey(tcell.KeyCtrlU, 0, tcell.ModNone))
-		a.typed(f.addr())
+		a.typed(f.Addr())
 		if a.st.Connect.Busy || a.login.number == first {
 			t.Error("the first try goes on")
 		}
@@ -76,13 +78,13 @@ func TestLateAnswersOfATryAreNotWanted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a, _ := visiting(t, "go", "")
-				f, router := serveInBubble(t, "go"), "silent:1"
-				if a.opts.Dial = f.dial; answers {
-					router = f.addr()
+				f, router := chattest.ServeInBubble(t, "go"), "silent:1"
+				if a.opts.Dial = f.Dial; answers {
+					router = f.Addr()
 				}
-				a.st = state.State{Connect: state.Connect{Router: state.NewInput(router), Name: state.NewInput("ada")}}
+				a.st = state.State{Connect: state.Connect{Router: lineedit.NewInput(router), Name: lineedit.NewInput("ada")}}
 				a.typed("\n")
-				late := <-a.effects.results
+				late := <-a.effects.Results
 				a.typed("x")
 				late()
 				if a.session != nil || a.st.Page != state.PageConnect || a.st.Connect.Error != "" || a.st.Connect.Busy {
@@ -103,7 +105,7 @@ func TestConnectPageInASmallWindow(t *testing.T) {
 		"an error":    {state.Connect{Error: "could not reach localhost:8080: connection refused"}, "could not reach\nlocalhost:8080:\n"},
 		"nothing yet": {state.Connect{}, "Enter connects ·\nEsc quits\n"},
 	} {
-		c.connect.Router, c.connect.Name, c.connect.Field = state.NewInput("localhost:8080"), state.NewInput("a-name-that-is-rather-long"), state.FieldName
+		c.connect.Router, c.connect.Name, c.connect.Field = lineedit.NewInput("localhost:8080"), lineedit.NewInput("a-name-that-is-rather-long"), state.FieldName
 		a, s := showing(t, 20, 4, state.State{Connect: c.connect})
 		a.draw()
 		s.Show()
@@ -145,7 +147,7 @@ func TestAnotherTextTakesThePlaceOfARefusedOne(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, _ := visiting(t, "go", "host:1")
-			a.st.Page, a.st.Connect = state.PageConnect, state.Connect{Router: state.NewInput("host:1"), Name: state.NewInput("ada"), Field: state.FieldName}
+			a.st.Page, a.st.Connect = state.PageConnect, state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada"), Field: state.FieldName}
 			c.before(a)
 			a.typed(c.typed)
 			page := a.st.Connect

@@ -4,17 +4,17 @@
 //
 // Input: tcell delivers each key to the UI goroutine (run, in loop.go), which looks up its action in the configurable
 // bindings (actions.go). An action changes the state or starts an effect: a goroutine that waits for a server and
-// returns a function for the UI goroutine to run. Enter passes the input line to state.Run, which calls Post for a
+// returns a function for the UI goroutine to run. Enter passes the input line to command.Run, which calls Post for a
 // message and the method of the same name for a command (post.go, queries.go, goto.go, search.go).
 //
 // Output: at most 60 times a second the state is drawn into a canvas (draw.go), and the cells that differ from the
 // previous frame are sent to the terminal. The UI goroutine then does deferred work: it loads missing records
-// (history.go) and saves drafts and unsent messages (persist.go). messages.go and rows.go lay out the conversation,
-// panes.go draws the side panes, columns.go divides the window, and namestyles.go and colour.go style usernames. To
-// regenerate the README's screenshots, run go test ./client/tui -run Pictures -update.
+// (history.go) and saves drafts and unsent messages (persist.go). Package internal/view lays out and draws the chat
+// page; the overlays draw themselves. To regenerate the README's screenshots, run
+// go test ./client/tui -run Pictures -update.
 //
-// A message counts as read only once it has been drawn. All text from the network passes through Clean before it
-// reaches the screen, the window title or a notification.
+// A message counts as read only once it has been drawn. All text from the network passes through markup.Clean before
+// it reaches the screen, the window title or a notification.
 //
 // At startup, the rooms of the previous run are drawn from the profile before any server has responded (login.go).
 // Messages written without a session are queued in the state, and posted in order once their room is joined.
@@ -22,8 +22,8 @@
 // The goroutines are the UI goroutine, which owns app, tcell's input reader, and the effects. Run waits for all of
 // them.
 //
-// One process can run many clients, each on the Terminal of a remote user (remote.go); Options.Terminal lists their
+// One process can run many clients, each on the term.Terminal of a remote user; Options.Terminal lists their
 // restrictions. Their state is saved in the cluster instead of on disk (persist_remote.go).
 //
-// Plain is the line-mode client (plain.go). It implements the same commands in plain_commands.go.
+// The line-mode client is client/plain. What the two share is in client/chat.
 package tui

@@ -1,11 +1,9 @@
 package tui
 
 import (
-	"context"
 	"fmt"
 	"time"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -15,12 +13,6 @@ import (
 // rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
 // ones may be delayed into the next minute.
 const rewriteTimeout = 2 * time.Minute
-
-// rewrite replaces setFact for an edit or deletion of a message that may have several parts.
-func rewrite(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
-	seqs, _ := facts[0].Messages()
-	return s.Rewrite(ctx, room, seqs[0], facts[0].Value)
-}
 
 // keepEdit puts a rejected edit back into an empty input line if it is too long for the input history.
 func (a *app) keepEdit(room string, fact comms.Fact) {

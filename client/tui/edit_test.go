@@ -8,6 +8,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -15,7 +16,7 @@ import (
 // TestEditsTakeNoRow: not where they stand, and not at the end of the room, which is reached again
 // after scrolling.
 func TestEditsTakeNoRow(t *testing.T) {
-	st := chat()
+	st := chatState()
 	for seq := uint64(5); seq < 40; seq++ {
 		m := said("general", "bob", "step", seq)
 		if seq%3 == 0 || seq > 35 {
@@ -47,7 +48,7 @@ func TestEditsTakeNoRow(t *testing.T) {
 func TestWhatCanBeDoneWithAChosenMessage(t *testing.T) {
 	own := said("general", "ada", "a *typo*", 5)
 	own.Own = true
-	a, s := showing(t, 80, 24, chat().Apply(own).Apply(said("general", "eve", "buy!", 6)).WithPersonal(nil))
+	a, s := showing(t, 80, 24, chatState().Apply(own).Apply(said("general", "eve", "buy!", 6)).WithPersonal(nil))
 	defer s.Fini()
 	a.draw()
 	chosen := func(want string) {
@@ -87,9 +88,9 @@ func TestWhatCanBeDoneWithAChosenMessage(t *testing.T) {
 // TestAnOwnerCanDeleteWhatOthersSay, and is told so.
 func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.past = 3
-		f.giveNames("A", map[string]string{})
+		f := chattest.ServeInBubble(t, "general")
+		f.Past = 3
+		f.GiveNames("A", map[string]string{})
 		a, shown := visit(t, f, t.TempDir())
 		defer a.leave(t)
 		a.until(t, "the room is loaded", func() bool { return a.st.Current().Has(3) })
@@ -104,13 +105,13 @@ func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 
 // TestChangesOfWhatOtherRoomsShowAreLoaded, although the user has read the whole room elsewhere.
 func TestChangesOfWhatOtherRoomsShowAreLoaded(t *testing.T) {
-	f := serve(t, "tea", "go")
-	f.past = 500
-	a, until := visiting(t, "tea", f.addr())
+	f := chattest.Serve(t, "tea", "go")
+	f.Past = 500
+	a, until := visiting(t, "tea", f.Addr())
 	shown := comms.HistoryPage{Room: "go", Head: 100, Records: []comms.Record{said("go", "bob", "ada: lunch?", 100).Record}}
-	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) { r.Read, r.Visited = f.past, true })
-	a.logIn(f.addr(), "ada", true)
-	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.past) && !r.MissesAfter(100) })
+	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) { r.Read, r.Visited = f.Past, true })
+	a.logIn(f.Addr(), "ada", true)
+	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.Past) && !r.MissesAfter(100) })
 }
 
 // TestLatePagesOfARoomThatWasLeft are not taken: nothing tells this client what is deleted there.
@@ -130,18 +131,18 @@ func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
 
 // TestWhatWasSentBeforeIsAskedFor after an absence: it may be deleted, and its line can be recalled.
 func TestWhatWasSentBeforeIsAskedFor(t *testing.T) {
-	f := serve(t, "go", "tea")
-	f.past = 5000
-	a, until := visiting(t, "go", f.addr())
+	f := chattest.Serve(t, "go", "tea")
+	f.Past = 5000
+	a, until := visiting(t, "go", f.Addr())
 	for seq := uint64(1); seq <= 3; seq++ {
 		a.st = a.st.Remember(fmt.Sprint("password ", seq)).Apply(said("go", "ada", fmt.Sprint("password ", seq), seq))
 	}
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("it is asked for", func() bool {
-		f.mu.Lock()
-		defer f.mu.Unlock()
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
 		asked := 0
-		for _, q := range f.asked {
+		for _, q := range f.Asked {
 			if q.Room == "go" && q.Limit == 1 && q.From == uint64(asked+1) {
 				asked++
 			}

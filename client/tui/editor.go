@@ -74,13 +74,13 @@ func (a *app) openEditor() {
 	}
 	a.editor.open, a.editor.file, a.editor.room = true, file, r.Name
 	a.st = a.st.Focus(false)
-	flag, _ := a.effects.ctx.Value(editorKey{}).(*atomic.Bool)
+	flag, _ := a.effects.Ctx.Value(editorKey{}).(*atomic.Bool)
 	if flag == nil {
 		flag = new(atomic.Bool) // Run was called without WithEditor
 	}
 	flag.Store(true)
 	noColor := a.opts.NoColor
-	a.effects.start(func(ctx context.Context) func() {
+	a.effects.Start(func(ctx context.Context) func() {
 		err := runEditor(ctx, append(words, file), noColor)
 		return func() {
 			defer flag.Store(false) // only after the terminal is back in raw mode, where it sends no signals
@@ -118,10 +118,10 @@ func (a *app) releaseTerminal(meanwhile func()) {
 
 // resumeTerminal resumes the screen and reports whether it succeeded.
 func (a *app) resumeTerminal() bool {
-	a.attention.reportsFocus = a.opts.Terminal.reportsFocus() // focus reports went to another program
+	a.attention.reportsFocus = a.opts.Terminal.ReportsFocus() // focus reports went to another program
 	a.st = a.st.Focus(true)                                   // the terminal reports only changes of focus
 	a.recordActivity()
-	a.canvas.invalidate()
+	a.canvas.Invalidate()
 	if err := a.screen.Resume(); err != nil {
 		a.opts.Logger.Error("the screen, taken back", "err", err)
 		a.quitting.wanted, a.opts.RunsCluster = true, false // quitting cannot be confirmed without a screen

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 )
 
 // TestTheEditorWritesIntoTheRoomThatItWasOpenedIn, also when another one is open by
@@ -63,12 +64,12 @@ func TestTheScreenIsLookedAtAgainAfterTheEditor(t *testing.T) {
 
 // TestNoLetterIsLostWithoutAWord: where a text is no UTF-8, one sees that something was there.
 func TestNoLetterIsLostWithoutAWord(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	a.editor.room = "general"
 	a.applyEditedDraft([]byte("M\xfcller\n\xcf\xf0\xe8\xe2\xe5\xf2\n")) // Latin-1, Windows-1251
-	if got, want := a.st.Current().Draft.String(), "M\ufffdller\n"+strings.Repeat("\ufffd", 6); got != want || Clean(got) != want {
-		t.Errorf("the line is %q, and reads %q", got, Clean(got))
+	if got, want := a.st.Current().Draft.String(), "M\ufffdller\n"+strings.Repeat("\ufffd", 6); got != want || markup.Clean(got) != want {
+		t.Errorf("the line is %q, and reads %q", got, markup.Clean(got))
 	}
 }
 

@@ -4,9 +4,10 @@ import (
 	"time"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
 )
 
-// This file keeps the start of a split escape sequence from acting as the Esc key; see framing.go.
+// This file keeps the start of a split escape sequence from acting as the Esc key; see term/framing.go.
 
 const (
 	discardDelay = 300 * time.Millisecond // for an Esc that discards a search, a selection or a paste
@@ -16,7 +17,7 @@ const (
 // setEscapeDelay makes the keyboard delay Esc whenever retractEscape could not undo its effect.
 func (a *app) setEscapeDelay() {
 	tty, _ := a.screen.Tty()
-	keys, ok := tty.(*keyboard)
+	keys, ok := tty.(*term.Keyboard)
 	if !ok {
 		return
 	}
@@ -27,7 +28,7 @@ func (a *app) setEscapeDelay() {
 	case a.st.Overlay == state.OverlayPreview, a.st.Overlay == state.OverlaySearch, a.st.Chosen != 0, a.st.Search != "":
 		delay = discardDelay
 	}
-	keys.escapeDelay.Store(int64(delay))
+	keys.SetEscapeDelay(delay)
 }
 
 // retractEscape undoes an Esc that has turned out to be the start of a sequence: the next key is not pressed with Alt,

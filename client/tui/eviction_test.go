@@ -7,6 +7,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -69,7 +71,7 @@ func TestTheRestOfASentenceGoesToNoOtherRoom(t *testing.T) {
 func TestAnInterruptEmptiesNoOtherLine(t *testing.T) {
 	for way, leave := range waysOut() {
 		a := inBoard(t)
-		a.st = a.st.Update("go", func(r *state.Room) { r.Draft = state.NewInput("a draft") })
+		a.st = a.st.Update("go", func(r *state.Room) { r.Draft = lineedit.NewInput("a draft") })
 		a.typed("the password is hun")
 		leave(a)
 		if press(a, tcell.KeyCtrlC); a.shouldQuit() || a.st.Active != "go" || a.st.Current().Draft.String() != "a draft" {
@@ -101,9 +103,9 @@ func TestMatchesGoWithTheirRoom(t *testing.T) {
 // it was for the one before.
 func TestWhoLeavesARoomWritesOnInTheNext(t *testing.T) {
 	for meanwhile, want := range map[string]string{"": "hello", "and ": ""} {
-		f := serve(t, "go", "tea")
-		a, until := visiting(t, "go", f.addr())
-		a.logIn(f.addr(), "ada", true)
+		f := chattest.Serve(t, "go", "tea")
+		a, until := visiting(t, "go", f.Addr())
+		a.logIn(f.Addr(), "ada", true)
 		until("in the first room", func() bool { return a.st.Room("go").Joined })
 		a.typed("/join tea\n")
 		until("in the second one", func() bool { return a.st.Room("tea").Joined })

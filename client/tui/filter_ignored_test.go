@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -16,10 +17,10 @@ func ignoring(user string) []comms.Fact {
 
 // TestAScreenOfIgnoredPeopleIsFilled with what others said before.
 func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 300
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	f.Past = 300
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.st = a.st.WithPersonal(ignoring("bob"))
 	until("all that was said before", func() bool {
@@ -27,17 +28,17 @@ func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
 		a.loadToFill()
 		return a.st.Current().Oldest() == 1
 	})
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if len(f.asked) > 4 {
-		t.Errorf("it asked %d times for 3 pages", len(f.asked))
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	if len(f.Asked) > 4 {
+		t.Errorf("it asked %d times for 3 pages", len(f.Asked))
 	}
 }
 
 // TestWhatIgnoredPeopleCalledIsNotForTheUser, also if it was said before they were ignored.
 func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
 	call := said("go", "eve", "ada: buy a watch", 3)
-	a, s := showing(t, 200, 50, chat().Apply(call))
+	a, s := showing(t, 200, 50, chatState().Apply(call))
 	defer s.Fini()
 	if a.draw(); !strings.Contains(dump(s), "buy a watch") {
 		t.Fatalf("it is not there:\n%s", dump(s))
@@ -45,23 +46,6 @@ func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
 	a.st = a.st.WithPersonal(ignoring("eve"))
 	if a.draw(); strings.Contains(dump(s), "buy a watch") {
 		t.Errorf("it stays:\n%s", dump(s))
-	}
-}
-
-// TestPlainHidesIgnoredPeople, and not what they do to a room.
-func TestPlainHidesIgnoredPeople(t *testing.T) {
-	var out strings.Builder
-	p := &plainClient{PlainOptions: PlainOptions{Out: &out}}
-	p.st = p.st.WithPersonal(ignoring("eve"))
-	p.printRecord(said("go", "eve", "buy a watch", 3))
-	edit := said("go", "eve", "edited #3", 4)
-	edit.Fields = comms.Fact{Key: "m.3", Value: "buy two"}.Fields()
-	p.printRecord(edit)
-	banned := said("go", "eve", "banned zoe", 5)
-	banned.Fields = comms.Fact{Key: comms.FactRole + "zoe", Value: comms.RoleBanned}.Fields()
-	p.printRecord(banned)
-	if out.String() != "#go eve: banned zoe\n" {
-		t.Errorf("printed %q", out.String())
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // TestIgnoredPeopleAreNotOnTheScreen, neither in the conversation nor among the messages alone, and
 // what they have said before is no news that waits.
 func TestIgnoredPeopleAreNotOnTheScreen(t *testing.T) {
-	st := chat()
+	st := chatState()
 	for i, user := range []string{"eve", "eve", "bob", "eve"} {
 		st = st.Apply(said("general", user, "buy a watch", uint64(5+i)))
 	}

@@ -17,7 +17,7 @@ func TestLongMessagesAreFolded(t *testing.T) {
 	for i := range 200 {
 		log = append(log, fmt.Sprintf("step %d is done", i+1))
 	}
-	st := chat()
+	st := chatState()
 	for seq := uint64(5); seq < 50; seq++ {
 		st = st.Apply(said("general", "bob", "hm", seq))
 	}
@@ -63,9 +63,9 @@ func TestLongMessagesAreFolded(t *testing.T) {
 // TestWhatMustBeSeenIsNotFolded: a match, and why a message was not sent.
 func TestWhatMustBeSeenIsNotFolded(t *testing.T) {
 	text := strings.Repeat("a line\n", 50) + "the needle"
-	found := chat().Apply(said("general", "eve", text, 5))
+	found := chatState().Apply(said("general", "eve", text, 5))
 	found.Search = "needle"
-	failed := chat().Posted(client.Pending{Room: "general", ID: "x", Content: text})
+	failed := chatState().Posted(client.Pending{Room: "general", ID: "x", Content: text})
 	failed = failed.Apply(client.SendFailed{Room: "general", ID: "x", Err: &client.RefusedError{Message: "too long"}})
 	for want, st := range map[string]state.State{"the needle": found, "(too long; Alt-Y": failed} {
 		a, s := showing(t, 80, 24, st)

@@ -2,15 +2,13 @@ package tui
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
-	"strings"
-	"time"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/timeline"
 )
 
 // showFirstNew shows the first new message of the active room.
@@ -27,7 +25,7 @@ func (a *app) showFirstNew() {
 // only if the user has pressed no key in the meantime.
 func (a *app) GoTo(place string) bool {
 	r := a.st.Current()
-	seq, day, err := parseGoToTarget(place, a.location())
+	seq, day, err := chat.ParseGoToTarget(place, a.location())
 	switch {
 	case err != nil:
 		return a.refuse("%v", err)
@@ -48,8 +46,8 @@ func (a *app) GoTo(place string) bool {
 		a.jumpTo(name, seq, keys, func() {})
 		return true
 	}
-	a.effects.start(func(ctx context.Context) func() {
-		seq, err := firstSince(withPageTimeout(ctx, s.History), name, day.UnixMilli(), last)
+	a.effects.Start(func(ctx context.Context) func() {
+		seq, err := chat.FirstSince(chat.WithPageTimeout(ctx, s.History), name, day.UnixMilli(), last)
 		return a.orShowError(err, func() { a.jumpTo(name, min(seq, last), keys, func() {}) })
 	})
 	return true
@@ -71,7 +69,7 @@ func (a *app) jumpTo(name string, seq uint64, keys int, then func()) {
 		a.Say("no connection: it cannot be loaded now")
 		return
 	}
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		page, err := s.History(ctx, comms.History{Room: name, From: seq - min(seq-1, historyPage/2), Limit: historyPage})
 		return a.orShowError(err, func() {
 			switch {
@@ -101,42 +99,9 @@ func (a *app) show(name string, seq uint64) {
 	}
 	if r := a.st.Current(); r.Name == name {
 		i := len(r.Lines) - 1 - r.Scroll
-		rows := a.lineRows(r, i, a.drawn.columns)
-		at := max(0, slices.IndexFunc(rows, func(one row) bool { return slices.ContainsFunc(one.cells, isMatch) }))
+		rows := a.view().LineRows(r, i, a.drawn.columns)
+		at := max(0, slices.IndexFunc(rows, func(one view.Row) bool { return slices.ContainsFunc(one.Cells, isMatch) }))
 		a.scrollRows(a.rowsOf(r, i) - 1 - at - a.drawn.height/2)
 	}
 	a.viewChanged()
-}
-
-// historyFunc fetches a page of history.
-type historyFunc func(comms.History) (comms.HistoryPage, error)
-
-// withPageTimeout returns a historyFunc that applies requestTimeout to each page.
-func withPageTimeout(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
-	return func(q comms.History) (comms.HistoryPage, error) {
-		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-		defer cancel()
-		return history(ctx, q)
-	}
-}
-
-// firstSince returns the sequence of the first record since a time, in Unix milliseconds,
-// or last if there is none.
-func firstSince(history historyFunc, room string, since int64, last uint64) (uint64, error) {
-	return timeline.First(since, last, func(from uint64, limit int) ([]comms.Record, error) {
-		page, err := history(comms.History{Room: room, From: from, Limit: limit})
-		return page.Records, err
-	})
-}
-
-// parseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. The
-// other result is zero.
-func parseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
-	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
-		return max(seq, 1), day, nil
-	}
-	if day, err = time.ParseInLocation(time.DateOnly, text, zone); err != nil {
-		err = errors.New("/goto takes a message number or a date like 2026-11-24")
-	}
-	return 0, day, err
 }

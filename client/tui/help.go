@@ -7,7 +7,13 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/term"
 )
 
 const (
@@ -19,8 +25,8 @@ const (
 
 // help is the state of the help overlay.
 type help struct {
-	query  state.Input // the search text
-	scroll int         // rows scrolled off the top
+	query  lineedit.Input // the search text
+	scroll int            // rows scrolled off the top
 }
 
 // helpEntry describes a key or a command in the help.
@@ -31,15 +37,9 @@ type helpEntry struct {
 	description string
 }
 
-// hasWords reports whether every word of query occurs in one of texts, ignoring case.
-func hasWords(query string, texts ...string) bool {
-	all := strings.ToLower(strings.Join(texts, " "))
-	return !slices.ContainsFunc(strings.Fields(strings.ToLower(query)), func(word string) bool { return !strings.Contains(all, word) })
-}
-
 // Help opens the help overlay, filtered by about unless that is empty.
 func (a *app) Help(about string) {
-	a.st.Overlay, a.help = state.OverlayHelp, help{query: state.NewInput(about)}
+	a.st.Overlay, a.help = state.OverlayHelp, help{query: lineedit.NewInput(about)}
 }
 
 // helpStep is how many rows Up and Down scroll the help by.
@@ -48,7 +48,7 @@ const helpStep = 5
 // helpKey handles a key in the help overlay: it scrolls, searches or closes. Typing '?' a second time closes the help
 // and inserts the character.
 func (a *app) helpKey(e *tcell.EventKey) {
-	page := max(helpStep, a.canvas.height-helpStep) // pages overlap by a few rows
+	page := max(helpStep, a.canvas.Height-helpStep) // pages overlap by a few rows
 	switch e.Key() {
 	case tcell.KeyUp:
 		a.help.scroll -= helpStep
@@ -61,7 +61,7 @@ func (a *app) helpKey(e *tcell.EventKey) {
 	case tcell.KeyEscape, tcell.KeyEnter, tcell.KeyCtrlC, tcell.KeyCtrlG, tcell.KeyF1:
 		a.st.Overlay = state.OverlayNone
 	default:
-		if a.help.query.Empty() && keyName(e) == "" && e.Rune() == '?' {
+		if a.help.query.Empty() && term.KeyName(e) == "" && e.Rune() == '?' {
 			a.st.Overlay = state.OverlayNone
 		}
 		a.fieldKey(e)
@@ -82,10 +82,10 @@ func (a *app) helpEntries() (entries []helpEntry) {
 			}
 		}
 	}
-	for _, group := range state.CommandGroups() {
+	for _, group := range syntax.CommandGroups() {
 		addKeys(group.Purpose)
-		if group.Purpose == state.ForTalk {
-			add(group.Purpose, "+", "once a message is chosen", state.ReactsTo)
+		if group.Purpose == syntax.ForTalk {
+			add(group.Purpose, "+", "once a message is chosen", syntax.ReactsTo)
 		}
 		for _, c := range group.Commands {
 			also := ""
@@ -95,13 +95,13 @@ func (a *app) helpEntries() (entries []helpEntry) {
 			add(group.Purpose, "/"+c.Name, strings.TrimSpace(c.Args+" "+also), c.Does)
 		}
 		switch group.Purpose {
-		case state.ForTalk:
+		case syntax.ForTalk:
 			add(group.Purpose, "//text", "", "sends /text")
 			add(group.Purpose, "○ ✓ !", "", "on its way, stored, failed")
-		case state.ForRooms:
+		case syntax.ForRooms:
 			add(group.Purpose, "Alt-1", "to Alt-9", "first to ninth room")
-		case state.ForYou:
-			add(group.Purpose, "You are", "", fmt.Sprintf("%s, online for %s; router %s", a.st.User, a.st.Online(), oneLine(a.st.Router.Addr)))
+		case syntax.ForYou:
+			add(group.Purpose, "You are", "", fmt.Sprintf("%s, online for %s; router %s", a.st.User, a.st.Online(), textio.OneLine(a.st.Router.Addr)))
 		}
 	}
 	addKeys(forEditing)
@@ -117,7 +117,7 @@ func (a *app) helpBlocks(query string, width int) (blocks [][]string) {
 		column = foundColumn
 	}
 	for _, e := range a.helpEntries() {
-		if !searched && (e.purpose == forEditing || said[e.description]) || !hasWords(query, e.usage, e.description, e.purpose) {
+		if !searched && (e.purpose == forEditing || said[e.description]) || !chat.HasWords(query, e.usage, e.description, e.purpose) {
 			continue
 		}
 		said[e.description] = true
@@ -138,20 +138,20 @@ func (a *app) helpBlocks(query string, width int) (blocks [][]string) {
 // helpRows lays out one entry, with the description beside the name, or below it if width is too small.
 func helpRows(what, description string, column, width int) (rows []string) {
 	if width < 2*column {
-		rows = append(rows, shorten(what, width))
-		for _, row := range wrap(description, max(1, width-3)) {
+		rows = append(rows, canvas.Shorten(what, width))
+		for _, row := range canvas.Wrap(description, max(1, width-3)) {
 			rows = append(rows, "   "+row)
 		}
 		return rows
 	}
-	left, right := wrap(what, column-1), wrap(description, width-column)
+	left, right := canvas.Wrap(what, column-1), canvas.Wrap(description, width-column)
 	for i := range max(len(left), len(right)) {
 		row := ""
 		if i < len(left) {
 			row = left[i]
 		}
 		if i < len(right) {
-			row += strings.Repeat(" ", column-textWidth(row)) + right[i]
+			row += strings.Repeat(" ", column-canvas.TextWidth(row)) + right[i]
 		}
 		rows = append(rows, row)
 	}
@@ -195,20 +195,20 @@ func (a *app) drawHelp(w, h int) {
 	a.help.scroll = max(0, min(a.help.scroll, height-rows))
 	for i, column := range columns {
 		for y, text := range column[min(a.help.scroll, len(column)):min(a.help.scroll+rows, len(column))] {
-			style := a.theme.plain
+			style := a.theme.Plain
 			if slices.ContainsFunc(blocks, func(block []string) bool { return block[0] == text }) {
-				style = a.theme.bold
+				style = a.theme.Bold
 			}
-			a.put(2+i*width, 1+y, width-1, style, text)
+			a.canvas.Put(2+i*width, 1+y, width-1, style, text)
 		}
 	}
-	x := a.put(1, 0, w-1, a.theme.bold, "Help ▸ ")
+	x := a.canvas.Put(1, 0, w-1, a.theme.Bold, "Help ▸ ")
 	typed, at := window(a.help.query, max(1, w-x))
-	a.put(x, 0, w-x, a.theme.plain, typed)
-	a.canvas.showCursor(min(x+at, w-1), 0)
+	a.canvas.Put(x, 0, w-x, a.theme.Plain, typed)
+	a.canvas.ShowCursor(min(x+at, w-1), 0)
 	hint := "Type to find · Esc closes"
 	if height > rows {
 		hint += " · Up, Down scroll"
 	}
-	a.put(1, h-1, w-1, a.theme.dim, hint)
+	a.canvas.Put(1, h-1, w-1, a.theme.Dim, hint)
 }

@@ -6,16 +6,17 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 )
 
 // TestTheHelpFitsOnAPage of 120 columns: what each command does, if only by the key that does the same.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := showing(t, 120, 35, chat())
+	a, s := showing(t, 120, 35, chatState())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()
-	for _, c := range state.Commands() {
+	for _, c := range syntax.Commands() {
 		if !strings.Contains(dump(s), c.Does) {
 			t.Errorf("what /%s does is not on the page", c.Name)
 		}
@@ -28,7 +29,7 @@ func TestTheHelpFitsOnAPage(t *testing.T) {
 // TestTheHelpIsReadByThePage in a small window, without a row left out.
 func TestTheHelpIsReadByThePage(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {44, 22}, {40, 10}} {
-		a, s := showing(t, size[0], size[1], chat())
+		a, s := showing(t, size[0], size[1], chatState())
 		defer s.Fini()
 		a.typed("?")
 		read := ""
@@ -37,7 +38,7 @@ func TestTheHelpIsReadByThePage(t *testing.T) {
 			read += strings.Join(strings.Fields(dump(s)), " ") + "\n" // a text may go over two rows
 			press(a, tcell.KeyPgDn)
 		}
-		for _, c := range state.Commands() {
+		for _, c := range syntax.Commands() {
 			if !strings.Contains(read, c.Does) {
 				t.Errorf("%v: what /%s does is on no page", size, c.Name)
 			}
@@ -50,7 +51,7 @@ func TestTheHelpIsReadByThePage(t *testing.T) {
 
 // TestTypingSearchesTheHelp, also for what the page leaves out. Each command is found by each of its names, and alone.
 func TestTypingSearchesTheHelp(t *testing.T) {
-	a, s := showing(t, 120, 35, chat())
+	a, s := showing(t, 120, 35, chatState())
 	defer s.Fini()
 	for typed, want := range map[string]string{
 		"?ban":            "/ban NAME [TIME] /unban NAME",
@@ -80,11 +81,11 @@ func TestTypingSearchesTheHelp(t *testing.T) {
 
 // TestTabAfterASlashListsTheCommands, and Enter writes the chosen one.
 func TestTabAfterASlashListsTheCommands(t *testing.T) {
-	a, s := showing(t, 120, 60, chat())
+	a, s := showing(t, 120, 60, chatState())
 	defer s.Fini()
 	a.typed("/")
 	press(a, tcell.KeyTab)
-	for _, c := range state.Commands() {
+	for _, c := range syntax.Commands() {
 		if !strings.Contains(dump(s), "/"+c.Name+" ") {
 			t.Errorf("/%s is not listed", c.Name)
 		}

@@ -4,8 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
 )
 
 // TestCommandsInNoticesReachTheCluster where the user is.
@@ -19,11 +22,11 @@ func TestCommandsInNoticesReachTheCluster(t *testing.T) {
 		{"h", "/my ca.pem", "px room --router h --tls-ca '/my ca.pem' general"},
 		{"[::1]:8080,two:1", "/etc/ca.pem", "px room --router [::1]:8080,two:1 --tls-ca /etc/ca.pem general"},
 	} {
-		if got := RewriteCommands("", c.routers, c.trust, notice); !strings.Contains(got, c.want) || strings.Contains(c.want, "--router") != strings.Contains(got, "--router") {
+		if got := access.RewriteCommands("", c.routers, c.trust, notice); !strings.Contains(got, c.want) || strings.Contains(c.want, "--router") != strings.Contains(got, "--router") {
 			t.Errorf("%s: %s", c.routers, got)
 		}
 	}
-	if got, want := RewriteCommands("./px", "h:1", "", "use px people on"), "use ./px people --router h:1 on"; got != want {
+	if got, want := access.RewriteCommands("./px", "h:1", "", "use px people on"), "use ./px people --router h:1 on"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -36,15 +39,15 @@ func TestClaimIsAboutTheUsersName(t *testing.T) {
 		if !strings.Contains(a.st.Notice, want) {
 			t.Errorf("%s: %q", typed, a.st.Notice)
 		}
-		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set("") })
+		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	}
 }
 
 // TestARoomThatIsThereIsOpened, though this client did not know of it.
 func TestARoomThatIsThereIsOpened(t *testing.T) {
-	f := serve(t, "go", "tea")
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go", "tea")
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
 	a.typed("/create tea\n")
 	until("in the second one", func() bool { return a.st.Active == "tea" && a.st.Current().Joined })
@@ -57,12 +60,12 @@ func TestARoomThatIsThereIsOpened(t *testing.T) {
 func TestAHintIsNotCut(t *testing.T) {
 	own := said("general", "ada", "a typo", 5)
 	own.Mine, own.Own = true, true
-	a, s := showing(t, 44, 22, chat().Apply(own))
+	a, s := showing(t, 44, 22, chatState().Apply(own))
 	defer s.Fini()
 	a.draw()
 	for range 4 { // the own one, then others
 		a.selectNext(-1)
-		if hint, width := a.selectionHint(statusWidth(44)), statusWidth(44); hint == "" || textWidth(hint) > width {
+		if hint, width := a.selectionHint(statusWidth(44)), statusWidth(44); hint == "" || canvas.TextWidth(hint) > width {
 			t.Errorf("at #%d: %q", a.st.Chosen, hint)
 		}
 	}

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 )
 
@@ -14,13 +16,6 @@ import (
 
 const (
 	historyPage = 100 // records per page
-
-	// pageTimeout limits the request for a page that the user scrolled to. It is long, because on a slow network a
-	// retry would start from scratch.
-	pageTimeout = 30 * time.Second
-
-	// backgroundTimeout limits requests that the user is not waiting for. It is long enough to outlast most outages.
-	backgroundTimeout = time.Hour
 
 	// holeRetryDelay separates two requests for the same hole, since a server may return an empty page.
 	holeRetryDelay = 200 * time.Millisecond
@@ -33,7 +28,7 @@ const (
 func (a *app) loadPage(q comms.History, timeout time.Duration, then func(err error)) {
 	s := a.session
 	q.Brief = true
-	a.effects.start(func(ctx context.Context) func() {
+	a.effects.Start(func(ctx context.Context) func() {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		p, err := s.History(ctx, q)
@@ -63,7 +58,7 @@ func (a *app) loadMissed(name string, before uint64, limit int) {
 	// Do not fill holes meanwhile: a page from the middle of a hole would not reveal that the store has lost its
 	// newest records.
 	a.fillingHole[name] = true
-	a.loadPage(comms.History{Room: name, Before: before, Limit: limit}, backgroundTimeout, func(error) {
+	a.loadPage(comms.History{Room: name, Before: before, Limit: limit}, chat.BackgroundTimeout, func(error) {
 		delete(a.fillingHole, name)
 		if a.session == nil {
 			return // the session has ended in the meantime
@@ -95,8 +90,8 @@ func (a *app) checkSent(room string, before uint64) {
 	if len(sent) == 0 {
 		return
 	}
-	a.effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
+	a.effects.Start(func(ctx context.Context) func() {
+		ctx, cancel := context.WithTimeout(ctx, chat.BackgroundTimeout)
 		defer cancel()
 		var messages []comms.Record
 		for _, seq := range sent {
@@ -118,24 +113,24 @@ func (a *app) fillHole() {
 		return
 	}
 	gap := a.drawn.gap
-	if gap == (seqRange{}) || a.drawn.room != r.Name { // the active room has changed since the last frame
+	if gap == (view.SeqRange{}) || a.drawn.room != r.Name { // the active room has changed since the last frame
 		from, to, ok := r.Hole()
 		if !ok || to-from >= state.LargeHole {
 			return
 		}
-		gap = seqRange{from, to}
+		gap = view.SeqRange{from, to}
 	}
 	name := r.Name
 	a.fillingHole[name] = true
 	// Load the newest part first. Include the record before the gap, which shows whether the store still has the
 	// loaded records.
-	from := max(gap.from-min(gap.from-1, 1), gap.to-min(gap.to-1, historyPage-1))
-	a.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, backgroundTimeout, func(err error) {
+	from := max(gap.From-min(gap.From-1, 1), gap.To-min(gap.To-1, historyPage-1))
+	a.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, chat.BackgroundTimeout, func(err error) {
 		pause := holeRetryDelay
 		if err != nil {
 			pause = refusedRetryDelay
 		}
-		a.effects.after(pause, func() { delete(a.fillingHole, name) })
+		a.effects.After(pause, func() { delete(a.fillingHole, name) })
 	})
 }
 
@@ -164,7 +159,7 @@ func (a *app) loadReplyTargets() {
 			continue
 		}
 		a.st = a.st.WithOriginal(r.Name, comms.Record{Seq: seq})
-		a.effects.start(func(ctx context.Context) func() {
+		a.effects.Start(func(ctx context.Context) func() {
 			page, err := s.History(ctx, comms.History{Room: r.Name, From: seq, Limit: 1})
 			return func() {
 				if err == nil && len(page.Records) == 1 && page.Records[0].Seq == seq && a.st.Room(r.Name) != nil {
@@ -200,16 +195,13 @@ func (a *app) reportCaughtUp() {
 	}
 }
 
-// seqRange is an inclusive range of sequence numbers. The zero value is empty.
-type seqRange struct{ from, to uint64 }
-
 // loadScrolled loads a page that the user has scrolled to, one at a time.
 func (a *app) loadScrolled(q comms.History) {
 	if !a.canQuery(q.Room) || a.st.Room(q.Room).Loading {
 		return
 	}
 	a.st = a.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadingSince = true, a.st.Now })
-	a.loadPage(q, pageTimeout, func(err error) {
+	a.loadPage(q, chat.PageTimeout, func(err error) {
 		if a.st.Room(q.Room) == nil {
 			return // the user has been removed from the room
 		}

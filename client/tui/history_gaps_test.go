@@ -10,7 +10,10 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 )
 
@@ -29,11 +32,11 @@ func away(n int) state.State {
 // pages are loaded more slowly than the key repeats.
 func TestNothingIsJumpedOver(t *testing.T) {
 	const n = 700
-	f := serve(t, "go")
-	f.past = n
-	a, until := visiting(t, "go", f.addr())
+	f := chattest.Serve(t, "go")
+	f.Past = n
+	a, until := visiting(t, "go", f.Addr())
 	a.st = away(n)
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("connected", func() bool { return a.session != nil })
 	for key, done := range map[tcell.Key]string{tcell.KeyPgUp: "message 1\n", tcell.KeyPgDn: fmt.Sprintf("message %d\n", n)} {
 		a.st = away(n)
@@ -71,11 +74,11 @@ func TestNothingIsJumpedOver(t *testing.T) {
 func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 	for name, code := range map[string]string{"not now": comms.CodeStorage, "never": comms.CodeInternal} {
 		t.Run(name, func(t *testing.T) {
-			f := serve(t, "go")
-			f.damage = code
-			a, until := visiting(t, "go", f.addr())
+			f := chattest.Serve(t, "go")
+			f.Damage = code
+			a, until := visiting(t, "go", f.Addr())
 			a.st = away(700)
-			a.logIn(f.addr(), "ada", true)
+			a.logIn(f.Addr(), "ada", true)
 			until("connected", func() bool { return a.session != nil })
 			a.st = away(700)
 			a.draw()
@@ -91,7 +94,7 @@ func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 			if code == comms.CodeInternal {
 				until("it is refused", func() bool { return !a.st.Current().Loading })
 			} else {
-				a.st.Now = a.st.Now.Add(requestTimeout)
+				a.st.Now = a.st.Now.Add(chat.RequestTimeout)
 			}
 			if got := up(); !strings.Contains(got, "message 1\n") {
 				t.Errorf("above it there is more, but shown is\n%s", got)
@@ -103,22 +106,22 @@ func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 // TestTheLostEndIsFoundWhereItIs: the disk has three messages, the store lost two of them
 // and went on. A page that began at the last one would put the break there.
 func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 4
-	a, until := visiting(t, "go", f.addr())
+	f := chattest.Serve(t, "go")
+	f.Past = 4
+	a, until := visiting(t, "go", f.Addr())
 	page := comms.HistoryPage{Head: 3}
 	for seq, user := range []string{"bob", "eve", "eve"} {
 		page.Records = append(page.Records, said("go", user, "as it was", uint64(seq+1)).Record)
 	}
 	a.st = a.st.WithHistory("go", page)
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("joined", func() bool { return a.st.Current().Joined })
 	a.fillHole() // as after each drawing
 	until("all is there", func() bool { return a.st.Current().Has(4) && !a.fillingHole["go"] })
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if len(f.asked) != 1 {
-		t.Errorf("asked for %+v, of which any may come first", f.asked)
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	if len(f.Asked) != 1 {
+		t.Errorf("asked for %+v, of which any may come first", f.Asked)
 	}
 	if l := a.st.Current().Lines[1]; l.Kind != state.LineCut || l.After != 1 {
 		t.Errorf("behind the first message stands %+v", l)
@@ -127,12 +130,12 @@ func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 
 // TestAGapIsFilledInItsOwnRoom: another one may be open before it is drawn.
 func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
-	f := serve(t, "go", "tea")
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go", "tea")
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("connected", func() bool { return a.session != nil })
 	a.st = room(1, 5).Apply(said("go", "bob", "far ahead", 8)).Apply(client.Joined{Room: "tea"}).Apply(said("tea", "bob", "all of it", 1))
-	if a.draw(); a.drawn.gap != (seqRange{6, 7}) {
+	if a.draw(); a.drawn.gap != (view.SeqRange{From: 6, To: 7}) {
 		t.Fatalf("the gap is %+v", a.drawn.gap)
 	}
 	a.st = a.st.Open("tea")
@@ -144,11 +147,11 @@ func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
 // TestWhatCannotBeReadIsAskedForNowAndThen, and not several times a second: the store has a damaged record.
 func TestWhatCannotBeReadIsAskedForNowAndThen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "go")
-		f.damage = comms.CodeInternal
-		a, until := visiting(t, "go", f.addr())
-		a.opts.Dial = f.dial
-		a.logIn(f.addr(), "ada", true)
+		f := chattest.ServeInBubble(t, "go")
+		f.Damage = comms.CodeInternal
+		a, until := visiting(t, "go", f.Addr())
+		a.opts.Dial = f.Dial
+		a.logIn(f.Addr(), "ada", true)
 		until("in the room", func() bool { return a.st.Current().Joined && !a.fillingHole["go"] })
 		a.st = room(1, 5).Apply(said("go", "bob", "far ahead", 8))
 		a.fillHole()

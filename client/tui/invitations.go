@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -32,7 +34,7 @@ func (a *app) listInvitations() bool {
 		return false
 	}
 	s, active := a.session, a.st.Active
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		list, err := s.Invitations(ctx)
 		return a.orShowError(err, func() {
 			if len(list) == 0 {
@@ -40,11 +42,11 @@ func (a *app) listInvitations() bool {
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
-				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, a.local(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
+				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, a.view().Local(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
 				if i.Suspended != "" {
 					line += ", suspended: " + i.Suspended
 				}
-				a.printIn(active, oneLine(line))
+				a.printIn(active, textio.OneLine(line))
 			}
 			if len(list) > maxInvitationsShown {
 				a.printIn(active, fmt.Sprintf("These are the newest of %d; px people invite list prints all.", len(list)))
@@ -82,7 +84,7 @@ func (a *app) Newcomer(args string) bool {
 	case s == nil:
 		a.Say(noConnection)
 	default:
-		start := a.accessInfo().withCode(anyUser)
+		start := a.accessInfo().WithCode(access.AnyUser)
 		a.printResult(func(ctx context.Context) (string, error) {
 			code, err := s.NewInvitation(ctx, places)
 			if a.becameOperator(ctx, s, err, comms.CodeTooMany) {

@@ -6,8 +6,10 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
 )
 
 func TestKeysCanBeBoundAnew(t *testing.T) {
@@ -33,7 +35,7 @@ func TestKeysThatAreOneToATerminal(t *testing.T) {
 		"Shift-Tab": "Shift-Tab", "Ctrl-Shift-Left": "Ctrl-Shift-Left", "Ctrl-J": "Ctrl-J", "Alt-Ctrl-I": "Alt-Ctrl-I",
 		"Ctrl-Shift-C": "Ctrl-Shift-C", "Alt-F12": "Alt-F12", "Alt-ä": "Alt-Ä", "Alt-->": "", "Alt--": "Alt--", "Ctrl-Backspace": "Backspace",
 	} {
-		if got := sentAs(key); got != want {
+		if got := term.SentAs(key); got != want {
 			t.Errorf("%s: got %q, want %q", key, got, want)
 		}
 	}
@@ -48,7 +50,7 @@ func TestEveryActionHasAKeyThatReachesIt(t *testing.T) {
 	seen := map[string]string{}
 	for _, act := range actions() {
 		for _, k := range act.keys {
-			if got := sentAs(k); got != k {
+			if got := term.SentAs(k); got != k {
 				t.Errorf("%s: %q is sent as %q", act.name, k, got)
 			}
 			if other, twice := seen[k]; twice {
@@ -90,18 +92,18 @@ func TestKeysAsTerminalsSendThem(t *testing.T) {
 		{tcell.KeyRune, 'k', alt, "palette"},
 	} {
 		e := tcell.NewEventKey(c.key, c.r, c.mods)
-		if keyName(e) == "" {
+		if term.KeyName(e) == "" {
 			t.Errorf("%s is a character to be written", e.Name())
 		}
 		if act, _ := b.find(e); act.name != c.want {
-			t.Errorf("%s, here %q: %q, want %q", e.Name(), keyName(e), act.name, c.want)
+			t.Errorf("%s, here %q: %q, want %q", e.Name(), term.KeyName(e), act.name, c.want)
 		}
 	}
 }
 
 // TestPastes come as one piece, whatever their size.
 func TestPastes(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	paste := func(text string) {
 		a.input(tcell.NewEventPaste(true))
@@ -128,7 +130,7 @@ func TestPastes(t *testing.T) {
 		t.Errorf("then: %q", draft())
 	}
 	// What an editor on another system copied ends its lines with CR and LF.
-	a.edit(func(in state.Input) state.Input { return in.Set("") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.input(tcell.NewEventPaste(true))
 	for _, key := range []tcell.Key{tcell.KeyEnter, tcell.KeyCtrlJ, tcell.KeyEnter, tcell.KeyCtrlJ, tcell.KeyCtrlJ} { // CR LF CR LF LF
 		a.input(tcell.NewEventKey(key, 0, tcell.ModNone))
@@ -148,10 +150,10 @@ func TestPastes(t *testing.T) {
 // TestWritingWithoutASession keeps what is written, in order, and what is
 // wrong with it is said at once.
 func TestWritingWithoutASession(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	for _, text := range []string{"one", "//two", strings.Repeat("x", 300_000), "/fly", "/where"} {
-		a.edit(func(in state.Input) state.Input { return in.Set(text) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 		a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 		if bad := text != "one" && text != "//two"; bad != (a.st.Notice != "") {
 			t.Errorf("%.9q: %q", text, a.st.Notice)
@@ -167,7 +169,7 @@ func TestWritingWithoutASession(t *testing.T) {
 }
 
 func TestGoingToAPlace(t *testing.T) {
-	a, s := showing(t, 80, 24, chat().Apply(said("general", "bob", "far ahead", 8)))
+	a, s := showing(t, 80, 24, chatState().Apply(said("general", "bob", "far ahead", 8)))
 	defer s.Fini()
 	a.draw()
 	for where, want := range map[string]string{"6": "no connection", "1": "", "#2": "", "9": "the newest message of #general is #8", "2026-11-23": "no connection", "yesterday": "a message number", "": "a message number"} {
@@ -186,7 +188,7 @@ func TestGoingToAPlace(t *testing.T) {
 // on the screen then, after the line "new", and count as read.
 func TestSendingShowsTheEndAndReadsIt(t *testing.T) {
 	for text, read := range map[string]bool{"hi": true, "/names": true, "/goto 1": false} {
-		a, s := showing(t, 80, 10, chat())
+		a, s := showing(t, 80, 10, chatState())
 		defer s.Fini()
 		a.draw()
 		a.input(tcell.NewEventKey(tcell.KeyPgUp, 0, tcell.ModNone))
@@ -195,7 +197,7 @@ func TestSendingShowsTheEndAndReadsIt(t *testing.T) {
 		if r := a.st.Current(); r.Unread() != 2 {
 			t.Fatalf("scrolled up: %d unread", r.Unread())
 		}
-		a.edit(func(in state.Input) state.Input { return in.Set(text) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 		press(a, tcell.KeyEnter)
 		if r := a.st.Current(); (r.Scroll == 0) != read || (r.Unread()+r.Mentions() == 0) != read || r.Marker != 4 || r.New != 2 {
 			t.Errorf("%s: scroll %d, %d unread, %d mentions, marker %d, %d new", text, r.Scroll, r.Unread(), r.Mentions(), r.Marker, r.New)
@@ -210,17 +212,17 @@ func TestDraftComesBackAfterACommand(t *testing.T) {
 		want string
 	}{
 		"sent":           {func(a *app) { a.typed("\n") }, "half a thought"},
-		"erased":         {func(a *app) { a.edit(state.Input.KillLeft) }, "half a thought"},
-		"undone":         {func(a *app) { a.edit(state.Input.Undo) }, "half a thought"},
-		"undone, spoken": {func(a *app) { a.edit(state.Input.Undo); a.typed("\n") }, ""},
+		"erased":         {func(a *app) { a.edit(lineedit.Input.KillLeft) }, "half a thought"},
+		"undone":         {func(a *app) { a.edit(lineedit.Input.Undo) }, "half a thought"},
+		"undone, spoken": {func(a *app) { a.edit(lineedit.Input.Undo); a.typed("\n") }, ""},
 		"another chosen": {func(a *app) { a.applyChoice(state.Choice{Name: "/whoami"}); a.typed("\n") }, "half a thought"},
 		"kept": {func(a *app) {
 			a.st = state.State{Page: state.PageChat, RoomList: state.RoomList{Active: "general"}}.Restore(a.st.Save())
-			a.edit(state.Input.KillLeft)
+			a.edit(lineedit.Input.KillLeft)
 		}, "half a thought"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, s := showing(t, 80, 24, chat())
+			a, s := showing(t, 80, 24, chatState())
 			defer s.Fini()
 			a.typed("half a thought")
 			a.openPalette()
@@ -239,11 +241,19 @@ func TestDraftComesBackAfterACommand(t *testing.T) {
 // TestATopicIsOneLine: the refusal of two lines speaks of lines, not of control
 // characters.
 func TestATopicIsOneLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
-	a.edit(func(in state.Input) state.Input { return in.Set("/topic one\ntwo") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/topic one\ntwo") })
 	a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 	if want := "a topic, or description, is one line: take out the line break at byte 3"; a.st.Notice != want || a.st.Current().Draft.String() != "/topic one\ntwo" {
 		t.Errorf("got %q, want %q; draft %q", a.st.Notice, want, a.st.Current().Draft.String())
+	}
+}
+
+// TestAConfigurationMayNameKeysOfOtherScripts, as people had to who wanted Alt at all.
+func TestAConfigurationMayNameKeysOfOtherScripts(t *testing.T) {
+	b, err := bind(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help"}})
+	if err != nil || b["Alt-K"].name != "quit" || b["Ctrl-I"].name != "help" {
+		t.Errorf("Alt-K is %q, Ctrl-I %q, %v", b["Alt-K"].name, b["Ctrl-I"].name, err)
 	}
 }

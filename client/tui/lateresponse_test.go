@@ -6,25 +6,26 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 // settle takes all answers that are under way. The test runs in a bubble.
 func (a *app) settle() {
-	for synctest.Wait(); len(a.effects.results) > 0; synctest.Wait() {
-		(<-a.effects.results)()
+	for synctest.Wait(); len(a.effects.Results) > 0; synctest.Wait() {
+		(<-a.effects.Results)()
 	}
 }
 
 // inTwoRooms is ada in #go and #tea, with the first open.
 func inTwoRooms(t *testing.T) *app {
-	f := serveInBubble(t, "go", "tea")
-	f.past = 300
-	a, until := visiting(t, "go", f.addr())
-	a.opts.Dial = f.dial
+	f := chattest.ServeInBubble(t, "go", "tea")
+	f.Past = 300
+	a, until := visiting(t, "go", f.Addr())
+	a.opts.Dial = f.Dial
 	a.st = a.st.Take("tea")
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Has(300) && a.st.Router.Up })
 	a.settle() // else the list of all rooms may come after what a test does
 	return a

@@ -12,7 +12,7 @@ import (
 
 // manyTalks is a state with rooms of all kinds in which something is said about the ring.
 func manyTalks() state.State {
-	st := chat()
+	st := chatState()
 	for i, said := range []struct{ room, user, text string }{
 		{"go", "bob", "the ring is broken since your last commit, ada: it moves all partitions when a single shard joins"},
 		{"build-frontend-east", "eve", "deployed, with the new ring"},

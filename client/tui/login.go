@@ -5,18 +5,15 @@ import (
 	"context"
 	"crypto/ed25519"
 	"strings"
-	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
-)
-
-const (
-	connectTimeout  = 2 * time.Second // per router, before the user is told that none responds
-	registerTimeout = 5 * time.Second
-	loginRetryDelay = connectTimeout / 4 // after an error such as a TLS mismatch
 )
 
 // loginAttempt is the state of the current or most recent login.
@@ -50,7 +47,7 @@ func (a *app) start(router, name string) {
 	a.st.Page, a.st.User = state.PageChat, name
 	a.openFirst()
 	a.logIn(router, name, true)
-	a.effects.after(connectTimeout, func() {
+	a.effects.After(chat.ConnectTimeout, func() {
 		if a.session == nil {
 			a.st.Offline = "no server at " + router // the log has the reasons
 			a.probeFallback(router)
@@ -69,18 +66,18 @@ func (a *app) connect() {
 	}
 	page.Busy = true
 	onlyServer := a.opts.Terminal != nil // a remote user cannot try another server
-	a.logInAs(strings.TrimSpace(page.Router.String()), loginRequest{name: name, code: code, persist: onlyServer})
+	a.logInAs(strings.TrimSpace(page.Router.String()), chat.LoginRequest{Name: name, Code: code, Persist: onlyServer})
 }
 
 // logIn starts a login. With persist, it retries until it succeeds or is rejected. Otherwise it times out after a few
 // seconds, and the connect page shows the error.
 func (a *app) logIn(router, name string, persist bool) {
-	a.logInAs(router, loginRequest{name: name, persist: persist})
+	a.logInAs(router, chat.LoginRequest{Name: name, Persist: persist})
 }
 
 // logInAs starts a login in the background. Its result goes to loggedIn or to loginFailed, unless
 // another login was started meanwhile.
-func (a *app) logInAs(router string, request loginRequest) {
+func (a *app) logInAs(router string, request chat.LoginRequest) {
 	routers, err := client.ParseRouters(router)
 	if err != nil {
 		a.st.Connect.Busy, a.st.Connect.Error = false, err.Error()
@@ -88,37 +85,37 @@ func (a *app) logInAs(router string, request loginRequest) {
 		return
 	}
 	a.login.abandon()
-	request.minTimeout, request.logIn = a.opts.MinTimeout, a.opts.LogIn
+	request.MinTimeout, request.LogIn = a.opts.MinTimeout, a.opts.LogIn
 	number := a.login.number
-	ctx, cancel := context.WithCancel(a.effects.ctx)
+	ctx, cancel := context.WithCancel(a.effects.Ctx)
 	a.login.cancel = cancel
-	opts := client.Options{Routers: routers, User: request.name, TLS: a.opts.TLS, Dial: a.opts.Dial, Logger: a.opts.Logger}
+	opts := client.Options{Routers: routers, User: request.Name, TLS: a.opts.TLS, Dial: a.opts.Dial, Logger: a.opts.Logger}
 	if a.opts.Terminal == nil {
 		opts.Device = profile.Device()
 	}
 	a.effects.Go(func() {
 		defer cancel()
-		result, err := dialSession(ctx, opts, request)
-		wasFree := result.claimed && request.code == ""
+		result, err := chat.LogIn(ctx, opts, request)
+		wasFree := result.Claimed && request.Code == ""
 		var left *remoteState
-		if err == nil && a.opts.Terminal != nil && result.session.Own() {
-			left = loadRemoteState(ctx, result.session, wasFree)
+		if err == nil && a.opts.Terminal != nil && result.Session.Own() {
+			left = loadRemoteState(ctx, result.Session, wasFree)
 		}
-		delivered := a.effects.deliver(func() {
+		delivered := a.effects.Deliver(func() {
 			switch isCurrent := a.login.number == number; {
 			case isCurrent && err == nil:
 				a.login.remote = left
-				a.login.newName = wasFree && !request.claim
-				a.loggedIn(result.session, routers, request.name)
+				a.login.newName = wasFree && !request.Claim
+				a.loggedIn(result.Session, routers, request.Name)
 				a.reportAccountStatus(request, result)
 			case isCurrent:
 				a.loginFailed(err)
 			case err == nil:
-				a.effects.Go(func() { result.session.Close() }) //nolint:errcheck // never fails
+				a.effects.Go(func() { result.Session.Close() }) //nolint:errcheck // never fails
 			}
 		})
 		if !delivered && err == nil {
-			result.session.Close() //nolint:errcheck // never fails
+			result.Session.Close() //nolint:errcheck // never fails
 		}
 	})
 }
@@ -127,7 +124,7 @@ func (a *app) logInAs(router string, request loginRequest) {
 func (a *app) loggedIn(s *client.Session, routers []string, name string) {
 	a.session, a.events = s, s.Events()
 	a.st.Connect.Busy, a.st.Connect.Taken, a.st.Offline = false, "", ""
-	a.st.Connect.Name = state.NewInput(name) // drop the single-use code
+	a.st.Connect.Name = lineedit.NewInput(name) // drop the single-use code
 	a.login.listed = false
 	a.updateAccessInstructions()
 	a.st.LoggedIn, a.st.User, a.st.Since, a.st.HasNames = true, s.User(), a.opts.Now(), s.HasNames()
@@ -188,7 +185,7 @@ func (a *app) profileFor(cluster string, routers []string, name string) {
 	place := profile.Place(name, routers, cluster)
 	replaced := a.persist.name != name+"@"+place
 	if replaced {
-		a.st.Notice = oneLine(a.opts.Warning) // discard notices about the previous profile
+		a.st.Notice = textio.OneLine(a.opts.Warning) // discard notices about the previous profile
 		a.openProfileOf(place, name)
 	}
 	a.persist.refused = ""
@@ -224,9 +221,9 @@ func (a *app) openFirst() {
 	if comms.CheckRoomName(last) != nil { // no room was saved
 		last = cmp.Or(a.opts.Config.Room, state.General)
 	}
-	room := cmp.Or(state.RoomName(a.opts.Room), last)
+	room := cmp.Or(syntax.RoomName(a.opts.Room), last)
 	if err := comms.CheckRoomName(room); err != nil {
-		notice, room = cmp.Or(notice, oneLine(err.Error())), last
+		notice, room = cmp.Or(notice, textio.OneLine(err.Error())), last
 	}
 	a.st.Active = ""
 	if r := a.st.Room(room); a.opts.Room == "" && r != nil && r.Parted {
@@ -249,9 +246,9 @@ func (a *app) probeFallback(last string) {
 	if a.opts.FallbackRouter == "" || a.opts.FallbackRouter == last || last != strings.Join(a.opts.Routers, ",") { // do not second-guess an address that the user typed
 		return
 	}
-	opts, request := client.Options{Routers: []string{a.opts.FallbackRouter}, Dial: a.opts.Dial, Logger: a.opts.Logger}, loginRequest{minTimeout: a.opts.MinTimeout}
-	a.effects.start(func(ctx context.Context) func() {
-		s, err := request.newSession(ctx, opts)
+	opts, request := client.Options{Routers: []string{a.opts.FallbackRouter}, Dial: a.opts.Dial, Logger: a.opts.Logger}, chat.LoginRequest{MinTimeout: a.opts.MinTimeout}
+	a.effects.Start(func(ctx context.Context) func() {
+		s, err := request.NewSession(ctx, opts)
 		if err != nil {
 			return func() {}
 		}
@@ -261,7 +258,7 @@ func (a *app) probeFallback(last string) {
 			switch {
 			case a.session != nil:
 			case a.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
-				page.Router = state.NewInput(a.opts.FallbackRouter)
+				page.Router = lineedit.NewInput(a.opts.FallbackRouter)
 				page.Error = "No server answers at " + last + ", where you were last. One does at " + a.opts.FallbackRouter + ": Enter goes there."
 			case a.st.Page == state.PageChat:
 				a.Tell("No server answers at " + last + ", where you were last. One does at " + a.opts.FallbackRouter + ": /connect " + a.opts.FallbackRouter + " goes there.")

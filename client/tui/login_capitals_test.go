@@ -4,16 +4,18 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
 // TestAFirstNameMayHaveCapitals: most people write their names with one.
 func TestAFirstNameMayHaveCapitals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
+		f := chattest.ServeInBubble(t, "general")
 		a, until := visiting(t, "go", "")
-		a.opts.Dial = f.dial
-		a.st = state.State{Connect: state.Connect{Router: state.NewInput(f.addr()), Field: state.FieldName}}
+		a.opts.Dial = f.Dial
+		a.st = state.State{Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Field: state.FieldName}}
 		a.typed("Ada\n")
 		until("in the room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
 		if a.st.User != "ada" {

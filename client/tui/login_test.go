@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/profile"
 )
 
@@ -19,16 +20,16 @@ func TestNameGivenForOnceIsNotKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := serveInBubble(t, "go")
-				a, until := visiting(t, "go", f.addr())
-				a.opts.Dial = f.dial
+				f := chattest.ServeInBubble(t, "go")
+				a, until := visiting(t, "go", f.Addr())
+				a.opts.Dial = f.Dial
 				if c.kept != "" {
 					if err := profile.SaveUser(c.kept, false); err != nil {
 						t.Fatal(err)
 					}
 				}
 				a.opts.User = c.flag
-				a.logIn(f.addr(), c.login, false)
+				a.logIn(f.Addr(), c.login, false)
 				until("logged in", func() bool { return a.session != nil })
 				if got := profile.LastUser(); got != c.want {
 					t.Errorf("%q is kept, want %q", got, c.want)

@@ -11,6 +11,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -22,26 +24,26 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 	for name, inTalk := range map[string]bool{"at the start": false, "in the middle of a talk": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := serveInBubble(t, "general", "go")
-				f.name = "A"
+				f := chattest.ServeInBubble(t, "general", "go")
+				f.Name = "A"
 				a, until := visiting(t, "go", "")
-				a.opts.Dial = f.dial
-				wasHere(t, f.addr(), "A")
-				a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada")}}
-				a.persist.name, a.opts.Routers, f.full = "", []string{f.addr()}, true
+				a.opts.Dial = f.Dial
+				wasHere(t, f.Addr(), "A")
+				a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}}
+				a.persist.name, a.opts.Routers, f.Full = "", []string{f.Addr()}, true
 				if !inTalk {
-					f.refuse("ada")
+					f.Refuse("ada")
 				}
-				a.start(f.addr(), "ada")
+				a.start(f.Addr(), "ada")
 				if inTalk {
 					until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
-					f.refuse("ada")
+					f.Refuse("ada")
 				}
 				until("refused", func() bool { return a.st.Page == state.PageConnect && a.st.Connect.Error != "" })
 				synctest.Wait() // for what the server has read of the old connection
-				f.mu.Lock()
-				f.full = false
-				f.mu.Unlock()
+				f.Mu.Lock()
+				f.Full = false
+				f.Mu.Unlock()
 				if a.draw(); !strings.Contains(dump(a.screen.(tcell.SimulationScreen)), "the name ada belongs to somebody") || a.st.Connect.Field != state.FieldName {
 					t.Errorf("the page says %+v", a.st.Connect)
 				}
@@ -51,11 +53,11 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 				if a.st.User != "ada2" || r.Name != "go" || r.Draft.String() != "so " || len(r.Waiting) == 0 || r.Waiting[len(r.Waiting)-1].Reason != "written as ada" {
 					t.Errorf("%s in #%s: draft %q, waiting %+v", a.st.User, r.Name, r.Draft.String(), r.Waiting)
 				}
-				if said := f.texts(); len(said) != 0 {
+				if said := f.Texts(); len(said) != 0 {
 					t.Errorf("sent without being asked: %q", said)
 				}
 				a.Retry()
-				until("sent", func() bool { return slices.Contains(f.texts(), "meant for A") })
+				until("sent", func() bool { return slices.Contains(f.Texts(), "meant for A") })
 
 				before, err := profile.Open("ada" + strings.TrimPrefix(a.persist.name, "ada2"))
 				if err != nil {
@@ -78,15 +80,15 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 
 // TestKeysOfATalkReachNoConnectPage, which appears by itself: they would change the name, or quit.
 func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
-	f := serve(t, "go")
-	a, until := visiting(t, "go", f.addr())
-	a.st.Connect, a.opts.RunsCluster = state.Connect{Router: state.NewInput(f.addr()), Name: state.NewInput("ada")}, true
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	a, until := visiting(t, "go", f.Addr())
+	a.st.Connect, a.opts.RunsCluster = state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}, true
+	a.logIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
 	if a.typed("who wants tea? "); a.shouldQuit() {
 		t.Fatal("it ends in the middle of a talk")
 	}
-	f.refuse("ada")
+	f.Refuse("ada")
 	until("refused", func() bool { return a.st.Page == state.PageConnect })
 	shown := func() string { a.draw(); return dump(a.screen.(tcell.SimulationScreen)) }
 	a.screen.(tcell.SimulationScreen).SetSize(40, 10)
@@ -135,7 +137,7 @@ func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 			}
 			a.persist.name = ""
 			wasHere(t, "host:1", "A")
-			a.st.Connect = state.Connect{Router: state.NewInput("host:1"), Name: state.NewInput("ada")}
+			a.st.Connect = state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada")}
 			a.openProfile("host:1", "ada")
 			for _, room := range []string{board, "ada+bob"} {
 				a.st = a.st.Apply(client.Joined{Room: room}).Apply(said(room, "bob", "a secret in "+room, 1)).Open(room)

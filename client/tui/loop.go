@@ -10,6 +10,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/textio"
 )
 
 const (
@@ -26,7 +27,7 @@ func (a *app) run(ctx context.Context) error {
 	var drawnAt time.Time
 	frame := time.NewTimer(0) // fires when the next frame is due
 	defer frame.Stop()
-	framePlanned, inTurn := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.takeTurn
+	framePlanned, inTurn := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.TakeTurn
 	for !a.shouldQuit() {
 		byOthers := false
 		select {
@@ -50,7 +51,7 @@ func (a *app) run(ctx context.Context) error {
 			if !a.editor.open {
 				a.releaseTerminal(func() {})
 			}
-		case result := <-a.effects.results:
+		case result := <-a.effects.Results:
 			result()
 		case <-tick.C:
 			a.guessFocus()
@@ -61,8 +62,8 @@ func (a *app) run(ctx context.Context) error {
 				continue
 			}
 		case <-frame.C:
-			if inTurn && !a.opts.Terminal.takeTurn() {
-				frame.Reset(rand.N(a.opts.Terminal.round() / 4))
+			if inTurn && !a.opts.Terminal.TakeTurn() {
+				frame.Reset(rand.N(a.opts.Terminal.Round(frameTime) / 4))
 				continue
 			}
 			framePlanned = false
@@ -72,7 +73,7 @@ func (a *app) run(ctx context.Context) error {
 				a.recordFrame()
 			}
 			if inTurn {
-				a.opts.Terminal.endTurn()
+				a.opts.Terminal.EndTurn()
 			}
 			a.drawn.timedText = a.timedText()
 			a.afterDraw()
@@ -83,7 +84,7 @@ func (a *app) run(ctx context.Context) error {
 		if !framePlanned || inTurn && !byOthers {
 			pause := frameTime
 			if byOthers {
-				pause = a.opts.Terminal.round()
+				pause = a.opts.Terminal.Round(frameTime)
 			}
 			framePlanned, inTurn = true, byOthers
 			frame.Reset(max(0, pause-time.Since(drawnAt)))
@@ -94,7 +95,7 @@ func (a *app) run(ctx context.Context) error {
 
 // afterDraw does the work that can wait until the frame is on the screen.
 func (a *app) afterDraw() {
-	if title := oneLine(a.st.Title()); title != a.drawn.title && !a.editor.open {
+	if title := textio.OneLine(a.st.Title()); title != a.drawn.title && !a.editor.open {
 		a.drawn.title = title
 		a.screen.SetTitle(title)
 	}

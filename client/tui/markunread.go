@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -46,8 +47,8 @@ func (a *app) shareUnread(facts []comms.Fact) {
 	if !a.st.Personal.Known || s == nil || len(facts) == 0 || a.reads.unreadUnsupported {
 		return // a guest has no other clients
 	}
-	a.effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
+	a.effects.Start(func(ctx context.Context) func() {
+		ctx, cancel := context.WithTimeout(ctx, chat.BackgroundTimeout)
 		defer cancel()
 		var err error
 		for i := 0; i < len(facts) && err == nil; i++ {
@@ -112,7 +113,7 @@ func (a *app) readAll() {
 		}
 	}
 	a.shareUnread(facts)
-	a.Say("marked as read: %s%s", a.summarizeRooms(news), a.hint("; ", "read-all", "undoes that"))
+	a.Say("marked as read: %s%s", a.summarizeRooms(news), a.view().Hint("; ", "read-all", "undoes that"))
 }
 
 // summarizeRooms lists the rooms' names. For five or more, it names three and counts the rest.

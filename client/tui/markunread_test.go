@@ -10,6 +10,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -29,7 +30,7 @@ func (a *app) read() {
 // TestAMessageIsLeftForLater: the room counts as unread from there on, with the line "new" above it, though it is on
 // the screen, and until it is opened again.
 func TestAMessageIsLeftForLater(t *testing.T) {
-	st := chat().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1})
+	st := chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1})
 	for seq := uint64(5); seq <= 9; seq++ {
 		st = st.Apply(said("general", "bob", fmt.Sprintf("step %d", seq), seq))
 	}
@@ -71,9 +72,9 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
 		unread := func() (values []string) { // as the cluster has heard them
-			f.mu.Lock()
-			defer f.mu.Unlock()
-			for _, fact := range f.facts {
+			f.Mu.Lock()
+			defer f.Mu.Unlock()
+			for _, fact := range f.Facts {
 				if fact.Key == comms.FactUnread+"go" {
 					values = append(values, fact.Value)
 				}
@@ -82,7 +83,7 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 		}
 		other, s := showing(t, 80, 24, state.State{Page: state.PageChat, User: "ada", Now: noon}.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}).Open("tea"))
 		defer s.Fini()
-		other.effects.ctx, other.effects.results = a.effects.ctx, a.effects.results
+		other.effects.Ctx, other.effects.Results = a.effects.Ctx, a.effects.Results
 		tell := func(fact comms.Fact) {
 			m := said(comms.PersonalRoom("ada"), "ada", "", 1)
 			m.Fields = fact.Fields()
@@ -121,7 +122,7 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 
 // TestAllRoomsAreUnreadAgain: the key that marks them as read says so, and undoes it, also when something is new by then.
 func TestAllRoomsAreUnreadAgain(t *testing.T) {
-	a, s := showing(t, 80, 24, chat().Apply(client.Joined{Room: "music"}).Apply(client.Joined{Room: "go"}))
+	a, s := showing(t, 80, 24, chatState().Apply(client.Joined{Room: "music"}).Apply(client.Joined{Room: "go"}))
 	defer s.Fini()
 	now := noon
 	a.opts.Now = func() time.Time { return now }
@@ -152,15 +153,15 @@ func TestAllRoomsAreUnreadAgain(t *testing.T) {
 
 // TestWhatWasMarkedAsReadIsOfOneLogin: another cluster may have rooms of the same names.
 func TestWhatWasMarkedAsReadIsOfOneLogin(t *testing.T) {
-	f, other := serve(t, "general"), serve(t, "general")
-	f.past, other.past = 300, 100
-	a, until := visiting(t, "general", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f, other := chattest.Serve(t, "general"), chattest.Serve(t, "general")
+	f.Past, other.Past = 300, 100
+	a, until := visiting(t, "general", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Room("general").Has(300) })
 	a.st = a.st.LeaveUnread("general", comms.Mark{Read: 50})
 	pressAlt(a, 'h')
-	a.Connect(other.addr())
-	a.logIn(other.addr(), "ada", true)
+	a.Connect(other.Addr())
+	a.logIn(other.Addr(), "ada", true)
 	until("in the other one", func() bool { r := a.st.Room("general"); return r != nil && r.Has(100) })
 	if pressAlt(a, 'h'); a.st.Notice != "nothing is unread" {
 		t.Errorf("it says %q", a.st.Notice)

@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
 )
 
 // shownIn is the conversation as it stands on a screen of 80 columns, a row a
@@ -78,7 +79,7 @@ func TestNoRowIsEmptyThatNobodyMeantSo(t *testing.T) {
 		"zzzzz ":       "zzzz|z ",
 		"     y":       "y",
 	} {
-		rows := wrap(text, 4)
+		rows := canvas.Wrap(text, 4)
 		for i, row := range rows {
 			rows[i] = row[:min(len(row), 4)] // as it is drawn
 			if i < len(rows)-1 {

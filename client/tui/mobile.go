@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/term"
 )
 
 // This file supports phones and tablets, whose keyboards lack Alt and often other special keys.
@@ -63,7 +66,7 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 		if _, bound := a.keys.find(with); !bound {
 			return e, true
 		}
-		if keyName(e) == "" {
+		if term.KeyName(e) == "" {
 			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.currentViewport()
 		}
 		return with, true
@@ -85,7 +88,7 @@ func (a *app) altHint(width int) (hint string) {
 	for _, key := range []struct{ action, does string }{
 		{"palette", "rooms"}, {"next-unread", "next"}, {"newline", "new line"}, {"first-unread", "first new"},
 	} {
-		if longer := hint + a.hint(" · ", key.action, key.does); textWidth(strings.TrimPrefix(longer, " · ")) <= width {
+		if longer := hint + a.view().Hint(" · ", key.action, key.does); canvas.TextWidth(strings.TrimPrefix(longer, " · ")) <= width {
 			hint = longer
 		}
 	}
@@ -94,13 +97,13 @@ func (a *app) altHint(width int) (hint string) {
 
 // tap handles a click at column x of the status line: it runs the key named there, or jumps to the unread messages.
 func (a *app) tap(x int) {
-	if x >= a.canvas.width-len(statusHelp) {
+	if x >= a.canvas.Width-len(statusHelp) {
 		a.Help("")
 		return
 	}
 	end := 1 // column after the part
 	for _, part := range strings.Split(a.drawn.status, " · ") {
-		if end += textWidth(part + " · "); x >= end {
+		if end += canvas.TextWidth(part + " · "); x >= end {
 			continue
 		}
 		key, _, _ := strings.Cut(part, " ")

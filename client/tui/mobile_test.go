@@ -7,7 +7,9 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
 )
 
 // TestEscAndAKey is Alt and that key, if Esc had nothing to close.
@@ -32,7 +34,7 @@ func TestEscAndAKey(t *testing.T) {
 		"it removes a notice":       {func(a *app) { a.Say("no") }, 0, "k", "k", state.OverlayNone},
 		"it closes the palette":     {func(a *app) { a.openPalette() }, 0, "k", "k", state.OverlayNone},
 	} {
-		a, s := showing(t, 44, 22, chat())
+		a, s := showing(t, 44, 22, chatState())
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		if c.before != nil {
@@ -55,7 +57,7 @@ func TestEscAndAKey(t *testing.T) {
 // at that room before writing there.
 func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
 	for wait, want := range map[time.Duration]string{typingWindow / 2: "general: are you there?", typingWindow: "go: re you there?"} {
-		a, s := showing(t, 44, 22, chat())
+		a, s := showing(t, 44, 22, chatState())
 		defer s.Fini()
 		now := noon
 		a.opts.Now = func() time.Time { return now }
@@ -66,7 +68,7 @@ func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
 		if got := a.st.Active + ": " + a.st.Current().Draft.String(); got != want {
 			t.Errorf("after %v: %q, want %q", wait, got, want)
 		}
-		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set("") })
+		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 		press(a, tcell.KeyEscape)
 		if a.typed("/ban eve"); wait < typingWindow && a.st.Current().Draft.String() != "/ban eve" {
 			t.Errorf("a command becomes %q", a.st.Current().Draft.String())
@@ -88,14 +90,14 @@ func TestTheLowestLineCanBeTapped(t *testing.T) {
 		"new line":    {80, func(a *app) { press(a, tcell.KeyEscape) }, func(a *app) bool { return a.st.Current().Draft.String() == "\n" }},
 		"lets it go":  {80, func(a *app) { a.selectMessage(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.waitsForAlt() }},
 	} {
-		a, s := showing(t, c.width, 22, chat())
+		a, s := showing(t, c.width, 22, chatState())
 		if c.prepare != nil {
 			c.prepare(a)
 		}
 		a.draw()
 		rows := strings.Split(dump(s), "\n")
 		before, _, there := strings.Cut(rows[21], tapped)
-		if a.clicked(textWidth(before)+1, 21, tcell.Button1); !there || !c.done(a) {
+		if a.clicked(canvas.TextWidth(before)+1, 21, tcell.Button1); !there || !c.done(a) {
 			t.Errorf("%s: nothing happens in %q", tapped, rows[21])
 		}
 		s.Fini()

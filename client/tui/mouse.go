@@ -5,6 +5,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 )
 
@@ -14,7 +15,7 @@ const wheelRows = 3
 // mouse handles the wheel and clicks on rooms, palette entries, messages and the status line.
 func (a *app) mouse(e *tcell.EventMouse) {
 	x, y := e.Position()
-	w, rooms := a.canvas.width, a.drawn.roomRows
+	w, rooms := a.canvas.Width, a.drawn.roomRows
 	switch b := e.Buttons(); {
 	case a.st.Page != state.PageChat:
 	case b&tcell.WheelUp != 0:
@@ -27,12 +28,12 @@ func (a *app) mouse(e *tcell.EventMouse) {
 			a.applyChoice(a.drawn.choices[i])
 		}
 	case a.st.Overlay != state.OverlayNone || a.st.Paste.Arriving:
-	case b&tcell.Button1 != 0 && y == a.canvas.height-1:
+	case b&tcell.Button1 != 0 && y == a.canvas.Height-1:
 		a.alt.since = time.Time{}
 		a.tap(x)
-	case b&tcell.Button1 != 0 && x < a.drawn.columns.rooms && y < len(rooms) && rooms[y] != "":
+	case b&tcell.Button1 != 0 && x < a.drawn.columns.Rooms && y < len(rooms) && rooms[y] != "":
 		a.Open(rooms[y])
-	case b&tcell.Button1 != 0 && x >= a.drawn.columns.rooms && x < w-a.drawn.columns.side && y < len(a.drawn.chosen):
+	case b&tcell.Button1 != 0 && x >= a.drawn.columns.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.chosen):
 		a.selectMessage(a.drawn.chosen[y])
 		if _, ok := a.st.SelectedMessage(); !ok {
 			a.selectMessage(0)
@@ -46,9 +47,9 @@ func (a *app) wheel(notches int) {
 	case state.OverlayHelp:
 		a.help.scroll -= notches * wheelRows
 	case state.OverlayPalette:
-		choices := a.st.Choices()
+		choices := command.Choices(a.st)
 		if to := a.st.Palette.IndexOfChosen(choices) - notches; to >= 0 && to < len(choices) {
-			a.st = a.st.Choose(-notches)
+			a.st = command.Choose(a.st, -notches)
 		}
 	case state.OverlaySearch:
 		a.selectMatch(-notches)

@@ -8,6 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 )
 
@@ -34,7 +35,7 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 			button, back = back, button
 		}
 		a.clicked(2, 2, button)
-		if moved := dump(s) != before || a.st.Palette.IndexOfChosen(a.st.Choices()) == 1; moved != (overlay != state.OverlayPreview) {
+		if moved := dump(s) != before || a.st.Palette.IndexOfChosen(command.Choices(a.st)) == 1; moved != (overlay != state.OverlayPreview) {
 			t.Errorf("overlay %d: by the wheel it moved: %v", overlay, moved)
 		}
 		if r := a.st.Current(); overlay != state.OverlayBare && !r.AtEnd() {
@@ -43,11 +44,11 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 		for range 2 {
 			a.clicked(2, 2, back)
 		}
-		if dump(s) != before || a.st.Palette.IndexOfChosen(a.st.Choices()) != 0 {
+		if dump(s) != before || a.st.Palette.IndexOfChosen(command.Choices(a.st)) != 0 {
 			t.Errorf("overlay %d, and back:\n%s", overlay, dump(s))
 		}
 	}
-	a, s := showing(t, 80, 24, chat().Take("go"))
+	a, s := showing(t, 80, 24, chatState().Take("go"))
 	defer s.Fini()
 	a.draw()
 	a.clicked(2, 2, tcell.Button1)
@@ -70,7 +71,7 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 
 // TestAPasteStaysInItsRoom, though another one opens before it is taken.
 func TestAPasteStaysInItsRoom(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	a.input(tcell.NewEventPaste(true))
 	a.typed(strings.Repeat("a secret\n", 6))
@@ -94,7 +95,7 @@ func (s *mouseScreen) DisableMouse()                   { s.taken = false }
 // TestTheTerminalHasTheMouseToSelect among the messages alone, and px has it again after that.
 func TestTheTerminalHasTheMouseToSelect(t *testing.T) {
 	for configured, want := range map[bool]string{true: "true false true", false: "false false false"} {
-		a, s := showing(t, 80, 24, chat())
+		a, s := showing(t, 80, 24, chatState())
 		defer s.Fini()
 		screen := &mouseScreen{SimulationScreen: s}
 		a.screen, a.opts.Config.Mouse = screen, configured

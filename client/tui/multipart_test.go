@@ -9,6 +9,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
@@ -46,7 +47,7 @@ func inParts(st state.State, user, text string, tell func(client.Message)) {
 
 // TestALongPasteIsOneMessage to whom reads it, though it takes many records, and others speak between them.
 func TestALongPasteIsOneMessage(t *testing.T) {
-	a, s := showing(t, 80, 24, pastedBy(chat(), "ada", steps))
+	a, s := showing(t, 80, 24, pastedBy(chatState(), "ada", steps))
 	defer s.Fini()
 	shows := func(want ...string) {
 		t.Helper()
@@ -86,9 +87,9 @@ func TestALongPasteIsOneMessage(t *testing.T) {
 
 // TestALongTextIsPostedInParts, which fail and are sent again as one.
 func TestALongTextIsPostedInParts(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
-	a.edit(func(in state.Input) state.Input { return in.Set(steps) })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
 	press(a, tcell.KeyEnter)
 	waiting := a.st.Current().Unposted()
 	if len(waiting) != len(parts.Cut(steps)) || !a.st.Current().Draft.Empty() {
@@ -116,17 +117,17 @@ func TestALongTextIsPostedInParts(t *testing.T) {
 
 // TestARefusedEditStaysInTheLine, since nothing else has its text.
 func TestARefusedEditStaysInTheLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	edit := comms.ChangeOf(4, steps)
 	if a.keepEdit("general", edit); a.st.Current().Draft.String() != "/edit #4 "+steps {
 		t.Errorf("the line has %.50q", a.st.Current().Draft.String())
 	}
-	a.edit(func(in state.Input) state.Input { return in.Set("something else") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("something else") })
 	if a.keepEdit("general", edit); a.st.Current().Draft.String() != "something else" {
 		t.Errorf("what was written since became %.50q", a.st.Current().Draft.String())
 	}
-	a.edit(func(in state.Input) state.Input { return in.Set(steps + steps) })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps + steps) })
 	press(a, tcell.KeyEnter)
 	if a.st.Current().Draft.String() != steps+steps || !strings.Contains(a.st.Notice, "and 256 are allowed") {
 		t.Errorf("of a text that is too long, %d bytes stay; %q", len(a.st.Current().Draft.String()), a.st.Notice)
@@ -156,7 +157,7 @@ func TestALongPasteIsToldOfOnce(t *testing.T) {
 		"ada: see\n" + steps + "\nada?":     1,
 		steps[:20_000] + "\nada?\n" + steps: 1,
 	} {
-		st := chat().Open("go")
+		st := chatState().Open("go")
 		a, s := showing(t, 80, 24, st)
 		rung := 0
 		inParts(st, "eve", text, func(m client.Message) {
@@ -175,7 +176,7 @@ func TestALongPasteIsToldOfOnce(t *testing.T) {
 
 // TestALongPasteIsFoundOnce, and shown where it has the text.
 func TestALongPasteIsFoundOnce(t *testing.T) {
-	a, s := showing(t, 80, 24, pastedBy(chat(), "eve", steps))
+	a, s := showing(t, 80, 24, pastedBy(chatState(), "eve", steps))
 	defer s.Fini()
 	a.draw()
 	a.typed("/search 99 of the long\n")
@@ -190,7 +191,7 @@ func TestALongPasteIsFoundOnce(t *testing.T) {
 
 // TestAPasteWithoutItsEndSaysSo, once there was time for the rest to come.
 func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
-	st := chat()
+	st := chatState()
 	inParts(st, "eve", steps, func(m client.Message) {
 		if m.Seq < 8 {
 			st = st.Apply(m)
@@ -208,7 +209,7 @@ func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
 
 // BenchmarkLongPaste scrolls through an open paste, and types below it.
 func BenchmarkLongPaste(b *testing.B) {
-	a, s := showing(b, 120, 35, pastedBy(chat(), "eve", strings.Repeat(steps[:50_000]+"\n", 5)))
+	a, s := showing(b, 120, 35, pastedBy(chatState(), "eve", strings.Repeat(steps[:50_000]+"\n", 5)))
 	defer s.Fini()
 	a.draw()
 	b.Run("folded", func(b *testing.B) {
@@ -218,12 +219,12 @@ func BenchmarkLongPaste(b *testing.B) {
 		}
 	})
 	b.Run("typed", func(b *testing.B) {
-		a.edit(func(in state.Input) state.Input { return in.Set(steps) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
 		for b.Loop() {
 			a.insert("x")
 			a.draw()
 		}
-		a.edit(func(in state.Input) state.Input { return in.Set("") })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	})
 	b.Run("open", func(b *testing.B) {
 		a.selectMessage(5)

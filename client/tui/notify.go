@@ -5,6 +5,8 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 )
 
@@ -49,8 +51,8 @@ func (a *app) alert(ring, show bool, title, text string) {
 		a.writeTTY("\a")
 	}
 	if show {
-		s := notification(a.opts.Config.Desktop, oneLine(title), shorten(oneLine(text), maxNotification))
-		if s != "" && a.opts.Terminal.env("TMUX") != "" {
+		s := notification(a.opts.Config.Desktop, textio.OneLine(title), canvas.Shorten(textio.OneLine(text), maxNotification))
+		if s != "" && a.opts.Terminal.Env("TMUX") != "" {
 			s = throughTmux(s)
 		}
 		a.writeTTY(s)
@@ -58,7 +60,7 @@ func (a *app) alert(ring, show bool, title, text string) {
 }
 
 // isQuiet reports whether these are the user's quiet hours.
-func (a *app) isQuiet() bool { return a.opts.Config.IsQuiet(a.local(a.opts.Now())) }
+func (a *app) isQuiet() bool { return a.opts.Config.IsQuiet(a.view().Local(a.opts.Now())) }
 
 // notification returns the escape sequence that shows a notification, "" if kind is none.
 func notification(kind, title, text string) string {

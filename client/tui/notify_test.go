@@ -48,7 +48,7 @@ func TestWhatIsToldOf(t *testing.T) {
 		"a mention at night":                {room: "go", text: "ada", blurred: true, hour: 23},
 		"an own message of another session": {room: "go", text: "ada", user: "ada", blurred: true},
 	} {
-		st := chat().Update(c.room, func(r *state.Room) {
+		st := chatState().Update(c.room, func(r *state.Room) {
 			if r.Level = c.level; c.scrolled {
 				r.Under = 1
 			}
@@ -113,7 +113,7 @@ func TestMouse(t *testing.T) {
 // TestTheNextUnreadRoomIsOfferedWhereThereIsOne: the key that is pressed for it reads the
 // open room, in a terminal that does not tell that somebody is back.
 func TestTheNextUnreadRoomIsOfferedWhereThereIsOne(t *testing.T) {
-	away := chat().ReadAll().Focus(false).Apply(said("general", "bob", "ada?", 6))
+	away := chatState().ReadAll().Focus(false).Apply(said("general", "bob", "ada?", 6))
 	for name, c := range map[string]struct {
 		st      state.State
 		offered bool

@@ -12,6 +12,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -42,24 +44,24 @@ func wasHere(t *testing.T, addr, cluster string) {
 // as its, or sent to it, nor is what somebody types on. All of it is there when the
 // first answers again.
 func TestAnotherClusterAnswers(t *testing.T) {
-	f := serve(t, "general", "go")
+	f := chattest.Serve(t, "general", "go")
 	start := func() (a *app, until func(string, func() bool)) {
 		a, until = visiting(t, "go", "")
-		a.st, a.persist.name, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(f.addr())}}, "", []string{f.addr()}
+		a.st, a.persist.name, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr())}}, "", []string{f.Addr()}
 		return a, until
 	}
-	f.name = "B"
+	f.Name = "B"
 	a, until := start()
 	home := os.Getenv("XDG_STATE_HOME")
-	wasHere(t, f.addr(), "A")
+	wasHere(t, f.Addr(), "A")
 	drawn := func() string { a.draw(); return dump(a.screen.(tcell.SimulationScreen)) }
-	a.start(f.addr(), "ada")
+	a.start(f.Addr(), "ada")
 	if got := drawn(); !strings.Contains(got, "said in A") {
 		t.Errorf("before any answer:\n%s", got)
 	}
 	a.typed("half a ")
 	until("in the other's room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "a different cluster than last time answers at "+f.addr()) || !strings.Contains(got, "press Enter to go on") || a.st.Active != "general" {
+	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "a different cluster than last time answers at "+f.Addr()) || !strings.Contains(got, "press Enter to go on") || a.st.Active != "general" {
 		t.Errorf("in #%s:\n%s", a.st.Active, got)
 	}
 	a.input(tcell.NewEventPaste(true))
@@ -67,7 +69,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	a.input(tcell.NewEventPaste(false))
 	a.typed("sentence\nfor B\n")
 	until("the message is stored", func() bool { r := a.st.Current(); return len(r.Waiting) == 0 && r.Last == 1 })
-	if said := f.texts(); !slices.Equal(said, []string{"for B"}) {
+	if said := f.Texts(); !slices.Equal(said, []string{"for B"}) {
 		t.Errorf("the other one heard %q", said)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -76,12 +78,12 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	}
 	a.persist.saver, a.persist.profile, a.session = nil, nil, nil
 
-	f.mu.Lock()
-	f.name, f.said = "A", nil
-	f.mu.Unlock()
+	f.Mu.Lock()
+	f.Name, f.Said = "A", nil
+	f.Mu.Unlock()
 	b, until := start()
 	t.Setenv("XDG_STATE_HOME", home) // the same person's
-	b.start(f.addr(), "ada")
+	b.start(f.Addr(), "ada")
 	until("in the first one's room", func() bool {
 		r := b.st.Current()
 		return r != nil && r.Joined && len(r.Waiting) == 0 && b.session != nil
@@ -89,7 +91,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	if r := b.st.Current(); r.Name != "go" || r.Draft.String() != "so half a " {
 		t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
 	}
-	if said := f.texts(); !slices.Equal(said, []string{"meant for A"}) {
+	if said := f.Texts(); !slices.Equal(said, []string{"meant for A"}) {
 		t.Errorf("the first one heard %q", said)
 	}
 }
@@ -98,17 +100,17 @@ func TestAnotherClusterAnswers(t *testing.T) {
 // ada wrote.
 func TestGuestHasNothingOfAnothers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general", "go")
-		f.name = "A"
+		f := chattest.ServeInBubble(t, "general", "go")
+		f.Name = "A"
 		a, until := visiting(t, "go", "")
-		a.opts.Dial = f.dial
-		wasHere(t, f.addr(), "A")
-		a.openProfile(f.addr(), "ada")
+		a.opts.Dial = f.Dial
+		wasHere(t, f.Addr(), "A")
+		a.openProfile(f.Addr(), "ada")
 		a.st.Page = state.PageConnect // her name was refused
-		a.logIn(f.addr(), "", false)
+		a.logIn(f.Addr(), "", false)
 		until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-		if a.st.Active != "general" || a.persist.profile != nil || len(f.texts()) > 0 {
-			t.Errorf("in #%s, %q was said", a.st.Active, f.texts())
+		if a.st.Active != "general" || a.persist.profile != nil || len(f.Texts()) > 0 {
+			t.Errorf("in #%s, %q was said", a.st.Active, f.Texts())
 		}
 	})
 }
@@ -117,7 +119,7 @@ func TestGuestHasNothingOfAnothers(t *testing.T) {
 // there is to say.
 func TestWhatGoesOnIsShown(t *testing.T) {
 	for _, notice := range []string{"there is no room #general; /create general makes it", strings.Repeat("many words ", 50)} {
-		a, s := showing(t, 80, 24, chat())
+		a, s := showing(t, 80, 24, chatState())
 		defer s.Fini()
 		a.dropKeys = true
 		a.Say("%s", notice)
@@ -132,16 +134,6 @@ func TestWhatGoesOnIsShown(t *testing.T) {
 	}
 }
 
-// texts are what was said.
-func (f *fakeServer) texts() (texts []string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, m := range f.said {
-		texts = append(texts, m.Content)
-	}
-	return texts
-}
-
 // foreign has the events of a session with two routers: one belongs to another cluster, the
 // other is dead.
 func foreign() []client.Event {
@@ -149,22 +141,9 @@ func foreign() []client.Event {
 	return []client.Event{client.RouterLink{Addr: "r:1", Up: true}, dead, dead, other, other, dead, other, dead, client.RouterLink{Addr: "r:2", Up: true}, other}
 }
 
-// TestPlainSaysOnceThatAnotherClusterAnswers, however often it is asked meanwhile.
-func TestPlainSaysOnceThatAnotherClusterAnswers(t *testing.T) {
-	var out strings.Builder
-	p := &plainClient{PlainOptions: PlainOptions{Out: &out}}
-	for _, e := range foreign() {
-		p.apply(e)
-	}
-	const said = "* another cluster answers at r:1: nothing is sent there\n"
-	if want := said + said; out.String() != want {
-		t.Errorf("got\n%swant\n%s", out.String(), want)
-	}
-}
-
 // TestItIsSaidOnceThatAnotherClusterAnswers, and stays in the status line.
 func TestItIsSaidOnceThatAnotherClusterAnswers(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	said := 0
 	for i, e := range foreign() {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -12,7 +13,7 @@ import (
 // and what is cut, says so.
 func TestLongNamesAreToldApart(t *testing.T) {
 	const about = "a description that goes on and on and on, and still goes on, until no window is wide enough for all of it, and then some more"
-	st := chat().WithRooms([]comms.Room{{Name: "long-room-name-long-room-one", Description: about}, {Name: "long-room-name-long-room-two"}, {Name: strings.Repeat("x", 64), Description: about}})
+	st := chatState().WithRooms([]comms.Room{{Name: "long-room-name-long-room-one", Description: about}, {Name: "long-room-name-long-room-two"}, {Name: strings.Repeat("x", 64), Description: about}})
 	st.Overlay = state.OverlayPalette
 	for width, want := range map[int][]string{
 		80: {
@@ -36,7 +37,7 @@ func TestLongNamesAreToldApart(t *testing.T) {
 			}
 		}
 	}
-	st.Overlay, st.Palette.Query = state.OverlayNone, state.NewInput("")
+	st.Overlay, st.Palette.Query = state.OverlayNone, lineedit.NewInput("")
 	for width, want := range map[int]string{
 		80: " #long-room-name-long-room-one  a description that goes on and on and on, and …\n",
 		40: " #long-room-name-long-room-one  … @1 +1\n",

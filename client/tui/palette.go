@@ -6,13 +6,18 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 )
 
 // openPalette opens the palette and refreshes its room list.
 func (a *app) openPalette() {
-	a.st = a.st.OpenPalette()
+	a.st = command.OpenPalette(a.st)
 	a.relist()
 }
 
@@ -23,9 +28,9 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 	case tcell.KeyEscape, tcell.KeyCtrlC, tcell.KeyCtrlG:
 		a.st.Overlay = state.OverlayNone
 	case tcell.KeyDown, tcell.KeyCtrlN, tcell.KeyTab:
-		a.st = a.st.Choose(1)
+		a.st = command.Choose(a.st, 1)
 	case tcell.KeyUp, tcell.KeyCtrlP, tcell.KeyBacktab:
-		a.st = a.st.Choose(-1)
+		a.st = command.Choose(a.st, -1)
 	case tcell.KeyEnter:
 		a.st.Overlay = state.OverlayNone
 		if p.Chosen.Name != "" {
@@ -40,7 +45,7 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 
 // noMatch returns the text for an empty palette. It suggests /create if the query is a valid room name.
 func (a *app) noMatch() string {
-	name := state.RoomName(strings.ToLower(strings.TrimSpace(a.st.Palette.Query.String())))
+	name := syntax.RoomName(strings.ToLower(strings.TrimSpace(a.st.Palette.Query.String())))
 	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) {
 		return "no match"
 	}
@@ -53,12 +58,12 @@ func (a *app) applyChoice(c state.Choice) {
 	case c.Room != "":
 		a.Open(c.Room)
 	case strings.HasPrefix(c.Name, "/"):
-		a.edit(func(in state.Input) state.Input { return in.Command(c.Name + " ") })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
 		if a.st.Current().Draft.Aside() != "" {
 			a.Say("your draft comes back after the command")
 		}
 	default:
-		a.edit(func(in state.Input) state.Input {
+		a.edit(func(in lineedit.Input) lineedit.Input {
 			if before := in.Before(); before != "" && !strings.HasSuffix(before, " ") && !strings.HasSuffix(before, "\n") {
 				in = in.Insert(" ")
 			}
@@ -69,7 +74,7 @@ func (a *app) applyChoice(c state.Choice) {
 
 // drawPalette draws the palette, a fuzzy finder for rooms, users and commands, in the rows above bottom.
 func (a *app) drawPalette(w, bottom int) {
-	choices := a.st.Choices()
+	choices := command.Choices(a.st)
 	a.st.Palette = a.st.Palette.Choose(choices, 0) // Enter must apply the entry that is highlighted in this frame
 	chosen := a.st.Palette.IndexOfChosen(choices)
 	rows := min(max(1, len(choices)), max(1, bottom-2))
@@ -78,36 +83,36 @@ func (a *app) drawPalette(w, bottom int) {
 	if rows < len(choices) {
 		title += fmt.Sprintf(": %d-%d of %d", first+1, first+rows, len(choices))
 	}
-	a.rule(0, bottom-rows-1, w, a.theme.dim, title)
-	a.fill(0, bottom-rows, w, rows, a.theme.plain, " ")
+	a.canvas.Rule(0, bottom-rows-1, w, a.theme.Dim, title)
+	a.canvas.Fill(0, bottom-rows, w, rows, a.theme.Plain, " ")
 	nameWidth := 0 // over all entries, so that the columns do not shift while scrolling
 	for _, c := range choices {
-		nameWidth = min(max(nameWidth, textWidth(oneLine(c.Name))), max(1, w/2))
+		nameWidth = min(max(nameWidth, canvas.TextWidth(textio.OneLine(c.Name))), max(1, w/2))
 	}
 	a.drawn.choices, a.drawn.choicesAt = choices[first:min(first+rows, len(choices))], bottom-rows
 	for i, c := range a.drawn.choices {
 		a.drawChoice(c, bottom-rows+i, w, nameWidth, first+i == chosen)
 	}
 	if len(choices) == 0 {
-		a.put(3, bottom-1, w-3, a.theme.dim, shorten(a.noMatch(), w-3))
+		a.canvas.Put(3, bottom-1, w-3, a.theme.Dim, canvas.Shorten(a.noMatch(), w-3))
 	}
 }
 
 // drawChoice draws one palette entry in row y, underlining the matched characters.
 func (a *app) drawChoice(c state.Choice, y, w, nameWidth int, chosen bool) {
-	style := a.theme.plain
+	style := a.theme.Plain
 	if chosen {
-		style = a.theme.selected
+		style = a.theme.Selected
 	}
-	name := oneLine(c.Name)
-	shown := shorten(name, nameWidth)
-	a.put(3, y, w-3, style, shown)
+	name := textio.OneLine(c.Name)
+	shown := canvas.Shorten(name, nameWidth)
+	a.canvas.Put(3, y, w-3, style, shown)
 	for _, m := range c.Marks {
 		if m < len(shown) && name == c.Name && shown[m] == name[m] {
-			a.put(3+m, y, 1, style.Underline(true), name[m:m+1])
+			a.canvas.Put(3+m, y, 1, style.Underline(true), name[m:m+1])
 		}
 	}
 	about := 3 + nameWidth + 2
-	a.put(about, y, w-about-6, a.theme.dim, shorten(oneLine(c.About), w-about-6))
-	a.put(w-5, y, 5, a.theme.bold, c.Badge)
+	a.canvas.Put(about, y, w-about-6, a.theme.Dim, canvas.Shorten(textio.OneLine(c.About), w-about-6))
+	a.canvas.Put(w-5, y, 5, a.theme.Bold, c.Badge)
 }

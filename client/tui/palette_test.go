@@ -8,6 +8,8 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -20,7 +22,7 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 	}
 	for _, query := range []string{"", "#", "room"} {
 		st := state.State{Page: state.PageChat, User: "ada", Now: noon}.WithRooms(rooms).Open("room-000")
-		st.Overlay, st.Palette.Query = state.OverlayPalette, state.NewInput(query)
+		st.Overlay, st.Palette.Query = state.OverlayPalette, lineedit.NewInput(query)
 		a, s := showing(t, 80, 24, st)
 		defer s.Fini()
 		a.draw()
@@ -40,10 +42,10 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 // TestNothingMovesInThePalette while one chooses: what is said meanwhile takes nobody to
 // another room than the one that is marked.
 func TestNothingMovesInThePalette(t *testing.T) {
-	a, s := showing(t, 80, 24, chat()) // with something new in #go
+	a, s := showing(t, 80, 24, chatState()) // with something new in #go
 	defer s.Fini()
 	a.input(tcell.NewEventKey(tcell.KeyRune, 'k', tcell.ModAlt))
-	if first := a.st.Choices()[0].Name; first != "#go" {
+	if first := command.Choices(a.st)[0].Name; first != "#go" {
 		t.Errorf("first is %s, not what is new", first)
 	}
 	press(a, tcell.KeyDown)
@@ -74,7 +76,7 @@ func TestTheMarkedChoiceIsTaken(t *testing.T) {
 		"no name of a room":      {"x y z", 0, "general", ""},
 	} {
 		for _, drawn := range []bool{false, true} {
-			a, s := showing(t, 80, 24, chat().ReadAll().WithRooms([]comms.Room{{Name: "deploy-old"}, {Name: "older"}}).Apply(people("zoran")))
+			a, s := showing(t, 80, 24, chatState().ReadAll().WithRooms([]comms.Room{{Name: "deploy-old"}, {Name: "older"}}).Apply(people("zoran")))
 			defer s.Fini()
 			a.openPalette()
 			a.typed(c.query)

@@ -6,8 +6,12 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -57,20 +61,20 @@ func (a *app) pasteEnds() {
 		a.insert(strings.Join(strings.Fields(forField(text)), ""))
 	case text == "":
 	case a.queryInput() != nil:
-		a.insert(oneLine(forField(text)))
+		a.insert(textio.OneLine(forField(text)))
 	case a.paste.size > maxPaste:
 		a.Say("nothing of the paste was taken: it has %d KiB, and a message %d. Paste it in pieces, or a link to it", a.paste.size>>10, parts.MaxText>>10)
 	case strings.Count(text, "\n")+1 >= previewFrom:
 		a.st.Paste, a.st.Overlay = state.Paste{Text: text, Room: a.st.Active}, state.OverlayPreview
 	default:
-		a.edit(func(in state.Input) state.Input { return withPaste(in, text) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	}
 }
 
 // withPaste inserts a pasted text into a draft. At the start of the draft it must not turn into a command.
-func withPaste(draft state.Input, text string) state.Input {
+func withPaste(draft lineedit.Input, text string) lineedit.Input {
 	if draft.Before() == "" {
-		text = state.EscapePaste(text)
+		text = syntax.EscapePaste(text)
 	}
 	return draft.Insert(text)
 }
@@ -86,7 +90,7 @@ func (a *app) previewKey(e *tcell.EventKey) {
 	text, room := a.st.Paste.Text, a.st.Paste.Room
 	switch {
 	case e.Key() == tcell.KeyEnter && room == a.st.Active:
-		a.edit(func(in state.Input) state.Input { return withPaste(in, text) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	case e.Key() == tcell.KeyEnter:
 		a.st = a.st.Update(room, func(r *state.Room) { r.Draft = withPaste(r.Draft, text) })
 		a.Say("the paste is in your draft in %s", a.st.Label(room))
@@ -99,19 +103,19 @@ func (a *app) previewKey(e *tcell.EventKey) {
 
 // drawPreview shows the start of the paste.
 func (a *app) drawPreview(w, h int) {
-	lines := strings.Split(Clean(a.st.Paste.Text), "\n")
-	style, title, enter := a.theme.bold, fmt.Sprintf("A paste of %d lines, as one message:", len(lines)), "Enter adds it to your draft"
+	lines := strings.Split(markup.Clean(a.st.Paste.Text), "\n")
+	style, title, enter := a.theme.Bold, fmt.Sprintf("A paste of %d lines, as one message:", len(lines)), "Enter adds it to your draft"
 	if size := len(a.st.Paste.Text); size > parts.MaxText {
-		style, title = a.theme.warn, fmt.Sprintf("A paste of %d KiB, and a message holds %d:", (size+1023)>>10, parts.MaxText>>10)
+		style, title = a.theme.Warn, fmt.Sprintf("A paste of %d KiB, and a message holds %d:", (size+1023)>>10, parts.MaxText>>10)
 		enter = "Enter adds it to your draft, to be shortened"
 	}
-	a.put(1, 0, w-1, style, title)
+	a.canvas.Put(1, 0, w-1, style, title)
 	for i, line := range lines {
 		if i == h-4 && len(lines) > h-3 {
-			a.put(1, 1+i, w-1, a.theme.dim, fmt.Sprintf("and %d more", len(lines)-i))
+			a.canvas.Put(1, 1+i, w-1, a.theme.Dim, fmt.Sprintf("and %d more", len(lines)-i))
 			break
 		}
-		a.put(1, 1+i, w-1, a.theme.plain, line)
+		a.canvas.Put(1, 1+i, w-1, a.theme.Plain, line)
 	}
-	a.put(1, h-1, w-1, a.theme.dim, enter+" · Esc drops it")
+	a.canvas.Put(1, h-1, w-1, a.theme.Dim, enter+" · Esc drops it")
 }

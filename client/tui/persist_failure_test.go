@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 )
@@ -26,19 +28,19 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 		"both":      {"hello\nhalf", "1 message that was not sent and 1 draft"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := serve(t, "general")
+			f := chattest.Serve(t, "general")
 			a, until := visiting(t, "general", "")
 			ctx, cancel := context.WithCancel(t.Context())
-			a.effects.ctx, a.persist.name, a.opts.Routers = ctx, "", []string{f.addr()}
+			a.effects.Ctx, a.persist.name, a.opts.Routers = ctx, "", []string{f.Addr()}
 			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // where a directory should be
 				t.Fatal(err)
 			}
-			a.logIn(f.addr(), "ada", true)
+			a.logIn(f.Addr(), "ada", true)
 			until("in the room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
 			if !strings.Contains(a.st.Notice, "not a directory") || !strings.HasSuffix(a.st.Notice, "; nothing you write is saved") {
 				t.Errorf("the notice is %q", a.st.Notice)
 			}
-			f.kill()
+			f.Kill()
 			until("the server is missed", func() bool { return !a.st.Router.Up })
 			a.typed("\n" + c.typed) // Enter, since other rooms than before are shown
 			err := a.close(cancel)
@@ -63,7 +65,7 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 	defer a.persist.profile.Close() //nolint:errcheck // only its lock
 	full := filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp")
 	saves := func(draft string) (notice string) {
-		a.st = a.st.Open("go").Edit(func(in state.Input) state.Input { return in.Set(draft) })
+		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
 		a.st.Notice, a.persist.savedAt = "", time.Time{}
 		a.save(false) //nolint:errcheck // its notice is what counts
 		return a.st.Notice
@@ -98,7 +100,7 @@ func TestAProfileInUseKeepsNothing(t *testing.T) {
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.openProfile("r:1", "ada")
-	a.st = a.st.Open("go").Edit(func(in state.Input) state.Input { return in.Set("half a thought") })
+	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	_, cancel := context.WithCancel(t.Context())
 	if err := a.close(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open under this name") {
 		t.Errorf("at the end: %v", err)
@@ -155,7 +157,7 @@ func TestTheOtherClientKeepsItsOwn(t *testing.T) {
 		defer s.Fini()
 		a.openProfile("r:1", "ada")
 		a.openFirst()
-		a.edit(func(in state.Input) state.Input { return in.Insert(typed) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		_, cancel := context.WithCancel(t.Context())
 		err = a.close(cancel)
 		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), lost+" could not be kept: ")) {

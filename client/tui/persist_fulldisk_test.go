@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
@@ -18,14 +19,14 @@ func TestAFullDiskNamesWhatItCosts(t *testing.T) {
 		a, s := showing(t, 80, 24, state.State{})
 		defer s.Fini()
 		a.openProfile("r:1", "ada")
-		a.st = a.st.Open("go").Edit(func(in state.Input) state.Input { return in.Set("half a thought") })
+		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 		if err := a.save(true); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Mkdir(filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp"), 0o700); err != nil { // no file can be written there
 			t.Fatal(err)
 		}
-		a.st = a.st.Open("tea").Open("go").Edit(func(in state.Input) state.Input { return in.Insert(typed) })
+		a.st = a.st.Open("tea").Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		a.persist.savedAt = time.Time{}
 		a.save(false) //nolint:errcheck // its notice is what counts
 		if typed != "" && !strings.HasPrefix(a.st.Notice, "what you write is not saved: ") {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -44,7 +45,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, wasFree bool) *remo
 	if wasFree {
 		return v
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, chat.RequestTimeout)
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
 	for _, fact := range facts {
@@ -118,7 +119,7 @@ func (a *app) storeRemoteState() {
 	}
 	store := v.store(a.session)
 	v.storing = true
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		err := store(ctx)
 		late := ctx.Err() != nil
 		return func() {

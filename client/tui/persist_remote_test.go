@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
@@ -70,12 +72,12 @@ func TestWhatIsTooLongIsNamed(t *testing.T) {
 func TestWhoClaimsANameStaysInTheRoom(t *testing.T) {
 	ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
-	f := serve(t, "general")
-	f.giveNames("C", map[string]string{})
+	f := chattest.Serve(t, "general")
+	f.GiveNames("C", map[string]string{})
 	var given atomic.Bool
 	withKey := withKey(t)
-	ada := comes(t, ServeTerminals(), map[string]string{"TERM": "xterm"}, Options{
-		Routers: []string{f.addr()}, User: "ada",
+	ada := comes(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, Options{
+		Routers: []string{f.Addr()}, User: "ada",
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
 			if opts.Claim && !given.Load() {
 				return nil, errors.New("no names today")

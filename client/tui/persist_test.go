@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -13,11 +14,11 @@ import (
 
 // TestOnlyRoomsThatOneIsInAreKept on the disk: of the others, nobody tells the client what was deleted.
 func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
-	f := serve(t, "general", "go")
-	f.name = "A"
+	f := chattest.Serve(t, "general", "go")
+	f.Name = "A"
 	a, until := visiting(t, "go", "")
-	wasHere(t, f.addr(), "A")
-	before, err := profile.Open("ada@" + f.addr())
+	wasHere(t, f.Addr(), "A")
+	before, err := profile.Open("ada@" + f.Addr())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,8 +32,8 @@ func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.st = state.State{Now: noon}
-	a.persist.name, a.opts.Routers = "", []string{f.addr()}
-	a.start(f.addr(), "ada")
+	a.persist.name, a.opts.Routers = "", []string{f.Addr()}
+	a.start(f.Addr(), "ada")
 	kept := func(want ...string) {
 		t.Helper()
 		if err := a.save(true); err != nil {

@@ -4,11 +4,13 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
-// This file implements posting and the other basic methods of state.Screen for app. Commands that query the cluster
+// This file implements posting and the other basic methods of command.Screen for app. Commands that query the cluster
 // are in queries.go, /goto is in goto.go, and /search is in search.go.
 
 // send posts the draft or runs its command. Rejected input stays in the line.
@@ -18,7 +20,7 @@ func (a *app) send() {
 		a.activateSelected()
 		return
 	}
-	if line := r.Draft.String(); state.Run(a, line) {
+	if line := r.Draft.String(); command.Run(a, line) {
 		if !a.quitting.wanted { // any other input cancels the quit confirmation
 			a.quitting.askedAt = time.Time{}
 		}
@@ -42,13 +44,13 @@ func (a *app) Change(change func(state.State) state.State) { a.st = change(a.st)
 
 // Has reports whether the connection that a command needs is up. Without this check, a response would arrive after a
 // reconnect, when the user no longer expects it.
-func (a *app) Has(need state.Need, room string) bool {
+func (a *app) Has(need syntax.Need, room string) bool {
 	switch need {
-	case state.NeedsSession:
+	case syntax.NeedsSession:
 		return a.session != nil
-	case state.NeedsRouter:
+	case syntax.NeedsRouter:
 		return a.canQuery("")
-	case state.NeedsRoom:
+	case syntax.NeedsRoom:
 		return a.canQuery(room)
 	}
 	return true

@@ -2,60 +2,18 @@ package tui
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 // This file handles private rooms in the full-screen client. All of a user's clients join the user's personal room,
 // whose facts list the user's private rooms, invitations and ignored users.
-
-// invitations is the set of direct conversations to which this session has invited the other user.
-type invitations map[string]bool
-
-// inviteIfAbsent invites the other user of a direct conversation if e is the user's own message there and the other
-// user is not present. It calls invite in the background.
-func (i invitations) inviteIfAbsent(st state.State, e client.Event, effects *effects, invite func(ctx context.Context, user, room string) error) {
-	room := state.RoomOf(e)
-	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
-		delete(i, room)
-	}
-	user := st.UserToInvite(e)
-	if user == "" || i[room] {
-		return
-	}
-	i[room] = true
-	effects.request(func(ctx context.Context) func() {
-		err := invite(ctx, user, room)
-		return func() {
-			if err != nil {
-				delete(i, room) // retry with the next message
-			}
-		}
-	})
-}
-
-// PersonalFacts joins the user's personal room, unless it is already joined, and returns its facts (the account's
-// settings).
-func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error) {
-	room := comms.PersonalRoom(s.User())
-	err := s.Join(ctx, room, nil)
-	if refused := (*client.RefusedError)(nil); err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeJoined) {
-		return nil, err
-	}
-	return s.Facts(ctx, room)
-}
-
-// shareJoined records a joined private room in the personal room, so that the user's other clients join it too.
-func shareJoined(known state.Personal, room string, effects *effects, s *client.Session) {
-	if comms.IsPrivate(room) && !known.IsIn(room) {
-		setPersonal(known, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, effects, s)
-	}
-}
 
 // trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
 func (a *app) trimConversations(joined string) {
@@ -65,33 +23,6 @@ func (a *app) trimConversations(joined string) {
 	if quiet := a.st.RoomToEvict(); quiet != "" && quiet != joined {
 		a.leaveRoom(quiet)
 	}
-}
-
-// shareLeft makes the user's other clients leave a private room too. It also clears any invitation, which would
-// otherwise bring the room back.
-func shareLeft(known state.Personal, room string, effects *effects, s *client.Session) {
-	var changes []comms.Fact
-	for _, fact := range known.About(room) {
-		changes = append(changes, comms.Fact{Key: fact.Key})
-	}
-	setPersonal(known, changes, effects, s)
-}
-
-// setPersonal changes facts of the user's personal room in the background.
-func setPersonal(known state.Personal, changes []comms.Fact, effects *effects, s *client.Session) {
-	if !known.Known || len(changes) == 0 {
-		return
-	}
-	effects.start(func(ctx context.Context) func() {
-		ctx, cancel := context.WithTimeout(ctx, backgroundTimeout)
-		defer cancel()
-		for _, fact := range changes {
-			if s.SetFact(ctx, comms.PersonalRoom(s.User()), fact) != nil {
-				break // the session has ended, or the cluster has been down for long
-			}
-		}
-		return func() {}
-	})
 }
 
 // joinPersonal joins the user's personal room, and then the private rooms. For a new account it waits until the
@@ -111,8 +42,8 @@ func (a *app) joinPersonal() {
 func (a *app) readPersonal() {
 	a.login.newName = false
 	s := a.session
-	a.effects.start(func(ctx context.Context) func() {
-		facts, err := PersonalFacts(ctx, s)
+	a.effects.Start(func(ctx context.Context) func() {
+		facts, err := chat.PersonalFacts(ctx, s)
 		return func() {
 			if err != nil || a.session != s {
 				a.opts.Logger.Warn("read the user's own room", "err", err)
@@ -141,7 +72,7 @@ func (a *app) joinPrivate() {
 		case out && !a.st.Personal.IsIn(r.Name):
 			a.st = a.st.Leave(r.Name)
 		case r.Joined: // joined while the facts were loading
-			shareJoined(a.st.Personal, r.Name, &a.effects, a.session)
+			chat.ShareJoined(a.st.Personal, r.Name, &a.effects, a.session)
 		case a.joinsAtLogin(r):
 			a.join(r.Name)
 		}
@@ -184,7 +115,7 @@ func (a *app) applyPersonal(e client.Event) bool {
 	if a.persist.remote != nil && fact.Key == comms.FactVisit {
 		a.persist.remote.handleFact(fact, a.saved())
 	}
-	reportIgnored(fact, a.Say)
+	chat.ReportIgnored(fact, a.Say)
 	if m.User != a.st.User && fact.Value != "" {
 		text := "writes to you"
 		if room := fact.PrivateRoom(); !state.IsConversation(room) {
@@ -196,16 +127,6 @@ func (a *app) applyPersonal(e client.Event) bool {
 		}
 	}
 	return true
-}
-
-// reportIgnored shows a notice if a fact of the personal room adds a user to the ignore list or removes one.
-func reportIgnored(fact comms.Fact, say func(format string, args ...any)) {
-	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
-	case ignores && fact.Value != "":
-		say("you hear nothing of %s any more; /unignore %s undoes that", user, user)
-	case ignores:
-		say("you hear %s again", user)
-	}
 }
 
 // followFact joins or leaves a private room, as a fact of the user's personal room says. In a room that is new
@@ -237,7 +158,7 @@ func (a *app) evict(room string) {
 	if a.search.forget(room); room == active {
 		a.endSearch()
 	}
-	shareLeft(a.st.Personal, room, &a.effects, a.session)
+	chat.ShareLeft(a.st.Personal, room, &a.effects, a.session)
 	a.st = a.st.Evict(room)
 	a.persist.savedAt = time.Time{} // save immediately
 	if a.st.Active != active {
@@ -263,29 +184,21 @@ func (a *app) abortConversation(room, reason string) {
 	line := "/msg " + comms.RoomTitle(room, a.st.User) + " " + strings.Join(written, "\n")
 	a.st = a.st.Evict(room)
 	if a.st.Current().Draft.Empty() {
-		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set(line) })
+		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 	} else {
 		a.st = a.st.Remember(line)
-		reason += a.hint("; ", "history-older", "brings back what you wrote")
+		reason += a.view().Hint("; ", "history-older", "brings back what you wrote")
 	}
 	a.join(a.st.Active)
 	a.Say("%s", reason)
 }
 
-// accountRequired starts the notice that denies a guest a private room. The remedy follows it.
-const accountRequired = "private rooms are for people whose names are their own: "
-
-// AccountRequiredText returns the notice that private rooms require an account. claim is the command that registers one.
-func AccountRequiredText(claim string) string {
-	return accountRequired + claim + " makes this one yours"
-}
-
 // accountRequiredText is like AccountRequiredText for the current user. A name assigned by the router cannot be registered.
 func (a *app) accountRequiredText() string {
 	if a.persist.saver == nil {
-		return accountRequired + "/connect asks for one"
+		return chat.AccountRequired + "/connect asks for one"
 	}
-	return AccountRequiredText("/claim")
+	return chat.AccountRequiredText("/claim")
 }
 
 // Write opens a direct conversation and posts a record there.
@@ -299,7 +212,7 @@ func (a *app) Write(record client.Pending) bool {
 // Invite invites a user to a private room. It shows no notice, since the room gets a record of the invitation.
 func (a *app) Invite(user, room string) {
 	s := a.session
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		return a.orShowError(s.Invite(ctx, user, room), func() {})
 	})
 }

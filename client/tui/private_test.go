@@ -8,6 +8,9 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -15,15 +18,15 @@ import (
 // TestALatePageBringsNothingBack of a room that the user was put out of meanwhile.
 func TestALatePageBringsNothingBack(t *testing.T) {
 	const board = "board~k3f9q2x7"
-	f := serve(t, "go", board)
-	f.past = 10
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go", board)
+	f.Past = 10
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
 	a.Open(board)
 	until("in the private room", func() bool { r := a.st.Room(board); return r != nil && r.Joined && len(r.Lines) > 0 })
 	answered := false
-	a.loadPage(comms.History{Room: board, From: 1, Limit: 10}, backgroundTimeout, func(error) { answered = true })
+	a.loadPage(comms.History{Room: board, From: 1, Limit: 10}, chat.BackgroundTimeout, func(error) { answered = true })
 	a.evict(board)
 	until("the page has come", func() bool { return answered })
 	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms are for people whose names are their own") {
@@ -34,7 +37,7 @@ func TestALatePageBringsNothingBack(t *testing.T) {
 // TestPrivateRoomsHaveTheirShortNames wherever the client names them.
 func TestPrivateRoomsHaveTheirShortNames(t *testing.T) {
 	const board = "board~k3f9q2x7"
-	a, s := showing(t, 80, 24, chat().Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board))
+	a, s := showing(t, 80, 24, chatState().Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board))
 	defer s.Fini()
 	for _, room := range []string{board, "ada+bob"} {
 		a.st = a.st.Open(room)
@@ -97,11 +100,11 @@ func TestNothingOfARefusedConversationIsLost(t *testing.T) {
 // rooms do not exist for guests. What was written there stays.
 func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
 	const board = "board~k3f9q2x7"
-	f := serve(t, "go")
-	a, until := visiting(t, "go", f.addr())
-	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, state.NewInput("half a thought") })
+	f := chattest.Serve(t, "go")
+	a, until := visiting(t, "go", f.Addr())
+	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, lineedit.NewInput("half a thought") })
 	a.st = a.st.Queue(client.Pending{Room: board, ID: "x.1", Content: "to be sent"})
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("refused", func() bool { return strings.Contains(a.st.Notice, "private rooms are for people") })
 	r := a.st.Room(board)
 	if r == nil || r.Draft.String() != "half a thought" || len(r.Unposted()) != 1 || r.Place == 0 {
@@ -111,10 +114,10 @@ func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
 
 // TestAGuestHearsHowToTalkInPrivate, which takes a name that the guest has chosen.
 func TestAGuestHearsHowToTalkInPrivate(t *testing.T) {
-	f := serve(t, "general")
-	f.name = "A"
-	a, until := visiting(t, "general", f.addr())
-	a.logIn(f.addr(), "", true)
+	f := chattest.Serve(t, "general")
+	f.Name = "A"
+	a, until := visiting(t, "general", f.Addr())
+	a.logIn(f.Addr(), "", true)
 	until("in the room", func() bool { return a.session != nil && a.st.Room("general").Joined })
 	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "/connect asks for one") {
 		t.Errorf("the notice is %q", a.st.Notice)

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 )
 
@@ -31,7 +32,7 @@ func (a *app) Phone(args string) bool {
 		a.printResult(func(ctx context.Context) (string, error) {
 			phone, err := s.Phone(ctx)
 			if failure != "" {
-				return describePush(phone) + " " + pushFailureText(failure), err
+				return describePush(phone) + " " + chat.PushFailureText(failure), err
 			}
 			return describePush(phone), err
 		})
@@ -64,14 +65,11 @@ func (a *app) handlePushFailure(told client.FactTold) {
 	switch a.pushFailure = told.Fact.Value; {
 	case a.pushFailure == "":
 	case a.st.Current().Joined:
-		a.Tell(pushFailureText(a.pushFailure))
+		a.Tell(chat.PushFailureText(a.pushFailure))
 	default: // a printed line would end up above the room's history
-		a.Say("%s", pushFailureText(a.pushFailure))
+		a.Say("%s", chat.PushFailureText(a.pushFailure))
 	}
 }
-
-// pushFailureText turns a failure that a shard has reported into a sentence for the user.
-func pushFailureText(failure string) string { return "Your " + oneLine(failure) + "." }
 
 // describePush describes the user's push notification setting, or how to enable it.
 func describePush(phone comms.Phone) string {
@@ -88,6 +86,6 @@ func describePush(phone comms.Phone) string {
 // hasPushCredentials reports whether a typed line is a /phone command with an access token or a password. Such a line is
 // not saved in the input history.
 func hasPushCredentials(typed string) bool {
-	line, err := state.Parse(typed)
+	line, err := syntax.Parse(typed)
 	return err == nil && line.Command == "phone" && strings.Contains(line.Args, "@")
 }

@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
 
@@ -31,20 +30,8 @@ func (a *app) canQuery(room string) bool {
 // already been reported.
 func (a *app) showError(err error) {
 	if !errors.Is(err, client.ErrClosed) {
-		a.Say("%s", errorText(err))
+		a.Say("%s", chat.ErrorText(err))
 	}
-}
-
-// errorText describes a request's error for the user.
-func errorText(err error) string {
-	var refused *client.RefusedError
-	switch late := errors.Is(err, context.DeadlineExceeded); {
-	case late && errors.As(err, &refused): // every attempt before the deadline was rejected
-		return "not done yet: " + refused.Message
-	case late:
-		return "no answer from the cluster"
-	}
-	return err.Error()
 }
 
 // orShowError returns then if err is nil, and otherwise a function that shows err.
@@ -65,7 +52,7 @@ func (a *app) Create(name, description string) bool {
 		return a.refuse("%s", a.accountRequiredText())
 	}
 	s, keys := a.session, a.attention.keys
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		err := s.Create(ctx, name, description)
 		if errors.Is(err, client.ErrRoomExists) {
 			return func() { a.Open(name); a.showError(err) }
@@ -92,20 +79,20 @@ func (a *app) SetFact(room string, fact comms.Fact, only string, then ...comms.F
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
 	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
-	setFact, timeout := setFact, requestTimeout
+	setFact, timeout := chat.SetFact, chat.RequestTimeout
 	if a.st.MayHaveParts(room, fact) {
-		setFact, timeout = rewrite, rewriteTimeout
+		setFact, timeout = chat.Rewrite, rewriteTimeout
 	}
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && a.st.HasSeen(room, user) // check now, before a ban removes the user
-	a.effects.requestWithTimeout(timeout, func(ctx context.Context) func() {
+	a.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		if takesOwner && a.becameOperator(ctx, s, err) {
 			err = setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		}
 		notice := ""
 		if err == nil && fact.Key == comms.FactPage && fact.Value != comms.PageNone {
-			notice = publishNotice(ctx, s, room)
+			notice = chat.PublishNotice(ctx, s, room)
 		}
 		return func() {
 			switch {
@@ -137,82 +124,31 @@ func (a *app) becameOperator(ctx context.Context, s *client.Session, err error, 
 // Report reports a message to the room's owners.
 func (a *app) Report(room string, seq uint64, reason string) {
 	s := a.session
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		told, err := s.Report(ctx, room, seq, reason)
-		return a.orShowError(err, func() { a.Say("%s", reportNotice(told)) })
+		return a.orShowError(err, func() { a.Say("%s", chat.ReportNotice(told)) })
 	})
-}
-
-// reportNotice returns the notice that lists who received a report.
-func reportNotice(told []string) string {
-	return strings.Join(told, ", ") + " knows of it; only you see that"
 }
 
 // Clean deletes a user's recent messages in a room.
 func (a *app) Clean(room, user string, lately time.Duration) {
 	s := a.session
-	a.effects.requestWithTimeout(rewriteTimeout, func(ctx context.Context) func() {
-		text, err := deleteRecent(ctx, s, room, user, lately)
+	a.effects.RequestWithTimeout(rewriteTimeout, func(ctx context.Context) func() {
+		text, err := chat.DeleteRecent(ctx, s, room, user, lately)
 		if a.becameOperator(ctx, s, err) {
-			text, err = deleteRecent(ctx, s, room, user, lately)
+			text, err = chat.DeleteRecent(ctx, s, room, user, lately)
 		}
 		return a.orShowError(err, func() { a.Say("%s", text) })
 	})
 }
 
-// deleteRecent deletes a user's recent messages in a room, and returns a notice about the result.
-func deleteRecent(ctx context.Context, s *client.Session, room, user string, lately time.Duration) (text string, err error) {
-	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))
-	if err != nil || len(seqs) == 0 {
-		return user + " has said nothing here lately", err
-	}
-	return fmt.Sprint(len(seqs), " deleted of what ", user, " has said"), s.Delete(ctx, room, seqs...)
-}
-
-// publishNotice returns a notice with the address of a room's public web page.
-func publishNotice(ctx context.Context, s *client.Session, room string) string {
-	address, err := s.PageAddress(ctx, room)
-	if err != nil {
-		return "nobody reads it on the web yet: " + errorText(err)
-	}
-	return "everybody reads it at " + address
-}
-
-// setFact applies changes to a room's settings. If only is not empty, it requires the user named in the first change
-// to be under that sanction.
-func setFact(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error {
-	if only != "" {
-		facts, err := s.Facts(ctx, room)
-		if user := strings.TrimPrefix(changes[0].Key, comms.FactRole); err != nil || !state.HasSanction(facts, user, only) {
-			return cmp.Or(err, fmt.Errorf("%s is not %s here; px room %s lists who is", user, only, room))
-		}
-	}
-	set := func(fact comms.Fact) error { return s.SetFact(ctx, room, fact) }
-	list := func() ([]comms.Fact, error) { return s.Facts(ctx, room) }
-	for _, fact := range changes {
-		if err := state.SetWithFallback(fact, set, list); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // Where prints which shard serves a room. The result goes to the room that is active at the time of the call.
 func (a *app) Where(room string) {
 	s, active, label := a.session, a.st.Active, a.st.Label(room)
-	a.effects.request(func(ctx context.Context) func() {
-		text, err := whereIs(ctx, s, room, label)
+	a.effects.Request(func(ctx context.Context) func() {
+		text, err := chat.WhereIs(ctx, s, room, label)
 		return a.orShowError(err, func() { a.printIn(active, text) })
 	})
-}
-
-// whereIs returns a sentence that names the shard serving a room. label is the room's display name.
-func whereIs(ctx context.Context, s *client.Session, room, label string) (text string, err error) {
-	at, err := s.Where(ctx, room)
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch), nil
 }
 
 // List opens the palette on the rooms whose names begin with prefix. Known rooms appear immediately, and others once
@@ -234,7 +170,7 @@ func (a *app) listRooms(prefix string, asked bool) {
 		a.roomsListed = a.opts.Now()
 	}
 	s := a.session
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		rooms, more, err := roomsWithPrefix(ctx, s, prefix)
 		return func() {
 			a.st = a.st.WithRooms(rooms)

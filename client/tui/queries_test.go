@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
 
@@ -20,7 +21,7 @@ func TestWhyThereIsNoAnswer(t *testing.T) {
 		"there is a room #go already":      &client.RefusedError{Code: comms.CodeRoomExists, Message: "there is a room #go already"},
 		"something that nobody thought of": errors.New("something that nobody thought of"),
 	} {
-		if got := errorText(err); got != want {
+		if got := chat.ErrorText(err); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -3,6 +3,7 @@ package tui
 import (
 	"time"
 
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
@@ -29,7 +30,7 @@ func (a *app) interrupt() {
 		return
 	}
 	a.quitting.askedAt = time.Time{} // typing after the prompt cancels the confirmation
-	a.edit(func(in state.Input) state.Input { return in.Set("") })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 }
 
 // shouldQuit reports whether the program should exit. Quitting needs confirmation after an interrupt, and while the

@@ -8,12 +8,13 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
 )
 
 // TestQuittingWhereOthersAreServed takes a second attempt, for as long as the question
 // can be read, and unless the user has sent a message since.
 func TestQuittingWhereOthersAreServed(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	now := noon
 	a.opts.Now, a.opts.RunsCluster = func() time.Time { return now }, true
@@ -59,7 +60,7 @@ func TestWhichTerminalsTellFocus(t *testing.T) {
 		t.Setenv("TERM", c.term)
 		t.Setenv("TMUX", c.tmux)
 		t.Setenv("STY", "")
-		if (*Terminal)(nil).reportsFocus() != c.tells {
+		if (*term.Terminal)(nil).ReportsFocus() != c.tells {
 			t.Errorf("%+v", c)
 		}
 	}
@@ -68,7 +69,7 @@ func TestWhichTerminalsTellFocus(t *testing.T) {
 // TestAnInterruptEmptiesTheLine, which undo brings back; in an empty one it asks, and the second
 // one quits, unless the user has gone on meanwhile.
 func TestAnInterruptEmptiesTheLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	now := noon
 	a.opts.Now = func() time.Time { return now }
@@ -103,7 +104,7 @@ func TestAnInterruptEmptiesTheLine(t *testing.T) {
 
 // TestPanesAreHidden with a key, where there is room for them, and stay hidden at the next visit.
 func TestPanesAreHidden(t *testing.T) {
-	a, s := showing(t, 140, 24, chat())
+	a, s := showing(t, 140, 24, chatState())
 	defer s.Fini()
 	for key, pane := range map[tcell.Key]string{tcell.KeyF7: " music", tcell.KeyF8: "│ mia"} {
 		a.st = a.st.Take("music")

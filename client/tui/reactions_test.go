@@ -6,6 +6,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -14,7 +15,7 @@ import (
 func reactedTo(text string, reactions comms.Fields) state.State {
 	m := said("general", "bob", text, 5)
 	m.Fields = reactions
-	return seen(chat().Apply(m))
+	return seen(chatState().Apply(m))
 }
 
 // TestReactionsStandBehindTheLastRow, as long as there is room for them: in a window of 80 columns, a text has 56.
@@ -51,7 +52,7 @@ func TestTheLinuxConsoleHasNamesOfEmoji(t *testing.T) {
 
 // TestPlusReactsToTheChosenMessage, with a digit or whatever /react takes. Otherwise it is a character.
 func TestPlusReactsToTheChosenMessage(t *testing.T) {
-	f := serve(t, "general")
+	f := chattest.Serve(t, "general")
 	a, until := inRooms(t, f, "general")
 	a.st = a.st.Apply(said("general", "eve", "hello", 2)).Apply(said("general", "bob", "lunch?", 3))
 	a.typed("+1")
@@ -81,8 +82,8 @@ func TestPlusReactsToTheChosenMessage(t *testing.T) {
 		t.Errorf("after a digit the line is %q", got)
 	}
 	until("the server hears of it", func() bool {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		return len(f.facts) == 1 && f.facts[0].Key == "m.3+🎉"
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		return len(f.Facts) == 1 && f.Facts[0].Key == "m.3+🎉"
 	})
 }

@@ -105,7 +105,7 @@ func (a *app) shareRead() {
 func (a *app) storeRead() {
 	now, keep := a.opts.Now(), a.prepareStoreRead()
 	a.reads.storedAt, a.reads.unstoredSince = now, time.Time{}
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		err := keep(ctx)
 		return func() {
 			if err != nil { // retry later
@@ -120,7 +120,7 @@ func (a *app) sendRead(news comms.Marks) {
 	s := a.session
 	a.reads.sentAt = a.opts.Now()
 	a.reads.record(news, a.reads.sentAt)
-	a.effects.request(func(ctx context.Context) func() {
+	a.effects.Request(func(ctx context.Context) func() {
 		err := s.TellRead(ctx, news)
 		return func() {
 			for room := range news {

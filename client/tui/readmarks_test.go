@@ -9,16 +9,17 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
 
 // inOwnRoom returns the client of ada, whose name is her own, in #go and in her personal room.
-func inOwnRoom(t *testing.T) (f *fakeServer, a *app, until func(what string, holds func() bool)) {
-	f = serveInBubble(t, "go", comms.PersonalRoom("ada"))
-	f.giveNames("A", map[string]string{})
-	a, until = visiting(t, "go", f.addr())
-	a.opts.Dial = f.dial
-	a.logIn(f.addr(), "ada", true)
+func inOwnRoom(t *testing.T) (f *chattest.Server, a *app, until func(what string, holds func() bool)) {
+	f = chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"))
+	f.GiveNames("A", map[string]string{})
+	a, until = visiting(t, "go", f.Addr())
+	a.opts.Dial = f.Dial
+	a.logIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Current().Joined && a.st.Personal.Known })
 	return f, a, until
 }
@@ -37,9 +38,9 @@ func TestWhatWasReadLastIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.session, a.st = nil, a.st.LoggedOut()
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		if last := f.facts[len(f.facts)-1]; last.Live || last.Key != comms.FactRead || last.Value != "go:2" {
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if last := f.Facts[len(f.Facts)-1]; last.Live || last.Key != comms.FactRead || last.Value != "go:2" {
 			t.Errorf("kept is %+v", last)
 		}
 	})
@@ -69,18 +70,6 @@ func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
 	})
 }
 
-// keptMarks returns what was stored last of how far the user has read.
-func (f *fakeServer) keptMarks() (marks comms.Marks) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, fact := range f.facts {
-		if !fact.Live {
-			marks, _ = comms.ParseMarks(fact.Value) //nolint:errcheck // then it is none
-		}
-	}
-	return marks
-}
-
 // TestWhatAnotherClientHasReadIsKept by this one, if that has ended before.
 func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -89,12 +78,12 @@ func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 		a.opts.Now = func() time.Time { return now }
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
 		for ; now.Before(noon.Add(storeReadMaxDelay)); now = now.Add(time.Minute) {
-			if a.shareRead(); f.keptMarks() != nil {
+			if a.shareRead(); f.KeptMarks() != nil {
 				t.Fatalf("kept after %s: the other client may do that itself", now.Sub(noon))
 			}
 		}
 		a.shareRead()
-		until("kept", func() bool { return f.keptMarks()["tea"].Read == 7 })
+		until("kept", func() bool { return f.KeptMarks()["tea"].Read == 7 })
 	})
 }
 
@@ -102,12 +91,12 @@ func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 func TestAConversationOfAnotherClientHasNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		talk := comms.Conversation("ada", "bob")
-		f := serveInBubble(t, "go", comms.PersonalRoom("ada"), talk)
-		f.giveNames("A", map[string]string{})
-		f.past, f.known = 15, []comms.Fact{{Key: comms.FactRead, Value: talk + ":12"}, {Key: comms.FactRoom + talk, Value: "yes"}}
-		a, until := visiting(t, "go", f.addr())
-		a.opts.Dial = f.dial
-		a.logIn(f.addr(), "ada", true)
+		f := chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"), talk)
+		f.GiveNames("A", map[string]string{})
+		f.Past, f.Known = 15, []comms.Fact{{Key: comms.FactRead, Value: talk + ":12"}, {Key: comms.FactRoom + talk, Value: "yes"}}
+		a, until := visiting(t, "go", f.Addr())
+		a.opts.Dial = f.Dial
+		a.logIn(f.Addr(), "ada", true)
 		until("in the conversation", func() bool { r := a.st.Room(talk); return r != nil && r.Joined })
 		if n := a.st.Room(talk).Unread(); n != 3 {
 			t.Errorf("%d messages are unread, want 3", n)
@@ -127,7 +116,7 @@ func TestReadingWithoutAPauseIsKept(t *testing.T) {
 			a.shareRead() // tells it
 			a.shareRead()
 			const tenMinutes = 60 // messages
-			until("kept", func() bool { return seq < tenMinutes+2 || f.keptMarks()["go"].Read >= seq-tenMinutes-1 })
+			until("kept", func() bool { return seq < tenMinutes+2 || f.KeptMarks()["go"].Read >= seq-tenMinutes-1 })
 		}
 	})
 }
@@ -140,30 +129,18 @@ func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 		a.opts.Now = func() time.Time { return now }
 		a.apply(said("go", "bob", "hello", 1))
 		a.shareRead()
-		until("told", func() bool { return f.told() == 1 })
+		until("told", func() bool { return f.Told() == 1 })
 		now = now.Add(sendReadEvery)
 		a.apply(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
 		a.shareRead()
-		until("told again", func() bool { return f.told() == 2 })
+		until("told again", func() bool { return f.Told() == 2 })
 		now = now.Add(sendReadEvery)
 		a.apply(said(personal, "ada", "", 1))
 		a.shareRead()
-		if synctest.Wait(); f.told() != 2 {
-			t.Errorf("told %d times", f.told())
+		if synctest.Wait(); f.Told() != 2 {
+			t.Errorf("told %d times", f.Told())
 		}
 	})
-}
-
-// told returns how often clients have told what was read.
-func (f *fakeServer) told() (times int) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for _, fact := range f.facts {
-		if fact.Live {
-			times++
-		}
-	}
-	return times
 }
 
 // TestAPhoneIsToldThatSomebodyLooks: at what is in the open room, and at a mention elsewhere, once, also if the person looks
@@ -197,8 +174,8 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 			now = now.Add(step.after)
 			step.do()
 			a.shareRead()
-			if synctest.Wait(); f.told() != step.told {
-				t.Errorf("step %d: told %d times, want %d", i+1, f.told(), step.told)
+			if synctest.Wait(); f.Told() != step.told {
+				t.Errorf("step %d: told %d times, want %d", i+1, f.Told(), step.told)
 			}
 		}
 	})

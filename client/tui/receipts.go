@@ -108,7 +108,7 @@ func (a *app) requestReceipt() {
 		if a.opts.Terminal.Ping() != nil {
 			return
 		}
-		a.effects.deliver(func() {
+		a.effects.Deliver(func() {
 			if a.session != session {
 				return
 			}

@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
 // remoteReader is a client at a remote terminal whose pings the test answers.
 type remoteReader struct {
 	*app
-	server  *fakeServer
+	server  *chattest.Server
 	answers chan error
 }
 
@@ -23,7 +25,8 @@ func newRemoteReader(t *testing.T, phone bool) *remoteReader {
 	r := &remoteReader{a, f, make(chan error)}
 	t.Cleanup(func() { close(r.answers) })
 	a.opts.Now = time.Now
-	a.opts.Terminal = &Terminal{zone: time.UTC, Ping: func() error { return <-r.answers }}
+	a.zones.remote = time.UTC
+	a.opts.Terminal = &term.Terminal{Ping: func() error { return <-r.answers }}
 	a.initReceipt(a.st, "go")
 	a.recordActivity()
 	a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
@@ -47,7 +50,7 @@ func (r *remoteReader) tick() {
 	for idle := false; !idle; {
 		synctest.Wait()
 		select {
-		case then := <-r.effects.results:
+		case then := <-r.effects.Results:
 			then()
 		default:
 			idle = true
@@ -69,8 +72,8 @@ func (r *remoteReader) respond() {
 
 func (r *remoteReader) wantRead(t *testing.T, want string, told int) {
 	t.Helper()
-	if got := r.received().Marks().String(); got != want || r.server.told() != told {
-		t.Errorf("read is %q, sent %d times; want %q, sent %d times", got, r.server.told(), want, told)
+	if got := r.received().Marks().String(); got != want || r.server.Told() != told {
+		t.Errorf("read is %q, sent %d times; want %q, sent %d times", got, r.server.Told(), want, told)
 	}
 }
 
@@ -107,11 +110,11 @@ func TestUnconfirmedMentionKeepsItsPushNotification(t *testing.T) {
 			r.tick()
 			r.tick()
 			r.wantRead(t, "go:1", 0)
-			if got := r.server.keptMarks().String(); got != "go:1" {
+			if got := r.server.KeptMarks().String(); got != "go:1" {
 				t.Errorf("#%s: stored %q for the next client, want go:1", room, got)
 			}
 			r.respond()
-			if got := r.server.told(); got != 1 {
+			if got := r.server.Told(); got != 1 {
 				t.Errorf("#%s: after the connection has recovered, the position was sent %d times, want 1", room, got)
 			}
 		})
@@ -151,7 +154,7 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 				t.Fatal(err)
 			}
 			r.session, r.st = nil, r.st.LoggedOut()
-			if got := r.server.keptMarks()["go"].Read; got != c.want {
+			if got := r.server.KeptMarks()["go"].Read; got != c.want {
 				t.Errorf("%s: stored %d, want %d", c.name, got, c.want)
 			}
 		})

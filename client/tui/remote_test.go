@@ -16,6 +16,9 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
@@ -26,13 +29,13 @@ func TestClientsShareAProcess(t *testing.T) {
 	for variable, value := range map[string]string{"LC_ALL": "C", "NO_COLOR": "1", "COLORTERM": "truecolor", "TERM": "linux", "TMUX": "/tmp/x", "EDITOR": "false"} {
 		t.Setenv(variable, value)
 	}
-	terminals := ServeTerminals()
+	terminals := term.ServeTerminals()
 	before := os.Environ()
-	f := serve(t, "general")
-	f.giveNames("C", map[string]string{})
-	f.past, f.heads["general"] = 1, 1
+	f := chattest.Serve(t, "general")
+	f.GiveNames("C", map[string]string{})
+	f.Past, f.Heads["general"] = 1, 1
 	adas := withKey(t)
-	opts := Options{Routers: []string{f.addr()}, User: "ada", LogIn: adas}
+	opts := Options{Routers: []string{f.Addr()}, User: "ada", LogIn: adas}
 	ada := comes(t, terminals, map[string]string{"TERM": "xterm-256color", "TZ": "Asia/Tokyo"}, opts)
 	opts.User, opts.LogIn = "bob", client.Connect
 	bob := comes(t, terminals, map[string]string{"TERM": "-x /etc/passwd", "NO_COLOR": "1"}, opts)
@@ -71,13 +74,13 @@ func TestClientsShareAProcess(t *testing.T) {
 	if files, _ := os.ReadDir(home); len(files) > 0 { //nolint:errcheck // the test has made it
 		t.Errorf("files at home: %v", files)
 	}
-	f.mu.Lock()
-	for _, fact := range f.facts {
+	f.Mu.Lock()
+	for _, fact := range f.Facts {
 		if fact.Key == comms.FactVisit {
-			f.known = []comms.Fact{{Key: fact.Key, Value: comms.Visit{Seq: 1, Text: fact.Value}.String()}}
+			f.Known = []comms.Fact{{Key: fact.Key, Value: comms.Visit{Seq: 1, Text: fact.Value}.String()}}
 		}
 	}
-	f.mu.Unlock()
+	f.Mu.Unlock()
 	opts.User, opts.LogIn = "ada", adas
 	again := comes(t, terminals, map[string]string{"TERM": "xterm"}, opts)
 	again.sees("a draft")
@@ -86,7 +89,7 @@ func TestClientsShareAProcess(t *testing.T) {
 }
 
 // withKey returns what lets somebody in who has a key.
-func withKey(t *testing.T) logIn {
+func withKey(t *testing.T) chat.LogInFunc {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -101,18 +104,18 @@ func withKey(t *testing.T) logIn {
 func TestVisitorsGoToNoOtherServer(t *testing.T) {
 	home := ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
-	f := serve(t, "general")
-	f.giveNames("C", map[string]string{"ada": "her key"})
-	f.code = "k7m2-9qxe-hz3t"
+	f := chattest.Serve(t, "general")
+	f.GiveNames("C", map[string]string{"ada": "her key"})
+	f.Code = "k7m2-9qxe-hz3t"
 	var dialled sync.Map
 	opts := Options{
-		Routers: []string{f.addr()}, SSH: "chat.example.org", LogIn: withKey(t),
+		Routers: []string{f.Addr()}, SSH: "chat.example.org", LogIn: withKey(t),
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			dialled.Store(addr, true)
 			return new(net.Dialer).DialContext(ctx, "tcp", addr)
 		},
 	}
-	guest := comes(t, ServeTerminals(), map[string]string{"TERM": "xterm"}, opts)
+	guest := comes(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, opts)
 	guest.sees("ssh NAME@chat.example.org")
 	guest.says(f, "as a guest")
 	const elsewhere = "127.0.0.1:9"
@@ -132,7 +135,7 @@ func TestVisitorsGoToNoOtherServer(t *testing.T) {
 	guest.sees("on this computer, too")
 	guest.says(f, "as ada")
 	dialled.Range(func(addr, _ any) bool {
-		if addr != f.addr() {
+		if addr != f.Addr() {
 			t.Errorf("%s was dialled", addr)
 		}
 		return true
@@ -163,9 +166,9 @@ func (s *shown) Show() {
 func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
 	ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
-	terminals := ServeTerminals()
-	f := serve(t, "general", "日本")
-	f.past = 40
+	terminals := term.ServeTerminals()
+	f := chattest.Serve(t, "general", "日本")
+	f.Past = 40
 	for _, c := range []struct {
 		columns, rows int
 		vars          map[string]string
@@ -174,7 +177,7 @@ func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
 		{44, 22, map[string]string{"TERM": "xterm", "NO_COLOR": "1"}},
 		{70, 12, map[string]string{"TERM": "tmux-256color"}},
 	} {
-		opts := Options{Routers: []string{f.addr()}, User: "ada"}
+		opts := Options{Routers: []string{f.Addr()}, User: "ada"}
 		p := comes(t, terminals, c.vars, opts)
 		p.terminal.Resize(c.columns, c.rows)
 		own := &shown{SimulationScreen: tcell.NewSimulationScreen("UTF-8"), columns: c.columns, rows: c.rows}
@@ -203,14 +206,20 @@ func TestKeysAreDrawnFirst(t *testing.T) {
 	ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
 	synctest.Test(t, func(t *testing.T) {
-		terminals := ServeTerminals()
-		terminals.clients.Store(500)
-		f := serveInBubble(t, "general")
-		p := comes(t, terminals, map[string]string{"TERM": "xterm"}, Options{Routers: []string{f.addr()}, User: "ada", Dial: f.dial})
+		terminals := term.ServeTerminals()
+		other, err := terminals.Open(nil, map[string]string{"TERM": "xterm"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 500 {
+			other.Attach()
+		}
+		f := chattest.ServeInBubble(t, "general")
+		p := comes(t, terminals, map[string]string{"TERM": "xterm"}, Options{Routers: []string{f.Addr()}, User: "ada", Dial: f.Dial})
 		p.sees("ada ▸")
-		f.mu.Lock()
-		shard := f.open[len(f.open)-1]
-		f.mu.Unlock()
+		f.Mu.Lock()
+		shard := f.Open[len(f.Open)-1]
+		f.Mu.Unlock()
 		for i := range 20 {
 			// What comes later than a second after a key is no answer to it.
 			time.Sleep(2 * time.Second)

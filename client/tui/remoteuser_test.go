@@ -12,13 +12,16 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
 // person is somebody at another computer, who sees a client that runs here.
 type person struct {
 	t        *testing.T
-	terminal *Terminal
+	terminal *term.Terminal
 	conn     net.Conn // the person's end of the connection
 	ended    chan error
 
@@ -28,7 +31,7 @@ type person struct {
 }
 
 // comes connects somebody with a terminal that has some variables, and runs a client there.
-func comes(t *testing.T, terminals *Terminals, vars map[string]string, opts Options) *person {
+func comes(t *testing.T, terminals *term.Terminals, vars map[string]string, opts Options) *person {
 	t.Helper()
 	near, far := net.Pipe()
 	p := &person{t: t, conn: near, ended: make(chan error, 1), more: make(chan struct{}, 1)}
@@ -83,7 +86,7 @@ func (p *person) screen() string {
 		if at != nil {
 			text = left[:at[0]]
 		}
-		for cluster, columns := range clusters(text) {
+		for cluster, columns := range canvas.Clusters(text) {
 			if rows[y][x] = cluster; columns == 2 {
 				rows[y][x+1] = ""
 			}
@@ -129,13 +132,13 @@ func (p *person) sees(text string) {
 }
 
 // says sends a message, and waits until a server has it.
-func (p *person) says(f *fakeServer, text string) {
+func (p *person) says(f *chattest.Server, text string) {
 	p.t.Helper()
 	p.types(text + "\r")
 	for deadline := time.After(time.Minute); ; {
-		f.mu.Lock()
-		heard := slices.ContainsFunc(f.said, func(c comms.SendMessage) bool { return c.Content == text })
-		f.mu.Unlock()
+		f.Mu.Lock()
+		heard := slices.ContainsFunc(f.Said, func(c comms.SendMessage) bool { return c.Content == text })
+		f.Mu.Unlock()
 		if heard {
 			return
 		}

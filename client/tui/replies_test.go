@@ -7,15 +7,16 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
 
 // TestWhatIsAnsweredStandsAbove the answer. It is loaded if it was said long ago.
 func TestWhatIsAnsweredStandsAbove(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 900
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	f.Past = 900
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("the end of the room is loaded", func() bool { return a.st.Current().Joined && a.st.Current().Has(900) })
 	to := comms.Answer{User: "bob", Seq: 7}
 	old := said("go", "eve", to.Content("that was long ago"), 901)
@@ -40,15 +41,15 @@ func TestWhatIsAnsweredStandsAbove(t *testing.T) {
 	if !shows("ada ↳ eve: that was long ago indeed") || a.st.Chosen != 0 {
 		t.Errorf("after it:\n%s", dump(a.screen.(tcell.SimulationScreen)))
 	}
-	until("it is sent", func() bool { f.mu.Lock(); defer f.mu.Unlock(); return len(f.said) == 1 })
-	if got := f.said[0]; got.Content != "eve #901: indeed" || got.Answers != 901 {
+	until("it is sent", func() bool { f.Mu.Lock(); defer f.Mu.Unlock(); return len(f.Said) == 1 })
+	if got := f.Said[0]; got.Content != "eve #901: indeed" || got.Answers != 901 {
 		t.Errorf("sent is %+v", got)
 	}
 }
 
 // TestAnAnswerToMeIsAMention.
 func TestAnAnswerToMeIsAMention(t *testing.T) {
-	a, s := showing(t, 80, 24, chat())
+	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	m := said("go", "bob", comms.Answer{User: "ada", Seq: 9}.Content("yes"), 10)
 	m.Fields = comms.Answer{Seq: 9}.Fields()

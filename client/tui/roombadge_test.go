@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
 // TestTheRoomListTellsWhatWasLeftBehind in other rooms: a draft, and a message that has failed since. In
 // the open room both are on the screen.
 func TestTheRoomListTellsWhatWasLeftBehind(t *testing.T) {
-	written := chat().Edit(func(in state.Input) state.Input { return in.Set("half a thought") })
+	written := chatState().Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	failed := written.Apply(client.SendFailed{Room: "general", ID: "5", Err: &client.RefusedError{Message: "you are banned"}})
 	for name, c := range map[string]struct {
 		st   state.State

@@ -5,26 +5,27 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
 
 // TestRoomsThatOthersMakeAreSeen where one looks for rooms, and after the router
 // was away; not at every look.
 func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
-	f := serve(t, "go")
+	f := chattest.Serve(t, "go")
 	list := func(names ...string) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.listed = nil
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		f.Listed = nil
 		for _, name := range names {
-			f.listed = append(f.listed, comms.Room{Name: name})
+			f.Listed = append(f.Listed, comms.Room{Name: name})
 		}
 	}
 	list("go", "old")
-	a, until := visiting(t, "go", f.addr())
+	a, until := visiting(t, "go", f.Addr())
 	now := noon
 	a.opts.Now = func() time.Time { return now }
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("the rooms of the login", func() bool { return a.st.Room("old") != nil })
 	list("go", "old", "made-by-bob")
 	now = now.Add(time.Second)
@@ -36,7 +37,7 @@ func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
 	until("the room that bob made", func() bool { return a.st.Room("made-by-bob") != nil })
 	list("go", "old", "made-by-bob", "made-by-mia")
 	now = now.Add(relistInterval)
-	a.apply(client.RouterLink{Up: true, Addr: f.addr()})
+	a.apply(client.RouterLink{Up: true, Addr: f.Addr()})
 	until("the room that mia made", func() bool { return a.st.Room("made-by-mia") != nil })
 	if a.st.Notice != "" {
 		t.Errorf("it says %q, unasked", a.st.Notice)

@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -24,13 +25,13 @@ type roomCommand struct {
 
 // Open opens a room at the user's request.
 func (a *app) Open(name string) bool {
-	a.roomCommand = roomCommand{state.RoomName(name), a.attention.keys}
+	a.roomCommand = roomCommand{syntax.RoomName(name), a.attention.keys}
 	return a.openRoom(name)
 }
 
 // openRoom shows a room, and joins it if need be.
 func (a *app) openRoom(name string) bool {
-	if name = state.RoomName(name); name != a.st.Active {
+	if name = syntax.RoomName(name); name != a.st.Active {
 		a.selectMessage(0)
 	}
 	if a.st = a.st.Open(name); a.st.Active != name { // an invalid name, for which the state has set a notice
@@ -87,7 +88,7 @@ func (a *app) join(name string) {
 	}
 	a.st = a.st.Join(name)
 	s := a.session
-	a.effects.start(func(ctx context.Context) func() {
+	a.effects.Start(func(ctx context.Context) func() {
 		err := s.Join(ctx, name, nil)
 		return func() {
 			if a.session != s {
@@ -138,14 +139,14 @@ func (a *app) handleLeft(name string) {
 		a.Say("%s", a.st.LeftNotice(name))
 		return
 	}
-	a.printIn(name, fmt.Sprintf("%s; %s opens it again", a.st.LeftNotice(name), a.st.ReopenCommand(name))+a.hint(", ", "palette", "finds others"))
+	a.printIn(name, fmt.Sprintf("%s; %s opens it again", a.st.LeftNotice(name), a.st.ReopenCommand(name))+a.view().Hint(", ", "palette", "finds others"))
 }
 
 // dropTyping drops keys until Enter if the active room has changed since before without the user asking, because the
 // next input may be meant for the old room. This applies even to an empty line, since the user may be between two
 // messages. Nothing is dropped if the change results from the user's command and no key was pressed since.
 func (a *app) dropTyping(before state.State) {
-	asked := a.roomCommand == roomCommand{before.Active, a.attention.keys} && a.opts.Now().Sub(a.attention.keyAt) < requestTimeout
+	asked := a.roomCommand == roomCommand{before.Active, a.attention.keys} && a.opts.Now().Sub(a.attention.keyAt) < chat.RequestTimeout
 	if asked || a.st.Active == before.Active {
 		return
 	}
@@ -178,7 +179,7 @@ func (a *app) handleJoinError(name string, err error) {
 	switch {
 	case !errors.As(err, &refused):
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && a.st.Room(name).Visited && a.session != nil && !a.session.Own():
-		a.Say("%s", AccountRequiredText("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
+		a.Say("%s", chat.AccountRequiredText("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		a.evict(name)
@@ -187,7 +188,7 @@ func (a *app) handleJoinError(name string, err error) {
 		a.abortConversation(name, refused.Message)
 		return
 	case refused.Code == comms.CodeExpired: // clock skew between two machines; the room itself is fine
-		a.effects.after(joinRetryDelay, func() {
+		a.effects.After(joinRetryDelay, func() {
 			if r := a.st.Room(name); r != nil && a.joinsAtLogin(r) {
 				a.join(name)
 			}
@@ -203,18 +204,10 @@ func (a *app) handleJoinError(name string, err error) {
 			return
 		}
 		if name == a.st.Active { // the notice fades, and would leave an empty room unexplained
-			a.printIn(name, roomErrorText(a.st.Label(name), err)+a.hint("; ", "palette", "finds other rooms"))
+			a.printIn(name, chat.RoomErrorText(a.st.Label(name), err)+a.view().Hint("; ", "palette", "finds other rooms"))
 		}
 	}
-	a.Say("%s", roomErrorText(a.st.Label(name), err))
-}
-
-// roomErrorText formats an error about a room so that the room's label appears once.
-func roomErrorText(label string, err error) string {
-	if text := err.Error(); strings.Contains(text, label) {
-		return text
-	}
-	return label + ": " + err.Error()
+	a.Say("%s", chat.RoomErrorText(a.st.Label(name), err))
 }
 
 // moveRoom returns an action that moves the active room within the room list.
@@ -231,7 +224,7 @@ func (a *app) Leave(room string) {
 // leaveRoom leaves a room. It updates the state immediately, because the next command may rejoin the room before the
 // Left event arrives.
 func (a *app) leaveRoom(room string) {
-	switch err := a.session.Leave(a.effects.ctx, room); {
+	switch err := a.session.Leave(a.effects.Ctx, room); {
 	case errors.Is(err, client.ErrNotJoined):
 		a.Say("%s", a.st.NotIn(room))
 	case err != nil:

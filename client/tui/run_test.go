@@ -17,6 +17,8 @@ import (
 	"go.uber.org/goleak"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -119,7 +121,7 @@ func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.openProfile("r:1", "ada")
-	a.st = a.st.Open("go").Edit(func(in state.Input) state.Input { return in.Set("a draft") })
+	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("a draft") })
 	home := filepath.Join(dir, "XDG_STATE_HOME")
 	if err := os.Rename(home, home+"-away"); err != nil { // as if the disk were full
 		t.Fatal(err)
@@ -150,7 +152,7 @@ func TestAnotherNameOpensAnotherProfile(t *testing.T) {
 	if a.openProfile("r:1", "ada") {
 		t.Error("there was a visit before the first")
 	}
-	a.st = a.st.Open("go").Edit(func(in state.Input) state.Input { return in.Set("ada's secret") })
+	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("ada's secret") })
 	if a.openProfile("r:1", "bob") || len(a.st.Rooms) != 0 || a.st.User != "bob" {
 		t.Errorf("bob has %d rooms, as %s", len(a.st.Rooms), a.st.User)
 	}
@@ -200,14 +202,14 @@ func TestARoomToOpenFirst(t *testing.T) {
 		"no such room, no visit": {"nowhere", "", "general", "there is no room #nowhere; /create nowhere makes it"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := serve(t, "books", "general", "tea")
-			a, until := visiting(t, "tea", f.addr())
+			f := chattest.Serve(t, "books", "general", "tea")
+			a, until := visiting(t, "tea", f.Addr())
 			a.st = a.st.WithRooms([]comms.Room{{Name: "books"}})
 			if a.opts.Room, a.st.Active = c.ask, c.last; c.last == "" {
 				a.st = a.st.Apply(client.Left{Room: "tea"})
 			}
 			a.openFirst()
-			a.logIn(f.addr(), "ada", true)
+			a.logIn(f.Addr(), "ada", true)
 			until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined && a.st.Notice != "" })
 			if a.st.Active != c.want || a.st.Notice != c.notice || a.st.Room("books").Joined {
 				t.Errorf("in #%s, with %q", a.st.Active, a.st.Notice)

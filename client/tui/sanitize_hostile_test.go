@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -40,7 +43,7 @@ func hostile() []string {
 // TestHostileTextStaysText shows it as names, topics, messages and notices.
 func TestHostileTextStaysText(t *testing.T) {
 	for _, text := range hostile() {
-		st := chat()
+		st := chatState()
 		st = st.Apply(client.Message{Room: "general", Record: comms.Record{Kind: comms.KindMessage, Seq: 5, User: text, Content: text}})
 		st = st.Apply(client.Message{Room: "general", Record: comms.Record{Kind: comms.KindTopic, Seq: 6, User: text, Content: text}})
 		st = st.Apply(client.Presence{Room: "general", Joined: []string{text}, Count: 9})
@@ -49,7 +52,7 @@ func TestHostileTextStaysText(t *testing.T) {
 		for _, overlay := range []int{state.OverlayNone, state.OverlayBare, state.OverlayPalette, state.OverlayHelp, state.OverlayPreview} {
 			st := st
 			st.Overlay, st.Paste.Text, st.Connect.Error = overlay, text, text
-			st.Palette.Query = state.NewInput(text)
+			st.Palette.Query = lineedit.NewInput(text)
 			for _, page := range []int{state.PageChat, state.PageConnect} {
 				st.Page = page
 				a, s := showing(t, 80, 24, st)
@@ -70,13 +73,13 @@ func TestHostileTextStaysText(t *testing.T) {
 			}
 		}
 		for _, kind := range []string{"osc9", "osc99", "osc777"} {
-			n := notification(kind, oneLine(text), oneLine(text))
+			n := notification(kind, textio.OneLine(text), textio.OneLine(text))
 			inner := strings.TrimSuffix(strings.TrimPrefix(n, "\x1b]"), "\x1b\\")
 			if kind != "osc99" && strings.ContainsAny(inner, "\x1b\x07\n") {
 				t.Errorf("%s of %q is %q", kind, text, n)
 			}
 		}
-		if title := oneLine(st.Title()); strings.ContainsAny(title, "\x1b\x07\n") {
+		if title := textio.OneLine(st.Title()); strings.ContainsAny(title, "\x1b\x07\n") {
 			t.Errorf("title %q", title)
 		}
 	}
@@ -86,8 +89,8 @@ func TestHostileTextStaysText(t *testing.T) {
 func TestWhyARoomWasNotSearchedIsClean(t *testing.T) {
 	for _, text := range hostile() {
 		search := state.State{}.Find(state.Query{Text: "x"}, []string{"go"})
-		timedOutShards{}.recordFailure(search, "go", "s1", errors.New(text))
-		if _, reason := search.Failed(); reason != oneLine(text) {
+		chat.TimedOutShards{}.RecordFailure(search, "go", "s1", errors.New(text))
+		if _, reason := search.Failed(); reason != textio.OneLine(text) {
 			t.Errorf("%.40q", reason)
 		}
 	}

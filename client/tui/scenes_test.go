@@ -39,7 +39,7 @@ func (s *scene) recordAs(id, user, text string, fields comms.Fields) uint64 {
 func scenes() map[string]state.State {
 	told := map[string]state.State{}
 	tell := func(name, room string, lines func(s *scene)) {
-		s := &scene{st: chat().Apply(client.Joined{Room: room, Users: []string{"ada", "bob", "zoe"}, Count: 3}).Open(room), room: room, at: noon.Add(time.Minute)}
+		s := &scene{st: chatState().Apply(client.Joined{Room: room, Users: []string{"ada", "bob", "zoe"}, Count: 3}).Open(room), room: room, at: noon.Add(time.Minute)}
 		s.st = s.st.Update(room, func(r *state.Room) { r.Lines, r.Waiting, r.Last = nil, nil, 0 })
 		lines(s)
 		s.st.Now = s.at.Add(time.Minute)

@@ -12,7 +12,9 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 )
 
@@ -56,7 +58,7 @@ func day() state.State {
 	say("build", "build-frontend-east", "3 of 1204 tests failed")
 	say("release-planning", "margaret", "@ada can you look at the notes before five?")
 	st.Now = now.Add(time.Second)
-	return st.Edit(func(in state.Input) state.Input { return in.Set("and if one of them dies in betwe") })
+	return st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("and if one of them dies in betwe") })
 }
 
 // outage is that day once a shard is gone: what was written waits.
@@ -84,7 +86,7 @@ func comparePictures(t *testing.T, name string, st state.State, w, h int) {
 	t.Helper()
 	for look, background := range backgrounds {
 		a, s := showing(t, w, h, st)
-		a.theme = newTheme("auto", 256, background)
+		a.theme = canvas.NewTheme("auto", 256, background)
 		a.draw()
 		golden(t, fmt.Sprintf("testdata/%s-%dx%d-%s.svg", name, w, h, look), picture(s, background))
 		s.Fini()
@@ -121,7 +123,7 @@ func pictureHead(w, h int, background tcell.Color) string {
 
 // textColour is that of plain text on a background.
 func textColour(background tcell.Color) int32 {
-	return map[bool]int32{true: 0xd7dae0, false: 0x24292f}[luminance(background) < 0.5]
+	return map[bool]int32{true: 0xd7dae0, false: 0x24292f}[canvas.Luminance(background) < 0.5]
 }
 
 // pictureRow draws row y of a screen as the row at of a picture. Text of one look is one element, stretched over its
@@ -134,7 +136,7 @@ func pictureRow(s tcell.SimulationScreen, y, at int, background tcell.Color) str
 			return fmt.Sprintf("#%06x", otherwise)
 		}
 		if n := c - tcell.ColorValid; n < 16 {
-			return fmt.Sprintf("#%06x", ownColours[luminance(background) < 0.5][n])
+			return fmt.Sprintf("#%06x", ownColours[canvas.Luminance(background) < 0.5][n])
 		}
 		return fmt.Sprintf("#%06x", c.Hex())
 	}

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -66,7 +67,7 @@ func (a *app) loadAround(r *state.Room, above bool) {
 // scrollRange returns the first and last line reachable from the i-th: the range without gaps, or all lines if the
 // missing records cannot be loaded.
 func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
-	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= requestTimeout
+	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= chat.RequestTimeout
 	if late || r.LoadFailed || !r.Joined || !a.canQuery(r.Name) {
 		return 0, len(r.Lines) - 1
 	}
@@ -106,14 +107,14 @@ func (a *app) rowsOf(r *state.Room, i int) (rows int) {
 			return 0
 		}
 		w, _ := a.screen.Size()
-		return len(a.copyRows(r, i, w))
+		return len(a.view().CopyRows(r, i, w))
 	}
 	if i >= 0 {
-		rows = len(a.lineRows(r, i, a.drawn.columns))
+		rows = len(a.view().LineRows(r, i, a.drawn.columns))
 	}
 	if i == len(r.Lines)-1 {
 		for i := range r.Waiting {
-			rows += len(a.waitingRows(r, i, a.drawn.columns))
+			rows += len(a.view().WaitingRows(r, i, a.drawn.columns))
 		}
 	}
 	return rows

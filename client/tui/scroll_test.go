@@ -8,6 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -22,7 +23,7 @@ func pasted() state.State {
 		}
 		return b.String() + "end"
 	}
-	st := chat().Apply(said("general", "bob", "before", 5)).Apply(said("general", "zoe", lines("row", 40), 6))
+	st := chatState().Apply(said("general", "bob", "before", 5)).Apply(said("general", "zoe", lines("row", 40), 6))
 	st.Search = "end" // a message in which something is found is not folded
 	return st.Apply(said("general", "bob", "after", 7)).Posted(client.Pending{Room: "general", ID: "8", Content: lines("own", 30)})
 }
@@ -123,7 +124,7 @@ func TestThePlaceInsideAMessageIsKept(t *testing.T) {
 
 // TestTheEndOfATallMessageIsUnread until it is on the screen.
 func TestTheEndOfATallMessageIsUnread(t *testing.T) {
-	st := chat()
+	st := chatState()
 	st.Rooms = nil
 	st = st.Open("go").Apply(client.Joined{Room: "go"}).WithHistory("go", comms.HistoryPage{Head: 1, Records: []comms.Record{said("go", "bob", strings.Repeat("x\n", 60)+"y", 1).Record}})
 	st.Search = "x" // else the message is folded
@@ -145,7 +146,7 @@ func TestTheEndOfATallMessageIsUnread(t *testing.T) {
 // TestTheTopRowHasItsAuthor, whose name may stand further up, out of sight.
 func TestTheTopRowHasItsAuthor(t *testing.T) {
 	for _, text := range []string{"", "/me "} {
-		st := chat().Apply(said("general", "zoe", text+strings.Repeat("row\n", 40)+"end", 5))
+		st := chatState().Apply(said("general", "zoe", text+strings.Repeat("row\n", 40)+"end", 5))
 		st.Search = "row" // else the message is folded
 		a, s := showing(t, 50, 12, st)
 		defer s.Fini()
@@ -259,10 +260,10 @@ func TestEveryFindIsReached(t *testing.T) {
 
 // TestOlderOnesAreLoadedAtTheTop of what is there.
 func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
-	f := serve(t, "go")
-	a, until := visiting(t, "go", f.addr())
+	f := chattest.Serve(t, "go")
+	a, until := visiting(t, "go", f.Addr())
 	a.st = room(101, 30)
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("connected", func() bool { return a.session != nil })
 	a.draw()
 	press(a, tcell.KeyPgUp)
@@ -275,7 +276,7 @@ func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
 // TestWhatIsAskedForIsOnTheScreen, however tall the messages around it are, or it is.
 func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
 	tall := strings.Repeat("row\n", 10) + "end"
-	st := chat()
+	st := chatState()
 	for seq := uint64(5); seq <= 64; seq++ {
 		text := tall
 		if seq > 34 {

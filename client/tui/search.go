@@ -9,17 +9,15 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 )
 
 const (
-	searchPage     = 100                    // matches per request to a shard
 	loadedPage     = 10                     // matches per step through loaded records, which needs no round trip
 	searchDebounce = 150 * time.Millisecond // pause in typing before shards are queried
 
-	// recentMentions is how far back a search for mentions goes until the user asks for more. Mentions may be rare,
-	// so without a limit every key would make the shards scan the entire history.
-	recentMentions = 30 * 24 * time.Hour
 )
 
 // scope selects where a search looks and what it looks for.
@@ -34,7 +32,7 @@ const (
 // search is the state of the search overlay. The search stays active, and its results can be reopened, while
 // State.Search holds its text.
 type search struct {
-	query    state.Input
+	query    lineedit.Input
 	origin   viewport    // the viewport before the search
 	matches  *matches    // results for the latest query; nil before the first search
 	selected int         // index into matches.Found
@@ -51,14 +49,14 @@ type matches struct {
 	since    int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
 	stop     context.CancelFunc // cancels the pending request; nil if there is none
 	delay    time.Duration      // wait before the next request
-	timedOut timedOutShards
+	timedOut chat.TimedOutShards
 }
 
 // openSearch reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
 func (a *app) openSearch(where scope) {
 	switch s := &a.search; {
 	case !a.searchActive() && a.st.Overlay != state.OverlaySearch:
-		s.query = state.Input{}
+		s.query = lineedit.Input{}
 		a.searchFor(where)
 	case s.matches.scope != where:
 		a.searchFor(where)
@@ -89,7 +87,7 @@ func (a *app) Search(text string, all bool) bool {
 	case text == "" && a.st.Search == "":
 		return a.refuse("search for what? /search TEXT, /find TEXT")
 	case text != "" || !a.searchActive():
-		s.query = state.NewInput(cmp.Or(text, a.st.Search))
+		s.query = lineedit.NewInput(cmp.Or(text, a.st.Search))
 		a.searchFor(where)
 	case s.selected+1 < len(s.matches.Found):
 		s.selected++
@@ -114,13 +112,13 @@ func (a *app) searchFor(where scope) {
 	if !a.searchActive() && a.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
 		s.origin = a.currentViewport()
 	}
-	m := &matches{scope: where, rooms: []string{a.st.Active}, timedOut: timedOutShards{}}
+	m := &matches{scope: where, rooms: []string{a.st.Active}, timedOut: chat.TimedOutShards{}}
 	if where != inRoom {
 		m.rooms = a.st.InRooms()
 	}
 	q := state.ParseQuery(s.query.String())
 	if q.ForUser = where == forUser; q.ForUser {
-		m.text, m.since = a.st.User, a.st.Now.Add(-recentMentions).UnixMilli()
+		m.text, m.since = a.st.User, a.st.Now.Add(-chat.RecentMentions).UnixMilli()
 	}
 	m.text, m.Search = cmp.Or(q.Text, m.text), a.st.Find(q, m.rooms)
 	s.matches, s.selected, s.drawn, a.st.Search = m, 0, state.Match{}, m.text
@@ -217,7 +215,7 @@ func (a *app) showMatch() {
 	a.jumpTo(match.Room, match.Seq, a.attention.keys, func() {
 		a.st.Overlay = state.OverlayNone
 		a.selectMessage(0)
-		if l, ok := a.st.Current().MessageOf(match.Seq); ok && a.isSelectable(l) {
+		if l, ok := a.st.Current().MessageOf(match.Seq); ok && a.view().IsSelectable(l) {
 			a.selectMessage(l.Seq)
 		}
 	})
@@ -225,7 +223,7 @@ func (a *app) showMatch() {
 
 // editSearch edits the query. It searches loaded records immediately, and queries the shards once the user stops
 // typing.
-func (a *app) editSearch(change func(state.Input) state.Input) {
+func (a *app) editSearch(change func(lineedit.Input) lineedit.Input) {
 	s := &a.search
 	before := s.query.String()
 	if s.query = change(s.query); s.query.String() == before {
@@ -233,7 +231,7 @@ func (a *app) editSearch(change func(state.Input) state.Input) {
 	}
 	a.searchFor(s.matches.scope)
 	if m := s.matches; a.findLoaded(frameTime) {
-		a.effects.after(searchDebounce, func() {
+		a.effects.After(searchDebounce, func() {
 			if a.isListing(m) {
 				a.findMore()
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -28,12 +29,12 @@ func (a *app) foundIn() (found []string) {
 // it was, with the line "new" and what is unread.
 func TestAllRoomsAreSearched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "go", "tea", "art")
-		f.past = 1000
-		a, until := visiting(t, "go", f.addr())
-		a.opts.Dial = f.dial
+		f := chattest.ServeInBubble(t, "go", "tea", "art")
+		f.Past = 1000
+		a, until := visiting(t, "go", f.Addr())
+		a.opts.Dial = f.Dial
 		a.st = a.st.Take("tea").Take("art")
-		a.logIn(f.addr(), "ada", true)
+		a.logIn(f.Addr(), "ada", true)
 		until("loaded", func() bool {
 			return a.st.Room("go").Has(1000) && a.st.Room("tea").Joined && a.st.Room("art").Joined
 		})
@@ -76,11 +77,11 @@ func TestAllRoomsAreSearched(t *testing.T) {
 // TestTheSearchKeepsUp with what happens meanwhile: another text is typed, a room is left, a message is deleted, a shard
 // is gone and comes back.
 func TestTheSearchKeepsUp(t *testing.T) {
-	f := serve(t, "go", "tea", "art")
-	f.past = 300
-	a, until := visiting(t, "go", f.addr())
+	f := chattest.Serve(t, "go", "tea", "art")
+	f.Past = 300
+	a, until := visiting(t, "go", f.Addr())
 	a.st = a.st.Take("tea").Take("art")
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool {
 		return a.st.Room("go").Has(300) && a.st.Room("tea").Joined && a.st.Room("art").Joined && a.st.Router.Up
 	})
@@ -105,7 +106,7 @@ func TestTheSearchKeepsUp(t *testing.T) {
 		t.Errorf("listed are %q", rows)
 	}
 	a.apply(client.RoomLink{Room: "art", State: client.LinkReconnecting})
-	a.apply(client.RouterLink{Addr: f.addr()})
+	a.apply(client.RouterLink{Addr: f.Addr()})
 	press(a, tcell.KeyBackspace)
 	press(a, tcell.KeyBackspace)
 	a.typed("12")
@@ -149,32 +150,12 @@ func TestMentionsAreListed(t *testing.T) {
 	}
 }
 
-// TestPlainSearchOfAllRooms prints who has said it, where and when, page by page, the newest first.
-func TestPlainSearchOfAllRooms(t *testing.T) {
-	f := serve(t, "go", "tea")
-	f.past = 100
-	ctx, s := f.session(t)
-	var out strings.Builder
-	in := strings.NewReader("/join tea\n/find MESSAGE 1\n/find\n/find\n/mentions\n")
-	if err := Plain(ctx, PlainOptions{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
-		t.Error(err)
-	}
-	when := time.UnixMilli(f.history(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
-	for _, want := range []string{
-		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; /find goes on\n", "* 4 found in all of your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
-	} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("%q is missing in\n%s", want, out.String())
-		}
-	}
-}
-
 // TestOldMentionsTakeAnotherKey: shards need not read all that was ever said whenever somebody looks for the newest.
 func TestOldMentionsTakeAnotherKey(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 500 // on noon's day
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	f.Past = 500 // on noon's day
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Room("go").Has(500) })
 	a.st.Highlight, a.st.Now = []string{"message 12"}, noon.AddDate(0, 2, 0)
 	a.draw()

@@ -2,19 +2,19 @@ package tui
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 )
 
 // TestSearchForWhatOnePersonSaid, among the loaded messages and at the shard.
 func TestSearchForWhatOnePersonSaid(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 300
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	f.Past = 300
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.draw()
 	a.apply(client.Event(said("go", "mia", "message 299 was right", 301)))
@@ -37,20 +37,5 @@ func TestSearchForWhatOnePersonSaid(t *testing.T) {
 		}
 		a.endSearch()
 		a.st.Overlay = state.OverlayNone
-	}
-}
-
-// TestPlainSearchForWhatOnePersonSaid.
-func TestPlainSearchForWhatOnePersonSaid(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 300
-	ctx, s := f.session(t)
-	var out strings.Builder
-	in := strings.NewReader("/search from:bob message 123\n/search from:mia message 123\n")
-	if err := Plain(ctx, PlainOptions{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
-		t.Error(err)
-	}
-	if want := "#go 123 bob: message 123\n* 1 found in all of #go\n* 0 found in all of #go\n"; !strings.Contains(out.String(), want) {
-		t.Errorf("%q is missing in\n%s", want, out.String())
 	}
 }

@@ -2,35 +2,15 @@ package tui
 
 import (
 	"context"
-	"errors"
 	"time"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 // This file fetches search results: first from loaded records, then from the shards. Rooms are queried one at a time,
 // because a shard allows only one search per user at once.
-
-// timedOutShards maps the shards whose requests timed out to the error text. Their other rooms are skipped, to avoid
-// one timeout per room.
-type timedOutShards map[string]string
-
-// shardOf returns the name of the shard that serves a room, "" if it is not known.
-func shardOf(st state.State, room string) string {
-	if r := st.Room(room); r != nil {
-		return r.Link.Shard
-	}
-	return ""
-}
-
-// recordFailure marks a room as failed in search, and remembers its shard if the request timed out.
-func (s timedOutShards) recordFailure(search *state.Search, room, shard string, err error) {
-	reason := oneLine(errorText(err))
-	if search.Fail(room, reason); shard != "" && errors.Is(err, context.DeadlineExceeded) {
-		s[shard] = reason
-	}
-}
 
 // findMore fetches older matches until there are enough for two screens: first from loaded records, then from the
 // shards.
@@ -61,7 +41,7 @@ func (a *app) findLoaded(timeout time.Duration) (more bool) {
 
 // requestMatches requests older matches from a room's shard.
 func (a *app) requestMatches(part *state.SearchPart) {
-	s, m, timeout, shard := a.session, a.search.matches, requestTimeout, shardOf(a.st, part.Room)
+	s, m, timeout, shard := a.session, a.search.matches, chat.RequestTimeout, chat.ShardOf(a.st, part.Room)
 	failed := m.timedOut[shard]
 	if !a.canQuery(part.Room) {
 		failed = "no connection"
@@ -71,12 +51,12 @@ func (a *app) requestMatches(part *state.SearchPart) {
 		return
 	}
 	if len(m.rooms) == 1 { // no other room is waiting for this request
-		timeout = pageTimeout
+		timeout = chat.PageTimeout
 	}
-	ctx, stop := context.WithTimeout(a.effects.ctx, timeout)
+	ctx, stop := context.WithTimeout(a.effects.Ctx, timeout)
 	m.stop = stop
-	asked, question, rest := a.st, part.Request(searchPage, m.since), m.delay
-	a.effects.start(func(context.Context) func() {
+	asked, question, rest := a.st, part.Request(chat.SearchPage, m.since), m.delay
+	a.effects.Start(func(context.Context) func() {
 		select {
 		case <-time.After(rest):
 		case <-ctx.Done():
@@ -88,7 +68,7 @@ func (a *app) requestMatches(part *state.SearchPart) {
 		return func() {
 			m.stop, m.delay = nil, m.PauseAfter(took)
 			if err != nil {
-				m.timedOut.recordFailure(m.Search, part.Room, shard, err)
+				m.timedOut.RecordFailure(m.Search, part.Room, shard, err)
 			} else {
 				page.Records = a.st.UpToDate(asked, part.Room, page.Records)
 				a.addMatches(m, part, page)

@@ -9,6 +9,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -88,11 +89,11 @@ func TestOnlyWhatWasSaidIsFound(t *testing.T) {
 // TestSearchGoesOnAtTheShard where the loaded messages end, and shows what is not loaded.
 func TestSearchGoesOnAtTheShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "go")
-		f.past = 2000
-		a, until := visiting(t, "go", f.addr())
-		a.opts.Dial = f.dial
-		a.logIn(f.addr(), "ada", true)
+		f := chattest.ServeInBubble(t, "go")
+		f.Past = 2000
+		a, until := visiting(t, "go", f.Addr())
+		a.opts.Dial = f.Dial
+		a.logIn(f.Addr(), "ada", true)
 		until("loaded", func() bool { return a.st.Current().Has(2000) })
 		a.draw()
 		a.typed("/search message 77\n")
@@ -116,7 +117,7 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 		if !a.st.Current().AtEnd() {
 			t.Error("Esc does not lead back")
 		}
-		f.kill()
+		f.Kill()
 		until("cut off", func() bool { return !a.canQuery("go") })
 		a.typed("/search nowhere\n")
 		a.draw()
@@ -128,10 +129,10 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 
 // TestSearchShowsNoFormerText: a match is deleted while the shard's answer is on its way.
 func TestSearchShowsNoFormerText(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 200
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	f.Past = 200
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(200) })
 	a.draw()
 	a.typed("/search message 50\n")
@@ -146,10 +147,10 @@ func TestSearchShowsNoFormerText(t *testing.T) {
 
 // TestSearchForWhatIsMany asks on only where the list ends.
 func TestSearchForWhatIsMany(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 2000
-	a, until := visiting(t, "go", f.addr())
-	a.logIn(f.addr(), "ada", true)
+	f := chattest.Serve(t, "go")
+	f.Past = 2000
+	a, until := visiting(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(2000) })
 	a.draw()
 	a.typed("/search message\n")
@@ -180,26 +181,6 @@ func TestAMatchIsInSight(t *testing.T) {
 			t.Errorf("%d columns: %q", width, rows)
 		}
 		s.Fini()
-	}
-}
-
-// TestPlainSearch prints a page, and goes on.
-func TestPlainSearch(t *testing.T) {
-	f := serve(t, "go")
-	f.past = 1000
-	ctx, s := f.session(t)
-	var out strings.Builder
-	in := strings.NewReader("/search\n/search MESSAGE 9\n/search\n/search message 123\n/search\n")
-	if err := Plain(ctx, PlainOptions{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
-		t.Error(err)
-	}
-	for _, want := range []string{
-		"* search for what? /search TEXT, /find TEXT\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; /search goes on\n#go 979 bob: message 979\n",
-		"#go 123 bob: message 123\n* 1 found in all of #go\n* all of #go was searched\n",
-	} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("%q is missing in\n%s", want, out.String())
-		}
 	}
 }
 

@@ -8,7 +8,11 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
 )
 
 const (
@@ -27,20 +31,20 @@ type matchList struct {
 
 // layoutMatches lays out the list of matches above the row bottom.
 func (a *app) layoutMatches(w, bottom int) matchList {
-	m, l := a.search.matches, matchList{bottom: bottom, width: w, rows: 1, name: min(maxMatchName, max(minNames, w/8))}
+	m, l := a.search.matches, matchList{bottom: bottom, width: w, rows: 1, name: min(maxMatchName, max(view.MinNames, w/8))}
 	if m.scope == inRoom {
 		return l
 	}
 	var signs []string
 	for _, room := range m.rooms {
 		signs = append(signs, a.st.DisplayName(room))
-		l.room = max(l.room, textWidth(a.st.DisplayName(room)))
+		l.room = max(l.room, canvas.TextWidth(a.st.DisplayName(room)))
 	}
 	if l.room = min(l.room, maxMatchRoom); w < oneRowMatch {
 		l.rows = 2
 	}
 	l.signs = map[string]string{}
-	short := shortNames(signs, l.room)
+	short := canvas.ShortNames(signs, l.room)
 	for i, room := range m.rooms {
 		l.signs[room] = short[signs[i]]
 	}
@@ -54,12 +58,12 @@ func (a *app) drawMatches(w, bottom int) {
 	if s.matches.text != "" {
 		height = max(1, bottom-2)
 	}
-	a.rule(0, bottom-height-1, w, a.theme.dim, a.searchText())
-	a.fill(0, bottom-height, w, height, a.theme.plain, " ")
+	a.canvas.Rule(0, bottom-height-1, w, a.theme.Dim, a.searchText())
+	a.canvas.Fill(0, bottom-height, w, height, a.theme.Plain, " ")
 	top := bottom - height
 	if text := a.unsearchedText(w - 2); text != "" && height > l.rows {
 		height--
-		a.put(1, bottom-1, w-2, a.theme.warn, text)
+		a.canvas.Put(1, bottom-1, w-2, a.theme.Warn, text)
 	}
 	fit := max(1, height/l.rows)
 	first := max(0, min(s.selected-fit+1, len(found)-fit))
@@ -76,71 +80,63 @@ func (a *app) drawMatch(match state.Match, l matchList, y int, chosen bool) {
 	line := state.Line{Record: match.Record}
 	when := a.whenText(match.Time)
 	end := l.width - 1 - len(when) // where the time begins
-	a.put(end, y, len(when), a.theme.dim, when)
-	x, style := 1, a.theme.plain
+	a.canvas.Put(end, y, len(when), a.theme.Dim, when)
+	x, style := 1, a.theme.Plain
 	if r := a.st.Room(match.Room); r != nil && r.Calls.Overlaps(match.Seq, match.Seq) { // an unread mention
-		style = a.theme.mention
+		style = a.theme.Mention
 	}
 	if l.signs != nil {
-		a.put(x, y, min(l.room, end-x-1), style, l.signs[match.Room])
+		a.canvas.Put(x, y, min(l.room, end-x-1), style, l.signs[match.Room])
 		x += l.room + 1
 	}
-	name, text, style := a.lineText(line)
+	name, text, style := a.view().LineText(line)
 	if name != "" { // show the author instead of a /me action's star, since the name in the text may be cut off
-		name = oneLine(a.st.Author(line))
+		name = textio.OneLine(a.st.Author(line))
 	}
-	name = shorten(name, max(1, min(l.name, end-x-1)))
-	a.put(x, y, max(0, end-x-1), a.authorStyle(match.User, a.st.Guest(line)), name)
+	name = canvas.Shorten(name, max(1, min(l.name, end-x-1)))
+	a.canvas.Put(x, y, max(0, end-x-1), a.view().AuthorStyle(match.User, a.st.Guest(line)), name)
 	x += l.name + 1
 	if l.rows > 1 {
 		x, y, end = 3, y+1, l.width
 	}
 	width := max(0, end-1-x)
-	cells := a.theme.styled(strings.ReplaceAll(text, "\n", " "), style, match.Seq, oneLine(a.search.matches.text))
-	a.putCells(x, y, width, aroundMatch(cells, width))
+	cells := a.theme.Styled(strings.ReplaceAll(text, "\n", " "), style, match.Seq, textio.OneLine(a.search.matches.text))
+	a.canvas.PutCells(x, y, width, aroundMatch(cells, width))
 	if chosen {
 		for row := range l.rows {
-			a.canvas.reverse(0, y-row, l.width)
+			a.canvas.Reverse(0, y-row, l.width)
 		}
 	}
 }
 
 // aroundMatch drops the start of a text if the match would otherwise not fit into width columns.
-func aroundMatch(cells []cell, width int) []cell {
+func aroundMatch(cells []canvas.Cell, width int) []canvas.Cell {
 	before := 0 // columns of the text before the match
 	for i, c := range cells {
 		if isMatch(c) && before > width*3/4 {
-			return append([]cell{{text: "…", width: 1, style: cells[0].style}}, cells[i-width/8:]...)
+			return append([]canvas.Cell{{Text: "…", Width: 1, Style: cells[0].Style}}, cells[i-width/8:]...)
 		} else if isMatch(c) {
 			break
 		}
-		before += c.width
+		before += c.Width
 	}
 	return cells
 }
 
 // isMatch reports whether a cell is highlighted as a search match.
-func isMatch(c cell) bool {
-	_, _, attrs := c.style.Decompose()
+func isMatch(c canvas.Cell) bool {
+	_, _, attrs := c.Style.Decompose()
 	return attrs&tcell.AttrReverse != 0
 }
 
 // searchedText describes the search's scope.
 func (a *app) searchedText() string {
 	if m := a.search.matches; m.scope != inRoom {
-		return yourRooms(len(m.rooms))
+		return chat.YourRooms(len(m.rooms))
 	} else if len(m.rooms) == 1 {
 		return a.st.Label(m.rooms[0])
 	}
 	return "the room" // the user has been removed from the room
-}
-
-// yourRooms describes the user's n joined rooms.
-func yourRooms(n int) string {
-	if n == 1 {
-		return "your one room"
-	}
-	return fmt.Sprintf("your %d rooms", n)
 }
 
 // searchText returns the heading of the results: the number of matches, and how far back the search has gone.
@@ -186,7 +182,7 @@ func (a *app) searchHint(width int) string {
 		more = "Tab searches this room"
 	}
 	for _, hint := range []string{"Enter goes there · " + more + " · Esc closes", more + " · Esc closes"} {
-		if textWidth(hint) <= width {
+		if canvas.TextWidth(hint) <= width {
 			return hint
 		}
 	}
@@ -203,12 +199,12 @@ func (a *app) unsearchedText(width int) string {
 	text := "not searched: " + a.st.DisplayName(failed[0])
 	for i, room := range failed[1:] {
 		longer, rest := text+", "+a.st.DisplayName(room), fmt.Sprintf(" and %d more", len(failed)-1-i)
-		if textWidth(longer+rest) > width {
+		if canvas.TextWidth(longer+rest) > width {
 			return text + rest
 		}
 		text = longer
 	}
-	if all := text + " (" + reason + ")"; textWidth(all) <= width {
+	if all := text + " (" + reason + ")"; canvas.TextWidth(all) <= width {
 		return all
 	}
 	return text
@@ -216,11 +212,11 @@ func (a *app) unsearchedText(width int) string {
 
 // whenText formats a record's time, with as much of the date as is needed.
 func (a *app) whenText(unixMilli int64) string {
-	switch at := a.local(time.UnixMilli(unixMilli)); {
-	case a.sameDay(at, a.st.Now):
-		return a.clock(at)
-	case at.Year() == a.local(a.st.Now).Year():
-		return at.Format("2 Jan ") + a.clock(at)
+	switch at := a.view().Local(time.UnixMilli(unixMilli)); {
+	case a.view().SameDay(at, a.st.Now):
+		return a.view().Clock(at)
+	case at.Year() == a.view().Local(a.st.Now).Year():
+		return at.Format("2 Jan ") + a.view().Clock(at)
 	default:
 		return at.Format("2 Jan 2006")
 	}

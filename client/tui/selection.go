@@ -8,8 +8,12 @@ import (
 	"strconv"
 	"strings"
 
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 )
 
@@ -24,7 +28,7 @@ func (a *app) selectNext(by int) {
 	if at < 0 {
 		at = len(r.Lines) - r.Scroll
 	}
-	for at += by; at >= 0 && at < len(r.Lines) && !a.isSelectable(r.Lines[at]); at += by { // skip lines that cannot be selected
+	for at += by; at >= 0 && at < len(r.Lines) && !a.view().IsSelectable(r.Lines[at]); at += by { // skip lines that cannot be selected
 	}
 	switch {
 	case at >= len(r.Lines): // below the newest
@@ -39,7 +43,7 @@ func (a *app) selectNext(by int) {
 // react command for the previous selection from the input line, since the next key would run it.
 func (a *app) selectMessage(seq uint64) {
 	if seq != a.st.Chosen && (a.draftDeletesSelected() || a.draftReactsToSelected()) {
-		a.st = a.st.Edit(func(in state.Input) state.Input { return in.Set("") })
+		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	}
 	if seq != a.st.Chosen && a.expanded {
 		a.collapseSelected()
@@ -64,9 +68,9 @@ func (a *app) indexOfSelected(lines []state.Line) int {
 func (a *app) scrollToSelected(by int) {
 	for range 2 * a.drawn.height {
 		before := a.st.Current()
-		rows := a.visibleRows(before, a.drawn.columns, a.drawn.height)
+		rows, _ := a.view().VisibleRows(before, a.drawn.columns, a.drawn.height)
 		rows = rows[max(0, len(rows)-a.drawn.height):]
-		if slices.ContainsFunc(rows[min(1, len(rows)):], func(one row) bool { return one.begins == a.st.Chosen }) { // the first row may be replaced by a header
+		if slices.ContainsFunc(rows[min(1, len(rows)):], func(one view.Row) bool { return one.Begins == a.st.Chosen }) { // the first row may be replaced by a header
 			return
 		}
 		a.scrollRows(by)
@@ -94,7 +98,7 @@ func (a *app) fetchRole() {
 		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Role = state.Role{Name: role, Asked: true} })
 	}
 	setRole("") // prevent repeated requests
-	a.effects.start(func(ctx context.Context) func() {
+	a.effects.Start(func(ctx context.Context) func() {
 		facts, err := s.Facts(ctx, r.Name)
 		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
 		return func() {
@@ -109,7 +113,7 @@ func (a *app) fetchRole() {
 // to edit the message or, if it cannot be edited, to reply to it.
 func (a *app) activateSelected() {
 	switch l, actionable := a.actionableSelection(); {
-	case actionable && a.isFolded(l):
+	case actionable && a.view().IsFolded(l, a.drawn.columns):
 		a.expandSelected()
 	case actionable && l.CanChange():
 		a.putCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
@@ -125,26 +129,26 @@ func (a *app) deleteRight() {
 		a.putCommand("%s", deleteCommand(l.Seq))
 		return
 	}
-	a.edit(func(in state.Input) state.Input { return in.Delete(1) })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Delete(1) })
 }
 
 // putCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if the
 // selection changes before they are sent.
 func (a *app) putCommand(format string, args ...any) {
-	a.edit(func(in state.Input) state.Input { return in.Command(fmt.Sprintf(format, args...)) })
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Command(fmt.Sprintf(format, args...)) })
 }
 
 // clearSelection clears the selection and removes its command from the input line, since the next Enter would run it.
 // The text of a reply is kept.
 func (a *app) clearSelection() {
-	line, _ := state.Parse(a.st.Current().Draft.String()) // Args is empty for anything but a command
+	line, _ := syntax.Parse(a.st.Current().Draft.String()) // Args is empty for anything but a command
 	number, text, _ := strings.Cut(line.Args, " ")
 	switch {
 	case a.st.Chosen == 0 || number != fmt.Sprintf("#%d", a.st.Chosen):
 	case line.Command == "answer":
-		a.edit(func(in state.Input) state.Input { return in.Set(text) })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 	case line.Command == "edit", line.Command == "react":
-		a.edit(func(in state.Input) state.Input { return in.Set("") })
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	}
 	a.selectMessage(0)
 }
@@ -158,15 +162,15 @@ func (a *app) selectionHint(width int) string {
 	case a.draftReactsToSelected():
 		return a.quickHint()
 	case a.draftDeletesSelected():
-		hint = a.hint(" · ", "send", "deletes")
-	case actionable && a.isFolded(l):
-		hint = a.hint(" · ", "send", "opens")
+		hint = a.view().Hint(" · ", "send", "deletes")
+	case actionable && a.view().IsFolded(l, a.drawn.columns):
+		hint = a.view().Hint(" · ", "send", "opens")
 	case actionable && l.CanChange():
-		hint = a.hint(" · ", "send", "edits") + a.hint(" · ", "delete-right", "deletes")
+		hint = a.view().Hint(" · ", "send", "edits") + a.view().Hint(" · ", "delete-right", "deletes")
 	case actionable:
-		hint = a.hint(" · ", "send", "answers")
+		hint = a.view().Hint(" · ", "send", "answers")
 		if !l.Mine && a.st.Current().Role.Name == comms.RoleOwner {
-			hint += a.hint(" · ", "delete-right", "deletes")
+			hint += a.view().Hint(" · ", "delete-right", "deletes")
 		}
 		if !l.Mine && a.st.Personal.Known && !a.st.Personal.Ignores(l.User) {
 			ignores = " · /ignore " + l.User
@@ -175,11 +179,11 @@ func (a *app) selectionHint(width int) string {
 	reacts, later := "", ""
 	if actionable {
 		reacts = " · + reacts"
-		later = a.hint(" · ", "unread", "leaves it for later")
+		later = a.view().Hint(" · ", "unread", "leaves it for later")
 	}
-	copies, end := a.hint(" · ", "copy", "copies"), a.hint(" · ", "clear", "lets it go")
+	copies, end := a.view().Hint(" · ", "copy", "copies"), a.view().Hint(" · ", "clear", "lets it go")
 	for _, rest := range []string{copies + later + ignores + end, copies + ignores + end, copies + end, end, ""} {
-		if text := strings.TrimPrefix(hint+reacts+rest, " · "); textWidth(text) <= width {
+		if text := strings.TrimPrefix(hint+reacts+rest, " · "); canvas.TextWidth(text) <= width {
 			return text
 		}
 	}
@@ -203,7 +207,7 @@ func (a *app) Copy(count string) bool {
 	}
 	var texts []string
 	for i := len(lines) - 1; i >= 0 && len(texts) < n; i-- {
-		if l := lines[i]; a.isSelectable(l) {
+		if l := lines[i]; a.view().IsSelectable(l) {
 			texts = append(texts, clipboardText(r.Whole(l).Text()))
 		}
 	}
@@ -213,7 +217,7 @@ func (a *app) Copy(count string) bool {
 	slices.Reverse(texts)
 	a.setClipboard(strings.Join(texts, "\n"))
 	note := ""
-	if a.opts.Terminal.env("TMUX") != "" {
+	if a.opts.Terminal.Env("TMUX") != "" {
 		note = ` (tmux needs "set -g set-clipboard on")`
 	}
 	a.Say("%d copied%s", len(texts), note)
@@ -229,4 +233,22 @@ func clipboardText(text string) string {
 		}
 		return r
 	}, text)
+}
+
+// expandSelected unfolds the selected message and scrolls to its first line.
+func (a *app) expandSelected() {
+	a.expanded = true
+	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(a.st.Chosen, 0) })
+	r := a.st.Current()
+	a.scrollRows(max(0, a.rowsOf(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may be replaced by a header
+}
+
+// collapseSelected folds the selected message again, and brings its end into view if it was below the screen.
+func (a *app) collapseSelected() {
+	a.expanded = false
+	a.st = a.st.Update(a.st.Active, func(r *state.Room) {
+		if at := len(r.Lines) - 1 - r.Scroll; at == a.indexOfSelected(r.Lines) {
+			r.Under = 0
+		}
+	})
 }

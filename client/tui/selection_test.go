@@ -23,7 +23,7 @@ func TestEscTakesBackWhatTheChoiceHasPutIntoTheLine(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			own := said("general", "ada", "a typo", 5)
 			own.Mine, own.Own = true, true
-			a, s := showing(t, 80, 24, chat().Apply(own).Apply(said("general", "bob", "who?", 6)))
+			a, s := showing(t, 80, 24, chatState().Apply(own).Apply(said("general", "bob", "who?", 6)))
 			defer s.Fini()
 			a.draw()
 			for range c.older + 1 {
@@ -51,7 +51,7 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 		"to another room":        func(a *app) { a.Open("go"); a.Open("general") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			st := chat()
+			st := chatState()
 			for seq := uint64(5); seq <= 6; seq++ {
 				own := said("general", "ada", "a typo", seq)
 				own.Mine, own.Own = true, true

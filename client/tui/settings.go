@@ -2,27 +2,21 @@ package tui
 
 import (
 	"strings"
-	"time"
 
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/comms"
 )
-
-// clock formats a time of day in the user's zone and clock format.
-func (a *app) clock(at time.Time) string {
-	at = a.local(at)
-	if a.opts.Config.Clock == "12h" {
-		return at.Format("3:04pm")
-	}
-	return at.Format("15:04")
-}
 
 // applyConfig switches to a configuration.
 func (a *app) applyConfig(c profile.Config) {
 	a.opts.Config = c
 	a.st.Highlight, a.st.NewFirst = c.Highlight, c.Order == "new"
 	a.theme = a.themeFor(a.background.colour)
-	a.canvas.invalidate()
+	a.canvas.Invalidate()
 }
 
 // Set changes, saves and applies a setting. A remote guest's settings are not saved. Without a value, it lists the
@@ -38,7 +32,7 @@ func (a *app) Set(args string) bool {
 			}
 		}
 		if name == "" || name == comms.FactTimeZone {
-			a.Tell(describeZone(a.st.Personal.TimeZone()))
+			a.Tell(chat.DescribeZone(a.st.Personal.TimeZone()))
 			found = true
 		}
 		if !found {
@@ -67,3 +61,16 @@ func (a *app) Set(args string) bool {
 	a.Say("%s is set%s", name, until)
 	return true
 }
+
+// themeFor returns the configured theme. An explicit theme overrides NO_COLOR, as no-color.org specifies; "auto"
+// respects it.
+func (a *app) themeFor(background tcell.Color) canvas.Theme {
+	name := a.opts.Config.Theme
+	if !choosesColours(name) && a.opts.NoColor != "" {
+		name = "mono"
+	}
+	return canvas.NewTheme(name, a.screen.Colors(), background)
+}
+
+// choosesColours reports whether a theme explicitly requests colours.
+func choosesColours(theme string) bool { return theme != "" && theme != "auto" && theme != "mono" }

@@ -9,12 +9,13 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
-	st := chat().Update("general", func(r *state.Room) { r.Waiting = nil })
+	st := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
 	a, s := showing(t, 80, 24, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
 	defer s.Fini()
 	a.persist.saver = &remoteState{}
@@ -36,34 +37,20 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
 	const room = "ada+bob"
 	for read, want := range map[uint64]int{0: 10, 7: 3, 10: 0} {
-		f := serve(t, "go", room, comms.PersonalRoom("ada"))
-		f.past = 10
-		f.known = []comms.Fact{{Key: comms.FactInvited + room, Value: "bob"}, {Key: comms.FactRoom + room, Value: "yes"}}
+		f := chattest.Serve(t, "go", room, comms.PersonalRoom("ada"))
+		f.Past = 10
+		f.Known = []comms.Fact{{Key: comms.FactInvited + room, Value: "bob"}, {Key: comms.FactRoom + room, Value: "yes"}}
 		if read > 0 {
-			f.known = append(f.known, comms.Marks{room: {Read: read}}.Facts()...)
+			f.Known = append(f.Known, comms.Marks{room: {Read: read}}.Facts()...)
 		}
-		a, until := visiting(t, "go", f.addr())
-		a.logIn(f.addr(), "ada", true)
+		a, until := visiting(t, "go", f.Addr())
+		a.logIn(f.Addr(), "ada", true)
 		until("logged in", func() bool { return a.st.Room("go").Joined })
 		a.readPersonal()
 		until("in the conversation", func() bool { r := a.st.Room(room); return r != nil && r.Joined })
 		if got := a.st.Room(room).ForUser(); got != want {
 			t.Errorf("read up to %d of 10: %d unread, want %d", read, got, want)
 		}
-	}
-}
-
-func TestPlainNamesTheRoomThatInputGoesTo(t *testing.T) {
-	var out strings.Builder
-	p := &plainClient{PlainOptions: PlainOptions{Out: &out}, st: state.State{User: "ada"}, opening: "general"}
-	p.apply(client.Joined{Room: "ada+mia"})
-	p.apply(client.Joined{Room: "general"})
-	p.st, p.opening = p.st.Open("general"), ""
-	p.apply(client.Joined{Room: "ada+bob"})
-	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
-	if len(lines) != 3 || strings.Count(out.String(), "you are in") != 1 || !strings.Contains(lines[1], "you are in #general") ||
-		!strings.HasSuffix(lines[0], "goes to #general") || !strings.HasSuffix(lines[2], "goes to #general") {
-		t.Errorf("got\n%s", out.String())
 	}
 }
 
@@ -122,8 +109,8 @@ func TestGuestsHaveNoColourInTheUserList(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	cells, w, _ := s.GetContents()
-	x := w - a.drawn.columns.side + 2
-	if bob, gus := cells[w+x], cells[2*w+x]; bob.Style != a.nameStyle("bob") || gus.Style != a.theme.guest || gus.Runes[0] != 'g' {
+	x := w - a.drawn.columns.Side + 2
+	if bob, gus := cells[w+x], cells[2*w+x]; bob.Style != a.view().NameStyle("bob") || gus.Style != a.theme.Guest || gus.Runes[0] != 'g' {
 		t.Errorf("bob is %+v, and the guest is %+v", bob, gus)
 	}
 }
@@ -137,7 +124,7 @@ func TestExcerptsHaveNoMarkup(t *testing.T) {
 		to := comms.Answer{User: "bob", Seq: 5}
 		reply := said("general", "eve", to.Content("ok"), 6)
 		reply.Fields = to.Fields()
-		a, s := showing(t, 80, 24, chat().Apply(said("general", "bob", text, 5)).Apply(reply))
+		a, s := showing(t, 80, 24, chatState().Apply(said("general", "bob", text, 5)).Apply(reply))
 		if a.draw(); !strings.Contains(dump(s), "↳ bob: "+want) {
 			t.Errorf("the quote of %q is not %q:\n%s", text, want, dump(s))
 		}

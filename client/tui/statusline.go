@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
 )
 
 const (
@@ -26,9 +29,9 @@ func (a *app) noticeRows(w, maxRows int) []string {
 		return nil
 	}
 	width := statusWidth(w)
-	lines := wrap(a.st.Notice, width)
+	lines := canvas.Wrap(a.st.Notice, width)
 	if a.dropKeys {
-		return append(lines[:max(0, min(len(lines), maxRows-1, maxNotice-1))], shorten(droppingKeysHint, width))
+		return append(lines[:max(0, min(len(lines), maxRows-1, maxNotice-1))], canvas.Shorten(droppingKeysHint, width))
 	}
 	return lines[:max(1, min(len(lines), maxRows, maxNotice))]
 }
@@ -43,48 +46,39 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 		return []string{a.altHint(width)}
 	}
 	if a.st.Chosen != 0 && a.st.Overlay == state.OverlayNone {
-		return []string{shorten(a.selectionHint(width), width)}
+		return []string{canvas.Shorten(a.selectionHint(width), width)}
 	}
 	if a.st.Overlay == state.OverlaySearch {
-		return []string{shorten(a.searchHint(width), width)}
+		return []string{canvas.Shorten(a.searchHint(width), width)}
 	}
-	text := a.st.Status(r, width, w < narrow)
+	text := a.st.Status(r, width, w < view.Narrow)
 	hint := ""
-	if w < narrow {
-		hint = a.hint(" · ", "palette", "rooms")
+	if w < view.Narrow {
+		hint = a.view().Hint(" · ", "palette", "rooms")
 	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.focusedState().NextUnread() != "" { // evaluated as if the key had been pressed
-		hint = a.hint(" · ", "next-unread", "next")
+		hint = a.view().Hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
 		hint = " · /connect goes to another"
 	}
-	if hinted := strings.TrimPrefix(text+hint, " · "); textWidth(hinted) <= width {
+	if hinted := strings.TrimPrefix(text+hint, " · "); canvas.TextWidth(hinted) <= width {
 		text = hinted
 	}
-	return []string{shorten(oneLine(text), width)}
-}
-
-// hint returns a key hint such as " · Alt-A next": the separator after, the action's key, and a description. It
-// returns "" if the action is unbound.
-func (a *app) hint(after, action, description string) string {
-	if key := a.keyOf(action); key != "" {
-		return strings.TrimRight(after+key+" "+description, " ")
-	}
-	return ""
+	return []string{canvas.Shorten(textio.OneLine(text), width)}
 }
 
 // drawStatus draws the status line into the lowest rows.
 func (a *app) drawStatus(lines []string, w, h int) {
-	style := a.theme.dim
+	style := a.theme.Dim
 	if a.st.Notice != "" {
-		style = a.theme.warn
+		style = a.theme.Warn
 	}
 	if a.drawn.status = ""; a.st.Notice == "" && len(lines) == 1 {
 		a.drawn.status = lines[0]
 	}
 	for i, line := range lines {
-		a.put(1, h-len(lines)+i, w-len(statusHelp)-2, style, line)
+		a.canvas.Put(1, h-len(lines)+i, w-len(statusHelp)-2, style, line)
 	}
-	a.put(w-len(statusHelp), h-1, len(statusHelp), a.theme.dim, statusHelp)
+	a.canvas.Put(w-len(statusHelp), h-1, len(statusHelp), a.theme.Dim, statusHelp)
 }
 
 // timedText returns the screen's time-dependent text: the status line and the delivery marks. While it is unchanged,
@@ -105,7 +99,7 @@ func (a *app) timedText() string {
 	for _, l := range r.Waiting {
 		marks = append(marks, a.st.MarkShown(r, l))
 	}
-	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.local(a.st.Now).Format("-0700") // the system's zone may change
+	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.view().Local(a.st.Now).Format("-0700") // the system's zone may change
 }
 
 // fadeNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only

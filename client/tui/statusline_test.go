@@ -38,7 +38,7 @@ func TestANoticeGoesWhenItWasRead(t *testing.T) {
 		"on the connect page":  {short, []step{{0, func(a *app) { a.st.Page = 0 }}, {time.Hour, none}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, s := showing(t, 80, 24, chat())
+			a, s := showing(t, 80, 24, chatState())
 			defer s.Fini()
 			now := noon
 			a.opts.Now = func() time.Time { return now }
@@ -63,7 +63,7 @@ func TestANoticeGoesWhenItWasRead(t *testing.T) {
 // TestTimeDrawsWhatItChanges, and nothing else: each drawing lays out anew what may be
 // a long message.
 func TestTimeDrawsWhatItChanges(t *testing.T) {
-	idle := chat().Update("general", func(r *state.Room) { r.Waiting = nil })
+	idle := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
 	idle.Now = idle.Now.Add(time.Minute) // its mark was drawn
 	waiting := idle.Posted(client.Pending{Room: "general", ID: "9", Content: "hello"})
 	stored := waiting.Apply(func() client.Message {

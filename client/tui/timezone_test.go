@@ -5,11 +5,11 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -27,7 +27,7 @@ func TestSystemZoneFollowsItsFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "localtime")
 	t.Setenv("TZ", ":"+file)
 	synctest.Test(t, func(t *testing.T) {
-		a := &app{zones: zones{system: newSystemZone()}}
+		a := &app{zones: zones{system: chat.NewSystemZone()}}
 		for _, c := range []struct {
 			data []byte
 			want string
@@ -39,34 +39,22 @@ func TestSystemZoneFollowsItsFile(t *testing.T) {
 			if err := os.WriteFile(file, c.data, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(systemZoneEvery)
-			if got := a.local(noon).Format("-0700"); got != c.want {
+			time.Sleep(chat.SystemZoneEvery)
+			if got := a.view().Local(noon).Format("-0700"); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
 		}
 	})
 }
 
-func TestTimeZoneValues(t *testing.T) {
-	for value, valid := range map[string]bool{
-		"Europe/Berlin": true, "America/Argentina/Buenos_Aires": true, "Etc/GMT+5": true, ` "UTC"`: true, "off": true,
-		"Mars/Olympus": false, "Europe": false, "Local": false, "localtime": false, "/etc/localtime": false, "../UTC": false,
-		"Europe/Berlin now": false, strings.Repeat("A", 65): false,
-	} {
-		if _, err := zoneFact(value); (err == nil) != valid {
-			t.Errorf("%q: got %v, want valid=%v", value, err, valid)
-		}
-	}
-}
-
 func TestTimeZoneIsStoredInTheAccount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
 		a.typed("/set timezone Asia/Kathmandu\n")
-		until("the zone is set", func() bool { return a.local(noon).Format("-0700") == "+0545" })
-		f.mu.Lock()
-		last := f.facts[len(f.facts)-1]
-		f.mu.Unlock()
+		until("the zone is set", func() bool { return a.view().Local(noon).Format("-0700") == "+0545" })
+		f.Mu.Lock()
+		last := f.Facts[len(f.Facts)-1]
+		f.Mu.Unlock()
 		if last.Room != "@ada" || last.Key != comms.FactTimeZone || last.Value != "Asia/Kathmandu" {
 			t.Errorf("stored %+v", last)
 		}

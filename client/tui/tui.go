@@ -15,8 +15,10 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
 )
 
 // Options configures Run.
@@ -42,7 +44,7 @@ type Options struct {
 
 	// Terminal is a remote user's terminal; nil means the process's own. A remote user cannot connect to other
 	// servers, use an editor or suspend the client.
-	Terminal *Terminal
+	Terminal *term.Terminal
 	// LogIn is like client.Connect, but adds the credentials of the user at Terminal. It may be called with a name
 	// other than User, with a device code, or with Claim set for an unregistered name, in which case its error
 	// explains why registration failed.
@@ -89,29 +91,29 @@ func Run(ctx context.Context, opts Options) (err error) {
 	if wrong != nil && opts.Warning == "" {
 		opts.Warning = wrong.Error()
 	}
-	opts.NoColor = cmp.Or(opts.NoColor, opts.Terminal.env("NO_COLOR"))
+	opts.NoColor = cmp.Or(opts.NoColor, opts.Terminal.Env("NO_COLOR"))
 	if opts.Terminal == nil {
 		prepareEnvironment(opts.Config.Theme)
 	} else {
 		keys.remove("suspend", "editor")
 		opts.Config = profile.Defaults()
-		opts.Terminal.all.clients.Add(1)
-		defer opts.Terminal.all.clients.Add(-1)
+		detach := opts.Terminal.Attach()
+		defer detach()
 		if opts.LogIn == nil {
 			opts.LogIn = client.Connect
 		}
 	}
 	if opts.Screen == nil {
-		opts.Screen, err = newScreen(opts.Terminal)
+		opts.Screen, err = term.OpenScreen(opts.Terminal)
 	}
 	if err == nil {
-		err = initScreen(opts.Screen)
+		err = term.InitScreen(opts.Screen)
 	}
 	if err != nil {
 		return fmt.Errorf("terminal: %w (px client --plain needs none)", err)
 	}
 	lastLine := ""
-	defer func() { opts.Terminal.print(lastLine) }() // runs after the screen is released
+	defer func() { opts.Terminal.Print(lastLine) }() // runs after the screen is released
 	defer opts.Screen.Fini()
 	opts.Screen.EnablePaste()
 	opts.Screen.EnableFocus()
@@ -138,7 +140,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	if opts.Terminal == nil && name == "" {
 		name = profile.LastUser()
 	}
-	a.st.Connect = state.Connect{Router: state.NewInput(router), Name: state.NewInput(name)}
+	a.st.Connect = state.Connect{Router: lineedit.NewInput(router), Name: lineedit.NewInput(name)}
 	a.st.Connect.GoTo(state.FieldName)
 	switch {
 	case opts.ShowConnectPage:

@@ -15,8 +15,13 @@ import (
 	"pgregory.net/rapid"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
@@ -61,7 +66,7 @@ func said(room, user, text string, seq uint64) client.Message {
 	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(seq), Time: noon.Add(time.Duration(seq) * 20 * time.Second).UnixMilli(), Content: text}}
 }
 
-func chat() state.State {
+func chatState() state.State {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon.Add(5 * time.Minute), Login: state.Login{Since: noon.Add(-time.Minute), Router: client.RouterLink{Up: true}}}
 	st = st.WithRooms([]comms.Room{{Name: "general", Description: "Everything and nothing"}, {Name: "go", Description: "Gophers"}, {Name: "music"}})
 	st = st.Open("general")
@@ -100,49 +105,49 @@ func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcel
 	}
 	s := screen(t, w, h)
 	return &app{
-		screen: s, st: seen(st), keys: keys, theme: newTheme("auto", 16, tcell.ColorDefault), ids: comms.NewIDSource(), fillingHole: map[string]bool{}, persist: persistence{cached: map[string]cachedRoom{}},
+		screen: s, st: seen(st), keys: keys, theme: canvas.NewTheme("auto", 16, tcell.ColorDefault), ids: comms.NewIDSource(), fillingHole: map[string]bool{}, persist: persistence{cached: map[string]cachedRoom{}},
 		opts:    Options{Now: func() time.Time { return noon }, Logger: slog.New(slog.DiscardHandler)},
-		effects: effects{ctx: context.Background(), results: make(chan func(), 1024)}, // timers that are due once the test has ended must not wait for it
+		effects: chat.Effects{Ctx: context.Background(), Results: make(chan func(), 1024)}, // timers that are due once the test has ended must not wait for it
 	}, s
 }
 
 // states are the pictures whose screens are kept.
 func states() map[string]state.State {
-	reconnecting := chat().Apply(client.RoomLink{Room: "general", State: client.LinkReconnecting, Shard: "s2"})
+	reconnecting := chatState().Apply(client.RoomLink{Room: "general", State: client.LinkReconnecting, Shard: "s2"})
 	reconnecting.Now = reconnecting.Now.Add(3 * time.Second)
-	failed := chat().Apply(client.SendFailed{Room: "general", ID: "5", Err: &client.RefusedError{Message: "too long"}})
-	draft := chat().Update("general", func(r *state.Room) { r.Draft = r.Draft.Insert("and if it dies in betwe\na second line") })
-	unread := chat().Open("go").Apply(said("general", "mia", "@ada look at s4, it took https://example.org/ring/with/a/rather/long/path/that/does/not/fit and `go`", 5)).Apply(said("general", "bob", "it *really* did", 6))
+	failed := chatState().Apply(client.SendFailed{Room: "general", ID: "5", Err: &client.RefusedError{Message: "too long"}})
+	draft := chatState().Update("general", func(r *state.Room) { r.Draft = r.Draft.Insert("and if it dies in betwe\na second line") })
+	unread := chatState().Open("go").Apply(said("general", "mia", "@ada look at s4, it took https://example.org/ring/with/a/rather/long/path/that/does/not/fit and `go`", 5)).Apply(said("general", "bob", "it *really* did", 6))
 	marker := unread.Open("general")
-	hole := chat().Apply(said("general", "eve", "far ahead", 60))
+	hole := chatState().Apply(said("general", "eve", "far ahead", 60))
 	quiet := unread.Update("general", func(r *state.Room) { r.Level = state.NotifyNone })
-	scrolled := chat()
+	scrolled := chatState()
 	for seq := uint64(5); seq < 60; seq++ {
 		scrolled = scrolled.Apply(said("general", "bob", fmt.Sprintf("step %d is done", seq), seq))
 	}
 	scrolled = scrolled.Update("general", func(r *state.Room) { r.Scroll = 2 })
 	palette := unread
-	palette.Overlay, palette.Palette.Query = state.OverlayPalette, state.NewInput("mu")
-	help := chat()
+	palette.Overlay, palette.Palette.Query = state.OverlayPalette, lineedit.NewInput("mu")
+	help := chatState()
 	help.Overlay = state.OverlayHelp
-	preview := chat()
+	preview := chatState()
 	preview.Overlay, preview.Paste.Text = state.OverlayPreview, strings.Repeat("a line of code\n", 29)+"the last"
-	bare := chat()
+	bare := chatState()
 	bare.Overlay = state.OverlayBare
-	notice := chat()
+	notice := chatState()
 	notice.Notice = "#general is served by s2 at 127.0.0.1:4000, epoch 7"
-	search := chat()
+	search := chatState()
 	search.Search = "joins"
-	names := chat().Tell("general", "3 here: ada bob mia")
-	longNotice := chat()
+	names := chatState().Tell("general", "3 here: ada bob mia")
+	longNotice := chatState()
 	longNotice.Notice = "/home/ada/.config/positivity-exchange/client.toml, line 3: there is no setting \"colour\"; px client --print-config shows all"
-	offline := chat()
+	offline := chatState()
 	offline.Offline, offline.Now = "no server at localhost:8080", offline.Now.Add(time.Second)
-	noRouter := chat().Apply(client.RouterLink{Up: false, Addr: "localhost:8080"})
+	noRouter := chatState().Apply(client.RouterLink{Up: false, Addr: "localhost:8080"})
 	noRouter.RouterAt = noRouter.RouterAt.Add(-time.Second)
-	limit := chat().Update("general", func(r *state.Room) { r.Draft = state.NewInput(strings.Repeat("many words ", 23200)) })
-	empty := chat().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}).Open("music")
-	manyRooms := chat()
+	limit := chatState().Update("general", func(r *state.Room) { r.Draft = lineedit.NewInput(strings.Repeat("many words ", 23200)) })
+	empty := chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}).Open("music")
+	manyRooms := chatState()
 	for i := range 80 {
 		manyRooms = manyRooms.Apply(client.Joined{Room: fmt.Sprintf("room-%02d-with-a-long-name", i), Users: []string{"ada"}, Count: 1})
 	}
@@ -151,23 +156,23 @@ func states() map[string]state.State {
 	for i := range 120 {
 		crowd = append(crowd, fmt.Sprintf("user-%03d-with-a-long-name", i))
 	}
-	people := chat().Apply(client.People{Room: "general", Users: crowd, Count: 120})
-	format := chat().Apply(said("general", "mia", "*bold* and `code` and 2*3*4, see https://example.org/a?b=c.\n```\nfunc main() {\n\tprintln(1)\n}\n```\nשלום and مرحبا stay readable", 5))
+	people := chatState().Apply(client.People{Room: "general", Users: crowd, Count: 120})
+	format := chatState().Apply(said("general", "mia", "*bold* and `code` and 2*3*4, see https://example.org/a?b=c.\n```\nfunc main() {\n\tprintln(1)\n}\n```\nשלום and مرحبا stay readable", 5))
 	format = format.Apply(said("general", "a-name-that-is-longer-than-its-pl", "/me waves", 6))
-	jump := chat().WithHistory("general", comms.HistoryPage{Head: 50_000, Records: []comms.Record{said("general", "bob", "the newest", 50_000).Record}})
-	year := chat().WithHistory("general", comms.HistoryPage{Head: 5, Records: []comms.Record{{Kind: comms.KindMessage, Seq: 5, User: "bob", Time: noon.AddDate(-1, 0, 0).UnixMilli(), Content: "last year"}}})
-	guests := chat().Apply(said("general", "eve", "free names are for guests", 5))
+	jump := chatState().WithHistory("general", comms.HistoryPage{Head: 50_000, Records: []comms.Record{said("general", "bob", "the newest", 50_000).Record}})
+	year := chatState().WithHistory("general", comms.HistoryPage{Head: 5, Records: []comms.Record{{Kind: comms.KindMessage, Seq: 5, User: "bob", Time: noon.AddDate(-1, 0, 0).UnixMilli(), Content: "last year"}}})
+	guests := chatState().Apply(said("general", "eve", "free names are for guests", 5))
 	guests.HasNames = true
 	owner := said("general", "bob", "that was somebody else", 6)
 	owner.Own = true
 	guests = guests.Apply(owner)
 	rooms, nothing := unread, unread
 	rooms.Overlay = state.OverlayPalette
-	nothing.Overlay, nothing.Palette.Query = state.OverlayPalette, state.NewInput("zzz")
-	joining := chat().Open("music").Update("music", func(r *state.Room) { r.Joining = true })
-	private := chat().Apply(client.Joined{Room: "ada+bob", Users: []string{"ada", "bob"}, Count: 2}).Apply(client.Joined{Room: "board~k3f9q2x7", Users: []string{"ada"}, Count: 1})
+	nothing.Overlay, nothing.Palette.Query = state.OverlayPalette, lineedit.NewInput("zzz")
+	joining := chatState().Open("music").Update("music", func(r *state.Room) { r.Joining = true })
+	private := chatState().Apply(client.Joined{Room: "ada+bob", Users: []string{"ada", "bob"}, Count: 2}).Apply(client.Joined{Room: "board~k3f9q2x7", Users: []string{"ada"}, Count: 1})
 	private = private.Apply(client.Joined{Room: "ada+mia", Users: []string{"ada"}, Count: 1}).Apply(said("ada+mia", "mia", "lunch?", 1)).Apply(said("ada+bob", "bob", "are you there?", 1)).Open("ada+bob")
-	answers := chat()
+	answers := chatState()
 	for i, text := range []string{"a second table would do, or so I think after a week with the first one, which moved everything", "yes", "no"} {
 		to := comms.Answer{User: "bob", Seq: 1}
 		if i == 1 {
@@ -181,12 +186,12 @@ func states() map[string]state.State {
 	deletion.Fields = comms.DeletionOf(3).Fields()
 	answers = answers.Apply(deletion)
 	answers.Chosen = 5
-	folded := chat().Apply(client.Presence{Room: "general", Joined: []string{"a", "b", "c", "d", "e"}, Left: []string{"bob"}, Count: 7})
+	folded := chatState().Apply(client.Presence{Room: "general", Joined: []string{"a", "b", "c", "d", "e"}, Left: []string{"bob"}, Count: 7})
 	return map[string]state.State{
 		"private": private, "names": names, "long-notice": longNotice, "offline": offline, "limit": limit, "empty": empty, "many-rooms": manyRooms, "people": people,
 		"answers": answers, "guests": guests,
 		"format": format, "jump": jump, "year": year, "palette-rooms": rooms, "palette-nothing": nothing, "joining": joining, "folded": folded,
-		"chat": chat(), "reconnecting": reconnecting, "failed": failed, "cut": chat().Apply(client.Cut{Room: "general", At: 2}), "draft": draft,
+		"chat": chatState(), "reconnecting": reconnecting, "failed": failed, "cut": chatState().Apply(client.Cut{Room: "general", At: 2}), "draft": draft,
 		"unread": unread, "marker": marker, "hole": hole, "muted": quiet, "scrolled": scrolled, "palette": palette, "help": help, "preview": preview,
 		"bare": bare, "notice": notice, "search": search, "no-router": noRouter,
 	}
@@ -248,7 +253,7 @@ func TestNothingCrashesInTinyWindows(t *testing.T) {
 
 func TestCleanLeavesNothingThatMovesATerminal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		for _, r := range Clean(rapid.String().Draw(t, "text")) {
+		for _, r := range markup.Clean(rapid.String().Draw(t, "text")) {
 			if r < 0x20 && r != '\n' || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
 				t.Fatalf("U+%04X is left", r)
 			}
@@ -260,7 +265,7 @@ func TestCleanLeavesNothingThatMovesATerminal(t *testing.T) {
 func TestAnyStateDraws(t *testing.T) {
 	t.Parallel()
 	var everyKey []*tcell.EventKey
-	for key := range specialKeys {
+	for key := range term.SpecialKeys {
 		for _, mod := range []tcell.ModMask{tcell.ModNone, tcell.ModAlt, tcell.ModCtrl} {
 			everyKey = append(everyKey, tcell.NewEventKey(key, 0, mod))
 		}
@@ -272,10 +277,10 @@ func TestAnyStateDraws(t *testing.T) {
 		everyKey = append(everyKey, tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone), tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		a, s := showing(t, rapid.IntRange(1, 130).Draw(t, "width"), rapid.IntRange(1, 40).Draw(t, "height"), chat())
+		a, s := showing(t, rapid.IntRange(1, 130).Draw(t, "width"), rapid.IntRange(1, 40).Draw(t, "height"), chatState())
 		defer s.Fini()
 		ctx, cancel := context.WithCancel(context.Background())
-		a.effects.ctx, a.effects.results = ctx, make(chan func(), 16)
+		a.effects.Ctx, a.effects.Results = ctx, make(chan func(), 16)
 		defer a.effects.Wait()
 		defer cancel()
 		room := rapid.SampledFrom([]string{"general", "go", "music", "new"})
@@ -325,7 +330,7 @@ func TestAnyStateDraws(t *testing.T) {
 			},
 			"key": func(t *rapid.T) {
 				e := rapid.SampledFrom(everyKey).Draw(t, "key")
-				if keyName(e) == "Alt-E" {
+				if term.KeyName(e) == "Alt-E" {
 					return // would start an editor
 				}
 				a.input(e)
@@ -350,7 +355,7 @@ func TestAnyStateDraws(t *testing.T) {
 // however low the window and long the message.
 func TestWhatIsTypedIsSeen(t *testing.T) {
 	for h := 3; h <= 12; h++ {
-		a, s := showing(t, 40, h, chat())
+		a, s := showing(t, 40, h, chatState())
 		defer s.Fini()
 		for i := range 300 {
 			typed := 'a' + rune(i%26)

@@ -8,6 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 )
 
@@ -18,7 +19,7 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 		a.draw()
 	}
 	t.Run("below, where one is scrolled up", func(t *testing.T) {
-		st := chat()
+		st := chatState()
 		for seq := uint64(5); seq <= 60; seq++ {
 			st = st.Apply(said("general", "bob", fmt.Sprint("old ", seq), seq))
 		}
@@ -38,7 +39,7 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 		}
 	})
 	t.Run("the first of a room", func(t *testing.T) {
-		a, s := showing(t, 80, 24, chat().Open("music").Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}).Open("general"))
+		a, s := showing(t, 80, 24, chatState().Open("music").Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}).Open("general"))
 		defer s.Fini()
 		if alt(a, 'u'); a.st.Notice != "no new messages here" {
 			t.Errorf("nothing new: %q", a.st.Notice)
@@ -62,7 +63,7 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 
 // TestAllRoomsAreRead with one key, the open one too, where one is scrolled up.
 func TestAllRoomsAreRead(t *testing.T) {
-	a, s := showing(t, 80, 10, chat())
+	a, s := showing(t, 80, 10, chatState())
 	defer s.Fini()
 	a.draw()
 	press(a, tcell.KeyPgUp)
@@ -85,7 +86,7 @@ func TestAllRoomsAreRead(t *testing.T) {
 
 // TestGoingBeyondTheEnd says where it is, and shows it.
 func TestGoingBeyondTheEnd(t *testing.T) {
-	a, s := showing(t, 80, 24, chat().Update("general", func(r *state.Room) { r.Scroll = 2 }))
+	a, s := showing(t, 80, 24, chatState().Update("general", func(r *state.Room) { r.Scroll = 2 }))
 	defer s.Fini()
 	a.typed("/goto 999999\n")
 	if r := a.st.Current(); !r.AtEnd() || a.st.Notice != "the newest message of #general is #4" {
@@ -95,12 +96,12 @@ func TestGoingBeyondTheEnd(t *testing.T) {
 
 // TestAMentionOfLongAgoIsSeen though far more was said since than a page has.
 func TestAMentionOfLongAgoIsSeen(t *testing.T) {
-	f := serve(t, "go", "tea")
-	f.past = 600
-	a, until := visiting(t, "go", f.addr())
+	f := chattest.Serve(t, "go", "tea")
+	f.Past = 600
+	a, until := visiting(t, "go", f.Addr())
 	a.st.Highlight = []string{"205"}
 	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) { r.Read, r.Visited = 200, true })
-	a.logIn(f.addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("it is found", func() bool { return a.st.Room("tea").Mentions() == 1 })
 	if r := a.st.Room("tea"); r.Unread() != 400 || a.st.NextUnread() != "tea" {
 		t.Errorf("%d unread, and next is %q", r.Unread(), a.st.NextUnread())
@@ -111,7 +112,7 @@ func TestAMentionOfLongAgoIsSeen(t *testing.T) {
 // are new, and leads to the first of them; and so on until all were on the screen.
 func TestWhatWasPassedOverIsFound(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {40, 10}, {200, 50}} {
-		a, s := showing(t, size[0], size[1], chat().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
+		a, s := showing(t, size[0], size[1], chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 		defer s.Fini()
 		for seq := uint64(1); seq <= 60; seq++ {
 			a.apply(said("music", "bob", fmt.Sprintf("news %d.", seq), seq))
@@ -138,7 +139,7 @@ func TestWhatWasPassedOverIsFound(t *testing.T) {
 
 // TestAMentionAboveTheScreenIsTheNextUnread: the room that opens at its end has passed it over.
 func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
-	a, s := showing(t, 80, 24, chat().ReadAll().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
+	a, s := showing(t, 80, 24, chatState().ReadAll().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 	defer s.Fini()
 	a.draw()
 	a.apply(said("music", "bob", "ada: the needle", 1))
@@ -162,7 +163,7 @@ func TestWhoTypesIsThere(t *testing.T) {
 		"the wheel": tcell.NewEventMouse(40, 5, tcell.WheelUp, tcell.ModNone),
 		"a paste":   tcell.NewEventPaste(true),
 	} {
-		a, s := showing(t, 80, 24, chat())
+		a, s := showing(t, 80, 24, chatState())
 		a.input(tcell.NewEventFocus(false))
 		a.apply(said("general", "bob", "five", 5))
 		if a.draw(); a.st.Current().Unread() != 1 {
@@ -189,7 +190,7 @@ func TestWhatIsCoveredIsNotRead(t *testing.T) {
 		},
 	}
 	for name, cover := range open {
-		a, s := showing(t, 80, 24, chat().ReadAll())
+		a, s := showing(t, 80, 24, chatState().ReadAll())
 		defer s.Fini()
 		a.draw()
 		cover(a)

@@ -9,7 +9,7 @@ import "fmt"
 func (a *app) welcome() []string {
 	lines := []string{a.st.HowIn}
 	if others := len(a.st.Rooms) - len(a.st.Mine()); others > 0 {
-		if hint := a.hint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
+		if hint := a.view().Hint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
 			if a.isMobile() {
 				hint += " You can tap on it below."
 			}

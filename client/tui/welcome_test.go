@@ -8,8 +8,11 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/term"
 )
 
 // TestHowOthersComeIn: the command works where it is to be typed.
@@ -34,11 +37,11 @@ func TestHowOthersComeIn(t *testing.T) {
 		"px up --ssh":                     {Options{RunsCluster: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", own, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
 		"SSH on all addresses":            {Options{RunsCluster: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5 · On this computer, others come in with px client --user NAME"},
 		"SSH on loopback":                 {Options{RunsCluster: true, SSH: "127.0.0.1:2222"}, "127.0.0.1:8080", nil, "On this computer, others come in with ssh -p 2222 NAME@127.0.0.1 or px client --user NAME"},
-		"over SSH":                        {Options{Terminal: &Terminal{}, SSH: "[::1]:2222"}, "10.0.0.7:80", own, "Others come in with ssh -p 2222 NAME@::1"},
+		"over SSH":                        {Options{Terminal: &term.Terminal{}, SSH: "[::1]:2222"}, "10.0.0.7:80", own, "Others come in with ssh -p 2222 NAME@::1"},
 		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80"},
 		"some of several":                 {Options{}, "localhost:1,s2:8080", own, "Others come in with px client --router localhost:1,s2:8080"},
 	} {
-		if got := newAccessInfo(c.opts, c.routers, c.own).instructions(); got != c.want {
+		if got := accessInstructions(c.opts, c.routers, c.own); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
@@ -52,8 +55,8 @@ func ipNet(text string) net.Addr {
 // TestAGuestIsToldWhatThatMeans, and gets a name of their own without a new start.
 func TestAGuestIsToldWhatThatMeans(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.giveNames("A", map[string]string{})
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
 		a, shown := visit(t, f, t.TempDir(), "/connect\n", "\x7f\n")
 		if got := shown(); !strings.Contains(got, "You are a guest this time, as") || !strings.Contains(got, "Type here, and press Enter") || a.session.Own() {
 			t.Errorf("as a guest:\n%s", got)
@@ -70,7 +73,7 @@ func TestAGuestIsToldWhatThatMeans(t *testing.T) {
 // TestAnotherServerThanTheLast is named if that one answers, and the last one does not.
 func TestAnotherServerThanTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		last, f := serveInBubble(t, "general"), serveInBubble(t, "general")
+		last, f := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")
 		home := t.TempDir()
 		a, _ := visit(t, last, home)
 		a.leave(t)
@@ -78,18 +81,18 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 		for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 			t.Setenv(v, home)
 		}
-		a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.FallbackRouter = "", []string{last.addr()}, f.dial, f.addr()
-		a.st = state.State{Now: noon, Connect: state.Connect{Router: state.NewInput(last.addr()), Name: state.NewInput("ada")}}
-		a.start(last.addr(), "ada")
+		a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.FallbackRouter = "", []string{last.Addr()}, f.Dial, f.Addr()
+		a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(last.Addr()), Name: lineedit.NewInput("ada")}}
+		a.start(last.Addr(), "ada")
 		isNamed := func() bool {
-			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "/connect "+f.addr()+" goes there") })
+			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "/connect "+f.Addr()+" goes there") })
 		}
 		a.until(t, "it is named", isNamed)
 		a.st.Page = state.PageConnect // as for somebody who was never there
 		a.loginFailed(errors.New("nobody answers"))
-		a.until(t, "the page names it, too", func() bool { return a.st.Connect.Router.String() == f.addr() })
+		a.until(t, "the page names it, too", func() bool { return a.st.Connect.Router.String() == f.Addr() })
 		a.st.Page = state.PageChat
-		a.typed("/connect " + f.addr() + "\n\n")
+		a.typed("/connect " + f.Addr() + "\n\n")
 		a.until(t, "there", func() bool { return a.session != nil && a.st.Current().Joined })
 		a.leave(t)
 	})
@@ -98,12 +101,12 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 // TestAMistypedNameIsGivenBack, and another one asked for. What was begun under it comes along.
 func TestAMistypedNameIsGivenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.giveNames("A", map[string]string{})
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
 		a, shown := visit(t, f, t.TempDir())
 		a.typed("/unclaim\n")
 		a.until(t, "it is free", func() bool { return a.st.Page == state.PageConnect })
-		if got := shown(); !strings.Contains(got, "ada is free again. Which name will you use?") || profile.LastUser() != "" || len(f.owners) != 0 {
+		if got := shown(); !strings.Contains(got, "ada is free again. Which name will you use?") || profile.LastUser() != "" || len(f.Owners) != 0 {
 			t.Errorf("%q is kept, and the page says\n%s", profile.LastUser(), got)
 		}
 		a.typed("eda\n")
@@ -115,8 +118,8 @@ func TestAMistypedNameIsGivenBack(t *testing.T) {
 // TestATextBecomesNoName, if it is typed while a name is being given back.
 func TestATextBecomesNoName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := serveInBubble(t, "general")
-		f.giveNames("A", map[string]string{})
+		f := chattest.ServeInBubble(t, "general")
+		f.GiveNames("A", map[string]string{})
 		a, shown := visit(t, f, t.TempDir())
 		a.typed("/unclaim\nthan")
 		a.until(t, "it is free", func() bool { return a.st.Page == state.PageConnect })

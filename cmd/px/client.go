@@ -10,10 +10,11 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 )
@@ -137,7 +138,7 @@ func runClient(c *cli.Context) error {
 // on where a user last chatted.
 func lastRouters(c *cli.Context) (string, error) {
 	routers, trust := profile.LastRouters()
-	if routers == "" || c.String("profile") != "" || !term.IsTerminal(int(os.Stdin.Fd())) {
+	if routers == "" || c.String("profile") != "" || !xterm.IsTerminal(int(os.Stdin.Fd())) {
 		return defaultRouter, nil
 	}
 	switch {
@@ -155,11 +156,11 @@ func lastRouters(c *cli.Context) (string, error) {
 // whyNoScreen returns the reason why the full-screen client cannot run, or "" if it can.
 func whyNoScreen() string {
 	switch name := os.Getenv("TERM"); {
-	case !term.IsTerminal(int(os.Stdin.Fd())) || !term.IsTerminal(int(os.Stdout.Fd())):
+	case !xterm.IsTerminal(int(os.Stdin.Fd())) || !xterm.IsTerminal(int(os.Stdout.Fd())):
 		return "input or output is no terminal"
-	case runtime.GOOS != "windows" && tui.IsLineTerminal(name):
+	case runtime.GOOS != "windows" && term.IsLineTerminal(name):
 		return fmt.Sprintf("the terminal cannot be drawn on (TERM=%q)", name)
-	case runtime.GOOS != "windows" && !tui.SupportsTerminal(name):
+	case runtime.GOOS != "windows" && !term.SupportsTerminal(name):
 		return fmt.Sprintf("the terminal is not known here (TERM=%q; xterm-256color may do)", name)
 	}
 	return ""

@@ -13,8 +13,10 @@ import (
 	"golang.org/x/term"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/plain"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
@@ -48,7 +50,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 			fmt.Fprintln(os.Stderr, "px: the name is not kept:", err)
 		}
 	}
-	err = tui.Plain(c.Context, tui.PlainOptions{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
+	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return service.ErrInterrupted
 	}
@@ -61,7 +63,7 @@ func registerCommandLine(c *cli.Context, routers, user string) string {
 	if err != nil {
 		trust = c.String("tls-ca")
 	}
-	return tui.RewriteCommands(service.SelfCommand(), routers, trust, "px people claim "+user)
+	return access.RewriteCommands(service.SelfCommand(), routers, trust, "px people claim "+user)
 }
 
 // registerAndConnect registers the name that the user typed on the first run, and logs in. If the key cannot be saved
@@ -86,7 +88,7 @@ func registerAndConnect(ctx context.Context, opts client.Options, claim string) 
 		return nil, err
 	}
 	if s, err = client.Connect(ctx, opts); err == nil {
-		fmt.Fprintln(os.Stderr, "px: the name is not your own:", tui.Clean(why.Error()))
+		fmt.Fprintln(os.Stderr, "px: the name is not your own:", markup.Clean(why.Error()))
 	}
 	return s, err
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -70,7 +72,7 @@ func runDemo(c *cli.Context) (err error) {
 		service.NeverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {
 		service.HandleReload(c.Context, func() {})
-		opts.OnReport = func(text string) { fmt.Println(tui.Clean(text)) }
+		opts.OnReport = func(text string) { fmt.Println(markup.Clean(text)) }
 	}
 	fmt.Fprintln(os.Stderr, "px: starting five shards, a router and simulated people")
 	d, err := demo.Start(c.Context, program, opts)
@@ -101,7 +103,7 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 		ways = append(ways, fmt.Sprintf("px client --router %s --room %s", d.Public, demo.Room))
 	}
 	if d.SSH != "" {
-		ways = append(ways, tui.SSHCommand(publicSSH(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
+		ways = append(ways, access.SSHCommand(publicSSH(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
 	}
 	hints := tui.Demo{
 		AccessInstructions:  "Friends come in with " + strings.Join(ways, ", or with "),

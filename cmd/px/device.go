@@ -12,8 +12,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -154,7 +154,7 @@ func printDevices(devices []comms.Device) error {
 			if d.Asks {
 				notes = append(notes, "this one")
 			}
-			fmt.Fprintf(w, "%s\t%s\n", tui.Clean(d.Name), strings.Join(notes, ", "))
+			fmt.Fprintf(w, "%s\t%s\n", markup.Clean(d.Name), strings.Join(notes, ", "))
 		}
 	})
 }

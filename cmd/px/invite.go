@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -54,9 +55,9 @@ func listInvitations(c *cli.Context) error {
 		for _, i := range list {
 			state := "valid"
 			if i.Suspended != "" {
-				state = "suspended: " + tui.Clean(i.Suspended)
+				state = "suspended: " + markup.Clean(i.Suspended)
 			}
-			fmt.Fprintf(w, "%s\t%s\t%d of %d\t%s\t%s\n", tui.Clean(i.ID), tui.Clean(i.By), i.Used, i.Uses, time.UnixMilli(i.Expires).Format("2006-01-02 15:04"), state)
+			fmt.Fprintf(w, "%s\t%s\t%d of %d\t%s\t%s\n", markup.Clean(i.ID), markup.Clean(i.By), i.Used, i.Uses, time.UnixMilli(i.Expires).Format("2006-01-02 15:04"), state)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/service"
@@ -45,7 +46,7 @@ func exitCode(ctx context.Context, err error, to io.Writer) int {
 	case errors.Is(err, service.ErrInterrupted), errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return exitInterrupted
 	}
-	fmt.Fprintln(to, "px:", tui.Clean(err.Error())) // Part of the text may come from a server.
+	fmt.Fprintln(to, "px:", markup.Clean(err.Error())) // Part of the text may come from a server.
 	if errors.Is(err, cmdline.ErrUsage) {
 		return exitUsage
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
 )
 
 // printTable aligns tab-separated rows in columns. It sanitizes the text, so that data from servers cannot control
@@ -15,8 +15,8 @@ func printTable(to io.Writer, rows func(io.Writer)) error {
 	var text, trimmed strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	rows(w)
-	w.Flush()                                                  //nolint:errcheck // to a text it never fails
-	for row := range strings.Lines(tui.Clean(text.String())) { // An empty last cell leaves spaces, which a terminal would wrap.
+	w.Flush()                                                     //nolint:errcheck // to a text it never fails
+	for row := range strings.Lines(markup.Clean(text.String())) { // An empty last cell leaves spaces, which a terminal would wrap.
 		trimmed.WriteString(strings.TrimRight(row, " \n") + "\n")
 	}
 	_, err := io.WriteString(to, trimmed.String())

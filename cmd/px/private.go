@@ -8,8 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -26,7 +26,7 @@ func connectAccount(ctx context.Context, c *cli.Context, opts client.Options) (*
 		if remoteUserFrom(ctx) != nil {
 			return nil, errGuest
 		}
-		return nil, errors.New(tui.AccountRequiredText("px people claim " + opts.User))
+		return nil, errors.New(chat.AccountRequiredText("px people claim " + opts.User))
 	}
 	return s, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -63,7 +64,7 @@ func roomCommand() *cli.Command {
 				}
 				return showRoom(c, room)
 			}
-			facts, err := state.ModerationFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
+			facts, err := command.ModerationFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
 			if err != nil {
 				return cmdline.Usagef("%s; px room --help lists what can be done", err)
 			}
@@ -195,7 +196,7 @@ const roomDryRuns = "close and history TIME"
 // confirmRoomChange calls cmdline.Confirm if setting the fact deletes messages.
 func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	var effect string
-	switch removes := state.ExpiryWarning(fact); {
+	switch removes := command.ExpiryWarning(fact); {
 	case fact.Key == comms.FactClosed:
 		effect = "this closes #" + room + " permanently and deletes all its messages"
 	case removes != "":

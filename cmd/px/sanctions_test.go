@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
 
@@ -73,7 +73,7 @@ func TestTimedBanInPrivateRoomEnds(t *testing.T) {
 	drainEvents(owner)
 	drainEvents(member)
 	room, ctx := comms.NewPrivateRoom("timed"), patient(t)
-	if _, err := tui.PersonalFacts(ctx, member); err != nil {
+	if _, err := chat.PersonalFacts(ctx, member); err != nil {
 		t.Fatal(err)
 	}
 	if err := owner.Create(ctx, room, ""); err != nil {

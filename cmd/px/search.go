@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -82,7 +82,7 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 		more, _, _, err = searchRoom(c, s, rooms[searched].Name, text, max(0, limit-found))
 		found += more
 		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
-			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, tui.Clean(refused.Error()))
+			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(refused.Error()))
 			err = nil // A ban from one room does not end the search.
 		}
 	}

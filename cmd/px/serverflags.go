@@ -13,7 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"positivity-exchange/client/state"
+	"positivity-exchange/client/command"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
@@ -96,7 +96,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		return app.Config{}, err
 	}
 	if keeps := c.String("history"); keeps != "" {
-		facts, err := state.ModerationFacts("--history", "history", []string{keeps})
+		facts, err := command.ModerationFacts("--history", "history", []string{keeps})
 		if err != nil {
 			return app.Config{}, cmdline.Usagef("%s", err)
 		}

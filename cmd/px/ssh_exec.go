@@ -15,7 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
@@ -138,10 +138,10 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest()) //nolint:errcheck // nobody listens then
 	}
 	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // The other commands print times.
-		v.zone = cmp.Or(tui.AccountZone(ctx, s), v.zone)
+		v.zone = cmp.Or(chat.AccountZone(ctx, s), v.zone)
 	}
 	return s, err
 }
 
 // errGuest is returned when an SSH user without an account tries to use a private room.
-var errGuest = errors.New(tui.AccountRequiredText("a login with a key"))
+var errGuest = errors.New(chat.AccountRequiredText("a login with a key"))

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
@@ -71,7 +71,7 @@ func printNodes(to io.Writer, report comms.StatusReport) error {
 func printFaults(to io.Writer, faults []comms.Fault) error {
 	var lines strings.Builder
 	for _, f := range faults {
-		lines.WriteString("\n" + tui.Clean(f.String()) + "\n")
+		lines.WriteString("\n" + markup.Clean(f.String()) + "\n")
 	}
 	_, err := io.WriteString(to, lines.String())
 	return err

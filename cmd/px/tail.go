@@ -10,7 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/pipe"
 	"positivity-exchange/comms"
@@ -113,7 +114,7 @@ func printRecord(c *cli.Context, prefix, room string, r comms.Record) error {
 // printRecordAt is like printRecord, but reports pos as the position. For a reassembled message, pos is that of the
 // last part.
 func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r comms.Record) (err error) {
-	at, author := timeInUserZone(c, r.Time), tui.Clean(r.User)
+	at, author := timeInUserZone(c, r.Time), markup.Clean(r.User)
 	if r.Taken {
 		author += "?"
 	}
@@ -126,9 +127,9 @@ func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r co
 		}
 		return json.NewEncoder(c.App.Writer).Encode(object)
 	case r.Kind == comms.KindTopic:
-		_, err = fmt.Fprintf(c.App.Writer, "%s%s * %s set the topic: %s\n", prefix, at.Format("15:04"), author, tui.Clean(r.Content))
+		_, err = fmt.Fprintf(c.App.Writer, "%s%s * %s set the topic: %s\n", prefix, at.Format("15:04"), author, markup.Clean(r.Content))
 	default:
-		_, err = fmt.Fprintln(c.App.Writer, prefix+strings.ReplaceAll(tui.FormatMessage(at, author, r.Content), "\n", "\n"+prefix))
+		_, err = fmt.Fprintln(c.App.Writer, prefix+strings.ReplaceAll(textio.FormatMessage(at, author, r.Content), "\n", "\n"+prefix))
 	}
 	return err
 }

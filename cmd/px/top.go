@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
+	xterm "golang.org/x/term"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/client/tui/top"
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -41,7 +42,7 @@ func runTop(c *cli.Context) error {
 	if c.NArg() > 1 {
 		return cmdline.Usagef("px top takes one room, shard or person at most")
 	}
-	opts := top.Options{Open: c.Args().First(), NewScreen: tui.NewScreen}
+	opts := top.Options{Open: c.Args().First(), NewScreen: term.NewScreen}
 	if user := c.String("user"); user != "" {
 		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 		if err != nil {
@@ -65,7 +66,7 @@ func runTop(c *cli.Context) error {
 	case c.Bool("json"):
 		return printReports(c, opts)
 	case c.Bool("once") || whyNoScreen() != "":
-		width, _, err := term.GetSize(int(os.Stdout.Fd()))
+		width, _, err := xterm.GetSize(int(os.Stdout.Fd()))
 		if err != nil || width == 0 {
 			width = 140 // wide enough for all columns
 		}
@@ -86,7 +87,7 @@ func printReports(c *cli.Context, opts top.Options) error {
 	}
 	return top.Follow(c.Context, opts, func(report comms.StatusReport, err error) error {
 		if err != nil {
-			fmt.Fprintf(os.Stderr, "px: %s; trying again\n", tui.Clean(err.Error()))
+			fmt.Fprintf(os.Stderr, "px: %s; trying again\n", markup.Clean(err.Error()))
 			return nil
 		}
 		return out.Encode(report)

@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
@@ -39,7 +39,7 @@ func whereCommand() *cli.Command {
 						Epoch     uint64 `json:"epoch"`
 					}{at.Room, at.Partition, at.Shard, at.Addr, at.Epoch})
 				}
-				_, err = fmt.Print(tui.Clean(fmt.Sprintf("#%s is served by %s at %s (partition %d, epoch %d)\n", at.Room, at.Shard, at.Addr, at.Partition, at.Epoch)))
+				_, err = fmt.Print(markup.Clean(fmt.Sprintf("#%s is served by %s at %s (partition %d, epoch %d)\n", at.Room, at.Shard, at.Addr, at.Partition, at.Epoch)))
 				return err
 			})
 		},

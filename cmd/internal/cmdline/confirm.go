@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -78,7 +78,7 @@ func LogAndConfirm(c *cli.Context, question string, effects ...string) error {
 func effectLines(prefix string, effects []string) string {
 	var lines strings.Builder
 	for _, effect := range effects {
-		lines.WriteString(prefix + tui.Clean(effect) + "\n")
+		lines.WriteString(prefix + markup.Clean(effect) + "\n")
 	}
 	return lines.String()
 }

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/server/redact"
@@ -49,14 +49,14 @@ type Options struct {
 type Gateway struct {
 	opts       Options
 	logger     *slog.Logger
-	terminals  *tui.Terminals
+	terminals  *term.Terminals
 	sessions   sessionLimiter
 	connLimits *limits.ConnLimiter // connection limits
 	preLogin   *limits.PreLogin    // connections that have not authenticated yet
 	wg         sync.WaitGroup      // connections and background work
 }
 
-// New returns a gateway. It modifies the process's environment; see tui.ServeTerminals.
+// New returns a gateway. It modifies the process's environment; see term.ServeTerminals.
 func New(opts Options) *Gateway {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
@@ -67,7 +67,7 @@ func New(opts Options) *Gateway {
 		places.SetExempt(opts.LimitExempt)
 	}
 	return &Gateway{
-		opts: opts, logger: opts.Logger, terminals: tui.ServeTerminals(), connLimits: places, preLogin: limits.NewPreLogin(0),
+		opts: opts, logger: opts.Logger, terminals: term.ServeTerminals(), connLimits: places, preLogin: limits.NewPreLogin(0),
 		sessions: sessionLimiter{limit: opts.MaxSessions, byAddr: map[netip.Addr]int{}},
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/access"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/comms"
 )
@@ -115,7 +115,7 @@ func (l *login) lookup(name string) (*authAttempt, error) {
 func (l *login) identity() identity {
 	p := identity{name: l.attempt.name, from: l.from}
 	if err := comms.CheckUserName(p.name); err != nil {
-		p.name, p.notice = "", err.Error()+", as in "+tui.SSHCommand(l.gateway.address(l.local), "ada")
+		p.name, p.notice = "", err.Error()+", as in "+access.SSHCommand(l.gateway.address(l.local), "ada")
 	}
 	return p
 }

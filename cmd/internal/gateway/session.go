@@ -12,7 +12,10 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/plain"
 	"positivity-exchange/client/tui"
+	"positivity-exchange/client/tui/term"
 )
 
 // Script is a command that a user runs without a terminal, as in "ssh chat.example.org send ci".
@@ -36,8 +39,8 @@ type session struct {
 
 	vars          map[string]string // accepted environment variables of the client
 	columns, rows int
-	hasPTY, echo  bool          // the client has requested a terminal; that terminal expects keys to be echoed
-	terminal      *tui.Terminal // nil until the client is shown
+	hasPTY, echo  bool           // the client has requested a terminal; that terminal expects keys to be echoed
+	terminal      *term.Terminal // nil until the client is shown
 }
 
 // maxVariable is the maximum length of an environment variable's value.
@@ -161,10 +164,10 @@ func (s *session) command(ctx context.Context, line string) int {
 func (s *session) chat() func(context.Context) int {
 	if !s.hasPTY {
 		return func(context.Context) int {
-			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", tui.SSHCommand(s.gateway.address(s.local), cmp.Or(s.user.name, "NAME")))
+			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", access.SSHCommand(s.gateway.address(s.local), cmp.Or(s.user.name, "NAME")))
 		}
 	}
-	if tui.IsLineTerminal(s.vars["TERM"]) {
+	if term.IsLineTerminal(s.vars["TERM"]) {
 		return s.lineMode
 	}
 	terminal, err := s.gateway.terminals.Open(s.channel, s.vars)
@@ -188,7 +191,7 @@ func (s *session) lineMode(ctx context.Context) int {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	terminal := newLineTerminal(s.channel, s.echo, interrupt)
-	return s.exitStatus(tui.RemotePlain(ctx, tui.RemotePlainOptions{
+	return s.exitStatus(plain.RunRemote(ctx, plain.RemoteOptions{
 		In: terminal, Out: terminal, User: s.user.name, SSH: s.gateway.address(s.local), TZ: s.vars["TZ"],
 		Warning: s.user.notice, LogIn: s.gateway.logIn(s.user),
 	}))

@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/textio"
 )
 
 // fatalSessionError returns an error if the event means that the session cannot recover: another cluster answers at
@@ -26,7 +27,7 @@ func fatalSessionError(e client.Event) error {
 
 // recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
 // a command without a timeout would wait silently.
-func recordOutage(w io.Writer, outage *tui.Outage, e client.Event) {
+func recordOutage(w io.Writer, outage *textio.Outage, e client.Event) {
 	outage.Observe(e)
 	if held, is := e.(client.Held); is {
 		printRefusal(w, held.Room, held.Err)
@@ -34,9 +35,9 @@ func recordOutage(w io.Writer, outage *tui.Outage, e client.Event) {
 }
 
 // printOutage prints what the command is waiting for during an outage.
-func printOutage(w io.Writer, outage *tui.Outage) {
+func printOutage(w io.Writer, outage *textio.Outage) {
 	for _, line := range outage.Lines() {
-		fmt.Fprintf(w, "px: %s; trying again\n", tui.Clean(line))
+		fmt.Fprintf(w, "px: %s; trying again\n", markup.Clean(line))
 	}
 }
 
@@ -47,6 +48,6 @@ func printRefusal(w io.Writer, room string, err error, codes ...string) bool {
 	if !errors.As(err, &refused) || len(codes) > 0 && !slices.Contains(codes, refused.Code) {
 		return false
 	}
-	fmt.Fprintf(w, "px: #%s: %s; trying again\n", room, tui.Clean(refused.Error()))
+	fmt.Fprintf(w, "px: #%s: %s; trying again\n", room, markup.Clean(refused.Error()))
 	return true
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -98,7 +98,7 @@ func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64
 // watchSession forwards the results of posts to acks and refusals, and reports outages, until the session is closed.
 // It calls giveUp if the session cannot recover.
 func watchSession(s *client.Session, notices io.Writer, acks chan<- client.Message, refusals chan<- client.SendFailed, giveUp context.CancelCauseFunc) {
-	var outage tui.Outage
+	var outage textio.Outage
 	var refused error // why the routers now reject the user
 	for {
 		select {

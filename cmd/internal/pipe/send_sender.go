@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -37,7 +38,7 @@ type sender struct {
 
 // run sends all lines, and returns once each is acknowledged or rejected.
 func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
-	lines := make(chan tui.InputLine)
+	lines := make(chan textio.InputLine)
 	if s.text == "" {
 		s.opts.BeforeRead()
 		ahead := int64(spoolFileLimit)
@@ -96,23 +97,23 @@ func (s *sender) window() int {
 
 // read sends all input lines to lines, and then its result to the returned channel. Its goroutine may run until the
 // process exits, because a terminal read cannot be cancelled.
-func (s *sender) read(lines chan<- tui.InputLine) <-chan error {
+func (s *sender) read(lines chan<- textio.InputLine) <-chan error {
 	ended := make(chan error, 1)
 	go func() {
 		if s.text != "" {
-			lines <- tui.InputLine{Text: s.text}
+			lines <- textio.InputLine{Text: s.text}
 			ended <- nil
 			return
 		}
 		if s.opts.Whole {
 			text, err := readWhole(s.ctx, s.input)
 			if err == nil {
-				lines <- tui.InputLine{Text: text}
+				lines <- textio.InputLine{Text: text}
 			}
 			ended <- err
 			return
 		}
-		ended <- tui.ReadLines(s.ctx, s.input, lines)
+		ended <- textio.ReadLines(s.ctx, s.input, lines)
 	}()
 	return ended
 }
@@ -137,7 +138,7 @@ const backlogNoticeDelay = 3 * time.Second
 
 // postLine posts a line. Like the client, it skips blank lines. A failure does not stop the reading, because closing
 // the pipe would kill the program that writes the input.
-func (s *sender) postLine(line tui.InputLine) {
+func (s *sender) postLine(line textio.InputLine) {
 	if !line.More {
 		s.linesRead = line.Number
 	}
@@ -183,7 +184,7 @@ func (s *sender) recordUnsent(line int, err error) {
 	if errors.Is(err, client.ErrNotJoined) {
 		s.left, also = true, ", nor is what follows"
 	}
-	fmt.Fprintf(s.opts.Notices, "px: line %d of the input is not sent%s: %s\n", line, also, tui.Clean(err.Error()))
+	fmt.Fprintf(s.opts.Notices, "px: line %d of the input is not sent%s: %s\n", line, also, markup.Clean(err.Error()))
 	if line != s.lastLine {
 		s.unsent, s.lastLine = s.unsent+1, line
 	}
@@ -216,7 +217,7 @@ func (s *sender) abortError() error {
 		err = fmt.Errorf("%w; what stands before it: %w", s.err, err)
 	}
 	if s.parent.Err() != nil {
-		fmt.Fprintln(s.opts.Notices, "px:", tui.Clean(err.Error()))
+		fmt.Fprintln(s.opts.Notices, "px:", markup.Clean(err.Error()))
 		return service.ErrInterrupted
 	}
 	return err

@@ -6,15 +6,15 @@ import (
 	"strings"
 
 	"positivity-exchange/client/parts"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/textio"
 )
 
 // readWhole returns the whole input as one text, as a terminal would display it. It reads to the end even if the text
 // is too long for a message, because closing the pipe would kill the program that writes the input.
 func readWhole(ctx context.Context, input io.Reader) (text string, err error) {
-	lines, ended := make(chan tui.InputLine), make(chan error, 1)
+	lines, ended := make(chan textio.InputLine), make(chan error, 1)
 	go func() {
-		ended <- tui.ReadLines(ctx, input, lines)
+		ended <- textio.ReadLines(ctx, input, lines)
 		close(lines)
 	}()
 	var whole strings.Builder

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -139,7 +139,7 @@ func (t *tailer) follow(ctx context.Context) error {
 	// Unreadable storage would look like a quiet room, so it is reported, but only once: every retry fails at the
 	// same record.
 	reported := false
-	var outage tui.Outage
+	var outage textio.Outage
 	var end *tailEnd
 	var silent <-chan time.Time // fires if --no-follow waits too long for an existing message
 	for n := 0; ; {

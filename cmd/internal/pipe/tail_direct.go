@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/tui"
+	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
@@ -52,7 +53,7 @@ func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) erro
 
 // loadPersonalRoom joins the personal room if necessary, and sends its facts to d.facts.
 func (d *directTail) loadPersonalRoom(ctx context.Context) {
-	facts, err := tui.PersonalFacts(ctx, d.session)
+	facts, err := chat.PersonalFacts(ctx, d.session)
 	if err != nil {
 		d.fail(err)
 		return
@@ -110,7 +111,7 @@ func (d *directTail) forgetRoom(ctx context.Context, room string) {
 
 // follow prints messages until --count of them have arrived.
 func (d *directTail) follow(ctx context.Context) error {
-	var outage tui.Outage
+	var outage textio.Outage
 	var after *comms.Position // nil at first: existing rooms are followed from their newest message
 	for printed := 0; ; {
 		select {

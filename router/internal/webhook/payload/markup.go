@@ -8,14 +8,13 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/client/markup"
-	"positivity-exchange/client/state"
 )
 
 // placeholder stands for a piece of code while the text around it is converted. Conversions must neither drop nor
 // reorder placeholders, so the expressions below exclude it from URLs and identifiers.
 const placeholder = "\x00"
 
-// maxEmojiWord is the length of the longest word in which emoji names are replaced. state.Emoji takes quadratic time.
+// maxEmojiWord is the length of the longest word in which emoji names are replaced. markup.Emoji takes quadratic time.
 const maxEmojiWord = 256
 
 var (
@@ -86,7 +85,7 @@ func emojis(text string) string {
 	for line := range strings.Lines(text) {
 		for word := range strings.SplitAfterSeq(line, " ") {
 			if len(word) <= maxEmojiWord && strings.Count(word, ":") > 1 {
-				word = state.Emoji(word)
+				word = markup.Emoji(word)
 			}
 			b.WriteString(word)
 		}

@@ -1,0 +1,157 @@
+package access
+
+import (
+	"cmp"
+	"net"
+	"strings"
+
+	"positivity-exchange/client/profile"
+)
+
+// AnyUser stands for the username that the reader of a command chooses.
+const AnyUser = "NAME"
+
+// SSHCommand returns the command that logs in as user at the SSH gateway with an address: a host, or host:port.
+func SSHCommand(address, user string) string {
+	return sshCommand(reachable(address, LocalAddresses()), user)
+}
+
+// LocalAddresses returns this machine's network addresses.
+func LocalAddresses() []net.Addr {
+	own, _ := net.InterfaceAddrs() //nolint:errcheck // without them the advice is shorter
+	return own
+}
+
+func sshCommand(address, user string) string {
+	host, port, err := net.SplitHostPort(address)
+	switch {
+	case err != nil:
+		return "ssh " + user + "@" + strings.Trim(address, "[]")
+	case port == "22":
+		return "ssh " + user + "@" + host
+	}
+	return "ssh -p " + port + " " + user + "@" + host
+}
+
+// reachable replaces a wildcard host, which only a listener can use, with one of this machine's addresses.
+func reachable(address string, own []net.Addr) string {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
+		return address
+	}
+	return net.JoinHostPort(cmp.Or(externalAddress(own), "localhost"), port)
+}
+
+// Config describes how a cluster is reached, as seen from this client.
+type Config struct {
+	Routers     string // comma-separated router addresses that this client uses
+	Public      string // router address for other machines; empty: Routers
+	SSH         string // host, or host:port, of the SSH gateway; empty: none is known
+	Trust       string // the trust root for TLS, in the form that profile.SaveRouters accepts
+	Command     string // the command that starts px, such as ./px; empty: px
+	Remote      bool   // the user is connected through a gateway, and cannot run commands on this machine
+	RunsCluster bool   // this process also runs the cluster
+}
+
+// Info holds the addresses at which users reach a cluster.
+type Info struct {
+	config  Config
+	routers string     // addresses for px client
+	ssh     string     // address of the SSH gateway; empty: none is known
+	own     []net.Addr // this machine's addresses
+}
+
+// New resolves the addresses of config for a machine whose own addresses are own; see LocalAddresses.
+func New(config Config, own []net.Addr) Info {
+	return Info{config, reachable(cmp.Or(config.Public, config.Routers), own), reachable(config.SSH, own), own}
+}
+
+// remote returns the commands that work on other computers. flags are added to px client.
+func (e Info) remote(user, flags string) (commands []string) {
+	if e.ssh != "" && (e.config.Remote || !isLoopbackOnly(e.ssh)) {
+		commands = append(commands, sshCommand(e.ssh, user))
+	}
+	if e.config.Remote || isLoopbackOnly(e.routers) {
+		return commands
+	}
+	client := "px client" + flags + " --router " + e.routers
+	switch e.config.Trust {
+	case "":
+	case profile.TrustSystem:
+		client += " --tls"
+	default:
+		client += " --tls-ca ca.pem, and a copy of " + e.config.Trust + " as ca.pem"
+	}
+	return append(commands, client)
+}
+
+// local returns the commands that work only on this computer. flags are added to px client.
+func (e Info) local(user, flags string) (commands []string) {
+	if e.config.Remote {
+		return nil
+	}
+	if e.ssh != "" && isLoopbackOnly(e.ssh) {
+		commands = append(commands, sshCommand(e.ssh, user))
+	}
+	if isLoopbackOnly(e.routers) {
+		commands = append(commands, commandAt(e.routers, e.config.Trust, cmp.Or(e.config.Command, "px")+" client"+flags))
+	}
+	return commands
+}
+
+// Instructions returns the text that explains how other users connect.
+func (e Info) Instructions() string {
+	var sentences []string
+	remote := e.remote(AnyUser, "")
+	if len(remote) > 0 {
+		sentences = append(sentences, "Others come in with "+strings.Join(remote, " or "))
+	}
+	if local := e.local(AnyUser, " --user "+AnyUser); len(local) > 0 {
+		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
+	}
+	_, port, _ := net.SplitHostPort(e.routers) //nolint:errcheck // px up listens there
+	// A certificate is only valid for certain addresses.
+	if host := externalAddress(e.own); len(remote) == 0 && e.config.RunsCluster && host != "" && e.config.Trust == "" {
+		there := net.JoinHostPort(host, port)
+		sentences = append(sentences, "For other computers, start "+cmp.Or(e.config.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
+	}
+	return strings.Join(sentences, " · ") // a period would be copied with the address before it
+}
+
+// WithCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log
+// in under the last name that was used on that computer.
+func (e Info) WithCode(user string) string {
+	if remote := e.remote(user, " --connect"); len(remote) > 0 {
+		return strings.Join(remote, " or ")
+	}
+	return strings.Join(e.local(user, " --connect"), " or ") + " (only this computer can reach the server)"
+}
+
+// isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.
+func isLoopbackOnly(routers string) bool {
+	for _, address := range strings.Split(routers, ",") {
+		host, _, err := net.SplitHostPort(strings.TrimSpace(address))
+		if err != nil {
+			host = strings.TrimSpace(address)
+		}
+		if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
+			return false
+		}
+	}
+	return true
+}
+
+// externalAddress returns the local IPv4 address that other machines are most likely to reach, or "" if there is
+// none. It avoids 172.x addresses, which usually belong to containers and are reachable only from their host.
+func externalAddress(own []net.Addr) (best string) {
+	for _, addr := range own {
+		network, ok := addr.(*net.IPNet)
+		if !ok || network.IP.To4() == nil || !network.IP.IsGlobalUnicast() {
+			continue
+		}
+		if ip := network.IP.String(); best == "" || strings.HasPrefix(best, "172.") {
+			best = ip
+		}
+	}
+	return best
+}

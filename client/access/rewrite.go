@@ -1,0 +1,44 @@
+package access
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"positivity-exchange/client/profile"
+)
+
+// routerCommand matches the px commands in a notice that contact a router. Servers suggest such commands too, without
+// knowing the address at which users reach them.
+var routerCommand = regexp.MustCompile(`\bpx (?:room|people|status|where|create|delete)\b`)
+
+// RewriteCommands rewrites the px commands in a notice so that they work as printed: program is how px is started on this
+// machine, and routers and trust are as in Config.
+func RewriteCommands(program, routers, trust, notice string) string {
+	return routerCommand.ReplaceAllStringFunc(notice, func(command string) string {
+		return commandAt(routers, trust, cmp.Or(program, "px")+strings.TrimPrefix(command, "px"))
+	})
+}
+
+// shellWord quotes a word if a shell would split or expand it.
+func shellWord(word string) string {
+	if !strings.ContainsAny(word, " \t'\"\\$`&|;<>()*?#!") {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// commandAt appends to a px command the flags that it needs to reach routers. It omits --router for the default
+// address.
+func commandAt(routers, trust, command string) string {
+	if host, port, _ := strings.Cut(routers, ":"); host != "" && (host != "localhost" && host != "127.0.0.1" || port != "" && port != "8080") {
+		command += " --router " + routers
+	}
+	switch trust {
+	case "":
+		return command
+	case profile.TrustSystem:
+		return command + " --tls"
+	}
+	return command + " --tls-ca " + shellWord(trust)
+}

@@ -1,0 +1,62 @@
+package chat
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	// RequestTimeout limits a request for which the user is waiting.
+	RequestTimeout = 5 * time.Second
+
+	// PageTimeout limits the request for a page that the user scrolled to. It is long, because on a slow network a
+	// retry would start from scratch.
+	PageTimeout = 30 * time.Second
+
+	// BackgroundTimeout limits requests that the user is not waiting for. It is long enough to outlast most outages.
+	BackgroundTimeout = time.Hour
+)
+
+// Effects runs blocking work (requests, timers, the editor) in goroutines, so that the event loop never blocks.
+// Each returns a function for the event loop to run. Set the fields before the first use.
+type Effects struct {
+	sync.WaitGroup
+	Ctx        context.Context // cancels the goroutines
+	Results    chan func()     // unbuffered, because a buffered result that never ran would leak its session
+	MinTimeout time.Duration   // minimum timeout; 0: the defaults
+}
+
+// Start runs wait in a new goroutine, and its result in the event loop.
+func (e *Effects) Start(wait func(ctx context.Context) (then func())) {
+	e.Go(func() { e.Deliver(wait(e.Ctx)) })
+}
+
+// Request is like Start, with RequestTimeout.
+func (e *Effects) Request(question func(ctx context.Context) (then func())) {
+	e.RequestWithTimeout(RequestTimeout, question)
+}
+
+// RequestWithTimeout is like Start, with the given timeout or MinTimeout, whichever is longer.
+func (e *Effects) RequestWithTimeout(timeout time.Duration, question func(ctx context.Context) (then func())) {
+	e.Start(func(ctx context.Context) func() {
+		ctx, cancel := context.WithTimeout(ctx, max(e.MinTimeout, timeout))
+		defer cancel()
+		return question(ctx)
+	})
+}
+
+// After runs then in the event loop after d.
+func (e *Effects) After(d time.Duration, then func()) {
+	time.AfterFunc(d, func() { e.Deliver(then) })
+}
+
+// Deliver passes then to the event loop. It reports false if the client has shut down.
+func (e *Effects) Deliver(then func()) bool {
+	select {
+	case e.Results <- then:
+		return true
+	case <-e.Ctx.Done():
+		return false
+	}
+}

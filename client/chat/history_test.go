@@ -1,0 +1,28 @@
+package chat
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// TestADayIsFoundOverASlowLine by many questions: each of them may take as long as
+// an answer does.
+func TestADayIsFoundOverASlowLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := WithPageTimeout(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
+			select {
+			case <-time.After(RequestTimeout / 2):
+				return comms.HistoryPage{Records: []comms.Record{{Seq: q.From, Time: int64(q.From)}}}, nil
+			case <-ctx.Done():
+				return comms.HistoryPage{}, ctx.Err()
+			}
+		})
+		if seq, err := FirstSince(slow, "go", 700, 1000); err != nil || seq != 700 {
+			t.Errorf("got %d, %v", seq, err)
+		}
+	})
+}

@@ -1,0 +1,103 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// Invitations is the set of direct conversations to which this session has invited the other user.
+type Invitations map[string]bool
+
+// InviteIfAbsent invites the other user of a direct conversation if e is the user's own message there and the other
+// user is not present. It calls invite in the background.
+func (i Invitations) InviteIfAbsent(st state.State, e client.Event, effects *Effects, invite func(ctx context.Context, user, room string) error) {
+	room := state.RoomOf(e)
+	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
+		delete(i, room)
+	}
+	user := st.UserToInvite(e)
+	if user == "" || i[room] {
+		return
+	}
+	i[room] = true
+	effects.Request(func(ctx context.Context) func() {
+		err := invite(ctx, user, room)
+		return func() {
+			if err != nil {
+				delete(i, room) // retry with the next message
+			}
+		}
+	})
+}
+
+// PersonalFacts joins the user's personal room, unless it is already joined, and returns its facts (the account's
+// settings).
+func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error) {
+	room := comms.PersonalRoom(s.User())
+	err := s.Join(ctx, room, nil)
+	if refused := (*client.RefusedError)(nil); err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeJoined) {
+		return nil, err
+	}
+	return s.Facts(ctx, room)
+}
+
+// ShareJoined records a joined private room in the personal room, so that the user's other clients join it too.
+func ShareJoined(known state.Personal, room string, effects *Effects, s *client.Session) {
+	if comms.IsPrivate(room) && !known.IsIn(room) {
+		setPersonal(known, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, effects, s)
+	}
+}
+
+// ShareLeft makes the user's other clients leave a private room too. It also clears any invitation, which would
+// otherwise bring the room back.
+func ShareLeft(known state.Personal, room string, effects *Effects, s *client.Session) {
+	var changes []comms.Fact
+	for _, fact := range known.About(room) {
+		changes = append(changes, comms.Fact{Key: fact.Key})
+	}
+	setPersonal(known, changes, effects, s)
+}
+
+// setPersonal changes facts of the user's personal room in the background.
+func setPersonal(known state.Personal, changes []comms.Fact, effects *Effects, s *client.Session) {
+	if !known.Known || len(changes) == 0 {
+		return
+	}
+	effects.Start(func(ctx context.Context) func() {
+		ctx, cancel := context.WithTimeout(ctx, BackgroundTimeout)
+		defer cancel()
+		for _, fact := range changes {
+			if s.SetFact(ctx, comms.PersonalRoom(s.User()), fact) != nil {
+				break // the session has ended, or the cluster has been down for long
+			}
+		}
+		return func() {}
+	})
+}
+
+// ReportIgnored shows a notice if a fact of the personal room adds a user to the ignore list or removes one.
+func ReportIgnored(fact comms.Fact, say func(format string, args ...any)) {
+	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
+	case ignores && fact.Value != "":
+		say("you hear nothing of %s any more; /unignore %s undoes that", user, user)
+	case ignores:
+		say("you hear %s again", user)
+	}
+}
+
+// AccountRequired starts the notice that denies a guest a private room. The remedy follows it.
+const AccountRequired = "private rooms are for people whose names are their own: "
+
+// AccountRequiredText returns the notice that private rooms require an account. claim is the command that registers one.
+func AccountRequiredText(claim string) string {
+	return AccountRequired + claim + " makes this one yours"
+}
+
+// PushFailureText turns a failure that a shard has reported into a sentence for the user.
+func PushFailureText(failure string) string { return "Your " + textio.OneLine(failure) + "." }

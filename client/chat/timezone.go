@@ -1,0 +1,121 @@
+package chat
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// LoadZone returns the zone with an IANA name, or nil if there is none.
+func LoadZone(name string) *time.Location {
+	if name == "" || name == "Local" || name == "localtime" { // these would mean the zone of the process
+		return nil
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil {
+		return nil
+	}
+	return zone
+}
+
+// AccountZone returns the time zone of the session's account. It returns nil if none is set or it cannot be read.
+func AccountZone(ctx context.Context, s *client.Session) *time.Location {
+	if !s.Own() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+	defer cancel()
+	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
+	if err != nil {
+		return nil
+	}
+	for _, fact := range facts {
+		if fact.Key == comms.FactTimeZone {
+			return LoadZone(fact.Value)
+		}
+	}
+	return nil
+}
+
+// SystemZoneEvery is the minimum interval between reads of the system's zone file.
+const SystemZoneEvery = time.Second
+
+// SystemZone follows the time zone of this machine. The time package reads it only once.
+type SystemZone struct {
+	file   string // empty: TZ names a zone, which cannot change
+	readAt time.Time
+	data   []byte         // content of file at the last read
+	zone   *time.Location // nil until the file has changed
+}
+
+// NewSystemZone starts following the zone file that the variable TZ selects.
+func NewSystemZone() SystemZone {
+	var z SystemZone
+	switch tz, isSet := os.LookupEnv("TZ"); {
+	case !isSet:
+		z.file = "/etc/localtime"
+	case strings.HasPrefix(strings.TrimPrefix(tz, ":"), "/"):
+		z.file = strings.TrimPrefix(tz, ":")
+	default:
+		return z
+	}
+	if data, err := os.ReadFile(z.file); err == nil {
+		z.data = data
+	}
+	return z
+}
+
+// Location returns the current zone. While the file is missing or incomplete, the previous zone applies.
+func (z *SystemZone) Location() *time.Location {
+	if z.file != "" && time.Since(z.readAt) >= SystemZoneEvery {
+		z.readAt = time.Now()
+		if data, err := os.ReadFile(z.file); err == nil && !bytes.Equal(data, z.data) {
+			if zone, err := time.LoadLocationFromTZData("Local", data); err == nil {
+				z.data, z.zone = data, zone
+			}
+		}
+	}
+	return cmp.Or(z.zone, time.Local)
+}
+
+// zoneOff is the value of the setting that removes the account's zone.
+const zoneOff = "off"
+
+// DescribeZone returns the line with which /set lists the time zone.
+func DescribeZone(name string) string {
+	return "/set timezone " + cmp.Or(name, zoneOff) + " · for your account: a name such as Europe/Berlin, or off (the zone of this device or SSH gateway)"
+}
+
+// ZoneFact returns the fact that "/set timezone VALUE" stores.
+func ZoneFact(value string) (comms.Fact, error) {
+	fact := comms.Fact{Key: comms.FactTimeZone, Value: strings.Trim(strings.TrimSpace(value), `"`)}
+	if fact.Value == zoneOff || fact.Value == "" {
+		return comms.Fact{Key: fact.Key}, nil
+	}
+	if comms.CheckFact(fact) != nil || LoadZone(fact.Value) == nil {
+		return fact, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin, America/New_York or UTC, or off", fact.Value)
+	}
+	return fact, nil
+}
+
+// StoreZone stores the zone in the user's account, and returns a notice about the result. For a guest, and on an older
+// cluster, the zone applies only to this session.
+func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice string, err error) {
+	notice = "timezone is " + cmp.Or(fact.Value, zoneOff)
+	if !s.Own() {
+		return notice + " until you leave", nil
+	}
+	err = s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
+	if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
+		return notice + " until you leave: the cluster runs an older version of px, which cannot store it", nil
+	}
+	return notice + " on all your devices", err
+}

@@ -1,0 +1,160 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/state"
+)
+
+// recentLines is how many lines are searched for recent authors when completing a name.
+const recentLines = 200
+
+// Complete completes the word before the cursor: a command after '/', a room after '#', an emoji after ':', and
+// otherwise a user name. Repeated calls cycle through the candidates, forward if by is 1 and backward from the last
+// if it is -1.
+func Complete(s state.State, in lineedit.Input, by int) lineedit.Input {
+	return in.Complete(by, func(before string) (int, []string) {
+		from := wordStart(before)
+		return from, candidates(s, strings.ToLower(before[from:]), before[:from])
+	})
+}
+
+// wordStart returns the offset of the last word in text, which follows whitespace or opening punctuation.
+func wordStart(text string) int {
+	word := text[strings.LastIndexAny(text, " \n")+1:]
+	if i := strings.LastIndexFunc(word, func(r rune) bool { return strings.ContainsRune("([{<\"“„«,;=|*", r) }); i >= 0 {
+		_, size := utf8.DecodeRuneInString(word[i:])
+		word = word[i+size:]
+	}
+	return len(text) - len(strings.TrimLeft(word, "'‘`_~"))
+}
+
+// candidates returns the completions of word, given the text before it. word must be lowercase, as all names are.
+func candidates(s state.State, word, before string) []string {
+	if slash, ok := strings.CutPrefix(strings.TrimSpace(before), "/"); ok {
+		if command, ok := syntax.Lookup(slash); ok {
+			if complete := handlers()[command.Name].complete; complete != nil { // word is the command's first argument.
+				return complete(s, word)
+			}
+		}
+	}
+	if word == "" {
+		return nil
+	}
+	switch first := before == ""; {
+	case first && word[0] == '/':
+		return completeCommand(word)
+	case word[0] == '#':
+		return completeRoom(s, s.Rooms, word, " ")
+	case word[0] == ':' && len(word) > 1:
+		return markup.CompleteEmoji(word)
+	default:
+		return completeUser(s, word, first)
+	}
+}
+
+// completeCommand returns the commands that start with word, which includes the slash.
+func completeCommand(word string) (list []string) {
+	for _, c := range syntax.Commands() {
+		if strings.HasPrefix("/"+c.Name, word) {
+			list = append(list, "/"+c.Name+" ")
+		}
+	}
+	return list
+}
+
+// completeRoom returns the titles of the rooms that start with word, each followed by end. They have a '#' if word
+// does. A direct conversation is returned under its full name and never has a '#'.
+func completeRoom(s state.State, rooms []*state.Room, word, end string) (list []string) {
+	sign := word[:len(word)-len(syntax.RoomName(word))]
+	for _, r := range rooms {
+		name := r.Name
+		if !state.IsConversation(name) {
+			name = sign + s.RoomTitle(name)
+		}
+		if strings.HasPrefix(name, word) {
+			list = append(list, name+end)
+		}
+	}
+	return list
+}
+
+// completeAnyRoom completes the name of any known room.
+func completeAnyRoom(s state.State, word string) []string { return completeRoom(s, s.Rooms, word, "") }
+
+// completeJoinedRoom completes the name of one of the user's rooms.
+func completeJoinedRoom(s state.State, word string) []string {
+	return completeRoom(s, s.UserRooms(), word, "")
+}
+
+// completeHashRoom is like completeJoinedRoom, but adds a leading '#' and a trailing space.
+func completeHashRoom(s state.State, word string) []string {
+	return completeRoom(s, s.UserRooms(), "#"+syntax.RoomName(word), " ")
+}
+
+// completeNotifyLevel completes the argument of /notify.
+func completeNotifyLevel(_ state.State, word string) []string {
+	levels := []string{state.NotifyAll, state.NotifyMentions, state.NotifyNone}
+	return slices.DeleteFunc(levels, func(level string) bool { return !strings.HasPrefix(level, word) })
+}
+
+// completeTopic completes an empty argument of /topic to the current topic, for editing. Other words are completed
+// like message text.
+func completeTopic(s state.State, word string) []string {
+	if about := s.Current().Description; word == "" && about != "" {
+		return []string{about}
+	}
+	if word == "" {
+		return nil
+	}
+	return candidates(s, word, " ")
+}
+
+// completeEdit completes an empty argument of /edit to the user's last message, for editing. It includes the message
+// number, because another client may send a newer message meanwhile. Other words are completed like message text.
+func completeEdit(s state.State, word string) []string {
+	if own, ok := s.Current().OwnMessage(); word == "" && ok {
+		return []string{fmt.Sprintf("#%d %s", own.Seq, s.Current().Whole(own).Text())}
+	}
+	if word == "" {
+		return nil
+	}
+	return candidates(s, word, " ")
+}
+
+// completeUser returns the active room's users whose names start with word. Recent authors come first, newest at the
+// top and including those who have left, followed by the other participants in alphabetical order. A name at the
+// start of a message gets a colon.
+func completeUser(s state.State, word string, first bool) (list []string) {
+	r := s.Current()
+	name, mention := strings.CutPrefix(word, "@")
+	at, end := "", " "
+	switch {
+	case mention:
+		at = "@"
+	case first:
+		end = ": "
+	}
+	seen := map[string]bool{s.User: true}
+	add := func(u string) {
+		if !seen[u] && strings.HasPrefix(u, name) {
+			list = append(list, at+u+end)
+		}
+		seen[u] = true
+	}
+	for i := len(r.Lines) - 1; i >= max(0, len(r.Lines)-recentLines); i-- {
+		if u := r.Lines[i].User; u != "" {
+			add(u)
+		}
+	}
+	for _, u := range r.People() {
+		add(u)
+	}
+	return list
+}

@@ -1,0 +1,91 @@
+package command
+
+import (
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+func TestCompletion(t *testing.T) {
+	s := in("general").WithRooms([]comms.Room{{Name: "go"}, {Name: "games"}})
+	s = s.Apply(client.Joined{Room: "rust"}).Open("general")
+	s = s.Apply(client.Presence{Room: "general", Joined: []string{"bea"}}).Apply(said("general", "zoe", "bye", 1)).Apply(said("general", "bob", "hi", 2))
+	s = s.Update("general", func(r *state.Room) { r.Description = "Tea at four" })
+	for text, want := range map[string][]string{
+		"b":         {"bob: ", "bea: ", "bob: "},
+		"hi b":      {"hi bob ", "hi bea "},
+		"hi @be":    {"hi @bea "},
+		"/jo":       {"/join "},
+		"see #ga":   {"see #games "},
+		":wave":     {"👋 "},
+		":thumbs":   {"👍 ", "👎 "},
+		"hi zo":     {"hi zoe "}, // who has left
+		"/topic ":   {"/topic Tea at four"},
+		"/topic b":  {"/topic bob "},
+		"zzz":       {"zzz"},
+		"/join g":   {"/join general", "/join games", "/join go"},
+		"/notify m": {"/notify mentions"},
+		"/msg ru":   {"/msg #rust "},
+		"/msg #ru":  {"/msg #rust "},
+		"/msg go":   {"/msg go"}, // which one is not in
+		"/leave r":  {"/leave rust"},
+		"/n g":      {"/n general"},
+		"/where ga": {"/where games"},
+		"/msg go b": {"/msg go bob ", "/msg go bea "},
+		"B":         {"bob: ", "bea: "},
+		"hi @B":     {"hi @bob ", "hi @bea "},
+		"/JO":       {"/join "},
+		"see #GA":   {"see #games "},
+		"":          {""},
+		"thx (b":    {"thx (bob ", "thx (bea "},
+		"(@be":      {"(@bea "},
+		"\"b":       {"\"bob "},
+		"„b":        {"„bob "},
+		"'b":        {"'bob "},
+		"*be":       {"*bea "},
+		"zoe,b":     {"zoe,bob "},
+		"(#ga":      {"(#games "},
+		"(:wave":    {"(👋 "},
+		"don't":     {"don't"},
+		"hi (":      {"hi ("},
+	} {
+		in := lineedit.NewInput(text)
+		for i, w := range want {
+			if in = Complete(s, in, 1); in.String() != w {
+				t.Errorf("%q, Tab %d: %q, want %q", text, i+1, in.String(), w)
+			}
+		}
+	}
+}
+
+// TestCompletionGoesBack through the same candidates; at first, to the last one.
+func TestCompletionGoesBack(t *testing.T) {
+	s := in("general").Apply(client.Presence{Room: "general", Joined: []string{"bea", "bill"}})
+	in := lineedit.NewInput("hi b")
+	for i, step := range []struct {
+		by   int
+		want string
+	}{{1, "bea"}, {1, "bill"}, {1, "bob"}, {-1, "bill"}, {-1, "bea"}, {-1, "bob"}, {1, "bea"}} {
+		if in = Complete(s, in, step.by); in.String() != "hi "+step.want+" " {
+			t.Errorf("%d: %q, want %s", i, in.String(), step.want)
+		}
+	}
+	if in = Complete(s, lineedit.NewInput("hi b"), -1); in.String() != "hi bob " {
+		t.Errorf("back at first: %q", in.String())
+	}
+}
+
+// TestAPrivateRoomIsCompletedAsItIsShown: its whole name is for nobody to read.
+func TestAPrivateRoomIsCompletedAsItIsShown(t *testing.T) {
+	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board)
+	for typed, want := range map[string]string{
+		"/part b": "/part board", "/msg #b": "/msg #board ", "see #b": "see #board ", "/part a": "/part ada+bob", "see #a": "see #a",
+	} {
+		if got := Complete(s, lineedit.NewInput(typed), 1).String(); got != want {
+			t.Errorf("%q becomes %q, not %q", typed, got, want)
+		}
+	}
+}

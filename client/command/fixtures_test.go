@@ -1,0 +1,75 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/parts"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const board = "board~k3f9q2x7"
+
+var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
+
+func in(room string) state.State {
+	s := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{Router: client.RouterLink{Up: true}}}
+	return s.Open(room).Apply(client.Joined{Room: room, Users: []string{"ada", "bob"}, Count: 2})
+}
+
+func said(room, user, text string, seq uint64) client.Message {
+	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(user, seq), Content: text}}
+}
+
+// changed is the record by which a user changes messages.
+func changed(user string, fact comms.Fact, seq uint64) client.Message {
+	m := said("go", user, "changed something", seq)
+	m.Fields = fact.Fields()
+	return m
+}
+
+// reacted is the record of a reaction.
+func reacted(user string, to comms.Reaction, seq uint64) client.Message {
+	m := said("go", user, "reacted", seq)
+	m.Fields, m.Own = to.Fact().Fields(), true
+	return m
+}
+
+// longText is what eve pastes: it needs 4 parts, and mentions ada in the third.
+var longText = strings.Repeat("a line of a log\n", 2500) + "ada: look\n" + strings.Repeat("a line of a log\n", 900) + "the end"
+
+// pasted are the records of longText, as they come, from a sequence on. Before the last one, bob speaks.
+func pasted(room string, seq uint64) (all []client.Message) {
+	texts := parts.Cut(longText)
+	for i, text := range texts {
+		if i == len(texts)-1 {
+			all = append(all, said(room, "bob", "that is long", seq))
+			seq++
+		}
+		m := said(room, "eve", text, seq)
+		m.ID = comms.Part{Of: "paste", Number: i + 1, Count: len(texts)}.ID()
+		all = append(all, m)
+		seq++
+	}
+	return all
+}
+
+// answering is a message that answers another.
+func answering(user, text string, seq uint64, to comms.Answer) client.Message {
+	m := said("go", user, to.Content(text), seq)
+	m.Fields = to.Fields()
+	return m
+}
+
+// texts returns what the lines of the active room say, and whether they have changed.
+func texts(s state.State) (all []string) {
+	for _, l := range s.Current().Lines {
+		if l.IsMessage() || l.Fields.Change() != "" {
+			all = append(all, l.Content+l.Fields.Change())
+		}
+	}
+	return all
+}

@@ -1,0 +1,253 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// handler implements a command of syntax.CommandGroups.
+type handler struct {
+	// complete returns the completions of word as the first argument. If it is nil, the argument is completed like
+	// message text.
+	complete func(s state.State, word string) []string
+	// run executes the command and reports whether it succeeded. On failure it has shown the reason, and the input
+	// line is kept for correction.
+	run func(p Program, line syntax.Parsed) bool
+}
+
+// handlers returns the handlers by command name. /me has none, because it is parsed as a message.
+func handlers() map[string]handler {
+	return map[string]handler{
+		"answer":    {run: runAnswer},
+		"edit":      {complete: completeEdit, run: runEdit},
+		"delete":    {run: runEdit},
+		"react":     {run: runReact},
+		"copy":      {run: onScreen(Screen.Copy)},
+		"retry":     {run: onScreen(func(s Screen, _ string) bool { return s.Retry() })},
+		"discard":   {run: onScreen(runDiscard)},
+		"msg":       {complete: completeRecipient, run: runMsg},
+		"private":   {run: runPrivate},
+		"invite":    {run: runInvite},
+		"newcomer":  {run: onScreen(Screen.Newcomer)},
+		"report":    {run: runReport},
+		"ignore":    {run: runIgnore("yes")},
+		"unignore":  {run: runIgnore("")},
+		"join":      {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Open(line.Room) }},
+		"part":      {complete: completeJoinedRoom, run: always(func(p Program, line syntax.Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) })},
+		"create":    {run: func(p Program, line syntax.Parsed) bool { return p.Create(line.Room, line.Text) }},
+		"list":      {run: always(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
+		"topic":     {complete: completeTopic, run: runTopic},
+		"names":     {complete: completeJoinedRoom, run: runNames},
+		"notify":    {complete: completeNotifyLevel, run: onScreen(runNotify)},
+		"move":      {run: onScreen(runMove)},
+		"ban":       {run: notInDirect(runModeration("ban", ""))},
+		"unban":     {run: notInDirect(runModeration("unban", comms.RoleBanned))},
+		"clean":     {run: runClean},
+		"mute":      {run: notInDirect(runMute)},
+		"unmute":    {run: notInDirect(runModeration("unmute", comms.RoleMuted))},
+		"member":    {run: runMember},
+		"owner":     {run: notInDirect(runModeration("owner", ""))},
+		"speak":     {run: notInDirect(runModeration("speak", ""))},
+		"slow":      {run: notInDirect(runModeration("slow", ""))},
+		"history":   {run: runHistory},
+		"describe":  {run: notInDirect(runModeration("describe", ""))},
+		"publish":   {run: notInDirect(runModeration("publish", ""))},
+		"search":    {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
+		"find":      {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
+		"unread":    {run: onScreen(runUnread)},
+		"mentions":  {run: always(func(p Program, _ syntax.Parsed) { p.Mentions() })},
+		"goto":      {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
+		"bare":      {run: onScreen(runBare)},
+		"connect":   {run: onScreen(Screen.Connect)},
+		"claim":     {run: onScreen(runClaim)},
+		"unclaim":   {run: onScreen(func(s Screen, _ string) bool { s.Unclaim(); return true })},
+		"forget-me": {run: onScreen(Screen.ForgetMe)},
+		"device":    {run: onScreen(Screen.Device)},
+		"hook":      {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
+		"phone":     {run: onScreen(Screen.Phone)},
+		"set":       {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
+		"where":     {complete: completeAnyRoom, run: always(func(p Program, line syntax.Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) })},
+		"whoami":    {run: always(runWhoAmI)},
+		"help":      {run: always(runHelp)},
+		"quit":      {run: always(func(p Program, _ syntax.Parsed) { p.Quit() })},
+	}
+}
+
+// always adapts a command that cannot fail to handler.run.
+func always(run func(p Program, line syntax.Parsed)) func(Program, syntax.Parsed) bool {
+	return func(p Program, line syntax.Parsed) bool {
+		run(p, line)
+		return true
+	}
+}
+
+// onScreen adapts a NeedsScreen command to handler.run.
+func onScreen(run func(s Screen, args string) bool) func(Program, syntax.Parsed) bool {
+	return func(p Program, line syntax.Parsed) bool { return run(p.(Screen), line.Args) }
+}
+
+// runTopic implements /topic. It sets the topic, or shows it if no text is given.
+func runTopic(p Program, line syntax.Parsed) bool {
+	r := p.State().Current()
+	switch {
+	case line.Args != "":
+		return p.Post(client.Pending{Room: p.State().Active, Kind: comms.KindTopic, Content: line.Args})
+	case r.Description == "":
+		p.Tell("no topic is set")
+	default:
+		p.Tell(p.State().Label(r.Name) + ": " + r.Description)
+	}
+	return true
+}
+
+// runNames implements /names, which lists the participants of a joined room.
+func runNames(p Program, line syntax.Parsed) bool {
+	open := p.State().Active
+	room := cmp.Or(line.Room, open)
+	r := p.State().Room(room)
+	if r == nil || !r.Joined {
+		why := p.State().NotIn(room)
+		if r != nil && r.Place > 0 {
+			why = p.State().Label(room) + " is not joined yet, so who is there is not known"
+		}
+		p.Say("%s", why)
+		return false
+	}
+	where := "here"
+	if room != open {
+		where = "in " + p.State().Label(room)
+	}
+	if r.Link.State == client.LinkReconnecting {
+		where += " when the connection was lost"
+	}
+	p.Tell(fmt.Sprintf("%d %s: %s", r.Count, where, strings.Join(r.People(), " ")))
+	return true
+}
+
+// notInDirect wraps a moderation command to reject it in a direct conversation, which has no roles.
+func notInDirect(run func(Program, syntax.Parsed) bool) func(Program, syntax.Parsed) bool {
+	return func(p Program, line syntax.Parsed) bool {
+		if s := p.State(); state.IsConversation(s.Active) {
+			p.Say("this is between the two of you; /ignore %s and you hear nothing more", comms.RoomTitle(s.Active, s.User))
+			return false
+		}
+		return run(p, line)
+	}
+}
+
+// runClaim implements /claim, which registers the user's current name.
+func runClaim(s Screen, name string) bool {
+	if name != "" && normalizeUser(name) != s.State().User {
+		s.Say("/claim makes the name yours that you have here, %s; /connect logs you in as %s", s.State().User, normalizeUser(name))
+		return false
+	}
+	s.Claim()
+	return true
+}
+
+// runNotify implements /notify, which sets the active room's notification level.
+func runNotify(s Screen, level string) bool {
+	switch level {
+	case state.NotifyAll, state.NotifyMentions, state.NotifyNone:
+	default:
+		s.Say("/notify takes all, mentions or none")
+		return false
+	}
+	open := s.State().Active
+	s.Change(func(st state.State) state.State { return st.Update(open, func(r *state.Room) { r.Level = level }) })
+	s.Say("notifications in %s: %s", s.State().Label(open), level)
+	return true
+}
+
+// runHelp implements /help. A command name matches only that command, so "ban" does not find /unban.
+func runHelp(p Program, line syntax.Parsed) {
+	about := line.Args
+	if _, is := syntax.Lookup(strings.TrimPrefix(about, "/")); is {
+		about = "/" + strings.TrimPrefix(about, "/")
+	}
+	p.Help(about)
+}
+
+// runDiscard implements /discard, which removes the active room's failed messages.
+func runDiscard(s Screen, _ string) bool {
+	var failed []state.Line
+	s.Change(func(st state.State) state.State {
+		st, failed = st.Discard(st.Active)
+		return st
+	})
+	if len(failed) == 0 {
+		s.Say("no message has failed here")
+	}
+	return true
+}
+
+// runBare implements /bare, which shows only the messages, for selecting text.
+func runBare(s Screen, _ string) bool {
+	s.Change(func(st state.State) state.State { st.Overlay = state.OverlayBare; return st })
+	return true
+}
+
+// runWhoAmI implements /whoami.
+func runWhoAmI(p Program, _ syntax.Parsed) {
+	s := p.State()
+	if !s.LoggedIn {
+		p.Tell(fmt.Sprintf("you are %s; not connected yet", s.User))
+		return
+	}
+	rooms := 0
+	for _, r := range s.Rooms {
+		if r.Joined {
+			rooms++
+		}
+	}
+	count := fmt.Sprint(rooms, " rooms")
+	if rooms == 1 {
+		count = "1 room"
+	}
+	router := "no router answers just now"
+	if s.Router.Up {
+		router = "router " + s.Router.Addr
+	}
+	p.Tell(fmt.Sprintf("you are %s, online for %s, in %s; %s", s.User, s.Online(), count, router))
+}
+
+// runMove implements /move. It warns if unread rooms are sorted first, because positions then have little effect.
+func runMove(s Screen, place string) bool {
+	to, err := strconv.Atoi(place)
+	switch {
+	case err != nil || to < 1:
+		s.Say("/move takes the place that the room is to have in the list, as in /move 1")
+		return false
+	case s.State().NewFirst:
+		s.Say("rooms with something new come first; /set order own changes that")
+	}
+	s.Change(func(st state.State) state.State { return st.Move(to) })
+	return true
+}
+
+// runUnread implements /unread. It marks the active room as unread from the given message, or else the selected or
+// newest one.
+func runUnread(p Screen, args string) bool {
+	s := p.State()
+	seq, rest := syntax.CutNumber(args)
+	seq = cmp.Or(seq, s.Chosen, s.LastOfOthers(s.Current()))
+	mark, ok := s.UnreadFrom(seq)
+	switch {
+	case rest != "":
+		p.Say("/unread takes the number of a message, as in /unread #1234, or nothing")
+	case seq == 0 || !ok:
+		p.Say("nobody else has said anything from there on")
+	default:
+		p.LeaveUnread(comms.Marks{s.Active: mark})
+		p.Say("unread from there on, until you come back to %s", s.Label(s.Active))
+		return true
+	}
+	return false
+}

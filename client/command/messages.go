@@ -1,0 +1,115 @@
+package command
+
+import (
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/parts"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// runEdit implements /edit and /delete. They change the given message of the active room, or else the user's newest.
+func runEdit(p Program, line syntax.Parsed) bool {
+	seq, text := syntax.CutNumber(line.Args)
+	r := p.State().Current()
+	isLast := seq == 0
+	if own, ok := r.OwnMessage(); ok && isLast {
+		seq = own.Seq
+	}
+	switch {
+	case isLast && r.MissesAfter(seq):
+		p.Say("newer messages are not loaded yet, and one may be yours; a message takes its number, as in /%s #1234", line.Command)
+		return false
+	case isLast && len(r.Waiting) > 0:
+		p.Say("what you said last is not stored yet; an older message takes its number, as in /%s #1234", line.Command)
+		return false
+	case seq == 0:
+		p.Say("you have said nothing here that can be changed")
+		return false
+	case line.Command == "edit" && text == "":
+		p.Say("/edit takes the new text; /delete deletes the message")
+		return false
+	case line.Command == "delete" && text != "":
+		p.Say("/delete takes the number of a message, as in /delete #1234, or nothing; px delete, in a shell, deletes all that somebody has just said")
+		return false
+	}
+	change := comms.ChangeOf(seq, syntax.Content(text))
+	err := comms.CheckFact(change)
+	if len(change.Value) > comms.MaxContent { // It may be a multipart message.
+		err = parts.Check(change.Value)
+	}
+	if err != nil {
+		p.Say("%v", err)
+		return false
+	}
+	p.SetFact(p.State().Active, change, "")
+	return true
+}
+
+// runAnswer implements /answer. It replies to the given message, or else to the newest one addressed to the user.
+func runAnswer(p Program, line syntax.Parsed) bool {
+	seq, text := syntax.CutNumber(line.Args)
+	original, refused := p.State().ReplyTarget(seq)
+	if comms.IsBlank(text) {
+		refused = "/answer takes a text"
+	}
+	if refused != "" {
+		p.Say("%s", refused)
+		return false
+	}
+	answer := newMessage(p.State().Active, text)
+	answer.Content, answer.Answers = comms.Answer{User: original.User, Seq: original.Seq}.Content(answer.Content), original.Seq
+	return p.Post(answer)
+}
+
+// runReact implements /react, which toggles the user's reaction to a message. Without an emoji, it lists the
+// reactions.
+func runReact(p Program, line syntax.Parsed) bool {
+	s := p.State()
+	seq, text := syntax.CutNumber(line.Args)
+	l, refused := s.ReactTarget(seq)
+	if refused != "" {
+		p.Say("%s", refused)
+		return false
+	}
+	if text == "" {
+		return printReactions(p, l)
+	}
+	symbol, ok := state.EmojiOf(text)
+	if quick, place := []rune(state.QuickEmoji), strings.IndexAny("123456789", text); len(text) == 1 && place >= 0 && place < len(quick) {
+		symbol, ok = string(quick[place]), true
+	}
+	if !ok {
+		p.Say("%q is no emoji: type :th and Tab, or say it with /answer", text)
+		return false
+	}
+	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.HasReacted(l, symbol)}.Fact(), "")
+	return true
+}
+
+// runReport implements /report, which reports a message to the room's owners. It selects the message as /react does.
+func runReport(p Program, line syntax.Parsed) bool {
+	seq, why := syntax.CutNumber(line.Args)
+	l, refused := p.State().ReactTarget(seq)
+	if refused != "" {
+		p.Say("%s", refused)
+		return false
+	}
+	p.Report(p.State().Active, l.Seq, why)
+	return true
+}
+
+// printReactions shows who has reacted to a message.
+func printReactions(p Program, l state.Line) bool {
+	var said []string
+	for _, one := range p.State().Reactions(l) {
+		said = append(said, one.Emoji+" "+strings.Join(one.Users, ", "))
+	}
+	if said == nil {
+		p.Say("nobody has reacted to that yet; /react takes an emoji, such as :thumbsup:")
+		return false
+	}
+	p.Tell(strings.Join(said, " · "))
+	return true
+}

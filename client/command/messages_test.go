@@ -1,0 +1,205 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// changer is a Program that notes which fact it is to set.
+type changer struct {
+	Program
+	st   state.State
+	fact comms.Fact
+	said string
+}
+
+func (c *changer) State() state.State { return c.st }
+
+func (c *changer) Has(syntax.Need, string) bool { return true }
+
+func (c *changer) Say(format string, args ...any) { c.said = fmt.Sprintf(format, args...) }
+
+func (c *changer) SetFact(_ string, fact comms.Fact, _ string, _ ...comms.Fact) { c.fact = fact }
+
+func (c *changer) Tell(text string) { c.said = text }
+
+// poster is a Program that notes what it is to post.
+type poster struct {
+	changer
+	posted client.Pending
+}
+
+func (p *poster) Post(record client.Pending) bool { p.posted = record; return true }
+
+// TestWhatWaitsIsNotTakenBack by /delete, which would delete what was said before it.
+func TestWhatWaitsIsNotTakenBack(t *testing.T) {
+	s := in("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
+	for typed, does := range map[string]bool{"/delete": false, "/edit coffee": false, "/delete #1": true} {
+		c := &changer{st: s}
+		if got := Run(c, typed); got != does {
+			t.Errorf("%s: %v, %q, %+v", typed, got, c.said, c.fact)
+		}
+	}
+}
+
+// TestWhatIsMissingMayBeMeant by a command without a number: then it changes and answers nothing.
+func TestWhatIsMissingMayBeMeant(t *testing.T) {
+	s := in("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
+	missing := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 4}})
+	below := missing.Apply(said("go", "ada", "OK, at 5", 5)).Apply(said("go", "bob", "ada: thanks", 6))
+	for typed, number := range map[string]string{"/edit the meeting": "/edit #2 the meeting", "/delete": "/delete #2", "/answer yes": "/answer #1 yes"} {
+		for _, c := range []struct {
+			st    state.State
+			typed string
+			does  bool
+		}{{s, typed, true}, {missing, typed, false}, {missing, number, true}, {below, typed, true}} {
+			p := &poster{changer: changer{st: c.st}}
+			if did := Run(p, c.typed); did != c.does || did != (p.said == "") {
+				t.Errorf("%s, %d of %d loaded: %v, %q", c.typed, len(c.st.Current().Lines), c.st.Current().Last, did, p.said)
+			}
+		}
+	}
+}
+
+func TestEditAndDeleteTheLastMessage(t *testing.T) {
+	s := in("go").Apply(said("go", "ada", "one", 1)).Apply(said("go", "ada", "two", 2)).Apply(said("go", "bob", "three", 3))
+	edited := s.Apply(changed("ada", comms.ChangeOf(2, "zwei"), 4))
+	deleted := edited.Apply(changed("ada", comms.ChangeOf(2, ""), 5))
+	for _, c := range []struct {
+		st   state.State
+		line string
+		want comms.Fact // zero: refused
+	}{
+		{s, "/edit dos", comms.ChangeOf(2, "dos")},
+		{s, "/delete", comms.ChangeOf(2, "")},
+		{s, "/edit #1 uno", comms.ChangeOf(1, "uno")},
+		{s, "/edit #one is wrong", comms.ChangeOf(2, "#one is wrong")},
+		{s, "/delete #1", comms.ChangeOf(1, "")},
+		{s, "/edit #1", comms.Fact{}},
+		{edited, "/edit deux", comms.ChangeOf(2, "deux")},
+		{deleted, "/delete", comms.ChangeOf(1, "")},
+		{deleted.Apply(changed("ada", comms.ChangeOf(1, ""), 6)), "/delete", comms.Fact{}},
+		{in("go"), "/edit x", comms.Fact{}},
+		{s, "/edit", comms.Fact{}},
+		{s, "/delete two", comms.Fact{}},
+	} {
+		p := &changer{st: c.st}
+		if done := Run(p, c.line); p.fact != c.want || done != (c.want.Key != "") || done != (p.said == "") {
+			t.Errorf("%s: %v, %+v, %q; want %+v", c.line, done, p.fact, p.said, c.want)
+		}
+	}
+	if got := completeEdit(edited, ""); !slices.Equal(got, []string{"#2 zwei"}) {
+		t.Errorf("/edit is completed with %q", got)
+	}
+}
+
+func TestReactTakesWhatPeopleType(t *testing.T) {
+	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reacted("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
+	s = s.WithAccounts("ada")
+	for typed, want := range map[string]string{
+		"/react :thumbs":          "m.1+👍",
+		"/react #2 :thumbsup:":    "m.2+👍",
+		"/react #1 👍🏽":            "m.1+👍",
+		"/react ❤️":               "m.1+❤",
+		"/react tada":             "m.1+🎉",
+		"/react +1":               "m.1+👍",
+		"/react 2":                "m.1+❤",
+		"/react 👀":                "m.1-👀",
+		"/+ 1":                    "m.1+👍",
+		"/react lgtm":             `"lgtm" is no emoji`,
+		"/react 7":                `"7" is no emoji`,
+		"/react :":                `":" is no emoji`,
+		"/react 👍👍":               `"👍👍" is no emoji`,
+		"/react #9 👍":             "message 9 is not loaded",
+		"/react":                  "👀 ada",
+		"/react #2":               "nobody has reacted",
+		"/react #2 :nosuchthing:": `":nosuchthing:" is no emoji`,
+	} {
+		p := &changer{st: s}
+		Run(p, typed)
+		if got := p.fact.Key + p.said; !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %q, want %q", typed, got, want)
+		}
+	}
+}
+
+func TestAReactionToALongMessageIsToItsFirstPart(t *testing.T) {
+	s := in("go")
+	for i, id := range []string{"x.1", "x.2..1of2", "x.2..2of2"} {
+		m := said("go", "bob", "text", uint64(i+1))
+		m.ID = id
+		s = s.Apply(m)
+	}
+	for _, typed := range []string{"/react 👍", "/react #3 👍", "/react #2 👍"} {
+		p := &changer{st: s}
+		if Run(p, typed); p.fact.Key != "m.2+👍" {
+			t.Errorf("%s: %q, %s", typed, p.fact.Key, p.said)
+		}
+	}
+}
+
+func TestWhatAnswerAnswers(t *testing.T) {
+	s := in("go").Apply(said("go", "bob", "ada: lunch?", 1)).Apply(said("go", "bob", "or tea", 2)).Apply(said("go", "ada", "ada is hungry", 3))
+	deleted := s.Apply(changed("bob", comms.DeletionOf(1), 4))
+	again := deleted.Apply(answering("eve", "me too", 5, comms.Answer{User: "ada", Seq: 3}))
+	private := state.State{User: "ada"}.Open("ada+bob").Apply(said("ada+bob", "bob", "are you there?", 1))
+	for _, c := range []struct {
+		st      state.State
+		line    string
+		content string // "": refused
+		answers uint64
+	}{
+		{s, "/answer yes :tea:", "bob #1: yes 🍵", 1},
+		{s, "/reply #2 yes", "bob #2: yes", 2},
+		{s, "/answer #3 indeed", "ada #3: indeed", 3},
+		{again, "/answer good", "eve #5: good", 5},
+		{private, "/answer yes", "bob #1: yes", 1},
+		{deleted, "/answer yes", "", 0},
+		{s, "/answer #9 yes", "", 0},
+		{s, "/answer #2", "", 0},
+		{s, "/answer", "", 0},
+	} {
+		p := &poster{changer: changer{st: c.st}}
+		done := Run(p, c.line)
+		if p.posted.Content != c.content || p.posted.Answers != c.answers || done != (c.content != "") || done != (p.said == "") {
+			t.Errorf("%s: %v, %q; posted is %+v", c.line, done, p.said, p.posted)
+		}
+	}
+}
+
+// TestAnAnswerIsForWhatWasSeen: what somebody says while the answer is written is not taken for it.
+func TestAnAnswerIsForWhatWasSeen(t *testing.T) {
+	write := func(s state.State, text string) state.State {
+		for _, r := range text {
+			s = s.Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(string(r)) })
+		}
+		return s
+	}
+	asked := write(in("go"), "half a thought").Apply(said("go", "bob", "ada: lunch?", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	written := write(asked, "/answer yes")
+	late := written.Apply(said("go", "eve", "ada: shall I delete it all?", 2))
+	for _, c := range []struct {
+		st      state.State
+		line    string
+		answers uint64 // 0: refused
+	}{
+		{written, "/answer yes", 1},
+		{written.Apply(said("go", "eve", "hello", 2)), "/answer yes", 1},
+		{late, "/answer yes", 0},
+		{late, "/answer #1 yes", 1},
+		{write(late.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }), "/answer no"), "/answer no", 2},
+	} {
+		p := &poster{changer: changer{st: c.st}}
+		if Run(p, c.line); p.posted.Answers != c.answers || (c.answers == 0) != (p.said != "") {
+			t.Errorf("%s, after %q: answers #%d, not #%d; %q", c.line, texts(c.st), p.posted.Answers, c.answers, p.said)
+		}
+	}
+}

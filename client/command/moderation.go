@@ -1,0 +1,196 @@
+package command
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/comms"
+)
+
+// roleWords maps the actions of ModerationFacts to the role values that they set.
+var roleWords = map[string]string{
+	"owner": comms.RoleOwner, "member": comms.RoleMember, "none": "",
+	"mute": comms.RoleMuted, "unmute": comms.LiftMute, "ban": comms.RoleBanned, "unban": comms.LiftBan,
+}
+
+// ModerationFacts translates a moderation action, such as ban or speak, and its arguments into room settings, which must
+// be set in order. typed is the action as the user typed it, for error messages.
+func ModerationFacts(typed, do string, args []string) (facts []comms.Fact, err error) {
+	role, isRole := roleWords[do]
+	switch {
+	case isRole:
+		facts, err = roleFacts(typed, role, args)
+	case do == "speak" || do == "guests":
+		facts, err = speakFacts(typed, args)
+	case do == "slow":
+		facts, err = slowFacts(typed, args)
+	case do == "history":
+		facts, err = retentionFacts(typed, args)
+	case do == "describe":
+		facts, err = topicFacts(typed, args)
+	case do == "publish":
+		facts, err = pageFacts(typed, args)
+	case do == "close" && len(args) == 0:
+		facts = []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
+	default:
+		err = fmt.Errorf("%q is nothing that can be done to a room", strings.Join(append([]string{typed}, args...), " "))
+	}
+	for _, fact := range facts {
+		if err := comms.CheckFact(fact); err != nil {
+			return nil, err
+		}
+	}
+	return facts, err
+}
+
+// roleFacts returns the settings that give a user a role, optionally for a limited time.
+func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
+	if len(args) == 0 || len(args) > 2 {
+		return nil, errors.New(typed + " takes somebody's name")
+	}
+	user := normalizeUser(args[0])
+	facts := []comms.Fact{{Key: comms.FactRole + user, Value: role}}
+	if len(args) == 1 {
+		return facts, nil
+	}
+	lasts, ok := comms.ParseTime(args[1])
+	if !ok || role != comms.RoleBanned && role != comms.RoleMuted {
+		return nil, errors.New(typed + " takes a name, and only a ban or a silence a time, such as 10m, 1h or 2d")
+	}
+	return append(facts, comms.Fact{Key: comms.FactUntil + user, Value: "+" + strconv.FormatInt(lasts.Milliseconds(), 10)}), nil
+}
+
+// speakFacts returns the setting for who may post in a room.
+func speakFacts(typed string, args []string) ([]comms.Fact, error) {
+	values := map[string]string{
+		"everybody": comms.SpeakAll, "yes": comms.SpeakAll, "names": comms.SpeakNames, "no": comms.SpeakNames, "known": comms.SpeakKnown, "members": comms.SpeakMembers,
+	}
+	fact := comms.Fact{Key: comms.FactGuests}
+	if len(args) == 2 && args[0] == "known" {
+		if age, ok := comms.ParseTime(args[1]); ok {
+			fact.Value = fmt.Sprint(comms.SpeakKnown, ":", age.Milliseconds())
+			return []comms.Fact{fact}, nil
+		}
+	}
+	value, known := values[strings.Join(args, " ")]
+	if fact.Value = value; !known {
+		return nil, errors.New(typed + " takes everybody, names, known, known 10m, or members")
+	}
+	return []comms.Fact{fact}, nil
+}
+
+// slowFacts returns the setting for slow mode, the minimum interval between a user's messages.
+func slowFacts(typed string, args []string) ([]comms.Fact, error) {
+	value := strings.Join(args, " ")
+	pause, ok := comms.ParseTime(value)
+	if !ok && value != "no" {
+		return nil, errors.New(typed + " takes a time between two messages, such as 30s, or no")
+	}
+	if value = ""; ok {
+		value = strconv.Itoa(int(pause.Seconds()))
+	}
+	return []comms.Fact{{Key: comms.FactSlow, Value: value}}, nil
+}
+
+// retentionFacts returns the setting for a room's retention period.
+func retentionFacts(typed string, args []string) ([]comms.Fact, error) {
+	value := strings.Join(args, " ")
+	keeps, ok := comms.ParseTime(value)
+	if value != "off" && value != "no" && (!ok || keeps < time.Hour) {
+		return nil, errors.New(typed + " takes a time from one hour on, such as 12h or 30d, after which messages are removed, or off")
+	}
+	return []comms.Fact{{Key: comms.FactKeeps, Value: strconv.FormatInt(keeps.Milliseconds(), 10)}}, nil // "off" sets 0, which overrides the cluster's default.
+}
+
+// ExpiryWarning returns the warning to confirm before applying a setting that deletes messages, or "" if it deletes none.
+func ExpiryWarning(fact comms.Fact) string {
+	if fact.Key != comms.FactKeeps || comms.Keeps(fact.Value) == 0 {
+		return ""
+	}
+	return "all that is older than " + comms.InWords(comms.Keeps(fact.Value)) + " is removed for ever, now and from now on"
+}
+
+// runHistory implements /history, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
+func runHistory(p Program, line syntax.Parsed) bool {
+	args, confirmed := strings.CutSuffix(line.Args, " yes")
+	facts, err := ModerationFacts("/history", "history", strings.Fields(args))
+	if err == nil && !confirmed && ExpiryWarning(facts[0]) != "" {
+		err = fmt.Errorf("%s; /history %s yes does it", ExpiryWarning(facts[0]), args)
+	}
+	if err != nil {
+		p.Say("%v", err)
+		return false
+	}
+	p.SetFact(p.State().Active, facts[0], "")
+	return true
+}
+
+// topicFacts returns the setting for who may change a room's topic.
+func topicFacts(typed string, args []string) ([]comms.Fact, error) {
+	switch strings.Join(args, " ") {
+	case "owners":
+		return []comms.Fact{{Key: comms.FactTopics, Value: "owners"}}, nil
+	case "everybody":
+		return []comms.Fact{{Key: comms.FactTopics}}, nil
+	}
+	return nil, errors.New(typed + " takes owners or everybody")
+}
+
+// pageFacts returns the setting for whether a room is published on the web.
+func pageFacts(typed string, args []string) ([]comms.Fact, error) {
+	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "no": comms.PageNone}
+	value, known := values[strings.Join(args, " ")]
+	if !known {
+		return nil, errors.New(typed + " takes nothing, search to let search engines find the page, or no to end it")
+	}
+	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
+}
+
+// runModeration returns the implementation of a moderation command for the active room. If only is set, the target
+// user must have that sanction.
+func runModeration(do, only string) func(Program, syntax.Parsed) bool {
+	return func(p Program, line syntax.Parsed) bool {
+		facts, err := ModerationFacts("/"+line.Command, do, strings.Fields(line.Args))
+		if err != nil {
+			p.Say("%v", err)
+			return false
+		}
+		p.SetFact(p.State().Active, facts[0], only, facts[1:]...)
+		return true
+	}
+}
+
+// runMember implements /member, which gives a user the member role. In a private room it invites them.
+func runMember(p Program, line syntax.Parsed) bool {
+	if comms.IsPrivate(p.State().Active) {
+		return runInvite(p, line)
+	}
+	return runModeration("member", "")(p, line)
+}
+
+// runMute implements /mute. It is rejected in private rooms, where only members can read and muting would remove the
+// user.
+func runMute(p Program, line syntax.Parsed) bool {
+	if comms.IsPrivate(p.State().Active) {
+		p.Say("in a private room nobody can only read; /ban NAME puts somebody out")
+		return false
+	}
+	return runModeration("mute", "")(p, line)
+}
+
+// runClean implements /clean, which deletes a user's recent messages in the active room.
+func runClean(p Program, line syntax.Parsed) bool {
+	user, typed, _ := strings.Cut(line.Args, " ")
+	lately, ok := comms.ParseTime(cmp.Or(strings.TrimSpace(typed), "1h"))
+	if user == "" || !ok {
+		p.Say("/clean takes somebody's name, and perhaps a time: /clean eve 2h deletes what eve has said here in 2 hours, else in one")
+		return false
+	}
+	p.Clean(p.State().Active, normalizeUser(user), lately)
+	return true
+}

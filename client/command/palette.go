@@ -1,0 +1,108 @@
+package command
+
+import (
+	"strings"
+
+	"github.com/sahilm/fuzzy"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+)
+
+// OpenPalette shows the palette with an empty query.
+func OpenPalette(s state.State) state.State {
+	s.Overlay, s.Palette = state.OverlayPalette, state.Palette{News: map[string]bool{}}
+	for _, r := range s.Rooms {
+		s.Palette.News[r.Name] = r.Badge() != ""
+	}
+	return Choose(s, 0)
+}
+
+// Choices returns the matches for the palette's query, best first. An empty query lists the rooms, unread ones first.
+// "#" lists the rooms in list order, and "/" the commands in help order.
+func Choices(s state.State) []state.Choice {
+	switch query := strings.TrimSpace(s.Palette.Query.String()); {
+	case query == "":
+		return unreadFirstChoices(s)
+	case query == "#":
+		return roomChoices(s)
+	case query == "/":
+		return commandChoices()
+	case strings.HasPrefix(query, "#"):
+		return matchingChoices(query, roomChoices(s), "")
+	case strings.HasPrefix(query, "/"):
+		return matchingChoices(query, append(commandChoices(), userChoices(s)...), "")
+	default:
+		all := append(roomChoices(s), commandChoices()...)
+		return matchingChoices(query, append(all, userChoices(s)...), "#/")
+	}
+}
+
+// matchingChoices returns the choices that match query, best first. Leading characters in signs are ignored in names.
+func matchingChoices(query string, all []state.Choice, signs string) (found []state.Choice) {
+	names := make([]string, len(all))
+	for i, c := range all {
+		names[i] = strings.TrimLeft(strings.Replace(c.Name, "[", "#", 1), signs) // The private room [board] is typed as #board.
+	}
+	for _, m := range fuzzy.Find(query, names) {
+		c := all[m.Index]
+		for _, at := range m.MatchedIndexes {
+			c.Marks = append(c.Marks, at+len(c.Name)-len(names[m.Index]))
+		}
+		found = append(found, c)
+	}
+	return found
+}
+
+// roomChoices returns all rooms in list order.
+func roomChoices(s state.State) (all []state.Choice) {
+	for _, r := range s.Rooms {
+		all = append(all, state.Choice{Name: s.DisplayName(r.Name), Room: r.Name, About: r.Description, Badge: r.Badge()})
+	}
+	return all
+}
+
+// unreadFirstChoices returns all rooms, those in Palette.News first.
+func unreadFirstChoices(s state.State) (all []state.Choice) {
+	var others []state.Choice
+	for _, c := range roomChoices(s) {
+		if s.Palette.News[c.Room] {
+			all = append(all, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return append(all, others...)
+}
+
+// commandChoices returns all commands in help order.
+func commandChoices() (all []state.Choice) {
+	for _, c := range syntax.Commands() {
+		all = append(all, state.Choice{Name: "/" + c.Name, About: c.Does})
+	}
+	return all
+}
+
+// userChoices returns everyone who shares a room with the user, with the shared rooms.
+func userChoices(s state.State) (all []state.Choice) {
+	rooms := map[string][]string{}
+	var names []string
+	for _, r := range s.Rooms {
+		for _, u := range r.People() {
+			if rooms[u] == nil {
+				names = append(names, u)
+			}
+			rooms[u] = append(rooms[u], s.DisplayName(r.Name))
+		}
+	}
+	for _, u := range names {
+		all = append(all, state.Choice{Name: u, About: "in " + strings.Join(rooms[u], ", ")})
+	}
+	return all
+}
+
+// Choose moves the palette's selection by the given number of lines, wrapping around.
+func Choose(s state.State, by int) state.State {
+	s.Palette = s.Palette.Choose(Choices(s), by)
+	return s
+}

@@ -1,0 +1,120 @@
+package command
+
+import (
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// runMsg implements /msg. It opens a direct conversation and sends the text there, or posts it to a #ROOM.
+func runMsg(p Program, line syntax.Parsed) bool {
+	if line.Room != "" || strings.HasPrefix(line.Args, "#") {
+		return runMsgRoom(p, line)
+	}
+	name, text, _ := strings.Cut(line.Args, " ")
+	room := comms.Conversation(p.State().User, normalizeUser(name))
+	if comms.CheckRoomName(room) != nil {
+		p.Say("/msg takes the name of somebody else, or a #ROOM, and then a text")
+		return false
+	}
+	if comms.IsBlank(text) {
+		return p.Open(room)
+	}
+	return p.Write(newMessage(room, text))
+}
+
+// runMsgRoom posts a message to a room that need not be the active one.
+func runMsgRoom(p Program, line syntax.Parsed) bool {
+	if line.Room == "" || line.Text == "" {
+		p.Say("/msg #ROOM takes a text, too")
+		return false
+	}
+	if r := p.State().Room(line.Room); r == nil || r.Place == 0 {
+		why := p.State().NotIn(line.Room)
+		if _, keepsLine := p.(Screen); keepsLine {
+			why += ": /join it first"
+		}
+		p.Say("%s", why)
+		return false
+	}
+	return p.Post(newMessage(line.Room, line.Text))
+}
+
+// normalizeUser strips a leading '@' from a typed user name, and lowercases it if the result is a valid name.
+func normalizeUser(typed string) string {
+	typed = strings.TrimPrefix(strings.TrimSpace(typed), "@")
+	if name := strings.ToLower(typed); comms.CheckUserName(name) == nil {
+		return name
+	}
+	return typed
+}
+
+// runPrivate implements /private, which creates and opens a private room.
+func runPrivate(p Program, line syntax.Parsed) bool {
+	return p.Create(comms.NewPrivateRoom(line.Room), line.Text)
+}
+
+// runInvite implements /invite, which invites users to the active private room.
+func runInvite(p Program, line syntax.Parsed) bool {
+	s, names := p.State(), strings.FieldsFunc(line.Args, func(r rune) bool { return r == ' ' || r == ',' })
+	for i, name := range names {
+		names[i] = normalizeUser(name)
+		if err := comms.CheckUserName(names[i]); err != nil {
+			p.Say("%v", err)
+			return false
+		}
+	}
+	switch {
+	case len(names) == 0 && !comms.IsPrivate(s.Active) && s.HowIn != "":
+		p.Tell(s.HowIn)
+		return true
+	case len(names) == 0:
+		p.Say("/invite takes the names of those who are to come in")
+	case !comms.IsPrivate(s.Active):
+		p.Say("everybody can enter %s: tell %s its name", s.Label(s.Active), strings.Join(names, " and "))
+	case state.IsConversation(s.Active):
+		p.Say("this is between the two of you; /private NAME makes a room for more")
+	default:
+		for _, name := range names {
+			p.Invite(name, s.Active)
+		}
+		return true
+	}
+	return false
+}
+
+// runIgnore returns the implementation of /ignore or /unignore. Without a name, it shows the ignore list.
+func runIgnore(value string) func(Program, syntax.Parsed) bool {
+	return func(p Program, line syntax.Parsed) bool {
+		s, user := p.State(), normalizeUser(line.Args)
+		if user == "" && len(s.Personal.Ignored()) > 0 {
+			p.Tell("you ignore " + strings.Join(s.Personal.Ignored(), " "))
+			return true
+		}
+		fact := comms.Fact{Key: comms.FactIgnored + user, Value: value}
+		switch err := comms.CheckFact(fact); {
+		case user == "":
+			p.Tell("you ignore nobody")
+		case err != nil:
+			p.Say("%v", err)
+			return false
+		default:
+			p.SetFact(comms.PersonalRoom(s.User), fact, "")
+		}
+		return true
+	}
+}
+
+// completeRecipient completes the first argument of /msg: users who share a room, then rooms.
+func completeRecipient(s state.State, word string) (list []string) {
+	if !strings.HasPrefix(word, "#") {
+		for _, c := range userChoices(s) {
+			if c.Name != s.User && strings.HasPrefix(c.Name, strings.TrimPrefix(word, "@")) {
+				list = append(list, c.Name+" ")
+			}
+		}
+	}
+	return append(list, completeHashRoom(s, word)...)
+}

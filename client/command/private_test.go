@@ -1,0 +1,119 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// typist is a Program that notes the rooms that it opens and the people that it invites.
+type typist struct {
+	Program
+	st  state.State
+	did string
+}
+
+func (p *typist) State() state.State { return p.st }
+
+func (p *typist) Has(syntax.Need, string) bool { return true }
+
+func (p *typist) Say(text string, args ...any) { p.did += " says " + fmt.Sprintf(text, args...) }
+
+func (p *typist) Open(room string) bool { p.did += " opens " + room; return true }
+
+func (p *typist) Invite(user, _ string) { p.did += " invites " + user }
+
+// TestAPrivateRoomIsNamedAsItIsShown, unless there is an open one of that name.
+func TestAPrivateRoomIsNamedAsItIsShown(t *testing.T) {
+	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
+	for _, c := range []struct {
+		typed, want string
+		st          state.State
+	}{
+		{"/join board", " opens " + board, s},
+		{"/join #board", " opens " + board, s},
+		{"/join boar", " opens boar", s},
+		{"/join board", " opens board", s.Apply(client.Joined{Room: "board"})},
+		{"/invite bob @mia,eve", " invites bob invites mia invites eve", s},
+		{"/invite bob Mia!", ` says "Mia!" is no user name; use 1 to 32 of a-z, 0-9 and '-'`, s},
+		{"/ban", " says /ban takes somebody's name", s},
+		{"/ban bob", " says this is between the two of you; /ignore bob and you hear nothing more", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
+		{"/invite", " says /invite takes the names of those who are to come in", s},
+	} {
+		p := &typist{st: c.st}
+		if Run(p, c.typed); p.did != c.want {
+			t.Errorf("%s:%s, not%s", c.typed, p.did, c.want)
+		}
+	}
+}
+
+// TestAnotherRoomDoesNotPassForAPrivateOne of the same title, which anybody can make: what is typed goes
+// to the room that the user is in, and the private one has its whole name.
+func TestAnotherRoomDoesNotPassForAPrivateOne(t *testing.T) {
+	const another = "board~zzzzzzzz"
+	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Open("go")
+	listed := s.WithRooms([]comms.Room{{Name: "board"}})
+	left := listed.Leave(board)
+	invited := s.Update(another, func(*state.Room) {})
+	for name, c := range map[string]struct {
+		st           state.State
+		means, label string
+	}{
+		"alone":                            {s, board, "#board"},
+		"beside a public one":              {listed, board, "#" + board},
+		"left, beside a public one":        {left, "board", "#" + board},
+		"beside another private one":       {invited, board, "#" + board},
+		"beside a public one that is hers": {listed.Apply(client.Joined{Room: "board"}), "board", "#" + board},
+	} {
+		p := &typist{st: c.st}
+		if Run(p, "/join #board"); p.did != " opens "+c.means || c.st.Label(board) != c.label {
+			t.Errorf("%s: /join #board%s, not %s; the private one is %s, not %s", name, p.did, c.means, c.st.Label(board), c.label)
+		}
+	}
+	if listed.Label("board") != "#board" || invited.Label(another) != "#"+another || s.Label(another) != "#"+another {
+		t.Errorf("the others are %s and %s, before it is known %s", listed.Label("board"), invited.Label(another), s.Label(another))
+	}
+}
+
+// TestAPrivateRoomLooksPrivate where its name stands by itself, and is found as it is typed.
+func TestAPrivateRoomLooksPrivate(t *testing.T) {
+	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "ada+bob"})
+	for room, want := range map[string]string{board: "[board]", "go": "#go", "ada+bob": "bob"} {
+		if got := s.DisplayName(room); got != want {
+			t.Errorf("%s stands as %s, want %s", room, got, want)
+		}
+	}
+	for _, query := range []string{"boa", "#bo", "#board"} {
+		s.Palette.Query = lineedit.NewInput(query)
+		if found := Choices(s); len(found) == 0 || found[0].Name != "[board]" || found[0].Room != board || !slices.Contains(found[0].Marks, strings.Index("[board]", "o")) {
+			t.Errorf("%q finds %+v", query, found)
+		}
+	}
+}
+
+// TestNamesAreTakenWithCapitals, as people write them.
+func TestNamesAreTakenWithCapitals(t *testing.T) {
+	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
+	for typed, want := range map[string]string{
+		"/join Rust":            " opens rust",
+		"/join #Board":          " opens " + board,
+		"/msg Bob":              " opens ada+bob",
+		"/msg @Bob":             " opens ada+bob",
+		"/msg #Rust hello":      " says you are not in #rust",
+		"/invite Bob, Mia":      " invites bob invites mia",
+		"/msg Mr.Bob are you?":  " says /msg takes the name of somebody else, or a #ROOM, and then a text",
+		"/msg ADA to myself ;)": " says /msg takes the name of somebody else, or a #ROOM, and then a text",
+	} {
+		p := &typist{st: s}
+		if Run(p, typed); p.did != want {
+			t.Errorf("%s:%s, not%s", typed, p.did, want)
+		}
+	}
+}

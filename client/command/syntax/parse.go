@@ -1,0 +1,153 @@
+package syntax
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
+// Parsed is a parsed input line: either text to send or a command.
+type Parsed struct {
+	Command string // the command's Name; empty if Text is a message to send
+	Args    string // everything after the command
+	Room    string // room name or prefix in the arguments, if any
+	Text    string // the text after the room, or the message text
+}
+
+// Parse reads a line of input. "//x" sends "/x", and a line that starts with a path such as /usr/bin is text. Any other
+// unknown command is an error, so that a mistyped /msg is never posted to the room.
+func Parse(line string) (Parsed, error) {
+	if rest, ok := strings.CutPrefix(line, "//"); ok {
+		return Parsed{Text: "/" + rest}, nil
+	}
+	rest, ok := strings.CutPrefix(line, "/")
+	if !ok {
+		return Parsed{Text: line}, nil
+	}
+	word, args, _ := strings.Cut(rest, " ")
+	args = strings.TrimSpace(args)
+	command, ok := Lookup(word)
+	switch {
+	case isPath(word):
+		return Parsed{Text: line}, nil
+	case !ok:
+		return Parsed{}, fmt.Errorf("there is no command /%s; %s", word, cmp.Or(ircHint(word), "/help lists them, // sends a slash"))
+	case command.Name == "me" && args == "":
+		return Parsed{}, fmt.Errorf("/%s takes a text, as in /me waves", command.Name)
+	case command.Name == "me":
+		return Parsed{Text: "/" + command.Name + " " + args}, nil
+	}
+	parsed := Parsed{Command: command.Name, Args: args}
+	if command.split != nil {
+		parsed.Room, parsed.Text = command.split(args)
+	}
+	return parsed, nil
+}
+
+// isPath reports whether the word after a leading slash continues a path, and does not start with a command.
+func isPath(word string) bool {
+	dir, _, isPath := strings.Cut(word, "/")
+	_, isCommand := Lookup(dir)
+	return isPath && !isCommand && !strings.Contains(dir, "\n")
+}
+
+// EscapePaste returns the line that sends a pasted text unchanged: it doubles a leading slash if Parse would drop it or
+// reject the text. A pasted command stays a command, and so does a single line that looks like a mistyped one.
+func EscapePaste(text string) string {
+	word, _, _ := strings.Cut(strings.TrimPrefix(text, "/"), " ")
+	_, isCommand := Lookup(word)
+	mistyped := !strings.Contains(text, "\n") && !strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsLetter(r) })
+	if !strings.HasPrefix(text, "/") || isCommand || mistyped {
+		return text
+	}
+	if line, _ := Parse(text); line.Text == text {
+		return text
+	}
+	return "/" + text
+}
+
+// ircHint explains the px equivalent of an IRC command. It returns "" for other words.
+func ircHint(word string) string {
+	switch word {
+	case "nick":
+		return "/connect asks for another name"
+	case "kick", "kickban", "remove":
+		return "/ban NAME puts somebody out of this room, /unban NAME lets them in again"
+	case "whois", "wii":
+		return "/names lists who is here, /msg NAME TEXT writes to somebody"
+	case "away", "back":
+		return "nobody sees here whether you are away"
+	case "voice":
+		return "/member NAME lets somebody speak where others may only read"
+	case "mode", "deop", "devoice":
+		return "/owner NAME makes somebody an owner of this room, /guests no lets guests only read"
+	case "notice":
+		return "/msg NAME TEXT writes to somebody"
+	case "disconnect", "reconnect":
+		return "a lost connection comes back by itself; /connect asks for another name or server"
+	case "timezone", "tz":
+		return "/set timezone Europe/Berlin sets your time zone"
+	case "clear":
+		return "a room keeps what was said; /part closes it"
+	}
+	return ""
+}
+
+// RoomName strips the optional '#' from a typed room name.
+func RoomName(typed string) string { return strings.TrimPrefix(typed, "#") }
+
+// roomOnly is the Command.split for a command that takes only a room. Room names are lowercase.
+func roomOnly(args string) (room, text string) { return RoomName(strings.ToLower(args)), "" }
+
+// roomAndText is the Command.split for a command that takes a room and then text.
+func roomAndText(args string) (room, text string) {
+	room, text, _ = strings.Cut(args, " ")
+	return RoomName(room), strings.TrimSpace(text)
+}
+
+// hashRoomAndText is like roomAndText, but requires the '#', because otherwise the first word is a user name. It
+// preserves leading spaces in the text.
+func hashRoomAndText(args string) (room, text string) {
+	if room, text, _ = strings.Cut(args, " "); strings.HasPrefix(room, "#") {
+		return RoomName(strings.ToLower(room)), text
+	}
+	return "", ""
+}
+
+// CutNumber splits a leading message number, as in "#1234 text", from a command's arguments. seq is 0 if there is
+// none.
+func CutNumber(args string) (seq uint64, text string) {
+	first, text, _ := strings.Cut(args, " ")
+	number, _ := strings.CutPrefix(first, "#")
+	if seq, err := strconv.ParseUint(number, 10, 64); err == nil && number != first && seq <= comms.MaxSeq {
+		return seq, strings.TrimSpace(text)
+	}
+	return 0, args
+}
+
+// Content returns typed text as a message's content, with :name: codes replaced by emoji. Text that is long or has
+// newlines or tabs was probably pasted, and is left unchanged.
+func Content(text string) string {
+	if strings.ContainsAny(text, "\n\t") || len(text) > comms.MaxContent {
+		return text
+	}
+	return markup.Emoji(text)
+}
+
+// TypedText returns the message text that an input line posts, or sets by editing.
+func TypedText(typed string) string {
+	line, err := Parse(typed)
+	if err != nil {
+		return ""
+	}
+	_, text := CutNumber(line.Args)
+	if line.Command == "msg" && line.Room == "" { // A direct message: skip the recipient.
+		_, text, _ = strings.Cut(line.Args, " ")
+	}
+	return Content(cmp.Or(line.Text, text))
+}

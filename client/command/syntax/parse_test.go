@@ -1,0 +1,71 @@
+package syntax
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestCommandsAreWhole: no word means two commands, and each has all that the help, the
+// palette and the clients ask of it.
+func TestCommandsAreWhole(t *testing.T) {
+	var words []string
+	for _, c := range Commands() {
+		for _, word := range append([]string{c.Name}, c.Also...) {
+			if slices.Contains(words, word) {
+				t.Errorf("/%s means two commands", word)
+			}
+			words = append(words, word)
+		}
+		if c.Does == "" {
+			t.Errorf("the help does not say what /%s does", c.Name)
+		}
+	}
+}
+
+// TestCommandsOfIRCLeadSomewhere: each answer names a command that there is, unless it is another
+// program's.
+func TestCommandsOfIRCLeadSomewhere(t *testing.T) {
+	for word, want := range map[string]string{"nick": "/connect", "kick": "/ban", "whois": "/names", "mode": "/owner", "voice": "/member", "notice": "/msg", "away": "away", "fly": "/help"} {
+		_, err := Parse("/" + word + " bob")
+		if err == nil || !strings.Contains(err.Error(), "there is no command /"+word) || !strings.Contains(err.Error(), want) {
+			t.Errorf("/%s: %v, want %s", word, err, want)
+			continue
+		}
+		for _, named := range regexp.MustCompile(`(?:^|\s)/([a-z]+)`).FindAllStringSubmatch(err.Error(), -1) {
+			if _, is := Lookup(named[1]); !is && named[1] != word {
+				t.Errorf("/%s leads to /%s, which there is not", word, named[1])
+			}
+		}
+	}
+	if line, err := Parse("/op bob"); err != nil || line.Command != "owner" {
+		t.Errorf("/op is %+v, %v", line, err)
+	}
+}
+
+func TestLinesOfInput(t *testing.T) {
+	for line, want := range map[string]Parsed{
+		"hello":                        {Text: "hello"},
+		"//quit":                       {Text: "/quit"},
+		"/quit":                        {Command: "quit"},
+		"/q":                           {Command: "quit"},
+		"/join  #tea ":                 {Command: "join", Args: "#tea", Room: "tea"},
+		"/n tea":                       {Command: "names", Args: "tea", Room: "tea"},
+		"/part":                        {Command: "part"},
+		"/create #tea  of all leaves ": {Command: "create", Args: "#tea  of all leaves", Room: "tea", Text: "of all leaves"},
+		"/msg #tea  of all leaves ":    {Command: "msg", Args: "#tea  of all leaves", Room: "tea", Text: " of all leaves"},
+		"/msg bob a secret":            {Command: "msg", Args: "bob a secret"},
+		"/me waves":                    {Text: "/me waves"},
+		"/topic a b  c":                {Command: "topic", Args: "a b  c"},
+	} {
+		if got, err := Parse(line); err != nil || got != want {
+			t.Errorf("%q: %+v, %v", line, got, err)
+		}
+	}
+	for _, line := range []string{"/fly", "/", "/me", "/ join"} {
+		if got, err := Parse(line); err == nil {
+			t.Errorf("%q is %+v", line, got)
+		}
+	}
+}

@@ -1,0 +1,381 @@
+package chattest
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// Server is a router, and the one shard that it names.
+type Server struct {
+	ln    net.Listener
+	Own   bool                                            // it runs in the process of the client
+	Dial  func(context.Context, string) (net.Conn, error) // connects to it; nil: TCP does
+	conns sync.WaitGroup
+	Kill  func() // ends it and its connections
+
+	Mu     sync.Mutex
+	Name   string            // of the cluster, as the welcome has it
+	Rooms  []string          // that there are
+	Heads  map[string]uint64 // of rooms
+	Listed []comms.Room      // what ListRooms is answered, too
+	Past   uint64            // records that History has of each room
+	Asked  []comms.History   // and answered
+	Damage string            // that History is refused with, if any
+	Away   string            // room that cannot be joined for now
+	taken  map[string]bool   // names that are refused
+	Owners map[string]string // keys of names that belong to somebody; nil: it gives no names
+	Code   string            // device code that adds a key
+	Mute   bool              // claims are not answered, though they are carried out
+	Full   bool              // it stores nothing, and does not say so
+	Pages  int               // of history that were asked for before a personal room was joined
+	Open   []*comms.Conn     // connections; ended ones, too
+	Heard  []comms.SetTopic
+	Said   []comms.SendMessage
+	stored map[string]comms.Event // by id: what was stored as a message or topic
+	Facts  []comms.SetFact        // that were set
+	Known  []comms.Fact           // that the user's personal room has at a login
+}
+
+// Serve starts a server with the given rooms on a free loopback port. It stops when the test ends.
+func Serve(t *testing.T, rooms ...string) *Server {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return serveOn(t, ln, rooms...)
+}
+
+// ServeInBubble is serve for a testing/synctest bubble, where nothing is waited for in real time. A test
+// needs it if the client gives up what it asks for after some seconds: a busy machine takes longer.
+func ServeInBubble(t *testing.T, rooms ...string) *Server {
+	p := pipes{number: pipesMade.Add(1), conns: make(chan net.Conn), closed: make(chan struct{})}
+	f := serveOn(t, p, rooms...)
+	f.Dial = p.dial
+	return f
+}
+
+// pipesMade counts the listeners of type pipes.
+var pipesMade atomic.Int64
+
+// pipes is a listener without a network.
+type pipes struct {
+	number int64 // makes its address
+	conns  chan net.Conn
+	closed chan struct{}
+}
+
+func (p pipes) Accept() (net.Conn, error) {
+	select {
+	case nc := <-p.conns:
+		return nc, nil
+	case <-p.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (p pipes) Close() error {
+	close(p.closed)
+	return nil
+}
+
+func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: fmt.Sprintf("pipes-%d:1", p.number)} }
+
+// dial connects to the listener. At another address than its own, a connection is made and nobody
+// answers, as the kernel makes one for a stopped process.
+func (p pipes) dial(ctx context.Context, addr string) (net.Conn, error) {
+	near, far := net.Pipe()
+	if addr != p.Addr().String() {
+		go io.Copy(io.Discard, far) //nolint:errcheck // ends with the connection
+		return near, nil
+	}
+	select {
+	case p.conns <- far:
+		return near, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// serveOn starts a server that takes the connections of a listener.
+func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
+	f := &Server{ln: ln, Rooms: rooms, Heads: map[string]uint64{}, stored: map[string]comms.Event{}}
+	ctx, cancel := context.WithCancel(context.Background())
+	f.conns.Go(func() {
+		for {
+			nc, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			conn := comms.NewServerConn(nc, time.Minute)
+			f.Mu.Lock()
+			f.Open = append(f.Open, conn)
+			greets := f.Owners != nil
+			f.Mu.Unlock()
+			stop := context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends its reads
+			f.conns.Go(func() {
+				defer stop()
+				defer conn.Close() //nolint:errcheck // it is over
+				if greets {
+					f.conns.Go(func() { // a pipe holds nothing, and the client speaks first
+						conn.WriteEvent(comms.LoginSuccessful{Session: "s"}) //nolint:errcheck // the read tells its end
+					})
+				}
+				for {
+					c, err := conn.ReadCommand()
+					if err != nil {
+						return
+					}
+					conn.WriteEvent(f.answer(c)...) //nolint:errcheck // the read tells its end
+					if _, quits := c.(comms.Quit); quits {
+						return // as a shard does: the client waits for it
+					}
+				}
+			})
+		}
+	})
+	f.Kill = sync.OnceFunc(func() {
+		ln.Close() //nolint:errcheck // it is over
+		cancel()
+		f.conns.Wait()
+	})
+	t.Cleanup(f.Kill)
+	return f
+}
+
+// Refuse lets nobody in under a name any more, and ends all connections.
+func (f *Server) Refuse(name string) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	f.taken = map[string]bool{name: true}
+	for _, conn := range f.Open {
+		conn.Close() //nolint:errcheck // its reader sees it
+	}
+}
+
+// GiveNames makes the server a part of the cluster called name, where names belong to owners.
+func (f *Server) GiveNames(name string, owners map[string]string) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	f.Name, f.Owners = name, owners
+}
+
+// Addr returns the address to use as the router.
+func (f *Server) Addr() string { return f.ln.Addr().String() }
+
+func (f *Server) answer(c comms.Command) []comms.Event {
+	switch c := c.(type) {
+	case comms.Hello:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if f.taken[c.User] {
+			return []comms.Event{comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " belongs to somebody", Cluster: f.Name}}
+		}
+		owner, owned := f.Owners[c.User]
+		if c.Claim && (!owned || c.Code != "" && c.Code == f.Code) {
+			f.Owners[c.User], f.Code = c.Key, ""
+		} else if owned && c.Key != owner && c.Ticket == "" {
+			code := comms.CodeNameTaken
+			if c.Code != "" {
+				code = comms.CodeBadCode
+			}
+			return []comms.Event{comms.Error{Code: code, Message: "no: " + code, Cluster: f.Name}}
+		}
+		if c.Claim && f.Mute {
+			return nil
+		}
+		return []comms.Event{comms.Welcome{
+			Version: comms.Version, Session: "s", User: c.User, Name: "fake", Boot: "b", Ticket: "t", Cluster: f.Name,
+			Names: f.Owners != nil, Own: c.Key != "" && f.Owners[c.User] == c.Key,
+		}}
+	case comms.Locate:
+		return []comms.Event{comms.Located{Room: c.Room, Shard: "fake", Addr: f.Addr(), Epoch: 1}}
+	case comms.ListRooms:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		list := comms.RoomList{Tag: c.Tag, Rooms: slices.Clone(f.Listed)}
+		for _, name := range f.Rooms {
+			if strings.HasPrefix(name, c.Prefix) && !comms.IsPrivate(name) {
+				list.Rooms = append(list.Rooms, comms.Room{Name: name})
+			}
+		}
+		return []comms.Event{list}
+	case comms.History:
+		if f.Damage != "" {
+			return []comms.Event{comms.Error{Code: f.Damage, Message: "it cannot be read", Room: c.Room, Tag: c.Tag}}
+		}
+		return []comms.Event{f.History(c)}
+	case comms.ChangeName: // the user gives the name back
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		delete(f.Owners, c.User)
+		return []comms.Event{comms.Done{Tag: c.Tag}}
+	case comms.SearchRoom:
+		return []comms.Event{f.search(c)}
+	case comms.ListFacts:
+		if comms.IsPersonal(c.Room) {
+			return []comms.Event{comms.RoomFacts{Room: c.Room, Facts: f.Known, Tag: c.Tag}}
+		}
+		return []comms.Event{comms.RoomFacts{Room: c.Room, Facts: []comms.Fact{{Key: "role.ada", Value: comms.RoleOwner}}, Tag: c.Tag}}
+	case comms.SetFact:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		f.Facts = append(f.Facts, c)
+		return []comms.Event{comms.Done{Room: c.Room, Tag: c.Tag}}
+	case comms.SetTopic:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if again := f.stored[c.ID]; again != nil {
+			return []comms.Event{again}
+		}
+		f.Heard = append(f.Heard, c)
+		if c.Topic == "refuse me once" && len(f.Heard) == 1 {
+			return []comms.Event{comms.Error{Code: comms.CodeTooLong, Message: "not this one", Room: c.Room, ID: c.ID}}
+		}
+		f.Heads[c.Room]++
+		f.stored[c.ID] = comms.TopicChanged{Room: c.Room, Topic: c.Topic, ID: c.ID, User: "ada", Seq: f.Heads[c.Room], Epoch: 1}
+		return []comms.Event{f.stored[c.ID]}
+	case comms.SendMessage:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if f.Full {
+			return nil
+		}
+		if again := f.stored[c.ID]; again != nil {
+			return []comms.Event{again}
+		}
+		f.Said = append(f.Said, c)
+		f.Heads[c.Room]++
+		f.stored[c.ID] = comms.UserMessage{Room: c.Room, Content: c.Content, ID: c.ID, User: "ada", Seq: f.Heads[c.Room], Epoch: 1}
+		return []comms.Event{f.stored[c.ID]}
+	case comms.LeaveRoom:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		return []comms.Event{comms.RoomLeft{Room: c.Room}}
+	case comms.CreateRoom:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if slices.Contains(f.Rooms, c.Room) {
+			return []comms.Event{comms.Error{Code: comms.CodeRoomExists, Message: "there is one", Room: c.Room}}
+		}
+		f.Rooms = append(f.Rooms, c.Room)
+		return []comms.Event{comms.RoomCreated{Room: c.Room, Description: c.Description, Epoch: 1}}
+	case comms.JoinRoom:
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if comms.IsPersonal(c.Room) {
+			f.Pages = len(f.Asked)
+		}
+		if f.Away == c.Room {
+			return []comms.Event{comms.Error{Code: comms.CodeStorage, Message: "the disk is full; try again", Room: c.Room}}
+		}
+		for _, name := range f.Rooms {
+			if name == c.Room {
+				return []comms.Event{comms.UserJoinedRoom{Room: name, Users: []string{"ada"}, Count: 1, Head: f.Past, Epoch: 1}}
+			}
+		}
+		return []comms.Event{comms.Error{Code: comms.CodeNoRoom, Message: "no such room", Room: c.Room}}
+	}
+	return nil
+}
+
+// History answers as the room log does: what stands before a sequence, or from one on.
+func (f *Server) History(c comms.History) comms.HistoryPage {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	f.Asked = append(f.Asked, c)
+	p := comms.HistoryPage{Room: c.Room, Tag: c.Tag, Head: f.Past}
+	from, to := c.From, min(c.From+uint64(c.Limit)-1, f.Past)
+	if c.From == 0 {
+		to = min(c.Before-1, f.Past)
+		from = to + 1 - min(to, uint64(c.Limit))
+	}
+	for seq := max(1, from); seq <= to; seq++ {
+		p.Records = append(p.Records, pastMessage(c.Room, "bob", fmt.Sprintf("message %d", seq), seq).Record)
+	}
+	return p
+}
+
+// search looks at 100 records for each page.
+func (f *Server) search(c comms.SearchRoom) comms.SearchPage {
+	p := comms.SearchPage{Room: c.Room, Tag: c.Tag, From: 1}
+	if c.Before == 0 {
+		c.Before = f.Past + 1
+	}
+	h := f.History(comms.History{Room: c.Room, Before: c.Before, Limit: 100})
+	for _, r := range slices.Backward(h.Records) {
+		p.From, p.Time = r.Seq, r.Time
+		if comms.NewFinder(c.Text).In(r.Content) {
+			p.Records = append(p.Records, r)
+		}
+		if len(p.Records) == c.Limit {
+			break
+		}
+	}
+	return p
+}
+
+// Session is ada's with the server, for a moment.
+func (f *Server) Session(t *testing.T) (context.Context, *client.Session) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	t.Cleanup(cancel)
+	s, err := client.Connect(ctx, client.Options{Routers: []string{f.Addr()}, User: "ada", Dial: f.Dial})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	return ctx, s
+}
+
+// Texts are what was said.
+func (f *Server) Texts() (texts []string) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	for _, m := range f.Said {
+		texts = append(texts, m.Content)
+	}
+	return texts
+}
+
+// KeptMarks returns what was stored last of how far the user has read.
+func (f *Server) KeptMarks() (marks comms.Marks) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	for _, fact := range f.Facts {
+		if !fact.Live {
+			marks, _ = comms.ParseMarks(fact.Value) //nolint:errcheck // then it is none
+		}
+	}
+	return marks
+}
+
+// Told returns how often clients have told what was read.
+func (f *Server) Told() (times int) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	for _, fact := range f.Facts {
+		if fact.Live {
+			times++
+		}
+	}
+	return times
+}
+
+// pastStart is when the history of every room begins.
+var pastStart = time.Date(2026, 11, 23, 14, 2, 0, 0, time.Local)
+
+// pastMessage returns a message of the history.
+func pastMessage(room, user, text string, seq uint64) client.Message {
+	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(seq), Time: pastStart.Add(time.Duration(seq) * 20 * time.Second).UnixMilli(), Content: text}}
+}

@@ -1,0 +1,32 @@
+package lineedit
+
+// completion is the state of a tab completion. Each further Tab selects the next candidate.
+type completion struct {
+	from       int      // byte offset of the word
+	candidates []string // best first
+	chosen     int      // index of the candidate currently in the text
+}
+
+// Complete replaces the word before the cursor with a candidate. find is given the text before the cursor, and returns
+// the word's offset and its candidates, best first. Repeated calls cycle through the candidates, forward if by is 1 and
+// backward from the last if it is -1.
+func (in Input) Complete(by int, find func(before string) (from int, candidates []string)) Input {
+	if len(in.completion.candidates) > 0 {
+		return in.writeCandidate(in.completion, by)
+	}
+	from, candidates := find(in.Before())
+	if len(candidates) == 0 {
+		return in
+	}
+	return in.writeCandidate(completion{from: from, candidates: candidates}, min(by, 0))
+}
+
+// writeCandidate moves the selection by the given offset and inserts that candidate.
+func (in Input) writeCandidate(c completion, by int) Input {
+	n := len(c.candidates)
+	c.chosen = ((c.chosen+by)%n + n) % n
+	word := c.candidates[c.chosen]
+	out := in.change(in.text[:c.from]+word+in.text[in.cursor:], c.from+len(word))
+	out.completion = c
+	return out
+}

@@ -1,0 +1,43 @@
+package lineedit
+
+import "slices"
+
+// Recall shows an older history entry, or a newer one if by is negative. history is oldest first, and the user's own
+// text follows its last entry.
+func (in Input) Recall(history []string, by int) Input {
+	to := in.recalled + by
+	if to < 0 || to > len(history) {
+		return in
+	}
+	if in.recalled == 0 && to > 0 {
+		in.draft = in.text
+		if in.text != "" { // Let Undo return to the user's text, even after editing a recalled entry.
+			in = in.pushUndo(len(in.undo))
+		}
+	}
+	in.text = in.draft
+	if to > 0 {
+		in.text = history[len(history)-to]
+	}
+	in.recalled = to
+	return in.moveTo(len(in.text))
+}
+
+// Without removes previously sent text for which is returns true: a recalled entry, a text for which isCopy also
+// returns true, and the undo steps. New text that the user is writing is kept.
+func (in Input) Without(is, isCopy func(text string) bool) Input {
+	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return is(e.text) }) {
+		in.undo = nil
+	}
+	switch {
+	case !is(in.text):
+	case in.Recalling():
+		return NewInput(in.draft)
+	case isCopy(in.text):
+		return NewInput(in.aside)
+	}
+	return in
+}
+
+// Recalling reports whether a history entry is being shown.
+func (in Input) Recalling() bool { return in.recalled > 0 }

@@ -1,0 +1,64 @@
+package markup
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/kyokomi/emoji/v2"
+)
+
+// emojiName matches a possible :name: code.
+var emojiName = regexp.MustCompile(`:[^:\s("']+:`)
+
+// Emoji replaces :name: codes with emoji where they are separate words outside code. Text such as a[1:x:2] and
+// 12:30:45 is unchanged.
+func Emoji(text string) string {
+	if strings.Contains(text, "```") {
+		return text
+	}
+	codes := emoji.CodeMap()
+	var b strings.Builder
+	done := 0 // end of the last replaced code; another may follow directly
+	for _, m := range emojiName.FindAllStringIndex(text, -1) {
+		from, to := m[0], m[1]
+		symbol, ok := codes[text[from:to]]
+		after, _ := utf8.DecodeRuneInString(text[to:])
+		inCode := strings.Count(text[:from], "`")%2 == 1
+		if ok && !inCode && !isWord(after) && (from == done || wordCanFollow(text[:from])) {
+			b.WriteString(text[done:from] + strings.TrimSpace(symbol))
+			done = to
+		}
+	}
+	return b.String() + text[done:]
+}
+
+// wordCanFollow reports whether a word can start directly after text.
+func wordCanFollow(text string) bool {
+	r, n := utf8.DecodeLastRuneInString(text)
+	return n == 0 || unicode.IsSpace(r) || strings.ContainsRune("(\"'", r)
+}
+
+// isWord reports whether r is part of a word.
+func isWord(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) }
+
+// CompleteEmoji returns the distinct emoji whose :name: starts with word, shortest name first.
+func CompleteEmoji(word string) (list []string) {
+	codes := emoji.CodeMap()
+	var names []string
+	for name := range codes {
+		if strings.HasPrefix(name, word) {
+			names = append(names, name)
+		}
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	for _, name := range names {
+		if symbol := strings.TrimSpace(codes[name]) + " "; !slices.Contains(list, symbol) {
+			list = append(list, symbol)
+		}
+	}
+	return list
+}

@@ -1,0 +1,260 @@
+package plain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// pageSize is how many messages or rooms a command prints.
+const pageSize = 20
+
+// This file implements command.Program for lineClient: the commands of line mode.
+
+// State returns the client's state.
+func (p *lineClient) State() state.State {
+	p.st.Now = time.Now()
+	return p.st
+}
+
+// Has reports true for every need but the screen. Requests wait for a connection instead of failing, because a
+// script's next line may depend on the result.
+func (p *lineClient) Has(need syntax.Need, _ string) bool { return need != syntax.NeedsScreen }
+
+// Say prints a notice, which a leading star distinguishes from messages.
+func (p *lineClient) Say(format string, args ...any) { p.print("* "+format, args...) }
+
+// Tell prints a command's output.
+func (p *lineClient) Tell(text string) { p.Say("%s", text) }
+
+// Post posts a new record. The session keeps it until it is acknowledged.
+func (p *lineClient) Post(record client.Pending) bool {
+	var err error
+	if record.ID, err = p.Session.PostRecord(record); err == nil {
+		p.st = p.st.Posted(record)
+		return true
+	}
+	if p.Script { // no user is present to notice and retry
+		p.failed = true
+		p.Say("line %d of the input was not sent: %v", p.linesRead, err)
+	} else {
+		p.Say("not sent: %v", err)
+	}
+	return false
+}
+
+// Open makes a room the target of input, joining it first if necessary.
+func (p *lineClient) Open(room string) bool {
+	if r := p.st.Room(room); r != nil && r.In() || room == p.late {
+		p.switchTo(room)
+	} else {
+		p.join(room)
+	}
+	return true
+}
+
+// switchTo makes a joined room the target of input. It tells an interactive user, since nothing else on the terminal
+// shows the target.
+func (p *lineClient) switchTo(room string) {
+	if room != p.st.Active && !p.Script {
+		p.Say("what you write goes to %s", p.st.Label(room))
+	}
+	p.st = p.st.Open(room)
+}
+
+// Leave leaves a room.
+func (p *lineClient) Leave(room string) {
+	switch err := p.Session.Leave(p.effects.Ctx, room); {
+	case errors.Is(err, client.ErrNotJoined):
+		p.Say("%s", p.st.NotIn(room))
+	case err != nil:
+		p.Say("%v", err)
+	default:
+		p.st = p.st.Leave(room)
+		p.switchAwayFrom(room) // switch now, since the next line may arrive before the Left event
+	}
+}
+
+// Help prints the commands available in line mode, filtered by about unless that is empty.
+func (p *lineClient) Help(about string) {
+	found := 0
+	for _, group := range syntax.CommandGroups() {
+		for _, c := range group.Commands {
+			if c.Needs != syntax.NeedsScreen && chat.HasWords(about, "/"+c.Name, "/"+strings.Join(c.Also, " /"), c.Args, c.Does, group.Purpose) {
+				p.Say("/%s: %s", strings.TrimSpace(c.Name+" "+c.Args), c.Does)
+				found++
+			}
+		}
+	}
+	switch {
+	case about == "":
+		p.Say("//text sends /text")
+	case found == 0:
+		p.Say("no command has to do with %q; /help lists all", about)
+	}
+}
+
+// Quit stops reading input. Run returns once every message is acknowledged.
+func (p *lineClient) Quit() {
+	if !p.Script && p.st.HasPending() {
+		p.Say("waiting until all your messages are stored; Ctrl-C quits at once")
+	}
+	p.ended = true
+}
+
+// request runs question in a separate goroutine, so that events are still read, and then runs the function that it
+// returns. Input is paused meanwhile. Scripts have no timeout, because their next line may depend on the result.
+func (p *lineClient) request(question func(ctx context.Context) (then func())) {
+	p.busy = true
+	start := p.effects.Request
+	if p.Script {
+		start = p.effects.Start
+	}
+	start(func(ctx context.Context) func() {
+		then := question(ctx)
+		return func() { p.busy = false; then() }
+	})
+}
+
+// Create creates a room and opens it. A room that already exists is opened too.
+func (p *lineClient) Create(room, description string) bool {
+	p.request(func(ctx context.Context) func() {
+		err := p.Session.Create(ctx, room, description)
+		return func() {
+			if err != nil {
+				p.Say("%s", chat.ErrorText(err))
+			}
+			var refused *client.RefusedError
+			if err == nil || errors.As(err, &refused) && refused.Code == comms.CodeRoomExists {
+				p.Open(room)
+			} else if p.Script {
+				p.endScript(room, err)
+			}
+		}
+	})
+	return true
+}
+
+// List prints the rooms whose names begin with prefix, with their topics.
+func (p *lineClient) List(prefix string) {
+	p.request(func(ctx context.Context) func() {
+		list, err := p.Session.Rooms(ctx, comms.ListRooms{Prefix: prefix, Limit: pageSize})
+		return func() {
+			if err != nil {
+				p.Say("%s", chat.ErrorText(err))
+			}
+			for _, r := range list.Rooms {
+				p.Say("#%s: %s", r.Name, r.Description)
+			}
+			if list.Next != "" {
+				p.Say("there are more: /list PREFIX")
+			}
+		}
+	})
+}
+
+// SetFact changes a room setting (a fact).
+func (p *lineClient) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
+	setFact := chat.SetFact
+	if p.st.MayHaveParts(room, fact) {
+		setFact = chat.Rewrite
+	}
+	p.request(func(ctx context.Context) func() {
+		err := setFact(ctx, p.Session, room, only, append([]comms.Fact{fact}, then...))
+		notice := ""
+		if err != nil {
+			notice = chat.ErrorText(err)
+		} else if fact.Key == comms.FactPage && fact.Value != comms.PageNone {
+			notice = chat.PublishNotice(ctx, p.Session, room)
+		}
+		return func() {
+			if notice != "" {
+				p.Say("%s", notice)
+			}
+		}
+	})
+}
+
+// Report reports a message to the room's owners.
+func (p *lineClient) Report(room string, seq uint64, reason string) {
+	p.request(func(ctx context.Context) func() {
+		told, err := p.Session.Report(ctx, room, seq, reason)
+		return func() {
+			if err != nil {
+				p.Say("%s", chat.ErrorText(err))
+				return
+			}
+			p.Say("%s", chat.ReportNotice(told))
+		}
+	})
+}
+
+// Clean deletes a user's recent messages in a room.
+func (p *lineClient) Clean(room, user string, lately time.Duration) {
+	p.request(func(ctx context.Context) func() {
+		text, err := chat.DeleteRecent(ctx, p.Session, room, user, lately)
+		return func() {
+			if err != nil {
+				text = chat.ErrorText(err)
+			}
+			p.Say("%s", text)
+		}
+	})
+}
+
+// Where prints which shard serves a room.
+func (p *lineClient) Where(room string) {
+	label := p.st.Label(room)
+	p.request(func(ctx context.Context) func() {
+		text, err := chat.WhereIs(ctx, p.Session, room, label)
+		if err != nil {
+			text = chat.ErrorText(err)
+		}
+		return func() { p.Tell(text) }
+	})
+}
+
+// GoTo prints a page of messages, starting at a message number or a date.
+func (p *lineClient) GoTo(place string) bool {
+	p.withZone(func() { p.goTo(place, p.location()) })
+	return true
+}
+
+func (p *lineClient) goTo(place string, zone *time.Location) {
+	asked, room, last := p.st, p.st.Active, p.st.Current().Last
+	p.request(func(ctx context.Context) func() {
+		history := func(q comms.History) (comms.HistoryPage, error) { return p.Session.History(ctx, q) }
+		if !p.Script {
+			history = chat.WithPageTimeout(p.effects.Ctx, p.Session.History)
+		}
+		seq, day, err := chat.ParseGoToTarget(place, zone)
+		if err != nil {
+			err = fmt.Errorf("%w, and shows the %d messages from there on", err, pageSize)
+		} else if !day.IsZero() {
+			seq, err = chat.FirstSince(history, room, day.UnixMilli(), last)
+		}
+		var page comms.HistoryPage
+		if err == nil {
+			page, err = history(comms.History{Room: room, From: seq, Limit: pageSize})
+		}
+		return func() {
+			if err != nil {
+				p.Say("%s", chat.ErrorText(err))
+			}
+			for _, rec := range p.st.UpToDate(asked, room, page.Records) {
+				if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
+					p.print("%s", textio.FormatWithPrefix(fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,345 @@
+package plain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// ErrNotSent is returned by Run if some of its input was not stored.
+var ErrNotSent = errors.New("not everything was sent")
+
+// Options configures Run.
+type Options struct {
+	Session        *client.Session // logged in; Run does not close it
+	Room           string          // the initial room
+	RoomIsExplicit bool            // the user chose Room explicitly; otherwise it is the default room
+	In             io.Reader       // lines to send, and commands
+	Out            io.Writer       // receives messages and notices
+	// Script means that In is not interactive. If a room cannot be joined or created, Run stops with an error,
+	// because the following lines were meant only for that room. A failure to join the initial room is tolerated
+	// unless Named is set.
+	Script bool
+
+	MinTimeout time.Duration // as in tui.Options
+
+	Backlog            uint64         // how many earlier records are printed when a room is opened
+	Zone               *time.Location // used unless the account has a time zone; nil: the system's zone
+	AccessInstructions string         // the output of /invite in a public room; may be empty
+	RegisterHint       string         // how to register the user's name; empty: px people claim
+}
+
+// Run runs the line-mode client, for screen readers and pipes. It prints messages as they arrive, and sends input
+// lines to the most recently opened room. It returns when ctx ends, or after the end of input or /quit once every
+// message is acknowledged.
+func Run(ctx context.Context, opts Options) error {
+	ctx, cancel := context.WithCancel(ctx)
+	// A terminal read cannot be interrupted, so the reading goroutine may live until the process exits.
+	defer cancel()
+	p := &lineClient{
+		Options: opts, invitations: chat.Invitations{}, effects: chat.Effects{Ctx: ctx, Results: make(chan func()), MinTimeout: opts.MinTimeout},
+		st:         state.State{User: opts.Session.User(), Login: state.Login{LoggedIn: true, Since: time.Now(), HowIn: opts.AccessInstructions}},
+		systemZone: chat.NewSystemZone(),
+	}
+	lines := make(chan textio.InputLine)
+	var readErr error // set once lines is closed
+	go func() {
+		defer close(lines)
+		readErr = textio.ReadLines(ctx, opts.In, lines)
+	}()
+	p.join(opts.Room)
+	p.joinPersonal()
+	for !p.ended || p.st.HasPending() {
+		var input <-chan textio.InputLine // nil (never ready) while input must wait for a response
+		if !p.busy && !p.ended {
+			input = lines
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case e, ok := <-opts.Session.Events():
+			if !ok {
+				return client.ErrClosed
+			}
+			p.apply(e)
+		case <-p.outage.Due:
+			p.printOutage()
+		case result := <-p.effects.Results:
+			result()
+		case line, ok := <-input:
+			if ok {
+				p.handleLine(line)
+			} else {
+				p.ended, p.endErr = true, readErr
+			}
+		}
+	}
+	if p.failed {
+		return errors.Join(p.endErr, ErrNotSent)
+	}
+	return p.endErr
+}
+
+// slowJoinThreshold is how long a join may take before the user is assumed to have started typing for that room.
+const slowJoinThreshold = time.Second
+
+// lineClient is the running line-mode client. Only the goroutine that called Run may access its fields.
+type lineClient struct {
+	Options
+	effects     chat.Effects // runs joins and requests
+	st          state.State  // input goes to st.Active, which is empty until the first room is joined
+	outage      textio.Outage
+	first       *client.Pending  // record to post once its room is joined; may be nil
+	invitations chat.Invitations // invitations sent for direct conversations
+	search      pagedSearch      // the search that /search without arguments continues
+	systemZone  chat.SystemZone
+	zoneKnown   bool // st has the account's time zone, even if the personal room is not joined
+
+	linesRead int    // number of the last input line
+	dropsLine bool   // discard the next line, which may have been meant for another room
+	skipped   int    // number of the last discarded line, whose remaining parts are discarded too
+	busy      bool   // a join or request is pending; no input is read until it completes
+	opening   string // the requested room whose join is pending
+	entering  string // the joined room whose Joined event is pending; busy stays set until then
+	late      string // the initial room, if input was resumed before its join completed
+	failed    bool   // a message was not stored
+	ended     bool   // no more input is read
+	endErr    error  // why input ended early; nil if it did not
+
+	pushFailure string // why push notifications fail, as last printed; "" if they do not
+}
+
+// print writes one line.
+func (p *lineClient) print(format string, args ...any) {
+	fmt.Fprintln(p.Out, textio.OneLine(fmt.Sprintf(format, args...))) //nolint:errcheck // the reader has gone away
+}
+
+// join joins a room in a separate goroutine, because a join completes only while events are being read. The previous
+// room stays active until then.
+func (p *lineClient) join(room string) {
+	p.busy, p.opening, p.st = true, room, p.st.Join(room)
+	asked := time.Now()
+	p.effects.Start(func(ctx context.Context) func() {
+		err := p.Session.Join(ctx, room, p.backlogStart(ctx, room))
+		return func() {
+			if p.opening == room {
+				p.opening = ""
+			}
+			if err != nil {
+				p.outage.Observe(client.Left{Room: room}) // a room that was never joined produces no Left event
+				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
+			}
+			switch {
+			case room == p.late: // input was already resumed
+				if p.late = ""; err != nil {
+					p.Say("%s", chat.RoomErrorText(p.st.Label(room), err))
+				}
+			case err != nil:
+				p.busy = false
+				p.joinFailed(room, err)
+				p.dropsLine = !p.Script && p.st.Current().In() && time.Since(asked) > slowJoinThreshold // the next line was probably meant for the failed room
+			default:
+				p.st = p.st.Open(room)
+				if p.busy = !p.st.Current().In(); p.busy {
+					p.entering = room // its Joined event is still to come
+				} else {
+					p.postFirst()
+				}
+			}
+		}
+	})
+}
+
+// backlogStart returns the position after which a room's records are printed, or nil for only new ones.
+func (p *lineClient) backlogStart(ctx context.Context, room string) *comms.Position {
+	if p.Backlog == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, chat.RequestTimeout)
+	defer cancel()
+	page, err := p.Session.History(ctx, comms.History{Room: room, From: 1, Limit: 1})
+	if err != nil || len(page.Records) == 0 { // the join reports what is wrong
+		return nil
+	}
+	return &comms.Position{Seq: max(page.Head-min(page.Head, p.Backlog), page.Records[0].Seq-1)}
+}
+
+// joinFailed stays in the previous room. If the initial room fails, it becomes active anyway, and input is rejected
+// until another room is joined.
+func (p *lineClient) joinFailed(room string, err error) {
+	p.first = nil
+	isFirst := p.st.Active == ""
+	if p.Script && (p.RoomIsExplicit || !isFirst) {
+		p.endScript(room, err)
+		return
+	}
+	if isFirst {
+		p.st = p.st.Open(room)
+	}
+	next := "you are still in " + p.st.Label(p.st.Active)
+	if !p.st.Current().In() {
+		next = "/list finds other rooms, /join ROOM opens one"
+	}
+	p.Say("%s; %s", chat.RoomErrorText(p.st.Label(room), err), next)
+}
+
+// endScript ends a script whose remaining lines were meant for an unavailable room.
+func (p *lineClient) endScript(room string, err error) {
+	p.ended, p.endErr = true, fmt.Errorf("#%s: %w: nothing from there on was sent", room, err)
+}
+
+// switchAwayFrom activates another joined room if the active room was left. A script never switches: its further
+// messages fail, because they were meant only for the room that was left.
+func (p *lineClient) switchAwayFrom(left string) {
+	if left != p.st.Active || p.Script {
+		return
+	}
+	for _, r := range append([]*state.Room{p.st.Room(p.st.Previous)}, p.st.Rooms...) {
+		if r != nil && r.In() && r.Name != left {
+			p.st = p.st.Open(r.Name)
+			return
+		}
+	}
+}
+
+// apply applies a session event to the state and prints it.
+func (p *lineClient) apply(e client.Event) {
+	if p.applyPersonal(e) {
+		return
+	}
+	before := p.st
+	p.st = p.st.Apply(e)
+	p.invitations.InviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
+	p.outage.Observe(e)
+	switch e := e.(type) {
+	case client.Joined:
+		chat.ShareJoined(p.st.Personal, e.Room, &p.effects, p.Session)
+		if e.Room == p.entering {
+			p.entering, p.busy = "", false
+			p.postFirst()
+		}
+		p.printJoined(e)
+		if e.Keeps > 0 {
+			p.Say("%s keeps what is said for %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
+		}
+	case client.Left:
+		chat.ShareLeft(p.st.Personal, e.Room, &p.effects, p.Session)
+		p.handleLeft(e)
+	case client.Held:
+		if e.Err != nil {
+			p.Say("%s: your messages are waiting: %v", p.st.Label(e.Room), e.Err)
+		} else {
+			p.Say("%s: your messages are accepted again", p.st.Label(e.Room))
+		}
+	case client.Message:
+		p.printRecord(e)
+	case client.Presence:
+		others := func(names []string) []string {
+			return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == p.st.User })
+		}
+		if text := state.PresenceText(others(e.Joined), others(e.Left)); text != "" {
+			p.Say("%s: %s, %d here", p.st.Label(e.Room), text, e.Count)
+		}
+	case client.Cut:
+		if e.Removed {
+			p.Say("%s: the messages up to #%d are removed", p.st.Label(e.Room), e.At)
+		} else {
+			p.Say("%s: the store has lost the messages after #%d", p.st.Label(e.Room), e.At)
+		}
+	case client.SendFailed:
+		p.failed = true
+		p.Say("not sent to %s: %v", p.st.Label(e.Room), e.Err)
+	case client.RouterLink:
+		var refused *client.RefusedError
+		if errors.As(e.Err, &refused) { // the routers now reject the user
+			p.ended, p.endErr = true, refused
+		}
+		if p.st.Foreign != "" && before.Foreign == "" { // report it once; routers are polled every few seconds
+			p.Say("another cluster answers at %s: nothing is sent there", e.Addr)
+		}
+	}
+}
+
+// printJoined announces a joined room. "you are in" is reserved for the room that the next line goes to; private rooms
+// are also joined in the background.
+func (p *lineClient) printJoined(e client.Joined) {
+	target := cmp.Or(p.opening, p.st.Active)
+	if e.Room == target || target == "" {
+		p.Say("you are in %s, %d here: %s", p.st.Label(e.Room), e.Count, e.Description)
+		return
+	}
+	p.Say("also following %s (%s switches to it); what you write goes to %s", p.st.Label(e.Room), p.st.ReopenCommand(e.Room), p.st.Label(target))
+}
+
+// printRecord prints a message, or a description of any other record.
+func (p *lineClient) printRecord(m client.Message) {
+	line := state.Line{Record: m.Record}
+	switch {
+	case p.st.Personal.Silences(m.Record), p.isOld(m):
+		return
+	case m.Kind != comms.KindMessage:
+		p.Say("%s: %s", p.st.Label(m.Room), line.DisplayText())
+		return
+	}
+	text := m.Content
+	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
+		text += ": " + fact.Value
+	}
+	for _, row := range strings.Split(textio.FormatWithPrefix(p.st.Label(m.Room)+" ", p.st.Author(line), text), "\n") {
+		p.print("%s", row)
+	}
+}
+
+// isOld reports whether a record of a private room predates this client's start. A resumed conversation replays such
+// records.
+func (p *lineClient) isOld(m client.Message) bool {
+	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(-comms.ClockSkew).UnixMilli()
+}
+
+// handleLeft reports that a room was left, and where input goes now. If the active room changes, the next line is
+// discarded, because the user may have been typing it for the old room.
+func (p *lineClient) handleLeft(e client.Left) {
+	text := p.st.LeftNotice(e.Room)
+	switch {
+	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom): // the room may still exist for other users
+		text = p.st.NotIn(e.Room) + " any more"
+	case e.Err != nil:
+		text = fmt.Sprintf("%s any more: %v", p.st.NotIn(e.Room), e.Err)
+	}
+	active := p.st.Active
+	if r := p.st.Room(e.Room); !r.Joining { // otherwise the room is already being rejoined
+		p.switchAwayFrom(e.Room)
+	}
+	if p.st.Active != active {
+		p.dropsLine = true
+		text += "; press Enter, and what you write after that goes to " + p.st.Label(p.st.Active)
+	} else if p.st.Active != e.Room && p.st.Current().In() && !p.Script {
+		text += "; what you write goes to " + p.st.Label(p.st.Active)
+	}
+	p.Say("%s", text)
+}
+
+// printOutage prints what the session is waiting for. If that is the initial room, it resumes interactive input:
+// other rooms may be available, and messages for this one are sent later.
+func (p *lineClient) printOutage() {
+	if p.busy && p.st.Active == "" && !p.Script {
+		p.busy, p.late, p.st = false, p.Room, p.st.Open(p.Room)
+	}
+	if p.st.Foreign != "" {
+		return // the cause is a different cluster at the address, which was already reported
+	}
+	for _, line := range p.outage.Lines() {
+		p.Say("%s, trying again", line)
+	}
+}

@@ -1,0 +1,447 @@
+package plain
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// TestRefusedJoinKeepsTheRoom: what is typed then goes where it went before, and
+// is waited for, a topic too. A script's next lines go nowhere.
+func TestRefusedJoinKeepsTheRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		in := strings.NewReader("/join typo\nstill here\n/join tea\nand there\n/topic At four\n")
+		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
+			t.Errorf("ended with %v", err)
+		}
+		ctx, s = f.Session(t)
+		script := strings.NewReader("/join typo\nfor typo alone\n")
+		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "#typo: no such room: nothing from there on was sent") {
+			t.Errorf("a script ended with %v", err)
+		}
+		f.Mu.Lock()
+		defer f.Mu.Unlock()
+		if len(f.Said) != 2 || f.Said[0].Room != "go" || f.Said[1].Room != "tea" || len(f.Heard) != 1 || f.Heard[0].Room != "tea" {
+			t.Errorf("said %+v, topics %+v", f.Said, f.Heard)
+		}
+		if want := "* #typo: no such room; you are still in #go\n"; !strings.Contains(out.String(), want) {
+			t.Errorf("got\n%swant %s", out.String(), want)
+		}
+	})
+}
+
+// TestPlainGoesOnWithoutItsFirstRoom, unless a script has named it: what is written before another one is
+// joined is refused.
+func TestPlainGoesOnWithoutItsFirstRoom(t *testing.T) {
+	const refused = "* #typo: no such room; /list finds other rooms, /join ROOM opens one\n"
+	for name, c := range map[string]struct {
+		in            string
+		script, named bool
+		want, err     string
+	}{
+		"a person":                     {"hello\n/join tea\nhi\n", false, false, refused + "* not sent: not in the room: join it first\n", ""},
+		"a person who has named it":    {"/join tea\nhi\n", false, true, refused, ""},
+		"a script":                     {"/join tea\nhi\n", true, false, refused, ""},
+		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, refused + "* line 1 of the input was not sent", "not everything was sent"},
+		"a script that has named it":   {"/join tea\nhi\n", true, true, "", "#typo: no such room: nothing from there on was sent"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := chattest.ServeInBubble(t, "tea")
+				ctx, s := f.Session(t)
+				var out strings.Builder
+				err := Run(ctx, Options{Session: s, Room: "typo", RoomIsExplicit: c.named, In: strings.NewReader(c.in), Out: &out, Script: c.script})
+				if !strings.HasPrefix(out.String(), c.want) || fmt.Sprint(err) != cmp.Or(c.err, "<nil>") {
+					t.Errorf("ended with %v, got\n%s", err, out.String())
+				}
+				if ended := c.script && c.named; strings.Contains(out.String(), "#tea ada: hi\n") == ended {
+					t.Errorf("in the other room:\n%s", out.String())
+				}
+			})
+		})
+	}
+}
+
+// TestPlainTellsWhereItSpeaks when the next lines go to another room that the user is in.
+func TestPlainTellsWhereItSpeaks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		if err := Run(ctx, Options{Session: s, Room: "go", In: strings.NewReader("/join tea\n/join go\nhi\n"), Out: &out}); err != nil {
+			t.Fatal(err)
+		}
+		if want := "* what you write goes to #go\n#go ada: hi\n"; !strings.Contains(out.String(), want) {
+			t.Errorf("got\n%swant %s", out.String(), want)
+		}
+	})
+}
+
+// TestPlainCommandsActOnTheRoomTheyName, else on the one that was opened last.
+func TestPlainCommandsActOnTheRoomTheyName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		// Run waits until the last line is stored, which comes after the news of the leave: else it could end before that.
+		in := strings.NewReader("/join tea\n/where #go\n/names go\n/names nowhere\n/part nowhere\n/part #go\n/where\nhello\n")
+		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
+			t.Errorf("ended with %v", err)
+		}
+		for _, want := range []string{"* #go is served by fake", "* 1 in #go: ada\n", "* you are not in #nowhere\n* you are not in #nowhere\n", "* you have left #go; what you write goes to #tea\n"} {
+			if !strings.Contains(out.String(), want) {
+				t.Errorf("%q is missing in\n%s", want, out.String())
+			}
+		}
+		if err := s.Leave(ctx, "tea"); err != nil {
+			t.Errorf("#tea was left: %v", err)
+		}
+	})
+}
+
+// TestPlainTellsByItsEndWhatWasNotSent, whichever way it ends, and /create opens
+// the room that it makes, as the help says.
+func TestPlainTellsByItsEndWhatWasNotSent(t *testing.T) {
+	for in, c := range map[string]struct {
+		err  error
+		want string
+	}{
+		"/fly\nhello\n":                    {nil, "* there is no command /fly; /help lists them, // sends a slash\n"},
+		"/part\n/where go\nhello\n":        {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
+		"/part\n/where go\nhello\n/quit\n": {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
+		"hello\n/quit\n":                   {nil, "#go ada: hello\n"},
+		"/create tea\nhello\n":             {nil, "#tea ada: hello\n"},
+		"/create tea\n/quit\n":             {nil, "* you are in #tea, 1 here: "},
+		"/create go\nhello\n":              {nil, "* there is one\n#go ada: hello\n"},
+		"/part\n/create tea\n/names\n":     {nil, "* 1 here: ada"},
+		"/part\n/join go\nhello\n":         {nil, "#go ada: hello\n"},
+	} {
+		t.Run(strings.ReplaceAll(strings.TrimSpace(in), "\n", ","), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := chattest.ServeInBubble(t, "go")
+				ctx, s := f.Session(t)
+				var out strings.Builder
+				if err := Run(ctx, Options{Session: s, Room: "go", In: strings.NewReader(in), Out: &out, Script: true}); !errors.Is(err, c.err) || !strings.Contains(out.String(), c.want) {
+					t.Errorf("ended with %v, want %v; got\n%swant %s", err, c.err, out.String(), c.want)
+				}
+			})
+		})
+	}
+}
+
+// TestPlainGoesOnInAnotherRoom once the open one was left, as the screen does. What
+// a script says was meant for no other.
+func TestPlainGoesOnInAnotherRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for script, want := range map[bool]string{
+			false: "* you have left #tea; what you write goes to #go\n#go ada: hello\n",
+			true:  "* line 3 of the input was not sent: not in the room",
+		} {
+			f := chattest.ServeInBubble(t, "go", "tea")
+			ctx, s := f.Session(t)
+			var out strings.Builder
+			err := Run(ctx, Options{Session: s, Room: "go", In: strings.NewReader("/join tea\n/part\nhello\n"), Out: &out, Script: script})
+			if !strings.Contains(out.String(), want) || errors.Is(err, ErrNotSent) != script {
+				t.Errorf("script %v: ended with %v, got\n%swant %s", script, err, out.String(), want)
+			}
+		}
+	})
+}
+
+// talk is Run with a person, who begins in #go: typed writes a line, until reads up to one with an answer.
+func talk(t *testing.T, ctx context.Context, s *client.Session) (typed, until func(string), end func()) {
+	in, keys := io.Pipe()
+	shown, out := io.Pipe()
+	ended := make(chan error, 1)
+	go func() {
+		ended <- Run(ctx, Options{Session: s, Room: "go", In: in, Out: out})
+		out.Close() //nolint:errcheck // never fails
+	}()
+	lines := bufio.NewScanner(shown)
+	typed = func(line string) { fmt.Fprintln(keys, line) } //nolint:errcheck // the answer would be missing
+	until = func(answer string) {
+		t.Helper()
+		for lines.Scan() {
+			if strings.Contains(lines.Text(), answer) {
+				return
+			}
+		}
+		t.Fatalf("%q is missing", answer)
+	}
+	end = func() {
+		t.Helper()
+		keys.Close() //nolint:errcheck // never fails
+		for lines.Scan() {
+		}
+		if err := <-ended; err != nil {
+			t.Errorf("ended with %v", err)
+		}
+	}
+	return typed, until, end
+}
+
+// TestPlainDoesNotWaitForItsFirstRoom where other rooms are served. What is written for it is sent later,
+// and it does not take over once it is joined.
+func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea")
+		f.Away = "go"
+		ctx, s := f.Session(t)
+		typed, until, end := talk(t, ctx, s)
+		until("* #go: the disk is full, trying again")
+		typed("for go")
+		typed("/join tea")
+		until("* you are in #tea")
+		f.Mu.Lock()
+		f.Away = ""
+		f.Mu.Unlock()
+		until("* also following #go")
+		until("#go ada: for go")
+		typed("for tea")
+		until("#tea ada: for tea")
+		end()
+	})
+}
+
+// TestPlainDropsTheLineThatWasBegunInAnotherRoom: the open room was left with no line of the input.
+func TestPlainDropsTheLineThatWasBegunInAnotherRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go", "tea", "milk", "jam")
+		ctx, s := f.Session(t)
+		typed, until, end := talk(t, ctx, s)
+		for room, next := range map[string]string{"tea": "ter2", "milk": "/me sighs", "jam": ""} {
+			typed("/join " + room)
+			until("you are in #" + room)
+			typed("hello")
+			until("#" + room + " ada: hello")
+			if err := s.Leave(ctx, room); err != nil { // as another client does
+				t.Fatal(err)
+			}
+			until("you have left #" + room + "; press Enter, and what you write after that goes to #go")
+			if typed(next); next != "" {
+				until("that line was dropped")
+			}
+			typed("here")
+			until("#go ada: here")
+		}
+		end()
+		if said := f.Texts(); len(said) != 6 {
+			t.Errorf("said %q", said)
+		}
+	})
+}
+
+// TestPlainTellsWhyARoomIsGone. That a private one does not exist is said to those who may not enter it.
+func TestPlainTellsWhyARoomIsGone(t *testing.T) {
+	for room, c := range map[string]struct{ code, why, want string }{
+		"go":  {comms.CodeNotAllowed, "you are banned from #go", "* you are not in #go any more: you are banned from #go\n"},
+		board: {comms.CodeNoRoom, "there is no room #" + board + "; create it first", "* you are not in #board any more\n"},
+	} {
+		var out strings.Builder
+		p := &lineClient{Options: Options{Out: &out, Script: true}, st: state.State{User: "ada"}.Apply(client.Joined{Room: room}).Open(room)}
+		p.apply(client.Left{Room: room, Err: &client.RefusedError{Code: c.code, Message: c.why}})
+		if out.String() != c.want {
+			t.Errorf("%q, want %q", out.String(), c.want)
+		}
+	}
+}
+
+// TestPlainPrintsNoFormerText: a message is deleted while the shard's answer is on its way.
+func TestPlainPrintsNoFormerText(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go")
+		f.Past = 50
+		ctx, s := f.Session(t)
+		for what, ask := range map[string]func(*lineClient) bool{
+			"search": func(p *lineClient) bool { return p.Search("message 50", false) },
+			"goto":   func(p *lineClient) bool { return p.GoTo("50") },
+		} {
+			var out strings.Builder
+			p := &lineClient{Options: Options{Session: s, Out: &out}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
+			p.st = state.State{User: "ada"}.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 50}})
+			ask(p)
+			deletion := said("go", "bob", "deleted #50", 51)
+			deletion.Fields = comms.DeletionOf(50).Fields()
+			p.apply(deletion)
+			(<-p.effects.Results)()
+			if got := out.String(); !strings.Contains(got, "#go 50 ") || strings.Contains(got, "message 50") {
+				t.Errorf("%s prints\n%s", what, got)
+			}
+		}
+	})
+}
+
+// TestPlainInvitesWhileItGoesOn: the race detector tells if the question reads what changes meanwhile.
+func TestPlainInvitesWhileItGoesOn(t *testing.T) {
+	ctx, s := chattest.Serve(t, "go").Session(t)
+	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}, invitations: chat.Invitations{}}
+	p.st, p.first = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
+	p.postFirst()
+	for range 100 {
+		p.apply(said("go", "bob", "hello", 1))
+	}
+	<-p.effects.Results
+}
+
+// TestPlainFindsInARoomThatCameBack what is newer than all that was printed, and prints nothing twice.
+func TestPlainFindsInARoomThatCameBack(t *testing.T) {
+	var out strings.Builder
+	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}}
+	pages := map[string]comms.SearchPage{}
+	for i, room := range []string{"go", "tea"} {
+		p.st = p.st.Apply(client.Joined{Room: room, Head: comms.Position{Seq: 1}})
+		rec := said(room, "bob", "lunch", 1).Record
+		rec.Time += int64(i)
+		pages[room] = comms.SearchPage{From: 1, Records: []comms.Record{rec}, Time: rec.Time}
+	}
+	p.searchAll(state.Query{Text: "lunch"})
+	p.search.Fail("tea", "no answer")
+	for part := p.search.Next(); part != nil; part = p.search.Next() {
+		p.search.Take(part, pages[part.Room])
+	}
+	p.printMatches()
+	p.search.TryAgain("")
+	p.search.Take(p.search.Next(), pages["tea"])
+	p.printMatches()
+	if got := out.String(); strings.Count(got, "#go 1 bob: lunch") != 1 || strings.Count(got, "#tea 1 bob: lunch") != 1 || !strings.Contains(got, "* 1 found; /find tries again\n") {
+		t.Errorf("it prints\n%s", got)
+	}
+}
+
+// TestPlainSendsLongLinesButNoLongCommands: what follows a command's first part would go to
+// the open room.
+func TestPlainSendsLongLinesButNoLongCommands(t *testing.T) {
+	f := chattest.Serve(t, "go", "tea")
+	ctx, s := f.Session(t)
+	long := strings.Repeat("x", comms.MaxContent)
+	var out strings.Builder
+	in := strings.NewReader("/msg #tea " + long + "\n" + long + "/quit\n\x1b[32mend\x1b[m\n")
+	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true}); !errors.Is(err, ErrNotSent) {
+		t.Errorf("ended with %v", err)
+	}
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	var said []string
+	for _, m := range f.Said {
+		said = append(said, m.Content)
+	}
+	if !slices.Equal(said, []string{long, "/quit", "end"}) || !strings.Contains(out.String(), "* line 1 of the input was not sent: a command is") {
+		t.Errorf("said %.20q\n%.300s", said, out.String())
+	}
+}
+
+// TestPlainHidesIgnoredPeople, and not what they do to a room.
+func TestPlainHidesIgnoredPeople(t *testing.T) {
+	var out strings.Builder
+	p := &lineClient{Options: Options{Out: &out}}
+	p.st = p.st.WithPersonal(ignoring("eve"))
+	p.printRecord(said("go", "eve", "buy a watch", 3))
+	edit := said("go", "eve", "edited #3", 4)
+	edit.Fields = comms.Fact{Key: "m.3", Value: "buy two"}.Fields()
+	p.printRecord(edit)
+	banned := said("go", "eve", "banned zoe", 5)
+	banned.Fields = comms.Fact{Key: comms.FactRole + "zoe", Value: comms.RoleBanned}.Fields()
+	p.printRecord(banned)
+	if out.String() != "#go eve: banned zoe\n" {
+		t.Errorf("printed %q", out.String())
+	}
+}
+
+// TestPlainSaysOnceThatAnotherClusterAnswers, however often it is asked meanwhile.
+func TestPlainSaysOnceThatAnotherClusterAnswers(t *testing.T) {
+	var out strings.Builder
+	p := &lineClient{Options: Options{Out: &out}}
+	for _, e := range foreign() {
+		p.apply(e)
+	}
+	const said = "* another cluster answers at r:1: nothing is sent there\n"
+	if want := said + said; out.String() != want {
+		t.Errorf("got\n%swant\n%s", out.String(), want)
+	}
+}
+
+// TestPlainSearchOfAllRooms prints who has said it, where and when, page by page, the newest first.
+func TestPlainSearchOfAllRooms(t *testing.T) {
+	f := chattest.Serve(t, "go", "tea")
+	f.Past = 100
+	ctx, s := f.Session(t)
+	var out strings.Builder
+	in := strings.NewReader("/join tea\n/find MESSAGE 1\n/find\n/find\n/mentions\n")
+	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
+		t.Error(err)
+	}
+	when := time.UnixMilli(f.History(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
+	for _, want := range []string{
+		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; /find goes on\n", "* 4 found in all of your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%q is missing in\n%s", want, out.String())
+		}
+	}
+}
+
+// TestPlainSearchForWhatOnePersonSaid.
+func TestPlainSearchForWhatOnePersonSaid(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	f.Past = 300
+	ctx, s := f.Session(t)
+	var out strings.Builder
+	in := strings.NewReader("/search from:bob message 123\n/search from:mia message 123\n")
+	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
+		t.Error(err)
+	}
+	if want := "#go 123 bob: message 123\n* 1 found in all of #go\n* 0 found in all of #go\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("%q is missing in\n%s", want, out.String())
+	}
+}
+
+// TestPlainSearch prints a page, and goes on.
+func TestPlainSearch(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	f.Past = 1000
+	ctx, s := f.Session(t)
+	var out strings.Builder
+	in := strings.NewReader("/search\n/search MESSAGE 9\n/search\n/search message 123\n/search\n")
+	if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out, Script: true}); err != nil {
+		t.Error(err)
+	}
+	for _, want := range []string{
+		"* search for what? /search TEXT, /find TEXT\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; /search goes on\n#go 979 bob: message 979\n",
+		"#go 123 bob: message 123\n* 1 found in all of #go\n* all of #go was searched\n",
+	} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%q is missing in\n%s", want, out.String())
+		}
+	}
+}
+
+func TestPlainNamesTheRoomThatInputGoesTo(t *testing.T) {
+	var out strings.Builder
+	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}, opening: "general"}
+	p.apply(client.Joined{Room: "ada+mia"})
+	p.apply(client.Joined{Room: "general"})
+	p.st, p.opening = p.st.Open("general"), ""
+	p.apply(client.Joined{Room: "ada+bob"})
+	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
+	if len(lines) != 3 || strings.Count(out.String(), "you are in") != 1 || !strings.Contains(lines[1], "you are in #general") ||
+		!strings.HasSuffix(lines[0], "goes to #general") || !strings.HasSuffix(lines[2], "goes to #general") {
+		t.Errorf("got\n%s", out.String())
+	}
+}

@@ -1,0 +1,128 @@
+package plain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file handles private rooms in line mode. The client joins the user's private rooms and those to which the user
+// is invited, without changing the active room. A script joins only the rooms that it names.
+
+// joinPersonal joins the user's personal room, and then the private rooms.
+func (p *lineClient) joinPersonal() {
+	if p.Script || !p.Session.Own() {
+		return
+	}
+	p.effects.Start(func(ctx context.Context) func() {
+		facts, err := chat.PersonalFacts(ctx, p.Session)
+		return func() {
+			if err != nil {
+				p.Say("what is written to you alone is not shown: %s", chat.ErrorText(err))
+				return
+			}
+			p.st = p.st.WithPersonal(facts)
+			for _, fact := range facts {
+				p.followFact(fact, nil)
+			}
+		}
+	})
+}
+
+// applyPersonal handles an event of the user's personal room. It returns false for other events.
+func (p *lineClient) applyPersonal(e client.Event) bool {
+	if !comms.IsPersonal(state.RoomOf(e)) {
+		return false
+	}
+	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
+		p.joinPersonal()
+	}
+	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
+		if p.pushFailure = told.Fact.Value; p.pushFailure != "" {
+			p.Say("%s", chat.PushFailureText(p.pushFailure))
+		}
+	}
+	m, _ := e.(client.Message)
+	if fact, is := m.Fields.Fact(); is {
+		p.st = p.st.WithFact(fact)
+		chat.ReportIgnored(fact, p.Say)
+		p.followFact(fact, client.FromStart)
+	}
+	return true
+}
+
+// followFact joins the private room named by a fact of the user's personal room.
+func (p *lineClient) followFact(fact comms.Fact, after *comms.Position) {
+	room := fact.PrivateRoom()
+	if r := p.st.Room(room); room == "" || fact.Value == "" || r != nil && (r.In() || r.Joining) {
+		return
+	}
+	p.st = p.st.Join(room)
+	p.effects.Start(func(ctx context.Context) func() {
+		err := p.Session.Join(ctx, room, after)
+		return func() {
+			if err == nil {
+				return
+			}
+			p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
+			var refused *client.RefusedError
+			if !errors.As(err, &refused) {
+				p.Say("%s: %v", p.st.Label(room), err)
+			} else if refused.Code == comms.CodeNoRoom && p.Session.Own() { // the user has been removed from the room
+				chat.ShareLeft(p.st.Personal, room, &p.effects, p.Session)
+			}
+		}
+	})
+}
+
+// Write switches to a direct conversation, and posts a record there once it is joined.
+func (p *lineClient) Write(record client.Pending) bool {
+	if !p.Session.Own() {
+		p.Say("%s", chat.AccountRequiredText(cmp.Or(p.RegisterHint, "px people claim "+p.st.User)))
+		return false
+	}
+	if r := p.st.Room(record.Room); r != nil && r.In() {
+		p.switchTo(record.Room)
+		return p.Post(record)
+	}
+	p.first = &record
+	p.join(record.Room)
+	return true
+}
+
+// postFirst posts the record that Write deferred, now that its conversation is joined. It invites the other user
+// first, because the program may exit right after the message.
+func (p *lineClient) postFirst() {
+	first := p.first
+	if first == nil || first.Room != p.st.Active {
+		return
+	}
+	p.first, p.invitations[first.Room] = nil, true
+	user := comms.RoomTitle(first.Room, p.st.User)
+	p.request(func(ctx context.Context) func() {
+		err := p.Session.Invite(ctx, user, first.Room)
+		return func() {
+			if err != nil {
+				delete(p.invitations, first.Room) // retry with the next message
+			}
+			p.Post(*first)
+		}
+	})
+}
+
+// Invite invites a user to a private room.
+func (p *lineClient) Invite(user, room string) {
+	p.request(func(ctx context.Context) func() {
+		err := p.Session.Invite(ctx, user, room)
+		return func() {
+			if err != nil {
+				p.Say("%s", chat.ErrorText(err))
+			}
+		}
+	})
+}

@@ -1,0 +1,143 @@
+package plain
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// pagedSearch is the state of a search in line mode, which the user can continue.
+type pagedSearch struct {
+	*state.Search
+	where   string        // description of the scope
+	one     bool          // the scope is a single room
+	since   int64         // time limit of the first request, in Unix milliseconds; 0: none
+	began   state.State   // the state when the search began
+	printed []state.Match // unordered: a room whose search failed may yield newer matches later
+}
+
+// nextPage returns the newest matches that were not printed.
+func (s *pagedSearch) nextPage() (page []state.Match) {
+	for _, m := range s.Found[:s.Final()] {
+		isPrinted := slices.ContainsFunc(s.printed, func(p state.Match) bool { return p.Room == m.Room && p.Seq == m.Seq })
+		if !isPrinted && len(page) < pageSize {
+			page = append(page, m)
+		}
+	}
+	return page
+}
+
+// Search prints the newest messages that contain text, and how far back it has searched. An empty text continues the
+// previous search.
+func (p *lineClient) Search(text string, all bool) bool {
+	switch {
+	case text != "" && all:
+		p.searchAll(state.ParseQuery(text))
+	case text != "":
+		p.search = pagedSearch{Search: p.st.Find(state.ParseQuery(text), []string{p.st.Active}), where: p.st.Label(p.st.Active), one: true, began: p.st}
+	case p.search.Search == nil:
+		p.Say("search for what? /search TEXT, /find TEXT")
+		return false
+	}
+	p.continueSearch()
+	return true
+}
+
+// Mentions prints the newest messages that mention the user.
+func (p *lineClient) Mentions() {
+	p.searchAll(state.Query{ForUser: true})
+	p.search.since = time.Now().Add(-chat.RecentMentions).UnixMilli()
+	p.continueSearch()
+}
+
+// searchAll begins a search in all rooms that the user is in.
+func (p *lineClient) searchAll(q state.Query) {
+	rooms := p.st.InRooms()
+	p.search = pagedSearch{Search: p.st.Find(q, rooms), where: chat.YourRooms(len(rooms)), began: p.st}
+}
+
+// continueSearch fetches and prints the next page of matches.
+func (p *lineClient) continueSearch() {
+	s := &p.search
+	s.TryAgain("")
+	if s.Next() == nil && len(s.printed) == len(s.Found) {
+		p.Say("all of %s was searched", s.where)
+		return
+	}
+	since := s.since
+	s.since = 0
+	p.request(func(ctx context.Context) func() {
+		timeout := chat.RequestTimeout
+		if p.Script {
+			timeout = chat.PageTimeout
+		}
+		silent := chat.TimedOutShards{}
+		for s.Final() < len(s.printed)+pageSize {
+			part := s.Next()
+			if part == nil || part.Back < since {
+				break
+			}
+			shard := chat.ShardOf(s.began, part.Room)
+			if reason := silent[shard]; reason != "" {
+				s.Fail(part.Room, reason)
+				continue
+			}
+			if !s.one { // a single-room search uses the timeout of ctx
+				var stop context.CancelFunc
+				ctx, stop = context.WithTimeout(p.effects.Ctx, timeout)
+				defer stop()
+			}
+			page, err := p.Session.Search(ctx, part.Request(chat.SearchPage, since))
+			if err != nil {
+				silent.RecordFailure(s.Search, part.Room, shard, err)
+			} else {
+				s.Take(part, page)
+			}
+		}
+		return func() { p.withZone(p.printMatches) }
+	})
+}
+
+// printMatches prints the next page of matches.
+func (p *lineClient) printMatches() {
+	s := &p.search
+	page, zone := s.nextPage(), p.location()
+	s.printed = append(s.printed, page...)
+	for _, m := range page {
+		if r := p.st.Room(m.Room); r == nil || !s.one && !r.In() {
+			continue // the user has been removed from the room
+		}
+		before := ""
+		if !s.one {
+			before = time.UnixMilli(m.Time).In(zone).Format("2006-01-02 15:04 ")
+		}
+		rec := p.st.UpToDate(s.began, m.Room, []comms.Record{m.Record})[0]
+		p.print("%s", textio.FormatWithPrefix(fmt.Sprintf("%s%s %d ", before, p.st.Label(m.Room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
+	}
+	failed, reason := s.Failed()
+	for _, room := range failed {
+		p.Say("%s was not searched: %s", p.st.Label(room), reason)
+	}
+	back := s.Back()
+	if len(page) == pageSize {
+		back = page[pageSize-1].Time
+	}
+	switch {
+	case s.Next() == nil && len(s.printed) == len(s.Found) && len(failed) == 0:
+		p.Say("%d found in all of %s", len(page), s.where)
+	case len(page) > 0 && s.one:
+		p.Say("%d found, searched back to #%d; /search goes on", len(page), page[len(page)-1].Seq)
+	case !s.one && back == 0: // complete except for the rooms that failed
+		p.Say("%d found; /find tries again", len(page))
+	case !s.one && back < math.MaxInt64:
+		p.Say("%d found, searched back to %s; /find goes on", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
+	}
+}

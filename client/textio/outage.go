@@ -1,0 +1,79 @@
+package textio
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// outageAfter is how long an outage must last to be reported. Room moves and shard failovers finish sooner.
+const outageAfter = 3 * time.Second
+
+// Outage detects that a session has been without a router, or without a room's shard, for too long. It is for
+// line-oriented commands; the full-screen client uses its status line. The zero value is ready to use.
+type Outage struct {
+	// Due fires when Lines should be printed. It fires once per outage.
+	Due <-chan time.Time
+
+	noRouter bool              // no router is reachable
+	unserved map[string]string // by room, the reason why no shard serves it
+}
+
+// Observe updates the outage from a session event.
+func (o *Outage) Observe(e client.Event) {
+	switch e := e.(type) {
+	case client.RouterLink:
+		o.noRouter = !e.Up
+	case client.Left:
+		delete(o.unserved, e.Room)
+	case client.RoomLink:
+		delete(o.unserved, e.Room)
+		if reason := unservedReason(e); reason != "" {
+			if o.unserved == nil {
+				o.unserved = map[string]string{}
+			}
+			o.unserved[e.Room] = reason
+		}
+	default:
+		return
+	}
+	if !o.noRouter && len(o.unserved) == 0 {
+		o.Due = nil
+	} else if o.Due == nil {
+		o.Due = time.After(outageAfter)
+	}
+}
+
+// unservedReason returns why no shard serves a room, or "" if one does. It also returns "" while the session keeps
+// rejoining because of an unreadable record, which would otherwise be reported at every join.
+func unservedReason(link client.RoomLink) string {
+	var refused *client.RefusedError
+	switch errors.As(link.Err, &refused); {
+	case link.State != client.LinkReconnecting, refused != nil && refused.Code == comms.CodeUnreadable:
+		return ""
+	case refused != nil:
+		return strings.TrimSuffix(refused.Message, "; try again") // the session retries by itself
+	}
+	return "no shard serves it just now"
+}
+
+// Lines describes the outage, with one line per reason. If no router is reachable, it reports only that.
+func (o *Outage) Lines() (lines []string) {
+	if o.noRouter {
+		return []string{"no router answers"}
+	}
+	rooms := map[string][]string{}
+	for _, room := range slices.Sorted(maps.Keys(o.unserved)) {
+		reason := o.unserved[room]
+		rooms[reason] = append(rooms[reason], "#"+room)
+	}
+	for _, reason := range slices.Sorted(maps.Keys(rooms)) {
+		lines = append(lines, strings.Join(rooms[reason], ", ")+": "+reason)
+	}
+	return lines
+}

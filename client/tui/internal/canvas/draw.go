@@ -1,0 +1,53 @@
+package canvas
+
+import "github.com/gdamore/tcell/v2"
+
+// Put draws s at (x, y), clipped to width columns, and returns the next column.
+func (c *Canvas) Put(x, y, width int, style tcell.Style, s string) int {
+	end := x + width
+	for cluster, columns := range Clusters(s) {
+		if columns == 0 {
+			continue
+		}
+		if x+columns > end {
+			break
+		}
+		c.Set(x, y, columns, cluster, style)
+		x += columns
+	}
+	return x
+}
+
+// PutCells is like Put for cells that carry their own styles.
+func (c *Canvas) PutCells(x, y, width int, cells []Cell) {
+	end := x + width
+	for i := range cells {
+		cell := &cells[i]
+		if cell.Width == 0 {
+			continue
+		}
+		if x+cell.Width > end {
+			return
+		}
+		c.Set(x, y, cell.Width, cell.Text, *cell.Style)
+		x += cell.Width
+	}
+}
+
+// Fill puts one character into all cells of a rectangle.
+func (c *Canvas) Fill(x, y, width, height int, style tcell.Style, character string) {
+	for i := range width {
+		for j := range height {
+			c.Set(x+i, y+j, 1, character, style)
+		}
+	}
+}
+
+// Rule draws a horizontal line with a text in its middle.
+func (c *Canvas) Rule(x, y, width int, style tcell.Style, text string) {
+	c.Fill(x, y, width, 1, style, "─")
+	if text != "" {
+		text = " " + Shorten(text, max(1, width-4)) + " "
+		c.Put(x+max(0, (width-TextWidth(text))/2), y, width, style, text)
+	}
+}

@@ -1,0 +1,78 @@
+package canvas
+
+import (
+	"slices"
+	"strings"
+)
+
+// ShortNames maps each name to a form of at most width columns. Names that would collide if truncated are shortened
+// in the middle instead: build-…-east and build-…-west.
+func ShortNames(names []string, width int) map[string]string {
+	shown := make(map[string]string, len(names))
+	alike := map[string][]string{} // full names by truncated form
+	for _, name := range names {
+		if _, again := shown[name]; !again {
+			short := Shorten(name, width)
+			shown[name] = short
+			alike[short] = append(alike[short], name)
+		}
+	}
+	for _, same := range alike {
+		if len(same) > 1 {
+			disambiguate(same, width, shown)
+		}
+	}
+	return shown
+}
+
+// disambiguate stores distinct short forms of names in shown. If cutting the middle does not separate them, it drops
+// their common prefix.
+func disambiguate(names []string, width int, shown map[string]string) {
+	differ := func(cut func(name string) string) bool {
+		looks := map[string]bool{}
+		for _, name := range names {
+			shown[name] = cut(name)
+			looks[shown[name]] = true
+		}
+		return len(looks) == len(names)
+	}
+	for tail := (width - 1) / 2; tail < width; tail++ {
+		if differ(func(name string) string { return cutMiddle(name, width-1-tail, tail) }) {
+			return
+		}
+	}
+	common := commonPrefixLen(names)
+	differ(func(name string) string { return "…" + Shorten(name[min(common, len(name)):], width-1) })
+}
+
+// cutMiddle keeps the first head and the last tail columns of a wider text, with an ellipsis between them.
+func cutMiddle(text string, head, tail int) string {
+	before, after := "", text
+	for cluster, columns := range Clusters(text) {
+		if TextWidth(before)+columns > head {
+			break
+		}
+		before += cluster
+	}
+	for cluster := range Clusters(text) {
+		if TextWidth(after) <= tail {
+			break
+		}
+		after = after[len(cluster):]
+	}
+	return before + "…" + after
+}
+
+// commonPrefixLen returns the length of the texts' common prefix in bytes.
+func commonPrefixLen(texts []string) int {
+	first := slices.Min(texts)
+	last := slices.Max(texts) // all other texts sort between first and last
+	n := 0
+	for i, r := range first {
+		if !strings.HasPrefix(last[i:], string(r)) {
+			break
+		}
+		n = i + len(string(r))
+	}
+	return n
+}

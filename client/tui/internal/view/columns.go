@@ -1,0 +1,58 @@
+package view
+
+import "positivity-exchange/client/tui/internal/canvas"
+
+const (
+	Narrow  = 80 // screen width below which the room list is hidden
+	Margins = 3  // padding in a message row: before the name, and around the text
+
+	minRooms, maxRooms = 13, 30 // width of the room list, including its border
+	minSide, maxSide   = 16, 40 // width of the right pane, including its border
+	MinNames, maxNames = 8, 19  // width of the name column; the minimum fits most names, so text rarely shifts
+
+	enoughText = 90 // text width above which the right pane may take space
+)
+
+// Columns holds the widths of the chat page's parts, from left to right. A hidden pane has width 0.
+type Columns struct{ Rooms, Names, Text, Side int }
+
+// textBegin returns the screen column at which message text begins.
+func (c Columns) textBegin() int { return c.Rooms + 1 + c.Names + 1 }
+
+// LayoutColumns divides a screen of w columns. The text gets at least 70% of the space beside the room list, and
+// never shrinks as the screen grows: where a pane would appear on a wider screen, some columns stay empty.
+func (f *Frame) LayoutColumns(w int) (c Columns) {
+	if w >= Narrow && !f.State.HideRooms {
+		c.Rooms = minRooms
+		if most := min(maxRooms, minRooms+(w-Narrow)/4); most > minRooms {
+			c.Rooms = max(minRooms, min(f.longestRoom(), most))
+		}
+	}
+	// The name column and the room list grow at different screen widths, so that the text never shrinks.
+	c.Names = max(MinNames, min(f.nameStylesOf(f.State.Active).width, maxNames, MinNames+(w-Narrow+2)/4))
+	c.Names = min(c.Names, w/5)
+	beside := w - c.Rooms
+	c.Text = max(1, beside-Margins-c.Names)
+	if w < Narrow && !f.State.HideRooms {
+		c.Text = min(c.Text, Narrow-minRooms-Margins-MinNames)
+	}
+	if enough := max(enoughText, (beside*7+9)/10); c.Text > enough && !f.State.HidePeople {
+		if side := min(c.Text-enough, maxSide); side >= minSide {
+			c.Side = side
+		}
+		c.Text = max(enough, c.Text-maxSide)
+	}
+	return c
+}
+
+// longestRoom returns the width that the room list needs to show every row in full.
+func (f *Frame) longestRoom() (longest int) {
+	mine := f.State.Mine()
+	if len(mine) < len(f.State.Rooms) || len(mine) > f.Canvas.Height-minCounted {
+		longest = canvas.TextWidth(f.moreRooms(len(f.State.Rooms)))
+	}
+	for _, r := range mine {
+		longest = max(longest, len(f.State.ListTitle(r.Name))+len(" @9"))
+	}
+	return longest + Margins
+}

@@ -1,0 +1,49 @@
+package view
+
+import (
+	"strings"
+	"time"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/tui/internal/canvas"
+)
+
+// Frame holds everything that layout and drawing depend on. It is cheap to build, so callers make a new one for each use.
+type Frame struct {
+	State  *state.State // never modified
+	Theme  *canvas.Theme
+	Canvas *canvas.Canvas
+	Cache  *Cache
+
+	Zone        *time.Location // the zone in which times are shown
+	TwelveHours bool           // use the 12-hour clock
+	ShowNumbers bool           // show message sequence numbers
+	Expanded    bool           // the selected message is unfolded
+	Console     bool           // the terminal is the Linux console
+
+	KeyOf func(action string) string // returns the first key of an action, or "" if none is bound
+}
+
+// Cache holds what must last from one frame to the next. The zero value is ready to use.
+type Cache struct {
+	nameStyles map[string]*nameStyles // by room name
+	longRows   []cachedLayout         // layouts of the long messages on the screen
+}
+
+// Clock formats a time of day in the user's zone and clock format.
+func (f *Frame) Clock(at time.Time) string {
+	at = f.Local(at)
+	if f.TwelveHours {
+		return at.Format("3:04pm")
+	}
+	return at.Format("15:04")
+}
+
+// Hint returns a key hint such as " · Alt-A next": the separator after, the action's key, and a description. It
+// returns "" if the action is unbound.
+func (f *Frame) Hint(after, action, description string) string {
+	if key := f.KeyOf(action); key != "" {
+		return strings.TrimRight(after+key+" "+description, " ")
+	}
+	return ""
+}

@@ -1,0 +1,241 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms"
+)
+
+// minCounted is the minimum height at which the room list shows how many rooms are hidden.
+const minCounted = 4
+
+// moreRooms returns the room list's footer: the number of further rooms and the key that finds them. It returns "" if
+// n is 0.
+func (f *Frame) moreRooms(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d more", n) + f.Hint(" · ", "palette", "")
+}
+
+// DrawRooms draws the user's room list in the rows above bottom. The last row counts the other rooms. It returns
+// the name of the room in each screen row, or "" for a row without one.
+func (f *Frame) DrawRooms(width, bottom int) (roomRows []string) {
+	f.Canvas.Fill(width-1, 1, 1, bottom-1, f.Theme.Dim, "│")
+	rooms, height := f.State.Mine(), bottom-1
+	active := slices.IndexFunc(rooms, func(r *state.Room) bool { return r.Name == f.State.Active })
+	first, last := visibleRooms(len(rooms), height, active)
+	more := last < len(f.State.Rooms) && height >= minCounted
+	if more {
+		first, last = visibleRooms(len(rooms), height-1, active)
+	}
+	roomRows = []string{""} // the header's row
+	row := func(room, text string) {
+		f.Canvas.Put(1, len(roomRows), width-2, f.Theme.Dim, canvas.Shorten(text, width-2))
+		roomRows = append(roomRows, room)
+	}
+	if first > 0 && height >= minCounted {
+		row("", fmt.Sprintf("↑ %d more", first))
+	}
+	var names []string
+	badges := 0 // width of the widest badge
+	for _, r := range rooms[first:last] {
+		names, badges = append(names, f.State.ListTitle(r.Name)), max(badges, canvas.TextWidth(f.roomBadge(r))+1)
+	}
+	shown := canvas.ShortNames(names, width-3-badges)
+	people := f.State.FirstDirect()
+	apart := people > 0 && people < len(rooms) && len(rooms)+2 <= height // separate direct conversations from rooms with an empty row
+	for i, r := range rooms[first:last] {
+		if apart && i == people {
+			row("", "")
+		}
+		f.drawRoomRow(r, shown[f.State.ListTitle(r.Name)], len(roomRows), width-1)
+		row(r.Name, "")
+	}
+	if more {
+		text := f.moreRooms(len(f.State.Rooms) - last)
+		if canvas.TextWidth(text) > width-3 {
+			text = fmt.Sprintf("+%d", len(f.State.Rooms)-last) + f.Hint(" ", "palette", "")
+		}
+		row("", text)
+	}
+	return roomRows
+}
+
+// roomBadge returns the unread badge of a room in the room list. For an inactive room it instead indicates a failed
+// message or, if nothing is unread, a draft.
+func (f *Frame) roomBadge(r *state.Room) string {
+	badge := r.Badge()
+	switch {
+	case r.Name == f.State.Active:
+	case slices.ContainsFunc(r.Waiting, func(l state.Line) bool { return l.Mark == state.Failed }):
+		return string(state.Failed)
+	case r.Unread() == 0 && r.Mentions() == 0 && !comms.IsBlank(r.Draft.Own()):
+		return "…"
+	}
+	return badge
+}
+
+// drawRoomRow draws one room of the list in row y, in width columns.
+func (f *Frame) drawRoomRow(r *state.Room, name string, y, width int) {
+	style, badgeStyle := f.Theme.Plain, f.Theme.Bold
+	switch {
+	case r.Name == f.State.Active:
+		style, badgeStyle = f.Theme.Selected, f.Theme.Selected
+		f.Canvas.Fill(0, y, width, 1, style, " ")
+	case r.ForUser() > 0:
+		style, badgeStyle = f.Theme.Mention, f.Theme.Mention
+	case r.Unread() > 0 && r.Level != state.NotifyNone:
+		style = f.Theme.Bold
+	default:
+		badgeStyle = f.Theme.Dim
+	}
+	badge := f.roomBadge(r)
+	if badge == string(state.Failed) {
+		badgeStyle = f.Theme.Bad
+	}
+	f.Canvas.Put(1, y, width-1, style, name)
+	f.Canvas.Put(width-1-canvas.TextWidth(badge), y, len(badge), badgeStyle, badge)
+}
+
+// visibleRooms returns the range [first, last) of the n rooms that fit into rows rows, including the active room. If
+// the list is scrolled, it reserves a row for the count of rooms above.
+func visibleRooms(n, rows, active int) (first, last int) {
+	rows = max(rows, 0)
+	switch {
+	case n <= rows || active < rows:
+		return 0, min(n, rows)
+	case rows < minCounted-1:
+		return active + 1 - rows, active + 1
+	}
+	rows--
+	last = min(n, active+2) // also show the room after the active one
+	return last - rows, last
+}
+
+// minForYou is the minimum width at which the right pane shows the "for you" list.
+const minForYou = 24
+
+// DrawSide draws the right pane at column x, in the rows above bottom: the users present and, below them, the "for
+// you" list of mentions and direct messages in other rooms.
+func (f *Frame) DrawSide(r *state.Room, x, width, bottom int) {
+	f.Canvas.Fill(x, 1, 1, bottom-1, f.Theme.Dim, "│")
+	if calls := f.mentionsElsewhere(); width >= minForYou && len(calls) > 0 {
+		top := min(1+len(r.People())+1, bottom/2)
+		f.drawForYou(calls, x, top, width, bottom)
+		bottom = top - 1
+	}
+	f.drawPeople(r, x, width, bottom)
+}
+
+// drawPeople draws the participants of a room from column x on, in the rows above bottom.
+func (f *Frame) drawPeople(r *state.Room, x, width, bottom int) {
+	people := r.People()
+	shown := canvas.ShortNames(people, width-3)
+	for i, u := range people {
+		if y := 1 + i; y == bottom-1 && len(people) > i+1 {
+			f.Canvas.Put(x+2, y, width-2, f.Theme.Dim, fmt.Sprintf("and %d more", r.Count-i))
+			return
+		} else if y < bottom {
+			f.Canvas.Put(x+2, y, width-2, f.AuthorStyle(u, f.State.IsGuestIn(r.Name, u)), textio.OneLine(shown[u]))
+		}
+	}
+}
+
+// forYouRows is the maximum number of text rows per message in the "for you" list.
+const forYouRows = 3
+
+// mention is a message that mentions the user, or a direct message.
+type mention struct {
+	room *state.Room
+	line state.Line
+}
+
+// mentionsElsewhere returns the mentions in other rooms, newest first. Each direct conversation contributes only its
+// newest message.
+func (f *Frame) mentionsElsewhere() (calls []mention) {
+	for _, r := range f.State.Rooms {
+		if r.Name == f.State.Active {
+			continue
+		}
+		lines := slices.DeleteFunc(slices.Clone(r.ForYou), f.State.Personal.Hides)
+		if state.IsConversation(r.Name) {
+			lines = lines[max(0, len(lines)-1):]
+		}
+		for _, l := range lines {
+			calls = append(calls, mention{r, l})
+		}
+	}
+	slices.SortFunc(calls, func(a, b mention) int { return cmp.Compare(b.line.Time, a.line.Time) })
+	return calls
+}
+
+// drawForYou draws the "for you" list at column x, between the rows top and bottom.
+func (f *Frame) drawForYou(calls []mention, x, top, width, bottom int) {
+	f.Canvas.Put(x+2, top, width-3, f.Theme.Dim, "for you")
+	y := top + 1
+	for _, c := range calls {
+		rows := canvas.Wrap(excerpt(c.line.Text()), width-5)
+		if rows = rows[:min(len(rows), forYouRows)]; y+len(rows) >= bottom {
+			return
+		}
+		when, style := f.Clock(c.line.At()), f.Theme.Dim
+		if !f.SameDay(c.line.At(), f.State.Now) {
+			when = f.Local(c.line.At()).Format("2 Jan")
+		}
+		if c.room.Unseen.Overlaps(c.line.Seq, c.line.Seq) {
+			style = f.Theme.Mention
+		}
+		after := f.Canvas.Put(x+2, y, width-3, f.Theme.Dim, when+" ")
+		after = f.Canvas.Put(after, y, x+width-1-after, style, f.State.DisplayName(c.room.Name)+" ")
+		if !state.IsConversation(c.room.Name) { // a direct conversation's label already names the author
+			f.Canvas.Put(after, y, x+width-1-after, f.AuthorStyle(c.line.User, f.State.Guest(c.line)), canvas.Shorten(textio.OneLine(f.State.Author(c.line)), x+width-1-after))
+		}
+		for i, text := range rows {
+			f.Canvas.Put(x+4, y+1+i, width-5, f.Theme.Plain, text)
+		}
+		y += len(rows) + 1
+	}
+}
+
+// RuleBreaks draws the junctions of the pane borders with the rule below them.
+func (f *Frame) RuleBreaks(y int, style tcell.Style, at ...int) {
+	for _, x := range at {
+		f.Canvas.Set(x, y, 1, "┴", style) // off-screen if the pane is hidden
+	}
+}
+
+// DrawHeader draws the room's name, topic, retention and presence. Presence is the number of users or, in a direct
+// conversation, whether the other user is online. A narrow screen shows the unread totals of all rooms instead.
+func (f *Frame) DrawHeader(r *state.Room, w int) {
+	counts := ""
+	if w < Narrow {
+		unread, mentions, _ := f.State.Totals()
+		if mentions > 0 {
+			counts = fmt.Sprintf("@%d ", mentions)
+		}
+		if unread > 0 {
+			counts += fmt.Sprintf("+%d ", unread)
+		}
+	} else if state.IsConversation(r.Name) {
+		if f.State.SharesRoomWith(comms.RoomTitle(r.Name, f.State.User)) { // otherwise the user may be online in other rooms
+			counts = "here "
+		}
+	} else if r.Joined {
+		counts = fmt.Sprintf("%d here ", r.Count)
+	}
+	if r.Keeps > 0 && w >= Narrow {
+		counts = "keeps " + comms.InWords(r.Keeps) + "  " + counts
+	}
+	end := w - 1 - len(counts) // leaves one space
+	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(f.State.DisplayName(r.Name), end-1)) + 2
+	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(textio.OneLine(r.Description), end-x))
+	f.Canvas.Put(w-len(counts), 0, len(counts), f.Theme.Plain, counts)
+}

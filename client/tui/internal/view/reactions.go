@@ -1,0 +1,63 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms"
+)
+
+// maxReactors is the number of users above which a reaction shows a count instead of names.
+const maxReactors = 3
+
+// withReactions adds a message's reactions to its rows, which are width columns wide. They follow the last row's
+// text, with names or else with counts, and get their own row if neither fits.
+func (f *Frame) withReactions(rows []Row, l state.Line, width int) []Row {
+	all := f.State.Reactions(l)
+	if len(all) == 0 {
+		return rows
+	}
+	last := &rows[len(rows)-1]
+	room := width - canvas.CellsWidth(last.Cells) - len("  ")
+	if last.mark != "" {
+		room -= len(" ") + canvas.TextWidth(last.mark)
+	}
+	named := canvas.PlainCells(f.reactionText(all, maxReactors), f.Theme.Dim)
+	if last.reactions = named; canvas.CellsWidth(named) <= room {
+		return rows
+	}
+	counted := f.reactionText(all, 0)
+	if last.reactions = canvas.PlainCells(counted, f.Theme.Dim); canvas.CellsWidth(last.reactions) <= room {
+		return rows
+	}
+	if last.reactions = nil; canvas.CellsWidth(named) > width {
+		named = canvas.PlainCells(canvas.Shorten(counted, width), f.Theme.Dim)
+	}
+	own := Row{author: last.author, guest: last.guest, record: last.record, Cells: named, time: last.time, when: last.when}
+	last.time, last.when = "", ""
+	return append(rows, own)
+}
+
+// reactionText formats reactions. Each emoji lists its users if there are at most named, and otherwise their count.
+func (f *Frame) reactionText(all []comms.Reactions, named int) string {
+	var said []string
+	for _, one := range all {
+		people := fmt.Sprint(len(one.Users))
+		if len(one.Users) <= named {
+			people = strings.Join(one.Users, " ")
+		}
+		said = append(said, f.EmojiText(one.Emoji)+" "+textio.OneLine(people))
+	}
+	return strings.Join(said, "  ")
+}
+
+// EmojiText returns an emoji, or its name on the Linux console, which cannot show emoji.
+func (f *Frame) EmojiText(emoji string) string {
+	if f.Console {
+		return state.EmojiName(emoji)
+	}
+	return textio.OneLine(emoji)
+}

@@ -1,0 +1,227 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms"
+)
+
+const (
+	pauseThreshold = 10 * time.Minute // gap between messages from which a separator row shows the time
+	nextSign       = "·"              // replaces the name for consecutive messages by one author
+	alarmSign      = "🔴 "             // prefix of messages that are shown in red
+)
+
+// Row is one screen row of the conversation: a labelled rule, or part of a line.
+type Row struct {
+	rule      string      // label of a horizontal rule; empty for a text row
+	style     tcell.Style // style of the rule
+	name      string      // the author or a placeholder; empty unless a message starts here
+	named     bool        // name is the author, not a placeholder
+	author    string      // set in every row of a message
+	guest     bool        // the author is a guest
+	Cells     []canvas.Cell
+	mark      string        // delivery mark in the last row of the user's own message; see state.Delivery
+	reactions []canvas.Cell // drawn after the text and the mark
+	time      string        // drawn at the right if it fits
+	when      string        // the line's time, set in its last row even if time is empty
+	Begins    uint64        // sequence number of the record whose text starts here; 0: none
+	record    uint64        // sequence number of the record to which the row belongs
+}
+
+// LineRows lays out the i-th line, preceded by a rule for any gap above it. A hidden line yields only that rule.
+func (f *Frame) LineRows(r *state.Room, i int, c Columns) (rows []Row) {
+	if from, to, gap := r.Gap(i); gap {
+		what := "missing, asking for them"
+		if !f.State.CanFetch(r) {
+			what = "not loaded"
+		} else if to-from+1 >= state.LargeHole {
+			what = "more between, loading as you scroll"
+		}
+		rows = append(rows, Row{rule: fmt.Sprintf("%d %s", to-from+1, what), style: f.Theme.Warn})
+	}
+	l, shown := f.shownLine(r, i)
+	switch {
+	case !shown:
+		return rows
+	case rows == nil: // the common case; avoids copying the thousands of rows of an expanded log
+		return f.textRows(r, l, f.lineAbove(r, i), c)
+	}
+	return append(rows, f.textRows(r, l, f.lineAbove(r, i), c)...)
+}
+
+// WaitingRows lays out the i-th of the user's unacknowledged messages.
+func (f *Frame) WaitingRows(r *state.Room, i int, c Columns) []Row {
+	if !r.Begins(r.Waiting[i]) {
+		return nil
+	}
+	above := f.lineAbove(r, len(r.Lines))
+	for j := range i {
+		if r.Begins(r.Waiting[j]) {
+			above = &r.Waiting[j]
+		}
+	}
+	return f.textRows(r, r.Beginning(r.Waiting[i]), above, c)
+}
+
+// separatorRows lays out the separators above a line: a new day, a pause, or the "new" divider. It also returns the
+// time to show on the line itself, or "" if none is needed.
+func (f *Frame) separatorRows(r *state.Room, l state.Line, above *state.Line, c Columns) (rows []Row, shown string) {
+	when := f.Clock(l.At())
+	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a cut's time is when it was noticed, so it indicates no pause
+	switch {
+	case above == nil || !f.SameDay(above.At(), l.At()):
+		rows = append(rows, Row{rule: f.dayText(l.At()) + " · " + when, style: f.Theme.Dim})
+	case l.Kind == comms.KindMessage && !cut && l.At().Sub(above.At()) >= pauseThreshold:
+		rows = append(rows, Row{Cells: canvas.PlainCells(strings.Repeat(" ", max(0, c.Text-len(when))/2)+when, f.Theme.Dim)})
+	case cut || !above.At().Truncate(time.Minute).Equal(l.At().Truncate(time.Minute)):
+		shown = when
+	}
+	if r.New > 0 && l.Seq > r.Marker && (above == nil || above.Position() <= r.Marker) {
+		rows = append(rows, Row{rule: fmt.Sprintf("%d new", r.New), style: f.Theme.Warn})
+	}
+	return rows, shown
+}
+
+// textRows lays out a line's separators, quote, text and reactions.
+func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Columns) []Row {
+	rows, when := f.separatorRows(r, l, above, c)
+	if l.Kind == state.LineCut {
+		return append(rows, Row{rule: markup.Clean(l.DisplayText()), style: f.Theme.Warn})
+	}
+	name, text, style := f.LineText(l)
+	one, search := Row{record: l.Seq}, f.State.Search
+	if name != "" {
+		one.author, one.guest = textio.OneLine(f.State.Author(l)), f.State.Guest(l)
+	} else if l.Seq == 0 { // search covers only stored records
+		search = ""
+	}
+	add := func(cells []canvas.Cell) {
+		one.Cells = cells
+		rows = append(rows, one)
+	}
+	first := len(rows)
+	if quote := f.quote(r, l); quote != "" {
+		add(canvas.PlainCells(canvas.Shorten(quote, c.Text), f.Theme.Dim))
+	}
+	begin := len(rows)
+	how := layout{width: c.Text, foldedRows: f.foldedRows(), style: style, search: search, expanded: f.isExpanded(l)}
+	if f.ShowNumbers {
+		how.number = l.Seq
+	}
+	said := f.layOut(r, l, text, how)
+	rows = slices.Grow(rows, len(said))
+	for _, cells := range said {
+		add(cells)
+	}
+	rows[first].name, rows[first].named = name, name != ""
+	if first == 0 && name == one.author && above.IsMessage() && !isAction(*above) && f.State.Author(*above) == f.State.Author(l) {
+		rows[first].name, rows[first].named = nextSign, false
+	}
+	rows[begin].Begins = l.Seq
+	last := &rows[len(rows)-1]
+	last.time, last.when = when, f.Clock(l.At())
+	if mark := f.State.MarkShown(r, l); name != "" && mark != 0 {
+		last.mark = string(mark)
+	}
+	return f.withReactions(rows, l, c.Text)
+}
+
+// LineText returns a line's name column, text and style. A /me action has a star as its name, and the author in its
+// text. A change to the room, such as a ban, is styled unlike any message, so that users cannot imitate it.
+func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
+	if l.Kind != comms.KindMessage && (!l.Mine || l.Seq != 0) {
+		return "", textio.OneLine(l.DisplayText()), f.Theme.Dim
+	}
+	name, text, style = textio.OneLine(f.State.Author(l)), markup.Clean(l.Text()), f.Theme.Plain
+	what, isMe := strings.CutPrefix(text, "/me ")
+	switch {
+	case changesRoom(l):
+		name, text, style = "", name+" "+textio.OneLine(text), f.Theme.Dim
+	case l.Kind != comms.KindMessage:
+		name, text, style = "*", markup.Clean(l.DisplayText()), f.Theme.Plain.Italic(true)
+	case isMe:
+		name, text, style = "*", name+" "+what, f.Theme.Plain.Italic(true)
+	case strings.TrimSpace(text) == "":
+		text, style = "(blank)", f.Theme.Dim // an empty row would look like a bug
+	}
+	switch l.Fields.Change() {
+	case comms.ChangeEdited:
+		text += " (edited)"
+	case comms.ChangeDeleted:
+		return name, text, f.Theme.Dim
+	}
+	if !l.Mine && f.State.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // limited, because this runs on every frame
+		style = f.Theme.Mention
+	}
+	if name != "" && strings.HasPrefix(text, alarmSign) {
+		style = f.Theme.Bad
+	}
+	if l.Reason != "" {
+		again := cmp.Or(f.KeyOf("retry"), "/retry")
+		text += "\n(" + textio.OneLine(l.Reason) + "; " + again + " sends it again, /discard forgets it)"
+	}
+	return name, text, style
+}
+
+// quote returns the author and start of the message to which a line replies, or "" if it is not a reply.
+func (f *Frame) quote(r *state.Room, l state.Line) string {
+	original, loaded, ok := r.RepliedTo(l)
+	switch {
+	case !ok:
+		return ""
+	case !loaded:
+		return fmt.Sprintf("↳ %s #%d", original.User, original.Seq)
+	case f.State.Personal.Ignores(original.User):
+		return "↳ " + original.User + ": (ignored)"
+	}
+	return "↳ " + textio.OneLine(f.State.Author(original)) + ": " + excerpt(original.Text())
+}
+
+// maxExcerpt is how many bytes of a message excerpt looks at. It runs on every draw.
+const maxExcerpt = 2048
+
+// excerpt returns the start of a message as one line, without its markup characters.
+func excerpt(text string) string {
+	var line strings.Builder
+	for _, span := range markup.Spans(markup.Clean(strings.ToValidUTF8(text[:min(len(text), maxExcerpt)], ""))) {
+		line.WriteString(span.Text)
+	}
+	return textio.OneLine(line.String())
+}
+
+// changesRoom reports whether a line records a change to the room, such as a ban.
+func changesRoom(l state.Line) bool {
+	_, sets := l.Fields.Fact()
+	return sets
+}
+
+// isAction reports whether a message is a /me action.
+func isAction(l state.Line) bool { return strings.HasPrefix(markup.Clean(l.Text()), "/me ") }
+
+// dayText returns the label of the rule above a day's first line.
+func (f *Frame) dayText(day time.Time) string {
+	if day = f.Local(day); day.Year() != f.Local(f.State.Now).Year() {
+		return day.Format("Monday 2 January 2006")
+	}
+	return day.Format("Monday 2 January")
+}
+
+// SameDay reports whether two times fall on the same day in the user's time zone.
+func (f *Frame) SameDay(one, other time.Time) bool {
+	one, other = f.Local(one), f.Local(other)
+	return one.YearDay() == other.YearDay() && one.Year() == other.Year()
+}
+
+// Local returns a time in the user's time zone.
+func (f *Frame) Local(at time.Time) time.Time { return at.In(f.Zone) }

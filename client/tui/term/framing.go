@@ -1,0 +1,156 @@
+package term
+
+import (
+	"bytes"
+	"regexp"
+	"time"
+)
+
+// Terminals send special keys, paste marks and replies to queries as escape sequences, and a slow link can split one at
+// any byte. This file reassembles them by their syntax, however long the rest takes.
+//
+// Only ESC and "ESC ]" are ambiguous, since they are also the keys Esc and Alt-]. They are delivered as keys after a
+// short wait. If the rest of a known sequence follows later, the key is retracted and the whole sequence is delivered.
+
+const (
+	// The terminal sends a paste between these marks.
+	pasteBegins = "\x1b[200~"
+	pasteEnds   = "\x1b[201~"
+
+	// escapeKey is Esc in a form that tcell does not hold back on a timer of its own.
+	escapeKey = "\x1b[27u"
+
+	// retraction tells the program that the previous key was the start of a sequence. It arrives as RetractionRune,
+	// a Unicode noncharacter that no keyboard produces.
+	retraction     = "\x1b[65535u"
+	RetractionRune = '\uffff'
+)
+
+const (
+	altWait        = 50 * time.Millisecond  // a character that follows ESC this soon was pressed with Alt
+	introducerWait = 300 * time.Millisecond // how long a "[", "O" or "]" after Esc is held for the rest of a sequence
+	retractWindow  = 5 * time.Second        // how long an ambiguous key can still be retracted
+	maxSequence    = 256                    // bytes; a longer incomplete sequence is passed on as it is
+)
+
+var (
+	// ambiguousEnd matches a trailing key that may be the start of a sequence.
+	ambiguousEnd = regexp.MustCompile(`\x1b+$|\x1b\]$`)
+
+	// incompleteEnd matches a trailing CSI sequence, SS3 sequence or colour reply that lacks its end.
+	incompleteEnd = regexp.MustCompile(`\x1b(?:\x1b?\[[0-?]*[ -/]*|\[\[|\x1b?O|\]\d+(?:;[0-9a-fA-Frgb:;/#]*\x1b?)?)$`)
+
+	// knownStart matches input that starts with a sequence that terminals send, and incompleteStart input that may
+	// become one. Both are narrow, because text that is typed after Esc, such as "[x]" or "OK", must stay text.
+	knownStart      = regexp.MustCompile(`^\x1b(?:\[(?:[A-DFHIOZ]|\[[A-E]|[<?>]?\d[\d:;]*\$?[A-FHMP-Scmtuy~_])|O[A-DFHP-S]|\]\d+;rgb)`)
+	incompleteStart = regexp.MustCompile(`^\x1b(?:\[(?:\[|[<?>]?[\d:;]*)|O|\](?:\d+(?:;(?:rg?)?)?)?)$`)
+)
+
+// framer is the state that keyboard keeps between reads.
+type framer struct {
+	inPaste   bool      // the mark that begins a paste has arrived, and the one that ends it has not
+	held      []byte    // incomplete sequence at the end of the last read
+	ambiguous string    // the last input, if it was delivered as a key but may be the start of a sequence
+	sentAt    time.Time // when ambiguous was delivered
+}
+
+// readFramed reads input that ends at a sequence boundary. Pasted text contains no ESC. The result may be empty.
+func (k *Keyboard) readFramed() ([]byte, error) {
+	read, err := k.readRaw(k.held)
+	if err != nil {
+		return nil, err
+	}
+	k.held = nil
+	var framed []byte
+	if start := k.ambiguous; start != "" && time.Since(k.sentAt) < retractWindow {
+		var joined bool
+		if read, joined = k.rejoin(start, read); joined {
+			framed = append(framed, retraction...)
+		}
+	}
+	k.ambiguous = ""
+	for len(read) > 0 {
+		mark := pasteBegins
+		if k.inPaste {
+			mark = pasteEnds
+		}
+		before, after, found := bytes.Cut(read, []byte(mark))
+		switch {
+		case found && k.inPaste:
+			framed, read, k.inPaste = append(append(framed, withoutEscapes(before)...), mark...), after, false
+		case found:
+			framed, read, k.inPaste = append(append(framed, before...), mark...), after, true
+		case k.inPaste:
+			if i := bytes.LastIndexByte(read, '\x1b'); i >= 0 && bytes.HasPrefix([]byte(mark), read[i:]) {
+				read, k.held = read[:i], read[i:]
+			}
+			framed, read = append(framed, withoutEscapes(read)...), nil
+		default:
+			var keys []byte
+			keys, read = k.frameKeys(read)
+			framed = append(framed, keys...)
+		}
+	}
+	return k.extractBackground(framed), nil
+}
+
+// frameKeys handles the end of input outside a paste. It returns the keys that are complete, and any further input
+// that it has read to decide on an ambiguous end.
+func (k *Keyboard) frameKeys(read []byte) (keys, rest []byte) {
+	if at := incompleteEnd.FindIndex(read); at != nil && at[1]-at[0] <= maxSequence {
+		k.held = read[at[0]:]
+		return read[:at[0]], nil
+	}
+	at := ambiguousEnd.FindIndex(read)
+	if at == nil {
+		return read, nil
+	}
+	keys, end := read[:at[0]:at[0]], read[at[0]:]
+	if rest, arrived := k.readRawWithin(end, altWait); arrived {
+		return keys, rest
+	}
+	start, key := "\x1b]", end
+	if !bytes.HasSuffix(end, []byte("]")) {
+		start, key = "\x1b", bytes.Repeat([]byte(escapeKey), len(end))
+	}
+	rest, arrived := k.readRawWithin(nil, time.Duration(k.escapeDelay.Load()))
+	if !arrived {
+		k.ambiguous, k.sentAt = start, time.Now()
+		return append(keys, key...), nil
+	}
+	rest, joined := k.rejoin(start, rest)
+	if joined {
+		return keys, rest
+	}
+	return append(keys, key...), rest
+}
+
+// rejoin puts start in front of the input if that makes a known sequence. It may read further input to find out.
+func (k *Keyboard) rejoin(start string, read []byte) (all []byte, joined bool) {
+	all = append([]byte(start), read...)
+	for arrived := true; arrived && len(all) <= maxSequence && incompleteStart.Match(all); {
+		all, arrived = k.readRawWithin(all, introducerWait)
+	}
+	if knownStart.Match(all) {
+		return all, true
+	}
+	return all[len(start):], false
+}
+
+// readRaw returns before, followed by the result of one read of the terminal.
+func (k *Keyboard) readRaw(before []byte) ([]byte, error) {
+	read := append(make([]byte, 0, len(before)+1024), before...)
+	n, err := k.Tty.Read(read[len(before):cap(read)])
+	return read[:len(before)+n], err
+}
+
+// readRawWithin is readRaw with a timeout. It reports false on an error too, which the next read meets again.
+func (k *Keyboard) readRawWithin(before []byte, timeout time.Duration) (all []byte, arrived bool) {
+	if timeout <= 0 || k.waitForInput == nil || !k.waitForInput(timeout) {
+		return before, false
+	}
+	all, err := k.readRaw(before)
+	return all, err == nil && len(all) > len(before)
+}
+
+func withoutEscapes(text []byte) []byte { return bytes.ReplaceAll(text, []byte{'\x1b'}, nil) }

@@ -1,0 +1,108 @@
+package term
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"sync/atomic"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+)
+
+// Keyboard wraps a terminal and normalizes its input before tcell parses it. It reassembles split escape sequences
+// (framing.go), marks pastes that the terminal has not marked, and rewrites keys that tcell would misread.
+type Keyboard struct {
+	tcell.Tty
+	waitForInput func(timeout time.Duration) bool // reports whether input arrives before the timeout; nil if unsupported
+	// OnBackground is called once with the terminal's background colour. It may be nil.
+	OnBackground func(tcell.Color)
+	wheel        func(tcell.ButtonMask) // called for each wheel notch that arrives as arrow keys; may be nil
+
+	// escapeDelay is how much longer than usual Esc is held back, as a time.Duration. The program sets it while Esc
+	// would do something that a retraction cannot undo.
+	escapeDelay atomic.Int64
+
+	framer
+	ready bytes.Buffer // normalized input that tcell has not yet read
+}
+
+// SetEscapeDelay sets how much longer than usual Esc is held back. Any goroutine may call it.
+func (k *Keyboard) SetEscapeDelay(d time.Duration) { k.escapeDelay.Store(int64(d)) }
+
+// Read returns normalized input to tcell.
+func (k *Keyboard) Read(b []byte) (int, error) {
+	if k.ready.Len() == 0 {
+		wasInPaste := k.inPaste
+		read, err := k.readFramed()
+		if err != nil {
+			return 0, err
+		}
+		if !wasInPaste {
+			read = k.markPaste(k.extractWheel(read))
+		}
+		k.ready.Write(encodeStringKeys(normalizeKeys(read)))
+		if k.ready.Len() == 0 {
+			return 0, nil
+		}
+	}
+	return k.ready.Read(b)
+}
+
+const (
+	lineEndWait = 5 * time.Millisecond  // text that follows a newline this quickly was not typed
+	pasteWait   = 30 * time.Millisecond // maximum gap between two chunks of a paste
+)
+
+// textAfterLine matches the end of a non-empty line that is directly followed by text.
+var textAfterLine = regexp.MustCompile(`[^\r\n][\r\n]+[\t\x20-\x7e\x80-\x{10ffff}]`)
+
+// markPaste puts paste marks around input that the terminal has pasted without them; its lines would otherwise be sent
+// one by one. It recognizes such a paste by its speed, and reads on until the paste ends.
+func (k *Keyboard) markPaste(read []byte) []byte {
+	if len(read) < 2 || !bytes.ContainsAny(read, "\r\n") {
+		return read
+	}
+	wait := lineEndWait
+	for continues := true; !bytes.Contains(read, []byte(pasteBegins)); read, continues = k.readMore(read, wait) {
+		pasted := textAfterLine.Match(read)
+		switch {
+		case pasted && !continues:
+			return fmt.Appendf(nil, "%s%s%s", pasteBegins, withoutEscapes(read), pasteEnds)
+		case !continues:
+			return read
+		case pasted:
+			wait = pasteWait
+		}
+	}
+	return read
+}
+
+// readMore appends any input that arrives before the timeout. It reports false on a timeout or an error; the next
+// read returns that error again.
+func (k *Keyboard) readMore(read []byte, timeout time.Duration) (all []byte, continues bool) {
+	if k.waitForInput == nil || !k.waitForInput(timeout) {
+		return read, false
+	}
+	part, err := k.readFramed()
+	return append(read, part...), err == nil
+}
+
+// controlString matches the start of a control string, with the rest of the string if it is complete.
+var controlString = regexp.MustCompile(`\x1b[\]X^_](?:[^\a\x1b]*(?:\a|\x1b\\))?`)
+
+// encodeStringKeys rewrites Alt with one of ]X^_. To tcell those bytes start a control string, which swallows every key
+// until it ends, even Ctrl-C. A complete string is a terminal's late reply to a query, and is left for tcell to discard.
+func encodeStringKeys(read []byte) []byte {
+	return controlString.ReplaceAllFunc(read, func(match []byte) []byte {
+		if len(match) > 2 {
+			return match
+		}
+		return fmt.Appendf(nil, "\x1b\x1b[27;1;%d~", match[1]) // the first ESC means Alt
+	})
+}
+
+// Write forwards tcell's output to the terminal, extending its keyboard protocol request to base layout keys.
+func (k *Keyboard) Write(b []byte) (int, error) {
+	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
+}
