@@ -1,6 +1,7 @@
 package app
 
 import (
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -31,8 +32,8 @@ func TestFoldersImportWhatTheyMay(t *testing.T) {
 		"github.com/urfave/cli":            "cmd",
 		"github.com/HdrHistogram":          "cmd/internal/stress",
 		"github.com/BurntSushi/toml":       "client/profile",
-		"github.com/kyokomi/emoji":         "client/state",
-		"github.com/sahilm/fuzzy":          "client/state",
+		"github.com/kyokomi/emoji":         "client",
+		"github.com/sahilm/fuzzy":          "client/command",
 		"golang.org/x/term":                "cmd",
 		"golang.org/x/crypto/ssh":          "cmd",
 		"modernc.org/libc":                 "shard/roomlog/sqlitelog",
@@ -75,6 +76,56 @@ func TestFoldersImportWhatTheyMay(t *testing.T) {
 			for library, folder := range owner {
 				if strings.HasPrefix(imported, library) && pkg != folder && !strings.HasPrefix(pkg, folder+"/") {
 					t.Errorf("%s imports %s, which %s owns", pkg, library, folder)
+				}
+			}
+		}
+	}
+}
+
+// TestDirectImportsMatchTheTable makes every new dependency between packages a deliberate change of testdata/imports.txt.
+func TestDirectImportsMatchTheTable(t *testing.T) {
+	t.Parallel()
+	const module = "positivity-exchange/"
+	table, err := os.ReadFile("testdata/imports.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	allowed := map[string][]string{}
+	for line := range strings.Lines(string(table)) {
+		if pkg, imports, ok := strings.Cut(line, ":"); ok && !strings.HasPrefix(line, "#") {
+			allowed[pkg] = append(strings.Fields(imports), "comms", "resources/textfile")
+		}
+	}
+	frontEnds := []string{"github.com/gdamore/tcell", "github.com/urfave/cli", "client/tui", "cmd/internal/cmdline"}
+	forbidden := map[string][]string{ // import prefixes, by package; "/..." includes the packages below
+		"router/...":            {"client/state"},
+		"router/internal/relay": {"net/http"},
+		"shard/roomlog":         {"comms/server/accounts"},
+		"client/chat":           frontEnds,
+		"client/plain":          frontEnds,
+		"client/textio":         frontEnds,
+		"cmd/internal/admin":    frontEnds,
+		"cmd/internal/pipe":     frontEnds,
+	}
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}}{{range .Imports}} {{.}}{{end}}`, module+"...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(out)) {
+		fields := strings.Fields(line)
+		pkg := strings.TrimPrefix(fields[0], module)
+		top, _, _ := strings.Cut(pkg, "/")
+		if allowed[pkg] == nil && pkg != "cmd/px" {
+			t.Errorf("%s has no row in testdata/imports.txt", pkg)
+		}
+		for _, path := range fields[1:] {
+			imported, isOurs := strings.CutPrefix(path, module)
+			if isOurs && pkg != "cmd/px" && !slices.Contains(allowed[pkg], imported) {
+				t.Errorf("%s imports %s, which its row in testdata/imports.txt does not list", pkg, imported)
+			}
+			for _, prefix := range slices.Concat(forbidden[pkg], forbidden[top+"/..."]) {
+				if strings.HasPrefix(imported, prefix) {
+					t.Errorf("%s must not import %s", pkg, imported)
 				}
 			}
 		}
