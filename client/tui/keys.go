@@ -31,17 +31,18 @@ func bind(c profile.Config) (b bindings, wrong error) {
 		refuse := func(format string, args ...any) {
 			wrong = cmp.Or(wrong, fmt.Errorf("%s: %w", c.Where("keys", key), fmt.Errorf(format, args...)))
 		}
-		act, ok := names[c.Keys[key]]
+		name := c.Keys[key]
+		act, ok := names[name]
 		key := term.LatinName(key)
 		switch sent := term.SentAs(key); {
 		case sent == "":
 			refuse("%q is no key: write it as Alt-K, Ctrl-N, F5, PgUp, Alt-Enter", key)
 		case sent != key:
 			refuse("%q is the same key as %s here: bind that", key, sent)
-		case c.Keys[key] == "none":
+		case name == "none":
 			delete(b, key)
 		case !ok:
-			refuse("%q: there is no action %q; px client --print-config lists them", key, c.Keys[key])
+			refuse("%q: there is no action %q; px client --print-config lists them", key, name)
 		default:
 			b[key] = act
 		}

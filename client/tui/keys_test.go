@@ -252,8 +252,8 @@ func TestATopicIsOneLine(t *testing.T) {
 
 // TestAConfigurationMayNameKeysOfOtherScripts, as people had to who wanted Alt at all.
 func TestAConfigurationMayNameKeysOfOtherScripts(t *testing.T) {
-	b, err := bind(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help"}})
-	if err != nil || b["Alt-K"].name != "quit" || b["Ctrl-I"].name != "help" {
+	b, err := bind(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help", "Alt-Ф": "none"}})
+	if _, bound := b["Alt-A"]; err != nil || bound || b["Alt-K"].name != "quit" || b["Ctrl-I"].name != "help" {
 		t.Errorf("Alt-K is %q, Ctrl-I %q, %v", b["Alt-K"].name, b["Ctrl-I"].name, err)
 	}
 }
