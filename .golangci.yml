@@ -27,6 +27,9 @@ linters:
       # closed connection, which the next read or write reports.
       - linters: [errcheck]
         text: '(Close|Set(Read|Write)?Deadline)` is not checked'
+      # Receiving from a channel of errors only to wait for a goroutine.
+      - linters: [errcheck]
+        source: '(^|[\s;])<-[\w.]+[:\s]*}?\)?$'
       # Tests drive peers and processes in the background, and assert on the effect.
       - linters: [errcheck]
         path: _test\.go

@@ -87,7 +87,7 @@ func TestQuestionGivenUpIsNotAskedLater(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		defer cancel()
 		if err := s.Create(ctx, "go", ""); !errors.Is(err, context.DeadlineExceeded) {

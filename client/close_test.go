@@ -51,7 +51,7 @@ func TestCloseListensUntilTheShardHangsUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		if err := s.Join(t.Context(), "go", nil); err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +103,7 @@ func TestCloseLosesNoFate(t *testing.T) {
 					want[id] = true
 				}
 				synctest.Wait()
-				s.Close() //nolint:errcheck // never fails
+				s.Close()
 				for e := range s.Events() {
 					switch e := e.(type) {
 					case client.Message:

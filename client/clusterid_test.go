@@ -70,7 +70,7 @@ func inTheFirst(t *testing.T, first, then string, opts client.Options, f func(t 
 		if c.session, err = client.Connect(t.Context(), opts); err != nil {
 			t.Fatal(err)
 		}
-		defer c.session.Close() //nolint:errcheck // never fails
+		defer c.session.Close()
 		if err := c.session.Join(t.Context(), "go", nil); err != nil {
 			t.Fatal(err)
 		}

@@ -26,7 +26,7 @@ func TestNobodyReadsEvents(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer s.Close() //nolint:errcheck // never fails
+				defer s.Close()
 				if err := s.Join(t.Context(), "go", nil); err != nil {
 					t.Fatal(err)
 				}

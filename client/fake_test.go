@@ -138,7 +138,7 @@ func (c *fakeCluster) move(room, to string, tell bool) {
 	for conn, rooms := range s.conns {
 		if rooms[room] {
 			delete(rooms, room)
-			conn.WriteEvent(comms.RoomMoved{Rooms: []string{room}, Shard: to, Addr: c.shards[to].addr()}) //nolint:errcheck // the test sees it
+			conn.WriteEvent(comms.RoomMoved{Rooms: []string{room}, Shard: to, Addr: c.shards[to].addr()})
 		}
 	}
 }
@@ -148,7 +148,7 @@ func (s *fakeServer) tell(events ...comms.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for conn := range s.conns {
-		conn.WriteEvent(events...) //nolint:errcheck // the test sees it
+		conn.WriteEvent(events...)
 	}
 }
 
@@ -180,7 +180,7 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 		rooms := append([]comms.Room{{Name: "general"}}, s.cluster.rooms...)
 		s.cluster.mu.Unlock()
 		s.cluster.wg.Go(func() { // a pipe holds nothing, and the client speaks first
-			conn.WriteEvent(comms.LoginSuccessful{Session: "s", User: "guest", Rooms: rooms}) //nolint:errcheck // its end is read below
+			conn.WriteEvent(comms.LoginSuccessful{Session: "s", User: "guest", Rooms: rooms})
 		})
 	}
 	user, deaf := "", false
@@ -200,7 +200,7 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 		if c.refuse != nil {
 			if e := c.refuse(s.name, command); e != nil {
 				c.mu.Unlock()
-				conn.WriteEvent(e) //nolint:errcheck // its end is read above
+				conn.WriteEvent(e)
 				continue
 			}
 		}
@@ -223,10 +223,10 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 			<-time.After(lag)
 		}
 		if _, ok := command.(comms.Quit); ok {
-			conn.WriteEvent(comms.Goodbye{Reason: "quit"}) //nolint:errcheck // it ends either way
+			conn.WriteEvent(comms.Goodbye{Reason: "quit"})
 			return
 		}
-		conn.WriteEvent(answers...) //nolint:errcheck // its end is read above
+		conn.WriteEvent(answers...)
 	}
 }
 
@@ -312,7 +312,7 @@ func (s *fakeServer) publish(from *comms.Conn, room string, r comms.Record) {
 	defer s.mu.Unlock()
 	for conn, rooms := range s.conns {
 		if conn != from && rooms[room] {
-			conn.WriteEvent(message(room, r)) //nolint:errcheck // the test sees it
+			conn.WriteEvent(message(room, r))
 		}
 	}
 }

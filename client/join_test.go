@@ -291,7 +291,7 @@ func TestAShardWithoutTLSForAMoment(t *testing.T) {
 				t.Errorf("%s: %s ends with %v, want the code %q", name, call, err, c.want)
 			}
 		}
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 		cluster.close()
 	}
 }

@@ -81,9 +81,9 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 		return err
 	}
 	conn := comms.NewClientConn(nc)
-	defer conn.Close() //nolint:errcheck // the returned error is more informative
+	defer conn.Close()
 	conn.SetIdle(idleTimeout)
-	defer context.AfterFunc(ctx, func() { conn.Close() })() //nolint:errcheck // interrupts blocked reads
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	switch {
 	case hello.Ticket == "" && hello.Client == "" && (s.opts.Key != nil || s.opts.Vouch != nil): // Only routers send a greeting to sign.
 		if hello, err = signHello(conn, nc, hello, &s.opts); err != nil {

@@ -43,7 +43,7 @@ func TestConnectSaysWhereItTried(t *testing.T) {
 						return nil, &net.DNSError{Err: "no such host", Name: addr, IsNotFound: true}
 					case "mute":
 						near, far := net.Pipe()
-						servers.Go(func() { io.Copy(io.Discard, far) }) //nolint:errcheck // until the client ends it
+						servers.Go(func() { io.Copy(io.Discard, far) })
 						return near, nil
 					}
 					select {
@@ -110,7 +110,7 @@ func TestADeviceCodeIsShownOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	for up := next[client.RouterLink](t, s); up.Up; up = next[client.RouterLink](t, s) {
 		c.router.reset()
 	}

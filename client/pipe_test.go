@@ -61,7 +61,7 @@ func (r *roomy) pass() {
 	for {
 		select {
 		case b := <-r.unread:
-			r.Conn.Write(b) //nolint:errcheck // the client's read has the same error
+			r.Conn.Write(b)
 		case <-r.ended:
 			return
 		}
@@ -115,7 +115,7 @@ func inBubble(t *testing.T, f func(t *testing.T, c *fakeCluster, s *client.Sessi
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		f(t, c, s)
 	})
 }

@@ -40,7 +40,7 @@ func TestRouterThatStandsStillIsLeft(t *testing.T) {
 					conn := comms.NewServerConn(nc, time.Minute)
 					still.Go(func() {
 						defer conn.Close()
-						conn.WriteEvent(greeting...) //nolint:errcheck // the test sees it
+						conn.WriteEvent(greeting...)
 						for {
 							if _, err := conn.ReadCommand(); err != nil {
 								return
@@ -52,7 +52,7 @@ func TestRouterThatStandsStillIsLeft(t *testing.T) {
 			c := newCluster("s1")
 			defer c.close()
 			s := login(t, "ada", ln.Addr().String(), c.router.addr())
-			defer s.Close() //nolint:errcheck // never fails
+			defer s.Close()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			if err := s.Join(ctx, "go", nil); err != nil {
@@ -94,7 +94,7 @@ func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
 					}
 					near, far := net.Pipe()
 					if addr == "stopped" {
-						servers.Go(func() { io.Copy(io.Discard, far) }) //nolint:errcheck // until the client ends it
+						servers.Go(func() { io.Copy(io.Discard, far) })
 					} else {
 						servers.Go(func() { live.serve(comms.NewServerConn(far, time.Minute)) })
 					}
@@ -107,7 +107,7 @@ func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer s.Close() //nolint:errcheck // never fails
+				defer s.Close()
 				if took := time.Since(began); took > c.tries {
 					t.Errorf("the login took %v, want at most %v", took, c.tries)
 				}
@@ -149,7 +149,7 @@ func TestConnectTriesForLong(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 	})
 }
 
@@ -169,7 +169,7 @@ func TestNextRouterIsTaken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		if link := next[client.RouterLink](t, s); !link.Up || link.Addr != "first" {
 			t.Errorf("at first: %+v", link)
 		}

@@ -30,7 +30,7 @@ func login(t *testing.T, user string, routers ...string) *client.Session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { s.Close() })
 	return s
 }
 

@@ -90,7 +90,7 @@ func TestSlowNetwork(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer s.Close() //nolint:errcheck // never fails
+				defer s.Close()
 				if test.call != nil {
 					if err := test.call(ctx, s); err != nil {
 						t.Error(err)
@@ -117,7 +117,7 @@ func TestReaderThatIsSlow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		if err := s.Join(t.Context(), "go", nil); err != nil {
 			t.Fatal(err)
 		}

@@ -65,7 +65,7 @@ func (w *writer) finish() {
 // hold mu.
 func (w *writer) abort() {
 	w.queue, w.finished = nil, true
-	w.conn.Close() //nolint:errcheck // the connection is being abandoned
+	w.conn.Close()
 }
 
 // run writes queued commands until finish is called or a write fails.

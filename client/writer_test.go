@@ -33,9 +33,9 @@ func (r *reluctant) serve(conn *comms.Conn) {
 		}
 		switch command := command.(type) {
 		case comms.Hello:
-			conn.WriteEvent(comms.Welcome{Version: 1, Session: "s", User: command.User, Role: "shard", Name: "s9", Boot: "b", Ticket: "t"}) //nolint:errcheck // its end is read above
+			conn.WriteEvent(comms.Welcome{Version: 1, Session: "s", User: command.User, Role: "shard", Name: "s9", Boot: "b", Ticket: "t"})
 		case comms.JoinRoom:
-			conn.WriteEvent(comms.UserJoinedRoom{Room: command.Room, Users: []string{"ada"}, Count: 1, Epoch: 1}) //nolint:errcheck // its end is read above
+			conn.WriteEvent(comms.UserJoinedRoom{Room: command.Room, Users: []string{"ada"}, Count: 1, Epoch: 1})
 			if joined++; joined == r.rooms {
 				<-r.goOn
 			}
@@ -72,7 +72,7 @@ func TestShardThatReadsNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		for i := range rooms {
 			if err := s.Join(t.Context(), fmt.Sprint("far-", i), nil); err != nil {
 				t.Fatal(err)

@@ -76,7 +76,7 @@ func TestReaderTakesTheLimitAndRefusesOneByteMore(t *testing.T) {
 	}{{100, true}, {101, false}} {
 		client, server := net.Pipe()
 		go func() {
-			client.Write([]byte(strings.Repeat("x", c.size-1) + "\nnext\n")) //nolint:errcheck // the reader may stop early
+			client.Write([]byte(strings.Repeat("x", c.size-1) + "\nnext\n"))
 			client.Close()
 		}()
 		line, err := NewReader(server, 100, 0).Next()
@@ -171,7 +171,7 @@ func TestSilenceIsToldInSteps(t *testing.T) {
 			r := NewReader(nc, MaxCommandFrame, idle)
 			busy := time.Now()
 			for range 100 {
-				go client.Write([]byte("x\n")) //nolint:errcheck // read below
+				go client.Write([]byte("x\n"))
 				if _, err := r.Next(); err != nil {
 					t.Fatal(err)
 				}
@@ -201,7 +201,7 @@ func TestReaderTellsAnEndWithinALineFromOneBetween(t *testing.T) {
 	for text, want := range map[string]error{"a\r\n": io.EOF, "a\r\nb": io.ErrUnexpectedEOF} {
 		client, server := net.Pipe()
 		go func() {
-			client.Write([]byte(text)) //nolint:errcheck // read below
+			client.Write([]byte(text))
 			client.Close()
 		}()
 		r := NewReader(server, 100, 0)

@@ -45,7 +45,7 @@ func randomString(letters string, length int) string {
 	result := make([]byte, 0, length)
 	for len(result) < length {
 		var b [1]byte
-		rand.Read(b[:]) //nolint:errcheck // never fails
+		rand.Read(b[:])
 		if int(b[0]) < 256/len(letters)*len(letters) {
 			result = append(result, letters[int(b[0])%len(letters)])
 		}

@@ -73,7 +73,7 @@ func SpeaksFrom(value string) (age time.Duration, ok bool) {
 
 // Keeps returns the retention period for a value of FactKeeps. Zero means unlimited.
 func Keeps(value string) time.Duration {
-	n, _ := strconv.ParseInt(value, 10, 64) //nolint:errcheck // a parse error yields 0
+	n, _ := strconv.ParseInt(value, 10, 64) // a parse error yields 0
 	return time.Duration(n) * time.Millisecond
 }
 

@@ -9,7 +9,7 @@ import (
 // NewSessionID generates a random ID for a connection or a client: 21 characters from A-Z, a-z, 0-9, '-' and '_'.
 func NewSessionID() string {
 	var b [16]byte
-	rand.Read(b[:]) //nolint:errcheck // never fails
+	rand.Read(b[:])
 	return base64.RawURLEncoding.EncodeToString(b[:])[:21]
 }
 
@@ -23,7 +23,7 @@ type IDSource struct {
 // NewIDSource returns an IDSource with a new random prefix.
 func NewIDSource() *IDSource {
 	var random [12]byte
-	rand.Read(random[:]) //nolint:errcheck // never fails (crypto/rand, Go 1.24)
+	rand.Read(random[:])
 	return &IDSource{prefix: base64.RawURLEncoding.EncodeToString(random[:]) + "."}
 }
 

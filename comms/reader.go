@@ -153,7 +153,7 @@ func (r *Reader) setDeadline(partial bool) {
 		return
 	}
 	r.deadline = at
-	r.nc.SetReadDeadline(at) //nolint:errcheck // fails only on a closed connection, which the read reports
+	r.nc.SetReadDeadline(at)
 }
 
 // roundedDeadline returns the time d from now, rounded up by at most an eighth of d.

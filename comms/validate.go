@@ -242,7 +242,7 @@ func CheckCommand(c Command) error {
 		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
 			return errorf(CodeBadField, "nothing that can be done to a name is called %q", truncate(c.Do))
 		}
-		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { //nolint:errcheck // a parse error yields 0
+		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
 			return errorf(CodeBadField, "%q does not say for how long the name is blocked", truncate(c.Value))
 		}
 		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {

@@ -73,7 +73,7 @@ func TestNoiseAtTheGossipPort(t *testing.T) {
 		case 2:
 			p = append(bytes.Clone(label), p...)
 		}
-		udp.Write(p) //nolint:errcheck // a full buffer drops it, as networks do
+		udp.Write(p)
 	}
 	var open []net.Conn
 	for i := range 200 {
@@ -92,7 +92,7 @@ func TestNoiseAtTheGossipPort(t *testing.T) {
 		case 4:
 			p = nil // sends nothing
 		}
-		nc.Write(p) //nolint:errcheck // it may have hung up by then
+		nc.Write(p)
 		if i%2 == 0 {
 			nc.Close()
 		} else {

@@ -12,7 +12,7 @@ import (
 // milliseconds, '-', and 8 hexadecimal digits.
 func NewBoot() string {
 	var b [4]byte
-	rand.Read(b[:]) //nolint:errcheck // never fails
+	rand.Read(b[:])
 	return fmt.Sprintf("%013d-%x", time.Now().UnixMilli(), b)
 }
 

@@ -61,7 +61,7 @@ func (c *Cluster) publish() error {
 // unpublish removes this process's discovery file.
 func (c *Cluster) unpublish() {
 	if c.opts.Dir != "" {
-		os.Remove(c.discoveryPath()) //nolint:errcheck // other members remove outdated notices
+		os.Remove(c.discoveryPath())
 	}
 }
 
@@ -124,7 +124,7 @@ func (c *Cluster) discovered() []string {
 		var n discoveryFile
 		// Files are renamed into place when complete, so only a power failure can leave a partial one.
 		if json.Unmarshal(b, &n) != nil || n.Gossip == "" || n.outdated(info.ModTime()) {
-			os.Remove(path) //nolint:errcheck // the next reader tries again
+			os.Remove(path)
 			continue
 		}
 		if n.Gossip != c.Self().Gossip {

@@ -97,7 +97,7 @@ func TestANoticeTakenAwayIsWrittenAgain(t *testing.T) {
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
-	c.Run(ended) //nolint:errcheck // ended before it began
+	c.Run(ended)
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
 		t.Errorf("the notice stays after the end: %v", err)
 	}

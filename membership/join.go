@@ -117,7 +117,7 @@ func isLoopback(addr string) bool {
 // rejoin tries to join the seeds, the discovered nodes and the lost nodes, except current members. It returns how
 // many addresses it tried and how many responded, even if with a rejection.
 func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
-	own, _, _ := net.SplitHostPort(c.Self().Gossip) //nolint:errcheck // then resolveSeeds prefers no family
+	own, _, _ := net.SplitHostPort(c.Self().Gossip) // then resolveSeeds prefers no family
 	c.resolveSeeds(ctx, net.ParseIP(own))
 	try := map[string]bool{}
 	for _, s := range c.seeds {

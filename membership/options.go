@@ -129,7 +129,7 @@ func (o Options) advertised(host string) (string, error) {
 func (c *Cluster) config(host, advertise string, port int) *memberlist.Config {
 	cfg := memberlist.DefaultLANConfig()
 	var suffix [18]byte
-	rand.Read(suffix[:]) //nolint:errcheck // never fails
+	rand.Read(suffix[:])
 	// Each run of a process has a new name, so that a fast restart is a leave and a join. Names differ in length
 	// because memberlist's queue can confuse two broadcasts of the same length and drop one (hashicorp/memberlist,
 	// pull request 263).

@@ -56,7 +56,7 @@ func ExposedSecret(dir, file, env string) string {
 // NewSecret generates a random secret.
 func NewSecret() []byte {
 	fresh := make([]byte, 32)
-	rand.Read(fresh) //nolint:errcheck // never fails
+	rand.Read(fresh)
 	return fresh
 }
 
@@ -105,7 +105,7 @@ func writeSecret(file string, s Secret, install func(written, file string) error
 	if err != nil {
 		return fmt.Errorf("secret: %w", err)
 	}
-	defer os.Remove(tmp.Name()) //nolint:errcheck // it has another name by now, or is not needed
+	defer os.Remove(tmp.Name())
 	_, err = tmp.WriteString(s.String())
 	if err = errors.Join(err, tmp.Sync(), tmp.Close()); err == nil {
 		err = install(tmp.Name(), file)

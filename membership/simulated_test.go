@@ -422,7 +422,7 @@ func TestNobodyAtTheAddressToJoinIsAWarning(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(context.Background())
 		var ended sync.WaitGroup
-		ended.Go(func() { b.Run(ctx) }) //nolint:errcheck // ends with ctx
+		ended.Go(func() { b.Run(ctx) })
 		defer ended.Wait()
 		defer cancel()
 		membershiptest.Within(t, "they find each other", 6*time.Second, func() bool { return len(a.Members()) == 2 })

@@ -78,7 +78,7 @@ func TestACopyBesideMembersThatCannotTellIsRefused(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan struct{})
-		go func() { defer close(ended); m.Run(ctx) }() //nolint:errcheck // ends with ctx
+		go func() { defer close(ended); m.Run(ctx) }()
 		<-m.Ready()
 		if err := m.AwaitStoreCheck(ctx); (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "old") {
 			t.Errorf("%s: %v", c.name, err)

@@ -107,7 +107,7 @@ func (o *joinTransport) DialTimeout(addr string, timeout time.Duration) (net.Con
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(a.ctx, func() { nc.Close() }) //nolint:errcheck // it ends the reader, which reports more
+	stop := context.AfterFunc(a.ctx, func() { nc.Close() })
 	return &attemptConn{Conn: nc, attempt: a, stop: stop}, nil
 }
 

@@ -41,7 +41,7 @@ func TestAClaimThatNobodyAnswers(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
 		r.opts.Peers = peer.NewPool(r.opts.Keys, "r1", "rb", func(context.Context, string) (net.Conn, error) { return nil, errors.New("no answer") })
-		defer r.opts.Peers.Close() //nolint:errcheck // it has no connection
+		defer r.opts.Peers.Close()
 		nc := meet(t, r).nc
 		defer nc.Close()
 		client := comms.NewClientConn(nc)
@@ -49,10 +49,10 @@ func TestAClaimThatNobodyAnswers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, key, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+		_, key, _ := ed25519.GenerateKey(nil)
 		hello := comms.Hello{Version: comms.Version, User: "ada", Claim: true}.Sign(key, greeting.(comms.LoginSuccessful).Session, nil)
 		carriedOut := time.AfterFunc(time.Second, func() {
-			claim, _ := r.opts.Names.Change(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: hello.Key}, time.Now()) //nolint:errcheck // what follows tells
+			claim, _ := r.opts.Names.Change(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: hello.Key}, time.Now())
 			r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, claim, true)
 		})
 		defer carriedOut.Stop()
@@ -81,7 +81,7 @@ func TestKeyNeedsABoundConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, key, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+	_, key, _ := ed25519.GenerateKey(nil)
 	for name, c := range map[string]struct {
 		key, behindProxy bool
 		want             string
@@ -97,7 +97,7 @@ func TestKeyNeedsABoundConnection(t *testing.T) {
 				r.opts.BehindProxy = c.behindProxy
 				// With renegotiation, Go gives no binding, as it does without Extended Master Secret.
 				r.opts.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}, Renegotiation: tls.RenegotiateOnceAsClient}
-				nc := tls.Client(meet(t, r).nc, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // a test's
+				nc := tls.Client(meet(t, r).nc, &tls.Config{InsecureSkipVerify: true})
 				defer nc.Close()
 				conn := comms.NewClientConn(nc)
 				greeting, err := conn.ReadAnyEvent()
@@ -128,7 +128,7 @@ func TestNamesThatNobodyCanOwnAreGuests(t *testing.T) {
 		defer stop()
 		r.opts.Names = accounts.NewUnloaded()
 		r.opts.Names.MarkLoaded()
-		_, key, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+		_, key, _ := ed25519.GenerateKey(nil)
 		login := func(user string) comms.Event {
 			nc := meet(t, r).nc
 			defer nc.Close()

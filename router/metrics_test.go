@@ -125,14 +125,14 @@ func TestStatusHasAllNumbersOfAShard(t *testing.T) {
 			r.wg.Go(func() {
 				conn := comms.NewServerConn(theirs, 0)
 				defer conn.Close()
-				conn.ReadCommand()                                                       //nolint:errcheck // hello
-				conn.WriteEvent(comms.Welcome{Version: 1, Name: "s1", Boot: "s1-boot"})  //nolint:errcheck // read below
-				conn.ReadCommand()                                                       //nolint:errcheck // status
-				conn.WriteEvent(comms.StatusReport{Members: []comms.MemberStatus{want}}) //nolint:errcheck // the test tells
+				conn.ReadCommand() //nolint:errcheck // hello
+				conn.WriteEvent(comms.Welcome{Version: 1, Name: "s1", Boot: "s1-boot"})
+				conn.ReadCommand() //nolint:errcheck // status
+				conn.WriteEvent(comms.StatusReport{Members: []comms.MemberStatus{want}})
 			})
 			return ours, nil
 		})
-		defer r.opts.Peers.Close() //nolint:errcheck // never fails
+		defer r.opts.Peers.Close()
 		if got := r.Status(t.Context()).Members[0]; got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}

@@ -27,7 +27,7 @@ func (r *Router) serveOps(ctx context.Context) {
 		writeMetrics(w, report, r.missingShards(), r.notReadyReason() == "")
 	})
 	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(r.logger)}
-	stop := context.AfterFunc(ctx, func() { server.Close() }) //nolint:errcheck // it is over
+	stop := context.AfterFunc(ctx, func() { server.Close() })
 	defer stop()
 	if err := server.Serve(r.opts.HTTP); err != nil && ctx.Err() == nil {
 		r.logger.Error("http", "err", err)

@@ -43,7 +43,7 @@ func (o *ownerConn) send(events ...comms.Event) {
 	for _, e := range events {
 		lines = comms.AppendEvent(lines, e)
 	}
-	o.nc.Write(lines) //nolint:errcheck // its end is read
+	o.nc.Write(lines)
 }
 
 // dial returns what connects a router to the owner.
@@ -57,7 +57,7 @@ func (w owner) dial(r *Router) func(context.Context, string) (net.Conn, error) {
 
 func (w owner) serve(ctx context.Context, nc net.Conn) {
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
-	defer nc.Close() //nolint:errcheck // never fails
+	defer nc.Close()
 	o := &ownerConn{nc: nc, seats: map[uint64]string{}}
 	reader := comms.NewReader(nc, comms.MaxCommandFrame, w.idle)
 	for {

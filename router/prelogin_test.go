@@ -93,7 +93,7 @@ func TestStrangerThatTalksIsDisconnected(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer ours.Close()
 		r.wg.Go(func() { r.serve(theirs, false) })
-		go io.Copy(io.Discard, ours) //nolint:errcheck // it ends with the connection
+		go io.Copy(io.Discard, ours)
 		begun := time.Now()
 		for time.Since(begun) < 3*comms.LobbyTimeout {
 			if _, err := io.WriteString(ours, `{"_ct":"ping","n":1}`+"\n"); err != nil {

@@ -53,7 +53,7 @@ func TestOriginalClientMayListenInSilence(t *testing.T) {
 		r.wg.Go(func() { r.serve(other, false) })
 		begun := time.Now()
 		r.wg.Go(func() {
-			io.Copy(io.Discard, idle) //nolint:errcheck // until it is let go of
+			io.Copy(io.Discard, idle)
 			if took := time.Since(begun); took < comms.LobbyTimeout || took > comms.LobbyTimeout+time.Second {
 				t.Errorf("one that never joins was let go of after %s", took)
 			}
@@ -159,7 +159,7 @@ func TestOriginalClientKnowsAllUsers(t *testing.T) {
 					return shard.dial(r)(ctx, addr)
 				}
 				old := meet(t, r)
-				defer old.nc.Close() //nolint:errcheck // never fails
+				defer old.nc.Close()
 				old.say(`{"_ct":"join_room","r":"go"}`)
 				old.hear(`"user_joined_room"`)
 				old.hear(`"room_participation"`) // its own

@@ -38,7 +38,7 @@ func TestVisitorJoinsAgainBeforeItRepeats(t *testing.T) {
 		var stored []string
 		r.opts.Dial = owner{says: func(o *ownerConn, m comms.SendMessage, user string) {
 			if m.Content == "breaks the connection" {
-				o.nc.Close() //nolint:errcheck // never fails
+				o.nc.Close()
 				return
 			}
 			stored = append(stored, user+": "+m.Content)

@@ -24,7 +24,7 @@ func TestClientReadsLate(t *testing.T) {
 		var taken atomic.Int32
 		go func() {
 			for range asked {
-				io.WriteString(ours, `{"_ct":"list_rooms"}`+"\n") //nolint:errcheck // the answers tell
+				io.WriteString(ours, `{"_ct":"list_rooms"}`+"\n")
 				taken.Add(1)
 			}
 		}()

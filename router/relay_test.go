@@ -95,7 +95,7 @@ func TestMessagesBeforeTheEndAreStored(t *testing.T) {
 				shard := &storing{takes: 100 * time.Millisecond}
 				c, ended, stop := shard.connect(t)
 				defer stop()
-				go io.Copy(io.Discard, c.nc) //nolint:errcheck // it ends with the connection
+				go io.Copy(io.Discard, c.nc)
 				c.say(`{"_ct":"join_room","r":"go"}`)
 				for i := range said {
 					c.say(fmt.Sprintf(`{"_ct":"send_message","r":"go","c":"message %d"}`, i))

@@ -44,12 +44,12 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 		if refused, _ := answer.(comms.Error); refused.Code != comms.CodeNotReady || refused.Cluster != "" {
 			t.Errorf("before the names are read, ada gets %+v", answer)
 		}
-		early.Close() //nolint:errcheck // it is over
+		early.Close()
 		r.opts.Names.MarkLoaded()
 		ada, _ := enter(guest)
-		defer ada.Close() //nolint:errcheck // never fails
+		defer ada.Close()
 		overSSH, _ := enter(comms.Hello{Version: comms.Version, User: "bob", From: "192.0.2.7"})
-		defer overSSH.Close() //nolint:errcheck // never fails
+		defer overSSH.Close()
 
 		change, err := r.opts.Names.Change(comms.ChangeName{User: comms.OperatorUser, Do: comms.ChangeSecret, Code: name, Value: comms.SecretUse + " " + comms.NewKeys(present).Secrets() + " " + keys.Secrets()}, time.Now())
 		if err != nil {
@@ -73,7 +73,7 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 			t.Errorf("bob's gateway has come with the former secret, and gets %+v", e)
 		}
 		late, answer := enter(guest)
-		defer late.Close() //nolint:errcheck // never fails
+		defer late.Close()
 		if welcome, _ := answer.(comms.Welcome); welcome.Cluster != name {
 			t.Errorf("a client takes the cluster for %q, and not for %q: %+v", welcome.Cluster, name, answer)
 		}

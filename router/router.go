@@ -140,7 +140,7 @@ func (r *Router) Run(ctx context.Context) error {
 		r.wg.Go(func() { r.serveOps(r.ctx) })
 	}
 	if r.api != nil {
-		defer r.api.Close() //nolint:errcheck // it is over
+		defer r.api.Close()
 		r.api.Start()
 	}
 	r.wg.Go(func() {

@@ -105,11 +105,11 @@ func start(t *testing.T, rooms ...comms.Room) *running {
 		}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
-	wg.Go(func() { r.Run(ctx) }) //nolint:errcheck // ends with ctx
+	wg.Go(func() { r.Run(ctx) })
 	t.Cleanup(func() {
 		cancel()
 		wg.Wait()
-		peers.Close() //nolint:errcheck // never fails
+		peers.Close()
 		http.DefaultClient.CloseIdleConnections()
 	})
 	return r

@@ -167,7 +167,7 @@ func describeAction(c comms.SetFact) string {
 		return describeRole(user, c.Value) + where
 	}
 	if user, isEnd := strings.CutPrefix(c.Key, comms.FactUntil); isEnd {
-		after, _ := strconv.ParseInt(strings.TrimPrefix(c.Value, "+"), 10, 64) //nolint:errcheck // validated by comms.CheckFact
+		after, _ := strconv.ParseInt(strings.TrimPrefix(c.Value, "+"), 10, 64) // validated by comms.CheckFact
 		return "limited the ban or silence of " + user + " to " + comms.InWords(time.Duration(after)*time.Millisecond) + where
 	}
 	if strings.HasPrefix(c.Key, comms.FactInvited) { // The rest of the key is a private room's name.

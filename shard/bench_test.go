@@ -21,7 +21,7 @@ func BenchmarkRoom(b *testing.B) {
 			addr, _ := serve(b)
 			for i := range readers {
 				nc, _ := enterRoom(b, addr, fmt.Sprint("reader", i))
-				go io.Copy(io.Discard, nc) //nolint:errcheck // ends with the connection
+				go io.Copy(io.Discard, nc)
 			}
 			nc, in := enterRoom(b, addr, "sender")
 			const window = 8

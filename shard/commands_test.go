@@ -151,7 +151,7 @@ func dialLines(t *testing.T, addr string) *lineTalker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { nc.Close() }) //nolint:errcheck // closed by the shard, maybe
+	t.Cleanup(func() { nc.Close() })
 	if err := nc.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}

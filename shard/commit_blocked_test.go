@@ -105,8 +105,8 @@ func sendUntil(t *testing.T, log roomlog.Log, logger *slog.Logger, is func(comms
 	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: census, Keys: keys, Rooms: []comms.Room{{Name: "go"}}, Ownership: ownership.Options{Logger: logger}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { server.Run(ctx) }) //nolint:errcheck // ends with ctx
-	running.Go(func() { census.Run(ctx) }) //nolint:errcheck // ends with ctx
+	running.Go(func() { server.Run(ctx) })
+	running.Go(func() { census.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
 

@@ -125,8 +125,8 @@ func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: census, Peers: accepting{}, Keys: keys, Rooms: []comms.Room{{Name: "go"}}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { server.Run(ctx) }) //nolint:errcheck // ends with ctx
-	running.Go(func() { census.Run(ctx) }) //nolint:errcheck // ends with ctx
+	running.Go(func() { server.Run(ctx) })
+	running.Go(func() { census.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
 

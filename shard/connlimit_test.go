@@ -44,7 +44,7 @@ func TestFullShardRefusesClientsAlone(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { nc.Close() }) //nolint:errcheck // closed by the shard, maybe
+			t.Cleanup(func() { nc.Close() })
 			conn := comms.NewClientConn(nc)
 			conn.SetIdle(time.Minute)
 			user := &talker{t: t, nc: nc, conn: conn}

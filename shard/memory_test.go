@@ -74,7 +74,7 @@ func measureSilence(t *testing.T, addr string, own bool, limit uint64) {
 	fds := []int{attach(t, addr, "first", "", 0, rooms, rooms, buf)} // opens all
 	t.Cleanup(func() {
 		for _, fd := range fds {
-			syscall.Close(fd) //nolint:errcheck // the test is over
+			syscall.Close(fd)
 		}
 	})
 	fds = slices.Grow(fds, sessions)

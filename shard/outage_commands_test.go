@@ -67,7 +67,7 @@ func TestCommandsDoNotQueueForALogThatIsAway(t *testing.T) {
 			for i := range sessions {
 				gone := login(t, addr, fmt.Sprint("user", i))
 				gone.send(comms.JoinRoom{Room: c.room})
-				gone.conn.Close() //nolint:errcheck // it was said
+				gone.conn.Close()
 			}
 			// A session reads that its connection has ended after the join.
 			await(t, "all but eve have gone", func() bool {

@@ -101,7 +101,7 @@ func TestSearchesTakeTurns(t *testing.T) {
 	bob.refused(comms.CodeNotReady) // after searchQueueTimeout
 	server.timing.searchQueueTimeout = time.Hour
 	eve.send(q)
-	ada.conn.Close() //nolint:errcheck // a test's
+	ada.conn.Close()
 	<-search.Done()
 	<-log.begun
 	log.goOn <- struct{}{}

@@ -134,7 +134,7 @@ func (c *talker) answerPings(count int) (alive bool) {
 		case answers == count:
 			return true
 		default:
-			c.conn.WriteCommand(comms.Pong{N: 1}) //nolint:errcheck // if the session has ended, the next event says so
+			c.conn.WriteCommand(comms.Pong{N: 1})
 			answers++
 		}
 	}
@@ -165,7 +165,7 @@ func TestSilentSessionUnderTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { nc.Close() }) //nolint:errcheck // closed by the shard, maybe
+	t.Cleanup(func() { nc.Close() })
 	conn := comms.NewClientConn(nc)
 	conn.SetIdle(time.Minute)
 	c := &talker{t: t, nc: nc, conn: conn}

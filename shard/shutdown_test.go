@@ -14,13 +14,13 @@ import (
 // reason.
 func TestSessionsGetGoodbyeWhenTheShardEnds(t *testing.T) {
 	log := memlog.NewStore().Open()
-	defer log.Close() //nolint:errcheck // in memory
+	defer log.Close()
 	server := New(optionsOn(t, log))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		server.Run(ctx) //nolint:errcheck // ends with ctx
+		server.Run(ctx)
 	}()
 	ada := login(t, server.opts.Listener.Addr().String(), "ada")
 	server.open.mu.Lock()

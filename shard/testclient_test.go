@@ -27,7 +27,7 @@ func dial(t *testing.T, addr string) *talker {
 	if err := nc.SetWriteDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { nc.Close() }) //nolint:errcheck // closed by the test, maybe
+	t.Cleanup(func() { nc.Close() })
 	conn := comms.NewClientConn(nc)
 	conn.SetIdle(time.Minute)
 	return &talker{t: t, nc: nc, conn: conn}

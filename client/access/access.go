@@ -18,7 +18,7 @@ func SSHCommand(address, user string) string {
 
 // LocalAddresses returns this machine's network addresses.
 func LocalAddresses() []net.Addr {
-	own, _ := net.InterfaceAddrs() //nolint:errcheck // without them the advice is shorter
+	own, _ := net.InterfaceAddrs() // without them the advice is shorter
 	return own
 }
 
@@ -109,7 +109,7 @@ func (e Info) Instructions() string {
 	if local := e.local(AnyUser, " --user "+AnyUser); len(local) > 0 {
 		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
 	}
-	_, port, _ := net.SplitHostPort(e.routers) //nolint:errcheck // px up listens there
+	_, port, _ := net.SplitHostPort(e.routers) // px up listens there
 	// A certificate is only valid for certain addresses.
 	if host := externalAddress(e.own); len(remote) == 0 && e.config.RunsCluster && host != "" && e.config.Trust == "" {
 		there := net.JoinHostPort(host, port)

@@ -47,7 +47,7 @@ func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (resu
 	if err != nil || !request.shouldRegister(result.Session, opts) {
 		return result, err
 	}
-	result.Session.Close() //nolint:errcheck // never fails
+	result.Session.Close()
 	if result.Session, result.ClaimErr = request.registerName(ctx, opts); result.ClaimErr == nil {
 		result.Claimed, result.ClaimErr = result.Session.Own(), result.Session.WhyGuest()
 		return result, nil

@@ -2,11 +2,9 @@ package command
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -36,25 +34,6 @@ func reacted(user string, to comms.Reaction, seq uint64) client.Message {
 	m := said("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
-}
-
-// longText is what eve pastes: it needs 4 parts, and mentions ada in the third.
-var longText = strings.Repeat("a line of a log\n", 2500) + "ada: look\n" + strings.Repeat("a line of a log\n", 900) + "the end"
-
-// pasted are the records of longText, as they come, from a sequence on. Before the last one, bob speaks.
-func pasted(room string, seq uint64) (all []client.Message) {
-	texts := parts.Cut(longText)
-	for i, text := range texts {
-		if i == len(texts)-1 {
-			all = append(all, said(room, "bob", "that is long", seq))
-			seq++
-		}
-		m := said(room, "eve", text, seq)
-		m.ID = comms.Part{Of: "paste", Number: i + 1, Count: len(texts)}.ID()
-		all = append(all, m)
-		seq++
-	}
-	return all
 }
 
 // answering is a message that answers another.

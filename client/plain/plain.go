@@ -122,7 +122,7 @@ type lineClient struct {
 
 // print writes one line.
 func (p *lineClient) print(format string, args ...any) {
-	fmt.Fprintln(p.Out, textio.OneLine(fmt.Sprintf(format, args...))) //nolint:errcheck // the reader has gone away
+	fmt.Fprintln(p.Out, textio.OneLine(fmt.Sprintf(format, args...)))
 }
 
 // join joins a room in a separate goroutine, because a join completes only while events are being read. The previous

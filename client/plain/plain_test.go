@@ -172,10 +172,10 @@ func talk(t *testing.T, ctx context.Context, s *client.Session) (typed, until fu
 	ended := make(chan error, 1)
 	go func() {
 		ended <- Run(ctx, Options{Session: s, Room: "go", In: in, Out: out})
-		out.Close() //nolint:errcheck // never fails
+		out.Close()
 	}()
 	lines := bufio.NewScanner(shown)
-	typed = func(line string) { fmt.Fprintln(keys, line) } //nolint:errcheck // the answer would be missing
+	typed = func(line string) { fmt.Fprintln(keys, line) }
 	until = func(answer string) {
 		t.Helper()
 		for lines.Scan() {
@@ -187,7 +187,7 @@ func talk(t *testing.T, ctx context.Context, s *client.Session) (typed, until fu
 	}
 	end = func() {
 		t.Helper()
-		keys.Close() //nolint:errcheck // never fails
+		keys.Close()
 		for lines.Scan() {
 		}
 		if err := <-ended; err != nil {

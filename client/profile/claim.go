@@ -51,7 +51,7 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	if err := s.Unclaim(ctx); err != nil {
 		return err
 	}
-	if key, _ := Key(s.User(), routers); key != nil { //nolint:errcheck // an unreadable key is useless anyway
+	if key, _ := Key(s.User(), routers); key != nil { // an unreadable key is useless anyway
 		removeKey(s.User(), routers, key)
 	}
 	if LastUser() == s.User() {
@@ -75,7 +75,7 @@ func tryKey(ctx context.Context, opts client.Options) (*client.Session, error) {
 	case err == nil && s.Own():
 		return s, nil
 	case err == nil:
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 	case errors.As(err, &refused) && refused.Code == comms.CodeNameTaken:
 		removeKey(opts.User, opts.Routers, key)
 	default:

@@ -71,7 +71,7 @@ func LoadConfig(path string) (Config, error) {
 
 // Defaults returns the default configuration.
 func Defaults() Config {
-	c, _ := parseConfig("", "") //nolint:errcheck // a test checks that the sample parses
+	c, _ := parseConfig("", "") // a test checks that the sample parses
 	return c
 }
 

@@ -35,7 +35,7 @@ func TestWithoutAHomeNothingIsKept(t *testing.T) {
 			routers := []string{"localhost:8080"}
 			_, noKey := MakeKey("ada", routers)
 			p, noProfile := Open("ada@x")
-			t.Cleanup(func() { p.Close() }) //nolint:errcheck // what it has kept is counted below
+			t.Cleanup(func() { p.Close() })
 			for what, err := range map[string]error{
 				"key": noKey, "profile": noProfile, "name": SaveUser("ada", false), "place": SetPlace("x", routers, "C"),
 			} {

@@ -78,7 +78,7 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 	if err != nil {
 		return fmt.Errorf("key: %w", err)
 	}
-	defer os.Remove(tmp.Name()) //nolint:errcheck // the hard links remain
+	defer os.Remove(tmp.Name())
 	text := base64.RawURLEncoding.EncodeToString(key.Seed()) + "\n"
 	_, err = tmp.WriteString(text)
 	if err := errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
@@ -98,8 +98,8 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 		}
 	}
 	if d, err := os.Open(dir); err == nil { // Sync the directory too: the cluster will require this key after a power failure.
-		d.Sync()  //nolint:errcheck // not supported by all file systems
-		d.Close() //nolint:errcheck // opened read-only
+		d.Sync() //nolint:errcheck // not supported by all file systems
+		d.Close()
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func writeNew(path, text string) error {
 	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		os.Remove(path) //nolint:errcheck // report the first error
+		os.Remove(path)
 	}
 	return err
 }
@@ -126,7 +126,7 @@ func writeNew(path, text string) error {
 func removeKey(user string, routers []string, key ed25519.PrivateKey) {
 	for _, r := range routers {
 		if there, _ := ReadKey(keyPath(user, r)); there.Equal(key) {
-			os.Remove(keyPath(user, r)) //nolint:errcheck // a leftover key only blocks a new one
+			os.Remove(keyPath(user, r))
 		}
 	}
 }

@@ -121,7 +121,7 @@ func lastRoutersPath() string { return filepath.Join(stateHome(), "routers") }
 // LastRouters returns the comma-separated router addresses and the trust setting saved by SaveRouters. Both are empty
 // if nothing was saved.
 func LastRouters() (routers, trust string) {
-	b, _ := os.ReadFile(lastRoutersPath()) //nolint:errcheck // a missing file means no routers
+	b, _ := os.ReadFile(lastRoutersPath()) // a missing file means no routers
 	routers, trust, _ = strings.Cut(string(b), "\n")
 	return strings.TrimSpace(routers), strings.TrimSpace(trust)
 }

@@ -78,7 +78,7 @@ func TestAddressLeadsToAnotherCluster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer p.Close() //nolint:errcheck // only its lock
+		defer p.Close()
 		if _, err := p.Load(); err != nil {
 			t.Fatal(err)
 		}

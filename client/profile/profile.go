@@ -113,7 +113,7 @@ func (p *Profile) roomPath(name string) string { return filepath.Join(p.cache, n
 
 // Rooms lists the rooms that have cached records.
 func (p *Profile) Rooms() (names []string) {
-	files, _ := os.ReadDir(p.cache) //nolint:errcheck // a missing cache means no rooms
+	files, _ := os.ReadDir(p.cache) // a missing cache means no rooms
 	for _, file := range files {
 		if name, is := strings.CutSuffix(file.Name(), ".json"); is && comms.CheckRoomName(name) == nil {
 			names = append(names, name)

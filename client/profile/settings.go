@@ -92,7 +92,7 @@ func (c Config) Set(name, typed string) (Config, error) {
 		return c, err
 	}
 	tmp := path + ".new"
-	defer os.Remove(tmp) //nolint:errcheck // already renamed, or no longer needed
+	defer os.Remove(tmp)
 	if err = os.WriteFile(tmp, []byte(changed), 0o600); err == nil {
 		err = os.Rename(tmp, path)
 	}

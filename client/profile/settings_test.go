@@ -46,7 +46,7 @@ func TestASettingIsChanged(t *testing.T) {
 			if !strings.Contains(refused, c.refused) || (refused == "") != (c.refused == "") || next.User != "a flag's" {
 				t.Errorf("%v, %+v", err, next)
 			}
-			if b, _ := os.ReadFile(ConfigPath()); string(b) != c.want { //nolint:errcheck // there may be none
+			if b, _ := os.ReadFile(ConfigPath()); string(b) != c.want {
 				t.Errorf("the file has\n%s\nwant\n%s", b, c.want)
 			}
 			if again, err := LoadConfig(""); err != nil || refused == "" && valueOf(again, c.set) != valueOf(next, c.set) {

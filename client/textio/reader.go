@@ -32,7 +32,7 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	// Wait for a second byte only if the first may start a UTF-16 byte-order mark.
 	start, err := in.Peek(1)
 	if err == nil && start[0] >= 0xfe {
-		start, _ = in.Peek(2) //nolint:errcheck // the next read returns the error
+		start, _ = in.Peek(2) // the next read returns the error
 	}
 	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
 		in = bufio.NewReader(textfile.NewReader(in)) // UTF-16
@@ -208,7 +208,7 @@ func (l *lineReader) controlSequence() {
 			numbers = append(numbers, byte(r))
 		}
 	}
-	n, _ := strconv.Atoi(string(numbers)) //nolint:errcheck // 0 is what a missing number means
+	n, _ := strconv.Atoi(string(numbers)) // 0 is what a missing number means
 	switch {
 	case r < 0x40 || r >= 0x7f:
 		l.unread()

@@ -96,7 +96,7 @@ func (a *app) Unclaim() {
 		a.Say("%s stays yours: a message is on its way under it", name)
 		return
 	}
-	routers, _ := client.ParseRouters(a.st.Connect.Router.String()) //nolint:errcheck // already parsed at login
+	routers, _ := client.ParseRouters(a.st.Connect.Router.String()) // already parsed at login
 	keys := a.attention.keys
 	a.effects.Request(func(ctx context.Context) func() {
 		var err error

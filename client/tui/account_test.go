@@ -46,7 +46,7 @@ func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *ap
 func (a *app) leave(t *testing.T) {
 	t.Helper()
 	if a.session != nil {
-		a.session.Close() //nolint:errcheck // never fails
+		a.session.Close()
 	}
 	a.session, a.events = nil, nil
 	if err := a.leaveProfile(); err != nil {

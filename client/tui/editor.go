@@ -151,7 +151,7 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 	default:
 		a.Say("%s: %v; the line is as it was", name, errors.Join(err, readErr))
 	}
-	os.Remove(file) //nolint:errcheck // a temporary file
+	os.Remove(file)
 }
 
 // applyEditedDraft makes the editor's text the draft of the room in which the editor was opened. That room is no

@@ -26,7 +26,7 @@ func sendSlowly(t *testing.T, a *app, escapeDelay, gap time.Duration, chunks ...
 			panic(err)
 		}
 		k, _, _ := terminal.Keyboard() // never fails for a remote terminal
-		k.Start()
+		_ = k.Start()
 		go func() {
 			defer w.Close()
 			for _, chunk := range chunks {

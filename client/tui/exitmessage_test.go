@@ -22,7 +22,7 @@ func TestTheLastLineTellsWhatWaits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer silent.Close() //nolint:errcheck // it is over
+	defer silent.Close()
 	router := silent.Addr().String()
 	for want, outbox := range map[string][]state.SavedMessage{
 		"": {{Room: "go", ID: "1", Text: "hello", Failed: "too long"}},
@@ -45,7 +45,7 @@ func TestTheLastLineTellsWhatWaits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer terminal.Close() //nolint:errcheck // it was only read
+		defer terminal.Close()
 		stderr := os.Stderr
 		os.Stderr = terminal
 		s := &opened{tcell.NewSimulationScreen("UTF-8"), make(chan struct{})}
@@ -59,7 +59,7 @@ func TestTheLastLineTellsWhatWaits(t *testing.T) {
 		s.InjectKey(tcell.KeyCtrlQ, 0, tcell.ModCtrl)
 		err = <-ended
 		os.Stderr = stderr
-		if got, _ := os.ReadFile(terminal.Name()); string(got) != want || err != nil { //nolint:errcheck // then it has another text
+		if got, _ := os.ReadFile(terminal.Name()); string(got) != want || err != nil {
 			t.Errorf("the last line is %q, want %q; %v", got, want, err)
 		}
 	}

@@ -118,7 +118,7 @@ func (a *app) fillHole() {
 		if !ok || to-from >= state.LargeHole {
 			return
 		}
-		gap = view.SeqRange{from, to}
+		gap = view.SeqRange{From: from, To: to}
 	}
 	name := r.Name
 	a.fillingHole[name] = true

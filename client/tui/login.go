@@ -111,11 +111,11 @@ func (a *app) logInAs(router string, request chat.LoginRequest) {
 			case isCurrent:
 				a.loginFailed(err)
 			case err == nil:
-				a.effects.Go(func() { result.Session.Close() }) //nolint:errcheck // never fails
+				a.effects.Go(func() { result.Session.Close() })
 			}
 		})
 		if !delivered && err == nil {
-			result.Session.Close() //nolint:errcheck // never fails
+			result.Session.Close()
 		}
 	})
 }
@@ -252,7 +252,7 @@ func (a *app) probeFallback(last string) {
 		if err != nil {
 			return func() {}
 		}
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 		return func() {
 			page := &a.st.Connect
 			switch {

@@ -33,7 +33,7 @@ func (a *app) loginFailed(reason error) {
 	}
 	a.dropSearch() // another user may log in next
 	page.Error, a.persist.refused = refused.Message, a.persist.name
-	name, _, _ := page.Who() //nolint:errcheck // already validated at login
+	name, _, _ := page.Who() // already validated at login
 	page.GoTo(state.FieldName)
 	switch page.Taken = ""; refused.Code {
 	case comms.CodeNameTaken:

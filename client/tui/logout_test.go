@@ -63,7 +63,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer before.Close() //nolint:errcheck // a test's
+				defer before.Close()
 				kept, err := before.Load()
 				if err != nil || len(kept.Outbox) == 0 {
 					t.Errorf("of what ada wrote is kept %+v, %v", kept, err)

@@ -62,7 +62,7 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.openProfile("r:1", "ada")
-	defer a.persist.profile.Close() //nolint:errcheck // only its lock
+	defer a.persist.profile.Close()
 	full := filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp")
 	saves := func(draft string) (notice string) {
 		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
@@ -96,7 +96,7 @@ func TestAProfileInUseKeepsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer first.Close() //nolint:errcheck // only its lock
+	defer first.Close()
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.openProfile("r:1", "ada")
@@ -118,7 +118,7 @@ func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer first.Close() //nolint:errcheck // only its lock
+				defer first.Close()
 			}
 			a, s := showing(t, 80, 24, state.State{})
 			defer s.Fini()
@@ -146,7 +146,7 @@ func TestTheOtherClientKeepsItsOwn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer first.Close() //nolint:errcheck // only its lock
+		defer first.Close()
 		if err := first.Save(state.Saved{
 			Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: "half a thought"}, "tea": {Draft: "/who", Aside: "a line"}},
 			Outbox: []state.SavedMessage{{Room: "go", ID: "1", Text: "hello", Failed: "too long"}},

@@ -152,7 +152,7 @@ func (a *app) closeSession() (stored <-chan error) {
 	store := v.store(s)
 	a.opts.RunDetached(func(ctx context.Context) {
 		err := store(ctx)
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 		result <- err
 	})
 	return result

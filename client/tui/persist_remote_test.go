@@ -24,7 +24,7 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 	laptop, phone := &remoteState{found: draft("at home", 1)}, &remoteState{found: draft("at home", 1)}
 	here := map[*remoteState]state.Saved{}
 	for _, v := range []*remoteState{laptop, phone} {
-		here[v], _ = v.Load() //nolint:errcheck // it has none
+		here[v], _ = v.Load()
 	}
 	kept := "at home"
 	for i, step := range []struct {

@@ -56,7 +56,7 @@ func TestClientsShareAProcess(t *testing.T) {
 		}
 		p.mu.Unlock()
 	}
-	bob.conn.Close() //nolint:errcheck // as if the computer were gone
+	bob.conn.Close()
 	if err := <-bob.ended; err == nil || err.Error() != "the terminal has gone away" {
 		t.Errorf("bob's client ended with %v", err)
 	}
@@ -71,7 +71,7 @@ func TestClientsShareAProcess(t *testing.T) {
 	if after := os.Environ(); strings.Join(after, "\n") != strings.Join(before, "\n") {
 		t.Errorf("the environment has changed:\n%q\n%q", before, after)
 	}
-	if files, _ := os.ReadDir(home); len(files) > 0 { //nolint:errcheck // the test has made it
+	if files, _ := os.ReadDir(home); len(files) > 0 {
 		t.Errorf("files at home: %v", files)
 	}
 	f.Mu.Lock()
@@ -140,7 +140,7 @@ func TestVisitorsGoToNoOtherServer(t *testing.T) {
 		}
 		return true
 	})
-	if files, _ := os.ReadDir(home); len(files) > 0 { //nolint:errcheck // the test has made it
+	if files, _ := os.ReadDir(home); len(files) > 0 {
 		t.Errorf("files at home: %v", files)
 	}
 }
@@ -223,7 +223,7 @@ func TestKeysAreDrawnFirst(t *testing.T) {
 		for i := range 20 {
 			// What comes later than a second after a key is no answer to it.
 			time.Sleep(2 * time.Second)
-			shard.WriteEvent(comms.UserMessage{Room: "general", User: "bob", Content: "hello", ID: fmt.Sprint(i), Seq: uint64(i + 1), Epoch: 1, Time: time.Now().UnixMilli()}) //nolint:errcheck // seen below
+			shard.WriteEvent(comms.UserMessage{Room: "general", User: "bob", Content: "hello", ID: fmt.Sprint(i), Seq: uint64(i + 1), Epoch: 1, Time: time.Now().UnixMilli()})
 			time.Sleep(frameTime)
 			letter := string(rune('а' + i))
 			p.types(letter)

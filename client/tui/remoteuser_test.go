@@ -41,11 +41,11 @@ func comes(t *testing.T, terminals *term.Terminals, vars map[string]string, opts
 	}
 	ctx, leave := context.WithCancel(context.Background())
 	var parts sync.WaitGroup
-	parts.Go(func() { io.Copy(p, near) }) //nolint:errcheck // ends with the connection
+	parts.Go(func() { io.Copy(p, near) })
 	parts.Go(func() {
 		opts.Terminal = p.terminal
 		p.ended <- Run(ctx, opts)
-		far.Close() //nolint:errcheck // as a door does
+		far.Close()
 	})
 	t.Cleanup(func() {
 		leave()

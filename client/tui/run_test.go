@@ -27,7 +27,7 @@ import (
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)                          // half of the processor time went into collecting what tests had drawn
 	for _, v := range []string{"TMUX", "NO_COLOR"} { // the tests may run in tmux, or with NO_COLOR set
-		os.Unsetenv(v) //nolint:errcheck // fails for no name that is one
+		os.Unsetenv(v)
 	}
 	signal.Ignore(syscall.SIGTSTP) // Ctrl-Z in a test would stop the shell's whole command, go test included
 	goleak.VerifyTestMain(m)
@@ -52,7 +52,7 @@ func TestRunWithoutAServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer silent.Close() //nolint:errcheck // it is over
+	defer silent.Close()
 	router := silent.Addr().String()
 	p, err := profile.Open("ada@" + router)
 	if err != nil {
@@ -97,7 +97,7 @@ func TestRunWithoutAServer(t *testing.T) {
 	if p, err = profile.Open("ada@" + router); err != nil {
 		t.Fatal(err)
 	}
-	defer p.Close() //nolint:errcheck // only its lock
+	defer p.Close()
 	got, err := p.Load()
 	if err != nil || len(got.Outbox) != 1 || got.Outbox[0].Text != "so what" || got.Rooms["go"].Draft != "" || got.Active != "go" {
 		t.Errorf("saved: %+v, %v", got, err)

@@ -19,17 +19,17 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 	a, s := showing(t, 80, 24, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
 	defer s.Fini()
 	a.persist.saver = &remoteState{}
-	if a.save(false); a.st.Notice != "" {
+	if _ = a.save(false); a.st.Notice != "" {
 		t.Errorf("a message in flight causes %q", a.st.Notice)
 	}
 	a.st.Now, a.persist.savedAt = a.st.Now.Add(time.Minute), time.Time{}
-	if a.save(false); !strings.Contains(a.st.Notice, "not sent") {
+	if _ = a.save(false); !strings.Contains(a.st.Notice, "not sent") {
 		t.Errorf("an overdue message causes %q", a.st.Notice)
 	}
 	stored := said("general", "ada", "x", 5)
 	stored.ID, stored.Mine = "long", true
 	a.apply(stored)
-	if a.save(false); a.st.Notice != "" {
+	if _ = a.save(false); a.st.Notice != "" {
 		t.Errorf("a stored message leaves %q", a.st.Notice)
 	}
 }

@@ -13,10 +13,10 @@ import (
 // An explicit colour theme overrides NO_COLOR.
 func prepareEnvironment(theme string) {
 	if l := term.Locale(); l == "C" || l == "POSIX" {
-		os.Setenv("LC_ALL", "C.UTF-8") //nolint:errcheck // fails only for an invalid name
+		os.Setenv("LC_ALL", "C.UTF-8")
 	}
 	if choosesColours(theme) {
-		os.Unsetenv("NO_COLOR") //nolint:errcheck // fails only for an invalid name
+		os.Unsetenv("NO_COLOR")
 	}
 }
 

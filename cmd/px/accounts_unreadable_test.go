@@ -25,7 +25,7 @@ func TestNamesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	dir, key := t.TempDir(), newKey(t)
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
-	connectWithKey(t, "ada", key, router.addr("client")).Close() //nolint:errcheck // never fails
+	connectWithKey(t, "ada", key, router.addr("client")).Close()
 	router.kill()
 	shard.signal(syscall.SIGTERM) // so that nothing is left in the log beside the file
 	<-shard.ended
@@ -47,7 +47,7 @@ func TestNamesThatCannotBeRead(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		return s.Join(ctx, "go", nil)
 	}
 	var entering sync.WaitGroup

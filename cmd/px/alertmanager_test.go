@@ -110,7 +110,7 @@ func TestAlertmanager(t *testing.T) {
 	c := startTools(t, 2, 2)
 	var requests atomic.Int64
 	proxy := httptest.NewServer(&httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Rewrite: func(r *httputil.ProxyRequest) {
-		to, _ := url.Parse(c.routers[requests.Add(1)%2].addr("hooks")) //nolint:errcheck // a router says it
+		to, _ := url.Parse(c.routers[requests.Add(1)%2].addr("hooks"))
 		r.SetURL(to)
 	}})
 	defer proxy.Close()

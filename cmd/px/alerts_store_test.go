@@ -28,7 +28,7 @@ func TestAlertOfAStoreThatRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close() //nolint:errcheck // nothing was written
+	defer db.Close()
 	db.SetMaxOpenConns(1)
 	await(t, "lock on the file", func() bool { _, err := db.Exec("BEGIN IMMEDIATE"); return err == nil })
 	if _, _, err := spawn(t, exec.Command(binary, "send", "--router", router.addr("client"), "--room", "go", "--timeout", "1h", "hello")); err != nil {

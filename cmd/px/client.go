@@ -168,7 +168,7 @@ func whyNoScreen() string {
 
 // clientOptions returns the options for the client that px up opens.
 func clientOptions(c *cli.Context, router string) tui.Options {
-	trust, _ := trustSource(c) //nolint:errcheck // the members have read the file
+	trust, _ := trustSource(c) // the members have read the file
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: service.SelfCommand(), MinTimeout: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
 	if opts.User == "" {

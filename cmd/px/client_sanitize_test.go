@@ -193,14 +193,14 @@ func TestARefusalDoesNotControlTheTerminal(t *testing.T) {
 	go func() {
 		for nc, err := ln.Accept(); err == nil; nc, err = ln.Accept() {
 			conn := comms.NewServerConn(nc, time.Minute)
-			defer conn.Close()                                     //nolint:errcheck // a test's
-			conn.WriteEvent(comms.LoginSuccessful{Session: "abc"}) //nolint:errcheck // the screen tells
+			defer conn.Close()
+			conn.WriteEvent(comms.LoginSuccessful{Session: "abc"})
 			command, _ := conn.ReadCommand()
 			hello, _ := command.(comms.Hello)
 			if hello.Claim {
-				conn.WriteEvent(comms.Error{Code: comms.CodeNameTaken, Message: "\x1b]0;owned\x07the name is kept"}) //nolint:errcheck // likewise
+				conn.WriteEvent(comms.Error{Code: comms.CodeNameTaken, Message: "\x1b]0;owned\x07the name is kept"})
 			} else {
-				conn.WriteEvent(comms.Welcome{Version: comms.Version, User: hello.User, Name: "fake", Boot: "b", Ticket: "t", Expires: time.Now().Add(time.Hour).UnixMilli()}) //nolint:errcheck // likewise
+				conn.WriteEvent(comms.Welcome{Version: comms.Version, User: hello.User, Name: "fake", Boot: "b", Ticket: "t", Expires: time.Now().Add(time.Hour).UnixMilli()})
 			}
 		}
 	}()

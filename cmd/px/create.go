@@ -60,7 +60,7 @@ func createPrivate(c *cli.Context, title string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	defer startWaitNotice(c, shardWaitText(room)).Stop()
 	return askWithTimeout(c, room, func(ctx context.Context) error {
 		if err := s.Create(ctx, room, c.String("description")); err != nil {

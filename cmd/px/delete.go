@@ -48,7 +48,7 @@ func runDelete(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	d := deletion{c, s, operator, room}
 	var seqs []uint64
 	if from != "" {

@@ -23,14 +23,14 @@ import (
 // processesOf returns the ids of the processes whose command lines have all of some words.
 func processesOf(t *testing.T, words ...string) (pids []int) {
 	t.Helper()
-	files, _ := filepath.Glob("/proc/[0-9]*/cmdline") //nolint:errcheck // the pattern is right
+	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	if len(files) == 0 {
 		t.Skip("this system has no /proc")
 	}
 	for _, file := range files {
-		line, _ := os.ReadFile(file) //nolint:errcheck // it may have ended
+		line, _ := os.ReadFile(file)
 		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(string(line), word) }) {
-			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file))) //nolint:errcheck // the pattern has digits
+			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
 			pids = append(pids, pid)
 		}
 	}
@@ -115,7 +115,7 @@ func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer other.Close() //nolint:errcheck // nothing was written
+	defer other.Close()
 	go func() {
 		if _, err := other.Accept(); err == nil {
 			t.Error("the demo has gone to another cluster")
@@ -123,7 +123,7 @@ func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
 	}()
 	addr, data := other.Addr().String(), t.TempDir()
 	d := startDemo(t, "PX_JOIN="+addr, "PX_LOG=nats://"+addr, "PX_ROUTER="+addr, "PX_SSH="+addr, "PX_DATA="+data, "PX_SECRET=wrong", "PX_TLS_CERT=none")
-	_, key, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+	_, key, _ := ed25519.GenerateKey(nil)
 	for _, opts := range []client.Options{{User: demo.HostName}, {User: demo.HostName, Key: key, Claim: true}, {User: "sim-bob"}} {
 		opts.Routers = []string{d.router}
 		if _, err := client.Connect(patient(t), opts); !errors.As(err, new(*client.RefusedError)) {

@@ -24,7 +24,7 @@ func addDevice(c *cli.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	return askWithTimeout(c, "", func(ctx context.Context) error {
 		code, err := s.NewDeviceCode(ctx)
 		if err == nil {

@@ -130,11 +130,11 @@ func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) 
 		t.Fatal(err)
 	}
 	conn := comms.NewClientConn(nc)
-	defer conn.Close()                        //nolint:errcheck // a test's
+	defer conn.Close()
 	if said := hello(""); said.Ticket != "" { // a shard speaks second
-		conn.WriteCommand(said) //nolint:errcheck // the answer tells
+		conn.WriteCommand(said)
 	} else if greeting, _ := conn.ReadEvent(); greeting != nil {
-		conn.WriteCommand(hello(greeting.(comms.LoginSuccessful).Session)) //nolint:errcheck // the answer tells
+		conn.WriteCommand(hello(greeting.(comms.LoginSuccessful).Session))
 	}
 	answer, err := conn.ReadEvent()
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 // requestTimeout returns how long a non-interactive command tries to reach a router, and how long it waits for each
 // response. It is PX_PATIENCE, or 10 seconds by default.
 func requestTimeout() time.Duration {
-	d, _ := parseRequestTimeout() //nolint:errcheck // checkFlag has refused a wrong one
+	d, _ := parseRequestTimeout() // checkFlag has refused a wrong one
 	return d
 }
 
@@ -223,7 +223,7 @@ func withGuestHint(action cli.ActionFunc) cli.ActionFunc {
 
 // askAndClose calls ask with a timeout and a wait notice, then closes the session.
 func askAndClose(c *cli.Context, s *client.Session, room string, ask func(context.Context, *client.Session) error) error {
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	wait := "waiting for the router's answer"
 	if room != "" {
 		wait = shardWaitText(room)

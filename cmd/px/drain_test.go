@@ -27,7 +27,7 @@ func TestDrainedShardIsGoneOnceItIsSaid(t *testing.T) {
 		t.Fatalf("drain: %d, %s%s", code, out, errs)
 	}
 	if nc, err := net.Dial("tcp", addr); err == nil {
-		nc.Close() //nolint:errcheck // nothing was written
+		nc.Close()
 		t.Error("its port still takes connections")
 	}
 	if out, errs, code := px("status", "--router", router); code != 0 || strings.Contains(out, "s2") {

@@ -101,13 +101,13 @@ func TestSuspendedAndContinued(t *testing.T) {
 	w.line(binary + " client --user tom --router " + router)
 	w.seeText("tom ▸")
 	children := func() string {
-		out, _ := exec.Command("pgrep", "-P", strconv.Itoa(w.pid())).Output() //nolint:errcheck // none is an answer
+		out, _ := exec.Command("pgrep", "-P", strconv.Itoa(w.pid())).Output()
 		return strings.TrimSpace(string(out))
 	}
 	for i, stop := range []func(){
 		func() { w.keys("C-z") },
-		func() { exec.Command("kill", "-TSTP", children()).Run() }, //nolint:errcheck // what follows tells
-		func() { exec.Command("kill", "-STOP", children()).Run() }, //nolint:errcheck // the same
+		func() { exec.Command("kill", "-TSTP", children()).Run() },
+		func() { exec.Command("kill", "-STOP", children()).Run() },
 	} {
 		draft := strings.Repeat("x", i+1)
 		stop()

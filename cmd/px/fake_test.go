@@ -59,10 +59,10 @@ func fakeServer(t testing.TB, answer func(addr string, command comms.Command) []
 		}
 	})
 	t.Cleanup(func() {
-		ln.Close() //nolint:errcheck // it is over
+		ln.Close()
 		mu.Lock()
 		for _, conn := range conns {
-			conn.Close() //nolint:errcheck // likewise
+			conn.Close()
 		}
 		mu.Unlock()
 		serving.Wait()

@@ -38,7 +38,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(dir) }) //nolint:errcheck // a temporary folder
+	t.Cleanup(func() { os.RemoveAll(dir) })
 	if err := errors.Join(os.Chown(dir, nobody, nobody), os.Chmod(filepath.Dir(binary), 0o755)); err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestAFullDiskUnderTheRooms(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer f.Close() //nolint:errcheck // nobody reads it
+		defer f.Close()
 		if _, err := f.Write(more); !errors.Is(err, syscall.ENOSPC) {
 			t.Fatal(err)
 		}

@@ -21,7 +21,7 @@ func BenchmarkReadersByHTTP(b *testing.B) {
 		nc := dialPlain(b, host)
 		fmt.Fprint(nc, "GET /rooms/general HTTP/1.1\r\nHost: px\r\nAccept: text/event-stream\r\n\r\n")
 		lines = bufio.NewScanner(nc)
-		for lines.Scan() && !strings.HasPrefix(lines.Text(), "id: ") { //nolint:revive // until the room begins
+		for lines.Scan() && !strings.HasPrefix(lines.Text(), "id: ") {
 		}
 		return lines
 	}

@@ -68,7 +68,7 @@ func TestReadersByHTTPGoOnWhereMessagesAreRemoved(t *testing.T) {
 			t.Fatal(err)
 		}
 		text, err := io.ReadAll(answer.Body)
-		answer.Body.Close() //nolint:errcheck // it was only read
+		answer.Body.Close()
 		if err != nil || strings.Contains(string(text), "last") != has || strings.Contains(string(text), "first") || (answer.StatusCode == http.StatusOK) != has {
 			t.Errorf("%s: %d %s", page, answer.StatusCode, text)
 		}

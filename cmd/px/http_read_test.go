@@ -91,7 +91,7 @@ func TestReadersComeBack(t *testing.T) {
 func ownerOf(t *testing.T, router *process, room string) string {
 	t.Helper()
 	s := connectTo(t, "", router.addr("client"))
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	at, err := s.Where(patient(t), room)
 	if err != nil {
 		t.Fatal(err)
@@ -187,7 +187,7 @@ func TestWhoReadsByHTTP(t *testing.T) {
 		go func() {
 			defer close(over)
 			defer answer.Body.Close()
-			io.Copy(io.Discard, answer.Body) //nolint:errcheck // it ends either way
+			io.Copy(io.Discard, answer.Body)
 		}()
 		return over
 	}

@@ -35,7 +35,7 @@ func importCommand() *cli.Command {
 				if in, err = os.Open(path); err != nil { // Open the file first, so that a typo creates no storage.
 					return err
 				}
-				defer in.Close() //nolint:errcheck // only read
+				defer in.Close()
 			}
 			return runImport(c, "imported", app.OpenLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 				return transfer.Import(ctx, log, in, opts)

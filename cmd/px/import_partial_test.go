@@ -72,8 +72,8 @@ func TestHalfARestoreIsServedByNobody(t *testing.T) {
 				return code == exitFailed && strings.Contains(errs, "px import --without-rest")
 			}
 			await(t, "refusal of an export beside the import", func() bool { return refuses("export", "-") })
-			killed.Process.Signal(syscall.SIGKILL) //nolint:errcheck // it waits for more
-			killed.Wait()                          //nolint:errcheck // it was killed
+			killed.Process.Signal(syscall.SIGKILL)
+			killed.Wait()
 			if _, errs, code := px(on("import", cut)...); code != exitFailed || !strings.Contains(errs, "the file ends early") {
 				t.Errorf("the import of a part ends with %d: %s", code, errs)
 			}

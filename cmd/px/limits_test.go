@@ -89,7 +89,7 @@ func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer original.Close()
-	go io.Copy(io.Discard, bufio.NewReader(original)) //nolint:errcheck // it ends with the connection
+	go io.Copy(io.Discard, bufio.NewReader(original))
 	fmt.Fprintln(original, `{"_ct":"join_room","r":"general"}`)
 	for range 4 * app.BurstSeconds {
 		fmt.Fprintln(original, `{"_ct":"send_message","r":"general","c":"faster"}`)
@@ -140,7 +140,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 		why = s.WhyGuest()
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 	}
 	if want := "100 new names from your address"; why == nil || !strings.Contains(why.Error(), want) || names < 100 {
 		t.Errorf("after %d names: %v, want %s", names, why, want)
@@ -160,7 +160,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 			first = nc
 		}
 	}
-	first.SetReadDeadline(time.Now().Add(commandPatience)) //nolint:errcheck // never fails
+	first.SetReadDeadline(time.Now().Add(commandPatience))
 	if _, err := io.Copy(io.Discard, first); err != nil {
 		t.Errorf("the oldest silent connection is still there: %v", err)
 	}

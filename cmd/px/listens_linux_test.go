@@ -27,9 +27,9 @@ func listeners(t *testing.T, p *process) (n int) {
 	if err != nil {
 		t.Skip(err)
 	}
-	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", p.cmd.Process.Pid)) //nolint:errcheck // the pattern is right
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", p.cmd.Process.Pid))
 	for _, file := range files {
-		name, _ := os.Readlink(file) //nolint:errcheck // it may have been closed
+		name, _ := os.Readlink(file)
 		inode, isSocket := strings.CutPrefix(strings.TrimSuffix(name, "]"), "socket:[")
 		for line := range strings.Lines(string(sockets)) {
 			if fields := strings.Fields(line); isSocket && len(fields) > 9 && fields[3] == "0A" && fields[9] == inode {

@@ -24,7 +24,7 @@ func TestACharacterSetThatIsNotUTF8(t *testing.T) {
 	t.Parallel()
 	p := onPty(t, append(homes(t), "LC_ALL=en_US.ISO-8859-1"))
 	p.until(t, "for example LC_ALL=C.UTF-8")
-	p.cmd.Wait() //nolint:errcheck // it is to fail
+	p.cmd.Wait()
 	if code := p.cmd.ProcessState.ExitCode(); code != 1 {
 		t.Errorf("ended with %d", code)
 	}

@@ -219,7 +219,7 @@ func TestPowerCutWithSyncFull(t *testing.T) {
 			}
 			for _, w := range witnesses {
 				seen += w.acked
-				w.session.Close() //nolint:errcheck // never fails
+				w.session.Close()
 			}
 		}
 		t.Logf("%d acknowledged, none lost", seen)
@@ -245,7 +245,7 @@ func TestPowerCutWithoutSync(t *testing.T) {
 				if len(w.lost) > 0 && len(w.cuts) != 1 {
 					t.Errorf("#%s: %d cuts were told, want 1", room, len(w.cuts))
 				}
-				w.session.Close() //nolint:errcheck // never fails
+				w.session.Close()
 			}
 		}
 	}
@@ -284,7 +284,7 @@ func TestPowerCutOfAJetStreamServer(t *testing.T) {
 		}
 		for _, w := range witnesses {
 			seen += w.acked
-			w.session.Close() //nolint:errcheck // never fails
+			w.session.Close()
 		}
 	}
 	t.Logf("%d acknowledged, none lost; %d epochs issued, none twice", seen, c.issued())

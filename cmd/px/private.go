@@ -22,7 +22,7 @@ func connectAccount(ctx context.Context, c *cli.Context, opts client.Options) (*
 	opts.Claim = true
 	s, err := dial(ctx, c, c.String("router"), opts)
 	if err == nil && !s.Own() {
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 		if remoteUserFrom(ctx) != nil {
 			return nil, errGuest
 		}

@@ -45,7 +45,7 @@ func TestPeopleTalkInPrivate(t *testing.T) {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- tail.Wait() }()
-	t.Cleanup(func() { tail.Process.Kill() })           //nolint:errcheck // it has ended, maybe
+	t.Cleanup(func() { tail.Process.Kill() })
 	await(t, "gil has read two messages", func() bool { // the first may come before he listens
 		step("fay", 0, "", "send", "--user", "fay", "--to", "gil", "hello", "you")
 		return len(ended) == 1
@@ -87,7 +87,7 @@ func ownSessions(t *testing.T, router string, users ...string) map[string]*clien
 				return false
 			}
 			people[user] = s
-			t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+			t.Cleanup(func() { s.Close() })
 			return true
 		})
 	}

@@ -59,11 +59,11 @@ func TestMain(m *testing.M) {
 	// Variables for the tester's own cluster must not reach the tests' processes.
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PX_") {
-			os.Unsetenv(name) //nolint:errcheck // it was set, so it has a name
+			os.Unsetenv(name)
 		}
 	}
-	os.Setenv("PX_PATIENCE", commandPatience.String()) //nolint:errcheck // never fails
-	if signal.Ignored(syscall.SIGHUP) {                // by nohup: px would ignore it, too
+	os.Setenv("PX_PATIENCE", commandPatience.String())
+	if signal.Ignored(syscall.SIGHUP) { // by nohup: px would ignore it, too
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}
 	dir, err := os.MkdirTemp("", "px-test-")
@@ -79,7 +79,7 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		code = m.Run()
 	}
-	os.RemoveAll(dir) //nolint:errcheck // a temporary folder
+	os.RemoveAll(dir)
 	os.Exit(code)
 }
 
@@ -173,7 +173,7 @@ func run(cmd *exec.Cmd) (p *process, line chan string, err error) {
 			default:
 			}
 		}
-		p.cmd.Wait() //nolint:errcheck // the exit code is in cmd.ProcessState
+		p.cmd.Wait()
 	}()
 	return p, line, nil
 }
@@ -188,7 +188,7 @@ func (p *process) logFailure(t testing.TB) {
 // said is the log without what the process has said about its waiting.
 func (p *process) said() string { return saysWaiting.ReplaceAllString(p.log(), "") }
 
-func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) } //nolint:errcheck // it may have ended
+func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
 
 func (p *process) kill() {
 	p.signal(syscall.SIGKILL)
@@ -218,13 +218,13 @@ func connectTo(t testing.TB, user string, routers ...string) *client.Session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { s.Close() })
 	return s
 }
 
 func drainEvents(s *client.Session) {
 	go func() {
-		for range s.Events() { //nolint:revive // not needed
+		for range s.Events() {
 		}
 	}()
 }
@@ -265,8 +265,8 @@ func dialPlain(t testing.TB, addr string) net.Conn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { nc.Close() })                //nolint:errcheck // a test's
-	nc.SetDeadline(time.Now().Add(commandPatience)) //nolint:errcheck // never fails
+	t.Cleanup(func() { nc.Close() })
+	nc.SetDeadline(time.Now().Add(commandPatience))
 	return nc
 }
 
@@ -279,14 +279,14 @@ func passOn(ln net.Listener, dial func() (net.Conn, error)) {
 		}
 		to, err := dial()
 		if err != nil {
-			from.Close() //nolint:errcheck // nothing was written
+			from.Close()
 			continue
 		}
 		go func() {
 			defer from.Close()
 			defer to.Close()
-			go io.Copy(to, from) //nolint:errcheck // ends with the connections
-			io.Copy(from, to)    //nolint:errcheck // ends with the connections
+			go io.Copy(to, from)
+			io.Copy(from, to)
 		}()
 	}
 }
@@ -391,5 +391,5 @@ func fillRoom(b testing.TB, router, room string, n int) {
 			stored++
 		}
 	}
-	writer.Close() //nolint:errcheck // never fails
+	writer.Close()
 }

@@ -27,7 +27,7 @@ func connectWithin(t *testing.T, user string, reach ...string) *client.Session {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { s.Close() })
 	return s
 }
 
@@ -126,7 +126,7 @@ func TestPeopleWhoReachOnlyRouters(t *testing.T) {
 	if err != nil || !again.Own() {
 		t.Fatalf("another router does not know yet to whom the name belongs: %v", err)
 	}
-	again.Close() //nolint:errcheck // never fails
+	again.Close()
 	var refused *client.RefusedError
 	if _, err := client.Connect(t.Context(), client.Options{Routers: []string{startRouter(t, dir).addr("client")}, User: "mia"}); !errors.As(err, &refused) || refused.Code != comms.CodeNameTaken {
 		t.Errorf("a router that has just started takes a guest for mia: %v", err)

@@ -31,7 +31,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 	if err != nil {
 		return err
 	}
-	defer log.Close() //nolint:errcheck // only read
+	defer log.Close()
 	names := accounts.New()
 	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), names); err != nil {
 		return err
@@ -40,7 +40,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	return do(c.Context, admin.NewPurge(operator.Client, s, log, names, since))
 }
 

@@ -18,7 +18,7 @@ func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
 	t.Parallel()
 	notices := make(chan string, 100)
 	topic := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) //nolint:errcheck // then it is not what the test waits for
+		body, _ := io.ReadAll(r.Body)
 		notices <- string(body)
 	}))
 	defer topic.Close()

@@ -60,7 +60,7 @@ func appendOffline(t testing.TB, dir string, record roomlog.Record) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close() //nolint:errcheck // what is appended is stored
+	defer log.Close()
 	partition := membership.Partition(record.Room)
 	before, err := log.Owner(t.Context(), partition)
 	if err != nil {

@@ -27,7 +27,7 @@ func unpack(t testing.TB, archive string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close()
 	unzipped, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func holds(t testing.TB, router string, rooms map[string]int) {
 	t.Helper()
 	session := connectTo(t, "ada", router)
 	go func() {
-		for range session.Events() { //nolint:revive // an answer is waited for beside it
+		for range session.Events() {
 		}
 	}()
 	messages := func(room string) (texts []string) {

@@ -37,7 +37,7 @@ func routerCommand() *cli.Command {
 			if err != nil {
 				return ignoreCanceled(c.Context, err)
 			}
-			defer log.Close() //nolint:errcheck // it wrote nothing but its heartbeat
+			defer log.Close()
 			r, err := app.NewRouter(cfg, log)
 			if err != nil {
 				return err
@@ -53,7 +53,7 @@ func routerName(name string) string {
 		return name
 	}
 	var b [4]byte
-	rand.Read(b[:]) //nolint:errcheck // never fails
+	rand.Read(b[:])
 	return "router-" + hex.EncodeToString(b[:])
 }
 

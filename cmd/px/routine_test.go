@@ -63,7 +63,7 @@ func (r *routine) talk() (leave func()) {
 			}
 		}
 		people.Go(func() {
-			defer s.Close() //nolint:errcheck // never fails
+			defer s.Close()
 			for i := 0; ctx.Err() == nil; i++ {
 				if _, err := s.Send(ctx, rooms[i%len(rooms)], fmt.Sprint("message ", i)); err != nil && ctx.Err() == nil {
 					r.t.Errorf("%s: %v", user, err)

@@ -32,7 +32,7 @@ func metricsOf(router *process) string {
 	if err != nil {
 		return ""
 	}
-	defer answer.Body.Close() //nolint:errcheck // only read
+	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode != http.StatusOK {
 		return ""
@@ -108,8 +108,8 @@ func withoutLargeDiskNearlyFull(metrics string) string {
 	if disk == nil {
 		return metrics
 	}
-	free, _ := strconv.ParseFloat(disk[1], 64) //nolint:errcheck // digits
-	size, _ := strconv.ParseFloat(disk[2], 64) //nolint:errcheck // digits
+	free, _ := strconv.ParseFloat(disk[1], 64)
+	size, _ := strconv.ParseFloat(disk[2], 64)
 	if size < 1<<28 || free > size/8 {
 		return metrics
 	}

@@ -50,7 +50,7 @@ func onPty(t testing.TB, env []string, args ...string) *pty {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer slave.Close() //nolint:errcheck // the client has it
+	defer slave.Close()
 	p := &pty{master: master, cmd: exec.Command(binary, append([]string{"client"}, args...)...)}
 	p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = slave, slave, slave
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
@@ -73,7 +73,7 @@ func onPty(t testing.TB, env []string, args ...string) *pty {
 	})
 	t.Cleanup(func() {
 		p.end()
-		master.Close() //nolint:errcheck // it is over
+		master.Close()
 		reading.Wait()
 	})
 	return p
@@ -81,8 +81,8 @@ func onPty(t testing.TB, env []string, args ...string) *pty {
 
 func (p *pty) end() {
 	if p.cmd.ProcessState == nil {
-		p.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
-		p.cmd.Wait()                          //nolint:errcheck // ended by a signal
+		p.cmd.Process.Signal(syscall.SIGTERM)
+		p.cmd.Wait()
 	}
 }
 

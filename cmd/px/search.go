@@ -53,7 +53,7 @@ func runSearch(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	if room == "" {
 		return searchAll(c, s, text)
 	}

@@ -45,7 +45,7 @@ func secretCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			defer s.Close() //nolint:errcheck // never fails
+			defer s.Close()
 			routers, err := parseRouters(c.String("router"))
 			if err != nil {
 				return err

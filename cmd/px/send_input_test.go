@@ -26,7 +26,7 @@ func pxReading(input string, args ...string) (output string, code int) {
 	var out bytes.Buffer
 	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(binary), "none")) // not the tester's configuration
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &out
-	cmd.Run() //nolint:errcheck // the code tells
+	cmd.Run()
 	return saysRest.ReplaceAllString(saysWaiting.ReplaceAllString(out.String(), ""), ""), cmd.ProcessState.ExitCode()
 }
 
@@ -245,7 +245,7 @@ func TestUpAtAnotherAddress(t *testing.T) {
 	if err != nil {
 		t.Skip("this system has one loopback address alone: ", err)
 	}
-	ln.Close() //nolint:errcheck // it was to be tried
+	ln.Close()
 	_, port, _ := net.SplitHostPort(freeAddr(t))
 	here, everywhere := host+":"+port, net.JoinHostPort("", port) // the latter is that of all interfaces
 	for name, args := range map[string][]string{

@@ -94,14 +94,14 @@ func TestExportInterruptedPromisesNothingItCannotKeep(t *testing.T) {
 	if _, err := io.ReadFull(out, make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	cmd.Process.Signal(syscall.SIGINT) //nolint:errcheck // it may have ended
+	cmd.Process.Signal(syscall.SIGINT)
 	go func() {
 		// Slowly: it must not have written all before it has looked at the signal.
 		for _, err := out.Read(make([]byte, 4096)); err == nil; _, err = out.Read(make([]byte, 4096)) {
 			<-time.After(20 * time.Millisecond)
 		}
 	}()
-	cmd.Wait() //nolint:errcheck // the code tells
+	cmd.Wait()
 	if got, code := errs.String(), cmd.ProcessState.ExitCode(); code != exitInterrupted || got != "px: interrupted: what was written is no whole export\n" {
 		t.Errorf("ended with %d, %s", code, got)
 	}

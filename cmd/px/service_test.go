@@ -81,25 +81,25 @@ func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Close() //nolint:errcheck // that is what is tried
+	r.Close()
 	router := freeAddr(t)
 	cmd := exec.Command(binary, "up", "--no-client", "--shards", "2", "--data", t.TempDir(), "--listen", router, "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
 	cmd.Stdout, cmd.Stderr = w, w
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	w.Close() //nolint:errcheck // px has it
+	w.Close()
 	await(t, "router", func() bool {
 		nc, err := net.Dial("tcp", router) // px send waits ten seconds for it
 		if err == nil {
-			nc.Close() //nolint:errcheck // nothing was written
+			nc.Close()
 		}
 		return err == nil
 	})
 	if _, errs, code := px("send", "--router", router, "--room", "go", "hello"); code != 0 {
 		t.Error(errs)
 	}
-	cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // what Wait returns tells
+	cmd.Process.Signal(syscall.SIGTERM)
 	if err := cmd.Wait(); err != nil {
 		t.Errorf("ended with %v", err)
 	}
@@ -117,7 +117,7 @@ func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 			command = "bash --norc -ic '" + strings.TrimPrefix(command, how) + " & echo $! > " + out + ".pid; read line'"
 		}
 		w := term.open("service", 80, 24, command)
-		await(t, "ready line", func() bool { b, _ := os.ReadFile(out); return strings.Contains(string(b), "ready router") }) //nolint:errcheck // not yet there
+		await(t, "ready line", func() bool { b, _ := os.ReadFile(out); return strings.Contains(string(b), "ready router") })
 		pid := strings.TrimSpace(w.tmux("display-message", "-p", "-t", "service", "#{pane_pid}"))
 		if name == "behind" {
 			await(t, "number of the process", func() bool { // the shell writes it once it has started px
@@ -137,7 +137,7 @@ func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 		await(t, "px that goes on "+name, func() bool {
 			b, _ := os.ReadFile(out)
 			return strings.Contains(string(b), "no TLS files to read again")
-		}) //nolint:errcheck // it is there
+		})
 		w.tmux("kill-session", "-t", "service")
 		await(t, "end "+name, func() bool { return hasEnded(n) })
 	}
@@ -151,7 +151,7 @@ func TestWithoutAHome(t *testing.T) {
 	run := func(args ...string) string {
 		cmd := exec.Command(binary, args...)
 		cmd.Dir, cmd.Env = dir, []string{"PX_NAME=s1"}
-		out, _ := cmd.CombinedOutput() //nolint:errcheck // the output tells
+		out, _ := cmd.CombinedOutput()
 		return string(out)
 	}
 	for _, args := range [][]string{

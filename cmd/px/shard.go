@@ -35,7 +35,7 @@ func shardCommand() *cli.Command {
 			if err != nil {
 				return ignoreCanceled(c.Context, err)
 			}
-			defer log.Close() //nolint:errcheck // everything acknowledged is in
+			defer log.Close()
 			s, err := app.NewShard(cfg, log)
 			if err != nil {
 				return err

@@ -38,7 +38,7 @@ func shared(t testing.TB, rooms ...string) *cluster {
 			t.Fatal(err)
 		}
 	}
-	maker.Close() //nolint:errcheck // never fails
+	maker.Close()
 	return c
 }
 

@@ -150,7 +150,7 @@ func readHostKey(file string) (ssh.Signer, error) {
 
 // run serves SSH connections until ctx is cancelled. It first passes the ready line to printReady.
 func (s *sshServer) run(ctx context.Context, printReady func(ready string)) (err error) {
-	defer s.listener.Close() //nolint:errcheck // Run has closed it
+	defer s.listener.Close()
 	if s.host == nil {
 		if s.host, err = s.HostKey(ctx, s.former); err != nil {
 			return err

@@ -77,12 +77,12 @@ func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
 		return nil, err
 	}
 	conn, err := ssh.Dial("tcp", addr, &ssh.ClientConfig{
-		User: name, Auth: []ssh.AuthMethod{ssh.PublicKeys(key)}, HostKeyCallback: ssh.InsecureIgnoreHostKey(), //nolint:gosec // a test's
+		User: name, Auth: []ssh.AuthMethod{ssh.PublicKeys(key)}, HostKeyCallback: ssh.InsecureIgnoreHostKey(),
 	})
 	if err != nil {
 		return nil, err
 	}
-	b.Cleanup(func() { conn.Close() }) //nolint:errcheck // a test's
+	b.Cleanup(func() { conn.Close() })
 	session, err := conn.NewSession()
 	if err != nil {
 		return nil, err

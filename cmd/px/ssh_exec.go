@@ -48,10 +48,10 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 	command := app.Command(name)
 	switch {
 	case strings.Trim(name, "-") == "help":
-		fmt.Fprintln(v.out, "The commands are "+commands+".") //nolint:errcheck // nobody listens then
+		fmt.Fprintln(v.out, "The commands are "+commands+".")
 		return 0
 	case command == nil:
-		fmt.Fprintln(v.errs, "px: this is a chat, without a shell or files: its commands are "+commands) //nolint:errcheck // the same
+		fmt.Fprintln(v.errs, "px: this is a chat, without a shell or files: its commands are "+commands)
 		return exitFailed
 	}
 	args, err := cmdline.FlagsFirst(app, append([]string{app.Name, name}, withRoom(command, args[1:])...))
@@ -135,7 +135,7 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 		err = login.Refused
 	}
 	if err == nil && s.WhyGuest() != nil {
-		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest()) //nolint:errcheck // nobody listens then
+		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest())
 	}
 	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // The other commands print times.
 		v.zone = cmp.Or(chat.AccountZone(ctx, s), v.zone)

@@ -54,7 +54,7 @@ func TestVisitorsRunCommands(t *testing.T) {
 			t.Errorf("%s: ended with %d\n%s%s", c.words, exit, &out, &errs)
 		}
 	}
-	if files, _ := os.ReadDir(home); len(files) > 0 { //nolint:errcheck // the test has made it
+	if files, _ := os.ReadDir(home); len(files) > 0 {
 		t.Errorf("files at home: %v", files)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -47,7 +47,7 @@ func (h *sshHost) newKey(name, kind string) string {
 
 // ssh returns the command with which somebody comes who has some keys.
 func (h *sshHost) ssh(user string, keys ...string) []string {
-	host, port, _ := net.SplitHostPort(h.addr) //nolint:errcheck // it listens there
+	host, port, _ := net.SplitHostPort(h.addr)
 	command := []string{"ssh", "-F", "none", "-o", "IdentityAgent=none", "-o", "IdentitiesOnly=yes", "-o", "StrictHostKeyChecking=accept-new", "-o", "UserKnownHostsFile=" + filepath.Join(h.dir, "known"), "-p", port}
 	for _, key := range keys {
 		command = append(command, "-i", key)
@@ -103,7 +103,7 @@ func TestScriptsComeOverSSH(t *testing.T) {
 	reached := make(chan struct{})
 	go func() {
 		if nc, err := listener.Accept(); err == nil {
-			nc.Close() //nolint:errcheck // it must not be there
+			nc.Close()
 			close(reached)
 		}
 	}()
@@ -148,7 +148,7 @@ func TestEachSessionOverSSHTakesAPlace(t *testing.T) {
 	t.Parallel()
 	h := startSSH(t, shared(t), "--places", "1")
 	conn, err := ssh.Dial("tcp", h.addr, &ssh.ClientConfig{
-		User: "ida", HostKeyCallback: ssh.InsecureIgnoreHostKey(), //nolint:gosec // a test's
+		User: "ida", HostKeyCallback: ssh.InsecureIgnoreHostKey(),
 		Auth: []ssh.AuthMethod{ssh.KeyboardInteractive(func(string, string, []string, []bool) ([]string, error) { return nil, nil })},
 	})
 	if err != nil {
@@ -161,7 +161,7 @@ func TestEachSessionOverSSHTakesAPlace(t *testing.T) {
 	if out, errs, exit := h.says("", h.ssh("ike"), "rooms"); exit != 255 || !strings.Contains(errs, "there is no place left") {
 		t.Errorf("the next one: %d, %s%s", exit, out, errs)
 	}
-	conn.Close() //nolint:errcheck // the test tells
+	conn.Close()
 	await(t, "the place is free again", func() bool {
 		_, _, exit := h.says("", h.ssh("ike"), "rooms")
 		return exit == 0
@@ -174,9 +174,9 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 	t.Parallel()
 	c := shared(t)
 	h := startSSH(t, c)
-	_, own, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+	_, own, _ := ed25519.GenerateKey(nil)
 	lena := connectWithKey(t, "lena", own, c.router)
-	_, new, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+	_, new, _ := ed25519.GenerateKey(nil)
 	key, err := ssh.NewSignerFromKey(new)
 	if err != nil {
 		t.Fatal(err)
@@ -184,7 +184,7 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 	// comes logs in as lena. code is asked for each time that the gateway has a question.
 	comes := func(key ssh.Signer, code func() string) (asked int, err error) {
 		conn, err := ssh.Dial("tcp", h.addr, &ssh.ClientConfig{
-			User: "lena", HostKeyCallback: ssh.InsecureIgnoreHostKey(), //nolint:gosec // a test's
+			User: "lena", HostKeyCallback: ssh.InsecureIgnoreHostKey(),
 			Auth: []ssh.AuthMethod{ssh.PublicKeys(key), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
 				answers := make([]string, len(questions))
 				for i := range answers {
@@ -195,7 +195,7 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 			})},
 		})
 		if err == nil {
-			conn.Close() //nolint:errcheck // it is not needed
+			conn.Close()
 		}
 		return asked, err
 	}

@@ -77,7 +77,7 @@ func runTail(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	return pipe.Tail(c.Context, s, pipe.TailOptions{
 		Room: room, Since: c.String("since"), Count: c.Int("count"), NoFollow: c.Bool("no-follow"), Whole: c.Bool("whole"),
 		Timeout: requestTimeout(), TimeoutErr: shardTimeoutError(room),
@@ -97,7 +97,7 @@ func tailDirect(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	return pipe.TailDirect(c.Context, s, pipe.DirectOptions{
 		User: user, Count: c.Int("count"), Notices: c.App.ErrWriter,
 		Print: func(m client.Message) error {

@@ -22,7 +22,7 @@ func saidLongAgo(t *testing.T, dir, room, text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close() //nolint:errcheck // what is appended is stored
+	defer log.Close()
 	ctx, partition, then := t.Context(), membership.Partition(room), time.Now().Add(-time.Hour).UnixMilli()
 	owner, err := log.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Name: "s0", Boot: "b0"})
 	if err != nil {
@@ -55,7 +55,7 @@ func TestDirectTellsNewsAlone(t *testing.T) {
 		if err != nil || !s.Own() {
 			return false
 		}
-		t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+		t.Cleanup(func() { s.Close() })
 		bob = s
 		return true
 	})
@@ -78,8 +78,8 @@ func TestDirectTellsNewsAlone(t *testing.T) {
 	tail := exec.CommandContext(ctx, binary, "tail", "--direct", "--router", router, "--user", "bob", "--key", keyFile(t, key))
 	out, err := tail.StdoutPipe()
 	must(err, tail.Start())
-	defer tail.Wait()         //nolint:errcheck // it is killed
-	defer tail.Process.Kill() //nolint:errcheck // it has ended, maybe
+	defer tail.Wait()
+	defer tail.Process.Kill()
 	lines := make(chan string, 1000)
 	go func() {
 		for all := bufio.NewScanner(out); all.Scan(); {

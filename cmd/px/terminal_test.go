@@ -37,10 +37,10 @@ func newTerminal(t testing.TB) *terminal {
 		term.env = append(term.env, v+"="+filepath.Join(dir, v))
 	}
 	t.Cleanup(func() {
-		out, _ := exec.Command("tmux", "-S", term.socket, "list-panes", "-a", "-F", "#{pane_pid}").Output() //nolint:errcheck // it may have ended
-		exec.Command("tmux", "-S", term.socket, "kill-server").Run()                                        //nolint:errcheck // the same
+		out, _ := exec.Command("tmux", "-S", term.socket, "list-panes", "-a", "-F", "#{pane_pid}").Output()
+		exec.Command("tmux", "-S", term.socket, "kill-server").Run()
 		awaitEnds(strings.Fields(string(out)))
-		os.RemoveAll(dir) //nolint:errcheck // a temporary folder
+		os.RemoveAll(dir)
 	})
 	return term
 }
@@ -80,7 +80,7 @@ func (term *terminal) tmux(args ...string) string {
 func (term *terminal) passThrough() {
 	term.t.Helper()
 	term.tmux("set-option", "-wg", "allow-passthrough", "on")
-	exec.Command("tmux", "-S", term.socket, "set-option", "-wg", "allow-passthrough", "all").Run() //nolint:errcheck // an older one refuses it
+	exec.Command("tmux", "-S", term.socket, "set-option", "-wg", "allow-passthrough", "all").Run()
 }
 
 // pane is a session of one client.

@@ -85,7 +85,7 @@ func (c *secured) connect(user string) *client.Session {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	c.t.Cleanup(func() { s.Close() })
 	return s
 }
 
@@ -150,7 +150,7 @@ func TestClusterUnderTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Body.Close() //nolint:errcheck // it was not read
+		r.Body.Close()
 		return r.StatusCode == http.StatusOK
 	})
 	if out := c.px("status", "--json"); !strings.Contains(out, `"owned":`) || !strings.Contains(out, `"sessions":`) {
@@ -269,7 +269,7 @@ func TestStrangersInTheHandshake(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { nc.Close() }) //nolint:errcheck // nothing was owed
+			t.Cleanup(func() { nc.Close() })
 			if _, err := io.WriteString(nc, "\x16\x03\x01\x02\x00\x01\x00"[:i%7]); err != nil {
 				t.Fatal(err)
 			}
@@ -311,7 +311,7 @@ func TestUpUnderTLS(t *testing.T) {
 	}{{"PX_TLS_CA=" + c.files.CA, 0, "hello"}, {"PX_TLS=true", exitFailed, "nobody trusted here"}} {
 		tail := exec.Command(binary, "tail", "--room", "go", "--since", "0", "--count", "1")
 		tail.Env = append(os.Environ(), "PX_ROUTER="+c.router, with.variable)
-		out, _ := tail.CombinedOutput() //nolint:errcheck // the code tells
+		out, _ := tail.CombinedOutput()
 		if code := tail.ProcessState.ExitCode(); code != with.code || !strings.Contains(string(out), with.want) {
 			t.Errorf("with %s: ended with %d, %s", with.variable, code, out)
 		}

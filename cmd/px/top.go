@@ -48,7 +48,7 @@ func runTop(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		opts.Fetch = func(ctx context.Context, focus comms.Focus) (comms.StatusReport, error) {
 			ctx, cancel := context.WithTimeout(ctx, topTimeout())
 			defer cancel()

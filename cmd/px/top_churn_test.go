@@ -60,7 +60,7 @@ func glanceAt(t *testing.T, router *process) glance {
 		case "px_missing":
 			g.missing = append(g.missing, name)
 		case "px_stored_total": // the last of these
-			g.stored[m[3]], _ = strconv.ParseUint(m[5], 10, 64) //nolint:errcheck // it has digits alone
+			g.stored[m[3]], _ = strconv.ParseUint(m[5], 10, 64)
 			g.metrics[name] = strings.Join([]string{values["px_member"+name], values["px_partitions_owned"+name], values["px_rooms_open"+name], values["px_sessions"+name]}, " ")
 		}
 	}

@@ -120,11 +120,11 @@ func TestTopNamesWhoDoesNotReadAtARouter(t *testing.T) {
 	if err := tail.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer tail.Wait()         //nolint:errcheck // it is killed
-	defer tail.Process.Kill() //nolint:errcheck // it runs
+	defer tail.Wait()
+	defer tail.Process.Kill()
 	look := func() *comms.Activity { return topOf(t, "--router", c.public, "--data", c.dir, "#unread").Activity }
 	await(t, "reader in the room", func() bool { return len(look().Readers) > 0 })
-	tail.Process.Signal(syscall.SIGSTOP) //nolint:errcheck // the same
+	tail.Process.Signal(syscall.SIGSTOP)
 	talker := connectTo(t, "wordy", c.router)
 	drainEvents(talker)
 	if err := talker.Join(patient(t), "unread", nil); err != nil {

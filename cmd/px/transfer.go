@@ -36,7 +36,7 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 	if err != nil {
 		return err
 	}
-	defer log.Close() //nolint:errcheck // all that was acknowledged is in
+	defer log.Close()
 	p := &transferProgress{ProgressLine: cmdline.NewProgressLine(os.Stderr)}
 	sum, err := run(c.Context, log, c.Args().First(), transfer.Options{
 		Partitions: membership.Partitions, Progress: p.show,

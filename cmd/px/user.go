@@ -103,7 +103,7 @@ func registerUser(c *cli.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	switch {
 	case !s.HasNames():
 		return errors.New("the cluster gives no names yet: its data are those of the first release, and an operator can change that with px people on")
@@ -168,7 +168,7 @@ func listUsers(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer log.Close() //nolint:errcheck // only read
+	defer log.Close()
 	directory := accounts.New()
 	if err := query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), directory); err != nil {
 		return err

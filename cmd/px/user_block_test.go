@@ -157,7 +157,7 @@ func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
 				continue
 			}
 			own = s.Own()
-			s.Close() //nolint:errcheck // never fails
+			s.Close()
 			if own {
 				return true
 			}

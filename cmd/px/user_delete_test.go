@@ -55,7 +55,7 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer ada.Close() //nolint:errcheck // never fails
+	defer ada.Close()
 	drainEvents(ada)
 	ctx, alone, board := t.Context(), comms.Conversation("ada", "bob"), comms.NewPrivateRoom("board")
 	must := func(err error) {
@@ -121,7 +121,7 @@ func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, erro
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close() //nolint:errcheck // all is erased
+	defer log.Close()
 	for partition := range membership.Partitions {
 		has, err := log.HasUnerased(t.Context(), partition)
 		if err == nil && has {
@@ -147,7 +147,7 @@ func checkErased(t *testing.T, key string, dirs ...string) {
 		t.Errorf("bob's answer is not there: %v", err)
 	}
 	for deadline := time.Now().Add(10 * time.Minute); ; pass(t.Context(), 10*time.Second) {
-		left, _ := exec.Command("grep", append([]string{"-raoE", adas + "[a-z -]*|" + key}, dirs...)...).Output() //nolint:errcheck // it finds nothing
+		left, _ := exec.Command("grep", append([]string{"-raoE", adas + "[a-z -]*|" + key}, dirs...)...).Output()
 		if len(left) == 0 {
 			return
 		}

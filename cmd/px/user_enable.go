@@ -20,7 +20,7 @@ func enableAccounts(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	defer log.Close() //nolint:errcheck // all that was acknowledged is in
+	defer log.Close()
 	version, err := log.Version(c.Context)
 	if err != nil {
 		return err

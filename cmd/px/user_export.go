@@ -30,7 +30,7 @@ func exportUser(c *cli.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	for from := new(comms.Place); from != nil; {
 		var page comms.SaidPage
 		err := askWithTimeout(c, "", func(ctx context.Context) (err error) {

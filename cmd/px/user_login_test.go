@@ -27,11 +27,11 @@ func connectWithKey(t *testing.T, user string, key ed25519.PrivateKey, routers .
 			return false
 		}
 		if !s.Own() {
-			s.Close() //nolint:errcheck // never fails
+			s.Close()
 		}
 		return s.Own()
 	})
-	t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { s.Close() })
 	return s
 }
 
@@ -65,7 +65,7 @@ func startProxy(t *testing.T, files testcert.Files, target func() string) string
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { ln.Close() }) //nolint:errcheck // a test's
+	t.Cleanup(func() { ln.Close() })
 	go passOn(ln, func() (net.Conn, error) { return net.Dial("tcp", target()) })
 	return ln.Addr().String()
 }
@@ -90,7 +90,7 @@ func TestKeysBehindAProxyThatEndsTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer ada.Close() //nolint:errcheck // never fails
+	defer ada.Close()
 	if err := ada.Join(t.Context(), "go", nil); err != nil || !ada.Own() {
 		t.Errorf("ada joins: %v; her name is hers: %t", err, ada.Own())
 	}
@@ -100,5 +100,5 @@ func TestKeysBehindAProxyThatEndsTLS(t *testing.T) {
 	if err != nil || !unbound.Own() {
 		t.Fatalf("over TLS without a binding: %v", err)
 	}
-	unbound.Close() //nolint:errcheck // never fails
+	unbound.Close()
 }

@@ -21,7 +21,7 @@ func pxAt(home string, args ...string) (out string, code int) {
 	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home)
 	var both bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &both, &both
-	cmd.Run() //nolint:errcheck // the code tells
+	cmd.Run()
 	return saysWaiting.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
 }
 

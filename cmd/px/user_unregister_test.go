@@ -16,7 +16,7 @@ func TestANameIsUsedOrGivenBack(t *testing.T) {
 	t.Parallel()
 	ctx := patient(t)
 	enter := func(user string) *client.Session {
-		_, key, _ := ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+		_, key, _ := ed25519.GenerateKey(nil)
 		var s *client.Session
 		await(t, user+" has a name of its own", func() (own bool) {
 			var err error
@@ -24,7 +24,7 @@ func TestANameIsUsedOrGivenBack(t *testing.T) {
 				return false
 			}
 			if own = s.Own(); !own {
-				s.Close() //nolint:errcheck // never fails
+				s.Close()
 			}
 			return own
 		})
@@ -34,7 +34,7 @@ func TestANameIsUsedOrGivenBack(t *testing.T) {
 	for _, user := range []string{"mistyped-a", "mistyped-b", "mistyped-c", "mistyped-d", "mistyped-e", "mistyped-f", "mistyped-g", "mistyped-h"} {
 		people.Go(func() {
 			s := enter(user)
-			defer s.Close() //nolint:errcheck // never fails
+			defer s.Close()
 			if err := s.Join(ctx, "given-back", nil); err != nil {
 				t.Error(err)
 				return
@@ -59,7 +59,7 @@ func TestANameIsUsedOrGivenBack(t *testing.T) {
 			if givenBack := refused[0] == nil; givenBack == said || givenBack != (refused[1] == nil) {
 				t.Errorf("%s has spoken: %t; its name is given back: %v", user, said, refused)
 			} else if givenBack {
-				enter(user).Close() //nolint:errcheck // never fails
+				enter(user).Close()
 			} else if comms.AsError(refused[0]) == nil {
 				t.Errorf("%s: %v", user, refused[0])
 			}

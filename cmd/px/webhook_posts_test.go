@@ -50,7 +50,7 @@ func (c *tools) url(router int) string { return c.routers[router].addr("hooks") 
 func (c *tools) said() (texts []string) {
 	c.t.Helper()
 	s := connectTo(c.t, "", c.routers[len(c.routers)-1].addr("client"))
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	for from := uint64(1); ; {
 		page, err := s.History(patient(c.t), comms.History{Room: c.room, From: from, Limit: comms.MaxPage})
 		if err != nil {
@@ -120,7 +120,7 @@ func TestPostsDuringADrainAndAKill(t *testing.T) {
 	c := startTools(t, 3, 1)
 	owner := func() *process {
 		s := connectTo(t, "", c.routers[0].addr("client"))
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		at, err := s.Where(patient(t), c.room)
 		if err != nil {
 			t.Fatal(err)

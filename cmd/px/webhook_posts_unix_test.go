@@ -28,7 +28,7 @@ func TestNothingIsRefusedWhileTheRouterRestarts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer held.Close()
-	ln.Close() //nolint:errcheck // held goes on
+	ln.Close()
 	restart := func() *process {
 		cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ LISTEN_FDS=1 exec "$0" "$@"`, binary,
 			"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "systemd")

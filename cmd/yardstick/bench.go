@@ -31,12 +31,12 @@ func newBench(c *cli.Context) (b *bench, done func(), err error) {
 	}
 	dir, err := os.MkdirTemp("", "yardstick-")
 	if err != nil {
-		logTo.Close() //nolint:errcheck // nothing was written
+		logTo.Close()
 		return nil, nil, err
 	}
 	done = func() {
-		os.RemoveAll(dir) //nolint:errcheck // a temporary directory
-		logTo.Close()     //nolint:errcheck // px wrote to it, not we
+		os.RemoveAll(dir)
+		logTo.Close()
 	}
 	b = &bench{Context: c, dir: dir, logTo: logTo}
 	b.self, err = os.Executable()

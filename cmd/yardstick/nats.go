@@ -49,7 +49,7 @@ func (n nats) Connect(ctx context.Context, addr, user, _ string) (net.Conn, erro
 		return nil, err
 	}
 	if deadline, ok := ctx.Deadline(); ok {
-		nc.SetDeadline(deadline) //nolint:errcheck // the read below tells
+		nc.SetDeadline(deadline)
 	}
 	fmt.Fprintf(nc, `CONNECT {"verbose":false,"pedantic":false,"lang":"go","version":"1","protocol":1,"name":%q}`+"\r\nPING\r\n", user)
 	lines := bufio.NewScanner(nc)

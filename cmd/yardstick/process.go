@@ -84,11 +84,11 @@ func (p *process) pid() int { return p.cmd.Process.Pid }
 
 // stop sends SIGTERM and, if the process is still running after 5 s, SIGKILL.
 func (p *process) stop() {
-	p.cmd.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
+	p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-p.done:
 	case <-time.After(5 * time.Second):
-		p.cmd.Process.Kill() //nolint:errcheck // likewise
+		p.cmd.Process.Kill()
 		<-p.done
 	}
 }

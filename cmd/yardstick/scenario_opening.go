@@ -37,7 +37,7 @@ func opening(b *bench, f *findings) error {
 		return err
 	}
 	conn := comms.NewClientConn(nc)
-	defer conn.Close() //nolint:errcheck // it was only read
+	defer conn.Close()
 	var slowest time.Duration
 	for _, room := range rooms[:40] {
 		asked := time.Now()

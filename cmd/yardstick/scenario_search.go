@@ -65,7 +65,7 @@ func searchRooms(b *bench, f *findings) error {
 		return err
 	}
 	conn := comms.NewClientConn(nc)
-	defer conn.Close()                  //nolint:errcheck // it was only read
+	defer conn.Close()
 	for _, room := range smallRooms() { // users search the rooms that they have joined
 		if _, err := request[comms.UserJoinedRoom](conn, comms.JoinRoom{Room: room}); err != nil {
 			return err

@@ -125,7 +125,7 @@ func enterAsReader(ctx context.Context, router, name string) (*client.Session, e
 
 // readAlong reads messages until ctx is done. If tells is set, it sends read marks, as px client does.
 func readAlong(ctx context.Context, s *client.Session, tells bool) {
-	defer context.AfterFunc(ctx, func() { s.Close() })() //nolint:errcheck // never fails
+	defer context.AfterFunc(ctx, func() { s.Close() })()
 	var toldAt time.Time
 	for e := range s.Events() {
 		m, said := e.(client.Message)

@@ -71,7 +71,7 @@ func (t pxTarget) start(ctx context.Context) (r running, err error) {
 		for i := len(list) - 1; i >= 0; i-- {
 			list[i].stop()
 		}
-		os.RemoveAll(dir) //nolint:errcheck // a temporary directory
+		os.RemoveAll(dir)
 	}
 	defer func() {
 		if err != nil {
@@ -148,7 +148,7 @@ func awaitOneTable(ctx context.Context, d stress.Dialect, addrs []string, shards
 			}
 			conn := comms.NewClientConn(nc)
 			report, err := request[comms.StatusReport](conn, comms.Status{})
-			conn.Close() //nolint:errcheck // it was only read
+			conn.Close()
 			if err != nil {
 				return err
 			}

@@ -98,7 +98,7 @@ func TestFilledStoreIsAStore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close() //nolint:errcheck // it was only read
+	defer log.Close()
 	ctx := context.Background()
 	p := membership.Partition(rooms[1])
 	owner, err := log.Owner(ctx, p)

@@ -20,7 +20,7 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 	if config == nil {
 		return nc, nil
 	}
-	stop := context.AfterFunc(ctx, func() { nc.Close() }) //nolint:errcheck // ends the handshake
+	stop := context.AfterFunc(ctx, func() { nc.Close() })
 	defer stop()
 	w := &transport{Conn: nc}
 	c := &Conn{tls.Server(w, config), w}
@@ -40,7 +40,7 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 	if isPlaintext(w, err) {
 		rejectPlaintext(nc, role)
 	}
-	nc.Close() //nolint:errcheck // the first error counts
+	nc.Close()
 	return nil, fmt.Errorf("TLS handshake with %s: %w", nc.RemoteAddr(), err)
 }
 
@@ -57,7 +57,7 @@ func isPlaintext(w *transport, err error) bool {
 // rejectPlaintext sends an explanatory error to a client that does not use TLS. It then drains the client's input,
 // because closing a socket with unread data resets the connection, and the error could be lost.
 func rejectPlaintext(nc net.Conn, role string) {
-	nc.SetDeadline(time.Now().Add(time.Second)) //nolint:errcheck // the write reports any failure
+	nc.SetDeadline(time.Now().Add(time.Second))
 	e := comms.Error{Code: comms.CodeTLS, Message: "the " + role + " speaks TLS: use --tls or --tls-ca"}
 	if _, err := nc.Write(comms.AppendEvent(nil, e)); err != nil {
 		return

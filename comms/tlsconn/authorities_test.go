@@ -34,7 +34,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 	dial := func() error {
 		nc, err := Dial(t.Context(), addr, a.Config())
 		if err == nil {
-			nc.Close() //nolint:errcheck // nothing was owed
+			nc.Close()
 		}
 		return err
 	}

@@ -124,7 +124,7 @@ func TestRenewal(t *testing.T) {
 		}, "does not match"},
 		"with half a key": {func(r *renewal) { save(r.t, r.files.Key, r.read(r.files.Key)[:50]) }, "key.pem"},
 		"empty":           {func(r *renewal) { r.save(nil, nil) }, "cert.pem"},
-		"not there":       {func(r *renewal) { os.Remove(r.files.Cert) }, "no such file"}, //nolint:errcheck // it is there
+		"not there":       {func(r *renewal) { os.Remove(r.files.Cert) }, "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRenewal(t)

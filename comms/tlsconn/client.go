@@ -63,7 +63,7 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 	if len(others) > 0 {
 		config = withHosts(config, append([]string{config.ServerName}, others...))
 	}
-	stop := context.AfterFunc(ctx, func() { nc.Close() }) //nolint:errcheck // ends the handshake
+	stop := context.AfterFunc(ctx, func() { nc.Close() })
 	w := &transport{Conn: nc}
 	c := &Conn{tls.Client(w, config), w}
 	err := nc.SetDeadline(time.Now().Add(comms.DialTimeout))
@@ -77,7 +77,7 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 		err = ctx.Err() // Cancellation closes nc.
 	}
 	if err != nil {
-		nc.Close() //nolint:errcheck // the first error counts
+		nc.Close()
 		return nil, explain(addr, err)
 	}
 	return c, nil

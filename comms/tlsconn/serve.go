@@ -20,7 +20,7 @@ const (
 // must not block. If accepting fails, typically because the process is out of file descriptors, Serve logs one
 // warning and keeps retrying.
 func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, handle func(net.Conn)) error {
-	stop := context.AfterFunc(ctx, func() { ln.Close() }) //nolint:errcheck // ends the accept below
+	stop := context.AfterFunc(ctx, func() { ln.Close() })
 	defer stop()
 	var since, latest time.Time // first and latest failure of the current outage; since is zero if there is none
 	for {
@@ -28,7 +28,7 @@ func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, handle fun
 		switch {
 		case ctx.Err() != nil:
 			if err == nil {
-				nc.Close() //nolint:errcheck // it is not served any more
+				nc.Close()
 			}
 			return ctx.Err()
 		case errors.Is(err, net.ErrClosed):

@@ -72,9 +72,9 @@ func listen(t testing.TB, config *tls.Config) (addr string, errs <-chan error) {
 			if err != nil {
 				continue
 			}
-			io.WriteString(nc, "{}\r\n") //nolint:errcheck // the peer's read tells
-			io.Copy(nc, nc)              //nolint:errcheck // until the peer ends
-			nc.Close()                   //nolint:errcheck // it is over
+			io.WriteString(nc, "{}\r\n")
+			io.Copy(nc, nc)
+			nc.Close()
 		}
 	}()
 	t.Cleanup(func() { cancel(); ln.Close(); <-done })
@@ -97,7 +97,7 @@ func TestBothEndsTalk(t *testing.T) {
 				t.Errorf("version %x", got)
 			}
 			said := "{}\r\n" + strings.Repeat("x", 40_000)
-			go io.WriteString(nc, said[4:]) //nolint:errcheck // the read tells
+			go io.WriteString(nc, said[4:])
 			got := make([]byte, len(said))
 			if _, err := io.ReadFull(nc, got); err != nil || string(got) != said {
 				t.Errorf("got %d bytes, %v", len(got), err)
@@ -148,7 +148,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 			addr, _ := listen(t, c.server)
 			nc, err := Dial(t.Context(), addr, c.client)
 			if err == nil {
-				nc.Close() //nolint:errcheck // nothing was said
+				nc.Close()
 			}
 			switch {
 			case (err == nil) != (c.want == ""):
@@ -177,7 +177,7 @@ func TestPlainClientIsTold(t *testing.T) {
 		if told, ok := e.(comms.Error); !ok || told.Code != comms.CodeTLS || !strings.Contains(told.Message, "the router speaks TLS: use --tls or --tls-ca") || !IsConfigError(&told) {
 			t.Errorf("told %+v, %v", e, err)
 		}
-		nc.Close() //nolint:errcheck // it was only read
+		nc.Close()
 		if err := <-errs; err == nil {
 			t.Error("accepted")
 		}
@@ -189,13 +189,13 @@ func TestPlainClientIsTold(t *testing.T) {
 func TestEndsThatReadTLSInPlain(t *testing.T) {
 	for name, first := range map[string]string{"handshake": "\x16\x03\x01\x02\x00", "alert": "\x15\x03\x03\x00\x02"} {
 		ours, theirs := net.Pipe()
-		go io.WriteString(theirs, first) //nolint:errcheck // the read tells
+		go io.WriteString(theirs, first)
 		_, err := comms.NewClientConn(ours).ReadEvent()
 		if !IsConfigError(err) || !strings.Contains(err.Error(), "speaks TLS") {
 			t.Errorf("%s: %v", name, err)
 		}
-		ours.Close()   //nolint:errcheck // a pipe
-		theirs.Close() //nolint:errcheck // a pipe
+		ours.Close()
+		theirs.Close()
 	}
 }
 
@@ -207,7 +207,7 @@ func TestHandshakeHasADeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dripping, drips := net.Pipe()
 		go func() {
-			drips.Write([]byte("\x16\x03\x01\x02\x00")) //nolint:errcheck // until it ends
+			drips.Write([]byte("\x16\x03\x01\x02\x00"))
 			for {
 				time.Sleep(time.Second)
 				if _, err := drips.Write([]byte{1}); err != nil {
@@ -235,7 +235,7 @@ func TestHandshakeHasADeadline(t *testing.T) {
 		}
 
 		ours, theirs := net.Pipe()
-		go io.Copy(io.Discard, theirs) //nolint:errcheck // until it ends
+		go io.Copy(io.Discard, theirs)
 		start = time.Now()
 		if _, err := Client(t.Context(), ours, "px.test:1", client); err == nil || IsConfigError(err) || time.Since(start) != comms.DialTimeout {
 			t.Errorf("silent server: %v after %s", err, time.Since(start))
@@ -267,7 +267,7 @@ func TestCloseDoesNotWait(t *testing.T) {
 		}
 		synctest.Wait()
 		start := time.Now()
-		nc.Close() //nolint:errcheck // the farewell was not taken
+		nc.Close()
 		if took := time.Since(start); took > closeGrace {
 			t.Errorf("Close took %s", took)
 		}

@@ -39,7 +39,7 @@ func TestOtherHosts(t *testing.T) {
 			}
 			nc, err := Dial(t.Context(), c.addr, roots, c.others...)
 			if err == nil {
-				nc.Close() //nolint:errcheck // nothing was said
+				nc.Close()
 			}
 			if (err == nil) != (c.want == "") || err != nil && (!IsConfigError(err) || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want %q", err, c.want)

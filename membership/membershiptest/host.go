@@ -214,7 +214,7 @@ func (l *listener) Accept() (net.Conn, error) {
 			if l.host.WaitThawed() == nil {
 				return c, nil
 			}
-			c.Close() //nolint:errcheck // never fails
+			c.Close()
 		}
 	}
 }
@@ -230,7 +230,7 @@ func (l *listener) Close() error {
 		for {
 			select {
 			case c := <-l.conns:
-				c.Close() //nolint:errcheck // never fails
+				c.Close()
 				continue
 			default:
 			}

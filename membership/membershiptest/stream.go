@@ -217,7 +217,7 @@ func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
 // SetDeadline implements net.Conn.
 func (c *conn) SetDeadline(t time.Time) error {
-	c.SetReadDeadline(t) //nolint:errcheck // never fails
+	c.SetReadDeadline(t)
 	return c.SetWriteDeadline(t)
 }
 

@@ -36,7 +36,7 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close()
 	text, err := io.ReadAll(NewReader(f))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -70,7 +70,7 @@ var compressedFormats = []struct{ start, is string }{
 func NewReader(r io.Reader) io.Reader {
 	end := &tailReader{r: r}
 	first := bufio.NewReader(end)
-	start, _ := first.Peek(3) //nolint:errcheck // a shorter file has no byte-order mark, and the next read reports any error
+	start, _ := first.Peek(3) // a shorter file has no byte-order mark, and the next read reports any error
 	for _, other := range compressedFormats {
 		if bytes.HasPrefix(start, []byte(other.start)) {
 			return errorReader{errors.New("the file " + other.is)}

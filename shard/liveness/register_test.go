@@ -30,8 +30,8 @@ func TestEnrollStrikesKilledProcessesOffTheRoll(t *testing.T) {
 	if _, killed.Start, err = roomlog.ProcessStat(killed.PID); err != nil {
 		t.Error(err)
 	}
-	cmd.Process.Kill() //nolint:errcheck // or it has ended
-	cmd.Wait()         //nolint:errcheck // the same
+	cmd.Process.Kill()
+	cmd.Wait()
 
 	log := memlog.NewStore().Open()
 	elsewhere := killed

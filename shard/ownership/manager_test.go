@@ -373,7 +373,7 @@ func TestShardThatEnrollsIsNotCut(t *testing.T) {
 		a := w.boot("a")
 		ctx, cancel := context.WithCancel(t.Context())
 		a.cancel = cancel
-		a.ended.Go(func() { a.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
+		a.ended.Go(func() { a.keeper.Run(ctx) })
 		time.Sleep(unreachableAfter + 2*storageCheckInterval)
 		if a.Self().Cut {
 			t.Error("it says that it is cut off from the log")

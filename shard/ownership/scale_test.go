@@ -68,15 +68,15 @@ func (f *fleet) start(name string) *fleetMember {
 	f.mu.Unlock()
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
-	m.ended.Go(func() { m.Run(ctx) }) //nolint:errcheck // ends with ctx
+	m.ended.Go(func() { m.Run(ctx) })
 	m.ended.Go(func() {
 		<-m.Ready()
 		if err := m.census.Register(ctx); err != nil {
 			f.t.Errorf("%s: %v", name, err)
 			return
 		}
-		m.ended.Go(func() { m.census.Run(ctx) }) //nolint:errcheck // ends with ctx
-		m.ended.Go(func() { m.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
+		m.ended.Go(func() { m.census.Run(ctx) })
+		m.ended.Go(func() { m.keeper.Run(ctx) })
 		m.SetState(membership.StateActive)
 	})
 	return m

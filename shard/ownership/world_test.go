@@ -112,8 +112,8 @@ func (w *world) boot(name string) *node {
 func (n *node) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
-	n.ended.Go(func() { n.census.Run(ctx) }) //nolint:errcheck // ends with ctx
-	n.ended.Go(func() { n.keeper.Run(ctx) }) //nolint:errcheck // ends with ctx
+	n.ended.Go(func() { n.census.Run(ctx) })
+	n.ended.Go(func() { n.keeper.Run(ctx) })
 }
 
 // stop ends a keeper as a kill does: without a word to anybody.

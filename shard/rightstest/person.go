@@ -28,7 +28,7 @@ func (p *People) connect(addr, role string) *person {
 	}
 	by := &person{t: p.t, conn: comms.NewClientConn(nc), role: role, user: users[role]}
 	by.conn.SetIdle(time.Minute)
-	p.t.Cleanup(func() { by.conn.Close() }) //nolint:errcheck // the test is over
+	p.t.Cleanup(func() { by.conn.Close() })
 	hello := comms.Hello{Version: comms.Version, User: by.user, Ticket: p.keys.IssueOwner(by.user, accountKey(by.user), time.Now()).Ticket}
 	if role == "operator" {
 		hello.As = comms.AsOperator

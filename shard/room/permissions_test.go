@@ -106,7 +106,7 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 	for strangers, each := range map[int]int{90: MaxOpenFromOne + 1, MaxOpen + 1: 1} {
 		f, open := Facts{Set: map[string]string{}}, map[string]int{}
 		since := func(user string) int64 {
-			n, _ := strconv.Atoi(strings.TrimPrefix(user, "eve-")) //nolint:errcheck // 0 for ada and carol, who are old
+			n, _ := strconv.Atoi(strings.TrimPrefix(user, "eve-"))
 			return int64(n)
 		}
 		invite := func(from, room string) {

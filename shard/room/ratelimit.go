@@ -126,7 +126,7 @@ func (r *Room) slowModeRate(user string) ratelimit.Limit {
 	if role := r.facts.role(user); slow == "" || role == comms.RoleOwner || role == comms.RoleMember {
 		return ratelimit.Limit{}
 	}
-	seconds, _ := strconv.Atoi(slow) //nolint:errcheck // validated by comms.CheckFact
+	seconds, _ := strconv.Atoi(slow) // validated by comms.CheckFact
 	return ratelimit.Limit{Burst: 1, Every: time.Duration(seconds) * time.Second}
 }
 

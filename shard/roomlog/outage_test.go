@@ -53,7 +53,7 @@ func TestAnOutageIsOngoing(t *testing.T) {
 		o.Observe(first)
 		time.Sleep(5 * time.Second)
 		o.Observe(errors.New("another"))
-		if since, err := o.Ongoing(began); err != first || !since.Equal(began) { //nolint:errorlint // that very one
+		if since, err := o.Ongoing(began); err != first || !since.Equal(began) {
 			t.Errorf("%v since %s", err, since)
 		}
 		time.Sleep(time.Second)

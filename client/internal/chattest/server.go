@@ -122,10 +122,10 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 			f.Open = append(f.Open, conn)
 			greets := f.Owners != nil
 			f.Mu.Unlock()
-			stop := context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends its reads
+			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			f.conns.Go(func() {
 				defer stop()
-				defer conn.Close() //nolint:errcheck // it is over
+				defer conn.Close()
 				if greets {
 					f.conns.Go(func() { // a pipe holds nothing, and the client speaks first
 						conn.WriteEvent(comms.LoginSuccessful{Session: "s"}) //nolint:errcheck // the read tells its end
@@ -145,7 +145,7 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 		}
 	})
 	f.Kill = sync.OnceFunc(func() {
-		ln.Close() //nolint:errcheck // it is over
+		ln.Close()
 		cancel()
 		f.conns.Wait()
 	})
@@ -159,7 +159,7 @@ func (f *Server) Refuse(name string) {
 	defer f.Mu.Unlock()
 	f.taken = map[string]bool{name: true}
 	for _, conn := range f.Open {
-		conn.Close() //nolint:errcheck // its reader sees it
+		conn.Close()
 	}
 }
 
@@ -334,7 +334,7 @@ func (f *Server) Session(t *testing.T) (context.Context, *client.Session) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { s.Close() })
 	return ctx, s
 }
 
@@ -354,7 +354,7 @@ func (f *Server) KeptMarks() (marks comms.Marks) {
 	defer f.Mu.Unlock()
 	for _, fact := range f.Facts {
 		if !fact.Live {
-			marks, _ = comms.ParseMarks(fact.Value) //nolint:errcheck // then it is none
+			marks, _ = comms.ParseMarks(fact.Value) // then it is none
 		}
 	}
 	return marks

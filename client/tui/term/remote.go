@@ -25,10 +25,10 @@ type Terminals struct {
 // NO_COLOR, a client on the process's own terminal then needs tui.Options.NoColor.
 func ServeTerminals() *Terminals {
 	if !strings.Contains(strings.ToUpper(Locale()), "UTF") {
-		os.Setenv("LC_ALL", "C.UTF-8") //nolint:errcheck // fails only for an invalid name
+		os.Setenv("LC_ALL", "C.UTF-8")
 	}
 	for _, name := range []string{"NO_COLOR", "COLORTERM"} {
-		os.Unsetenv(name) //nolint:errcheck // fails only for an invalid name
+		os.Unsetenv(name)
 	}
 	ts := &Terminals{known: map[string]terminfo.Terminfo{}}
 	for _, name := range terminfo.TerminfoNames() {

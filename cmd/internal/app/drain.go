@@ -30,7 +30,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 	if err != nil {
 		return fmt.Errorf("shard %s does not answer at %s and may have died: others take over its rooms then, px status shows it", name, addr)
 	}
-	defer conn.Close() //nolint:errcheck // it is over either way
+	defer conn.Close()
 	defer stop()
 	conn.SetIdle(DrainIdleTimeout)
 	for {
@@ -55,7 +55,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 
 // awaitLeft waits until the shard closes the connection, which is the last thing that it does, and then reports last.
 func awaitLeft(ctx context.Context, conn *comms.Conn, last comms.DrainProgress, progress func(comms.DrainProgress)) error {
-	late := time.AfterFunc(leaveTimeout, func() { conn.Close() }) //nolint:errcheck // ends the reads below
+	late := time.AfterFunc(leaveTimeout, func() { conn.Close() })
 	var err error
 	for err == nil {
 		_, err = conn.ReadEvent()

@@ -90,7 +90,7 @@ func simulateLarge(t *testing.T, f func(*large)) {
 		l := &large{cluster: c}
 		defer func() {
 			for _, s := range c.clients {
-				s.Close() //nolint:errcheck // never fails
+				s.Close()
 			}
 			for name := range c.members { // else each would hand its partitions to the next
 				l.end(name, (*membershiptest.Host).PowerOff)
@@ -189,7 +189,7 @@ func (l *large) createRooms() {
 				l.t.Fatal(err)
 			}
 		}
-		s.Close() //nolint:errcheck // never fails
+		s.Close()
 	}
 }
 

@@ -28,14 +28,14 @@ func TestClocksThatDifferAreToldOfOnce(t *testing.T) {
 				defer conn.Close()
 				if command, err := conn.ReadCommand(); err == nil {
 					hello := command.(comms.Hello)
-					conn.WriteEvent(*comms.AsError(keys.Check(hello.Ticket, hello.As, hello.User, time.Now().Add(ahead)))) //nolint:errcheck // the answer tells
+					conn.WriteEvent(*comms.AsError(keys.Check(hello.Ticket, hello.As, hello.User, time.Now().Add(ahead))))
 				}
 			}()
 			return ours, nil
 		}
 		var log bytes.Buffer
 		pool := peer.NewPool(keys, "s2", "b2", dial)
-		defer pool.Close() //nolint:errcheck // never fails
+		defer pool.Close()
 		l := newLinker(pool, slog.New(slog.NewTextHandler(&log, nil)))
 		for range 3 {
 			if _, err := l.Link(t.Context(), "s1:7000", "b1"); err == nil {

@@ -25,11 +25,11 @@ func dialAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []b
 		return nil, nil, err
 	}
 	conn = comms.NewClientConn(nc)
-	stop = context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends the reads
+	stop = context.AfterFunc(ctx, func() { conn.Close() })
 	err = conn.WriteCommand(OperatorHello(secret), command)
 	if err != nil {
 		stop()
-		conn.Close() //nolint:errcheck // the first error counts
+		conn.Close()
 		return nil, nil, err
 	}
 	return conn, stop, nil
@@ -59,7 +59,7 @@ func AskAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []by
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close() //nolint:errcheck // it is over either way
+	defer conn.Close()
 	defer stop()
 	for {
 		switch e, err := conn.ReadEvent(); e := e.(type) {

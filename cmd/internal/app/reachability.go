@@ -129,7 +129,7 @@ func (m *node) probeRouters(ctx context.Context, members []membership.Member) {
 		wg.Go(func() {
 			nc, err := m.cfg.dial(ctx, other.Client)
 			if err == nil {
-				nc.Close() //nolint:errcheck // nothing was said
+				nc.Close()
 			}
 			m.linker.reach.record(other.Client, err)
 		})

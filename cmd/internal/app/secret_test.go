@@ -65,6 +65,6 @@ func startWith(t *testing.T, cfg Config) string {
 	warned := said.String()
 	ended, end := context.WithCancel(t.Context())
 	end()
-	s.Run(ended) //nolint:errcheck // it only closes what was bound
+	s.Run(ended)
 	return warned
 }

@@ -54,7 +54,7 @@ func simulate(t *testing.T, f func(t *testing.T, c *cluster)) {
 		defer func() {
 			c.network.Heal()
 			for _, s := range c.clients {
-				s.Close() //nolint:errcheck // never fails
+				s.Close()
 			}
 			for _, m := range c.members {
 				m.stop()
@@ -146,7 +146,7 @@ func (c *cluster) connect(user string, routers ...string) *client.Session {
 // drain reads a session's events for a test that does not need them.
 func drain(s *client.Session) {
 	go func() {
-		for range s.Events() { //nolint:revive // not needed
+		for range s.Events() {
 		}
 	}()
 }
@@ -244,7 +244,7 @@ func TestSplitGossipSharedLog(t *testing.T) {
 					wg.Go(func() {
 						defer leave()
 						sp := speak(visiting, s, room)
-						s.Close() //nolint:errcheck // never fails
+						s.Close()
 						mu.Lock()
 						speakers[fmt.Sprintf("visitor %d of %s at %s", round, room, router)] = sp
 						mu.Unlock()

@@ -51,7 +51,7 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 				return
 			}
 			if nc, err = tlsconn.Accept(t.Context(), nc, server.listener, "shard"); err == nil {
-				nc.Close() //nolint:errcheck // it was only to be reached
+				nc.Close()
 			}
 		}
 	}()
@@ -59,7 +59,7 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 	reached := func() error {
 		nc, err := client.dial(t.Context(), ln.Addr().String())
 		if err == nil {
-			nc.Close() //nolint:errcheck // nothing was owed
+			nc.Close()
 		}
 		return err
 	}

@@ -36,7 +36,7 @@ func TestCostOfTop(t *testing.T) {
 		pause := top.RefreshInterval(report)
 		spend := func(looks int) time.Duration {
 			end := time.Now().Add(pause)
-			before, _ := stress.UsageOf([]int{os.Getpid()}) //nolint:errcheck // the next call tells
+			before, _ := stress.UsageOf([]int{os.Getpid()})
 			for range looks {
 				look()
 			}

@@ -128,7 +128,7 @@ func (c *Checker) Add(e Event) {
 			at.Stream = From(e.Seq + 1)
 		}
 	case Keeps:
-		r.retention = int64(e.Seq) * int64(time.Millisecond) //nolint:gosec // a time
+		r.retention = int64(e.Seq) * int64(time.Millisecond) // a time
 	case Removed:
 		c.removed(r, e)
 	case End:

@@ -49,7 +49,7 @@ type Event struct {
 // Hash returns the hash that stands for a message's content in a history.
 func Hash(content string) uint64 {
 	h := fnv.New64a()
-	h.Write([]byte(content)) //nolint:errcheck // never fails
+	h.Write([]byte(content))
 	return h.Sum64()
 }
 

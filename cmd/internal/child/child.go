@@ -40,7 +40,7 @@ func Start(cmd *exec.Cmd, opts Options) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer log.Close() //nolint:errcheck // the process has its own
+	defer log.Close()
 	cmd.Stderr = log
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -99,7 +99,7 @@ func Value(line, key string) string {
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
 // Signal sends a signal, unless the process has exited.
-func (p *Process) Signal(s syscall.Signal) { p.cmd.Process.Signal(s) } //nolint:errcheck // see above
+func (p *Process) Signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
 
 // Kill sends SIGKILL, which also works on a stopped process, and waits for the exit.
 func (p *Process) Kill() {

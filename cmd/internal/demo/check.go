@@ -50,7 +50,7 @@ func (c *simUsers) reread(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	heads := map[string]uint64{}
 	for _, room := range c.rooms {
 		if heads[room], err = simuser.Reread(ctx, s, room, c.forgotten[room], c.history); err != nil {

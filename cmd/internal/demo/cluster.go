@@ -70,7 +70,7 @@ func (c *cluster) start(ctx context.Context, name string, args ...string) (*chil
 	cmd.Env = environment(os.Environ())
 	c.workDir.include(cmd)
 	log := filepath.Join(c.workDir.dir, name+".log")
-	os.Remove(log) //nolint:errcheck // that of an earlier process of this name, if there was one
+	os.Remove(log)
 	p, err := child.Start(cmd, child.Options{Name: name, Log: log})
 	if err != nil {
 		return nil, "", err

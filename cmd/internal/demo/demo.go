@@ -133,8 +133,8 @@ func withPort(addr string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: name another address, or port 0 for any free one", err)
 	}
-	host, _, _ := net.SplitHostPort(addr)               //nolint:errcheck // it listens there
-	_, port, _ := net.SplitHostPort(ln.Addr().String()) //nolint:errcheck // the same
+	host, _, _ := net.SplitHostPort(addr) // it listens there
+	_, port, _ := net.SplitHostPort(ln.Addr().String())
 	return net.JoinHostPort(host, port), ln.Close()
 }
 
@@ -144,7 +144,7 @@ func (d *Demo) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	defer h.session.Close() //nolint:errcheck // never fails; it ends listen
+	defer h.session.Close()
 	defer cancel()
 	wg.Go(func() { h.users.postLoop(ctx) })
 	wg.Go(h.listen)
@@ -155,7 +155,7 @@ func (d *Demo) Run(ctx context.Context) error {
 // Close kills all processes and removes Dir. Run must have returned.
 func (d *Demo) Close() error {
 	if d.host.session != nil {
-		d.host.session.Close() //nolint:errcheck // never fails
+		d.host.session.Close()
 	}
 	if d.host.users != nil {
 		d.host.users.leave()

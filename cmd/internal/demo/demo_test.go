@@ -58,7 +58,7 @@ func startDemo(t *testing.T, opts Options) *running {
 	if r.ada, err = register(ctx, d.Router, "ada"); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { r.ada.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { r.ada.Close() })
 	if err := r.ada.Join(ctx, Room, client.FromStart); err != nil {
 		t.Fatal(err)
 	}
@@ -89,9 +89,9 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("takes long: set PX_LONG=1")
 	}
-	seed, _ := strconv.ParseUint(os.Getenv("PX_DEMO_SEED"), 10, 64) //nolint:errcheck // 0: any
+	seed, _ := strconv.ParseUint(os.Getenv("PX_DEMO_SEED"), 10, 64)
 	seed = cmp.Or(seed, rand.Uint64N(1e6))
-	commands, _ := strconv.Atoi(os.Getenv("PX_DEMO_COMMANDS")) //nolint:errcheck // 0: 50
+	commands, _ := strconv.Atoi(os.Getenv("PX_DEMO_COMMANDS"))
 	t.Logf("PX_DEMO_SEED=%d", seed)
 	var history strings.Builder
 	r := startDemo(t, Options{history: &history, checkInterval: 3 * time.Second})
@@ -165,7 +165,7 @@ func (r *running) readBackAnew(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	var lines strings.Builder
 	history := checker.NewHistory(checker.Options{}, &lines)
 	for _, room := range r.host.users.rooms {

@@ -78,10 +78,10 @@ func (p *workDir) include(cmd *exec.Cmd) {
 // close kills the processes of the group and removes the directory.
 func (p *workDir) close() error {
 	if p.guard != nil {
-		p.guardStdin.Close() //nolint:errcheck // nothing was written
-		p.guard.Wait()       //nolint:errcheck // it kills itself
+		p.guardStdin.Close()
+		p.guard.Wait() //nolint:errcheck // it kills itself
 	}
-	defer p.lock.Close() //nolint:errcheck // nothing was written
+	defer p.lock.Close()
 	return os.RemoveAll(p.dir)
 }
 
@@ -99,15 +99,15 @@ func lock(dir string) (*os.File, error) {
 
 // removeStale removes the directories of this user's demos that are no longer running.
 func removeStale(tmp string) {
-	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) //nolint:errcheck // then there are none
+	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) // then there are none
 	for _, mark := range marks {
 		var stat unix.Stat_t
 		if unix.Lstat(mark, &stat) != nil || int(stat.Uid) != os.Getuid() {
 			continue
 		}
 		if f, err := lock(filepath.Dir(mark)); err == nil {
-			os.RemoveAll(f.Name()) //nolint:errcheck // the next demo tries again
-			f.Close()              //nolint:errcheck // nothing was written
+			os.RemoveAll(f.Name())
+			f.Close()
 		}
 	}
 }

@@ -23,9 +23,9 @@ func TestTheGuardLeavesNothing(t *testing.T) {
 	if err := frozen.Start(); err != nil {
 		t.Fatal(err)
 	}
-	frozen.Process.Signal(freezeSignal) //nolint:errcheck // it runs
-	p.guardStdin.Close()                //nolint:errcheck // nothing was written
-	frozen.Wait()                       //nolint:errcheck // killed
+	frozen.Process.Signal(freezeSignal)
+	p.guardStdin.Close()
+	frozen.Wait()
 	if _, err := os.Stat(p.dir); !os.IsNotExist(err) {
 		t.Errorf("the directory is left: %v", err)
 	}

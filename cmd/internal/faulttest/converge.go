@@ -31,7 +31,7 @@ func (p *Process) status(ctx context.Context) (report comms.StatusReport, err er
 	if err != nil {
 		return report, err
 	}
-	defer resp.Body.Close() //nolint:errcheck // read
+	defer resp.Body.Close()
 	return report, json.NewDecoder(resp.Body).Decode(&report)
 }
 
@@ -124,9 +124,9 @@ func awaitPresence(ctx context.Context, l *Load, healed time.Time) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	go func() {
-		for range s.Events() { //nolint:revive // not needed
+		for range s.Events() { // not needed
 		}
 	}()
 	for _, room := range l.Rooms() {
@@ -154,6 +154,6 @@ func participants(ctx context.Context, l *Load, room string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn.Close() //nolint:errcheck // read
+	conn.Close()
 	return slices.DeleteFunc(users, func(u string) bool { return u == r.user }), nil
 }

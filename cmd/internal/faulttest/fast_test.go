@@ -29,7 +29,7 @@ func testMain(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	defer os.RemoveAll(buildDir) //nolint:errcheck // a temporary folder
+	defer os.RemoveAll(buildDir)
 	return m.Run()
 }
 

@@ -48,8 +48,8 @@ func (o *originals) talk(ctx context.Context, router string) {
 	if err != nil {
 		return // the router is being replaced
 	}
-	defer context.AfterFunc(ctx, func() { nc.Close() })() //nolint:errcheck // ends the reads below
-	defer nc.Close()                                      //nolint:errcheck // nothing is lost
+	defer context.AfterFunc(ctx, func() { nc.Close() })()
+	defer nc.Close()
 	conn := comms.NewClientConn(nc)
 	e, err := conn.ReadEvent()
 	greeting, greeted := e.(comms.LoginSuccessful)

@@ -279,7 +279,7 @@ func (l *Load) stop() {
 	l.stopReaders()
 	l.readers.Wait()
 	if l.creator != nil {
-		l.creator.Close() //nolint:errcheck // never fails
+		l.creator.Close()
 	}
 	for _, p := range slices.Concat(l.senders, l.listeners) {
 		p.Leave()

@@ -75,7 +75,7 @@ func (d *accessTest) start(ctx context.Context) error {
 
 // toggleAccess alternately grants and revokes eve's access. Each change is retried until it is acknowledged.
 func (d *accessTest) toggleAccess(ctx context.Context, owner, eve *client.Session) {
-	defer owner.Close() //nolint:errcheck // never fails
+	defer owner.Close()
 	for n := 1; ctx.Err() == nil; n++ {
 		fact := comms.Fact{Key: comms.FactRole + d.eve, Value: d.roles[n%2]}
 		err := owner.SetFact(ctx, d.room, fact)
@@ -104,7 +104,7 @@ func (d *accessTest) checkCannotRead(ctx context.Context, eve *client.Session) {
 
 // postLoop posts every few milliseconds, and rejoins the room whenever it can.
 func (d *accessTest) postLoop(ctx context.Context, s *client.Session) {
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	beat := time.NewTicker(20 * time.Millisecond)
 	defer beat.Stop()
 	for in := false; ; {
@@ -142,7 +142,7 @@ func (d *accessTest) checkAt(ctx context.Context, router string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	all, err := simuser.ReadRoom(ctx, s, d.room)
 	if err == nil {
 		err = d.check(all)

@@ -30,7 +30,7 @@ func (l *Load) checkAccountUsers(ctx context.Context, router string) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	discardEvents(s)
 	errs := []error{l.editor.checkFinal(ctx, s)}
 	for _, d := range l.accessTests {

@@ -37,7 +37,7 @@ type editor struct {
 
 func newEditor(l *Load, seed uint64) *editor {
 	e := &editor{load: l, rand: rand.New(rand.NewPCG(seed, 4)), texts: map[uint64][]string{}, deleted: map[uint64][]string{}}
-	_, e.key, _ = ed25519.GenerateKey(nil) //nolint:errcheck // never fails
+	_, e.key, _ = ed25519.GenerateKey(nil) // never fails
 	return e
 }
 
@@ -68,7 +68,7 @@ func (e *editor) start(ctx context.Context) error {
 		return fmt.Errorf("editor: %w", err)
 	}
 	e.load.writers.Go(func() {
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		for e.load.writeCtx.Err() == nil {
 			e.change(e.load.writeCtx, s, stored)
 			sleep(e.load.writeCtx, time.Duration(e.rand.IntN(300))*time.Millisecond)
@@ -82,7 +82,7 @@ func (e *editor) start(ctx context.Context) error {
 	})
 	go reader.Join(e.load.readCtx, editRoom, client.FromStart) //nolint:errcheck // it ends with the run
 	e.load.readers.Go(func() {
-		defer reader.Close() //nolint:errcheck // never fails
+		defer reader.Close()
 		e.follow(e.load.readCtx, reader)
 	})
 	return nil
@@ -148,7 +148,7 @@ func (e *editor) newcomer(ctx context.Context) {
 	if err != nil {
 		return // expected during faults
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	discardEvents(s)
 	for from := range deleted {
 		page, err := s.History(ctx, comms.History{Room: editRoom, From: from, Limit: 50})

@@ -31,7 +31,7 @@ func (l *Load) createRetentionRoom(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer owner.Close() //nolint:errcheck // never fails
+	defer owner.Close()
 	discardEvents(owner)
 	if err := createRoom(ctx, owner, retentionRoom); err != nil {
 		return err

@@ -148,8 +148,8 @@ func burnCPU(ctx context.Context, e *Episode) error {
 	var burners []*exec.Cmd
 	defer func() {
 		for _, b := range burners {
-			b.Process.Kill() //nolint:errcheck // it may have ended
-			b.Wait()         //nolint:errcheck // killed
+			b.Process.Kill()
+			b.Wait() //nolint:errcheck // killed
 		}
 	}()
 	for range runtime.NumCPU() {

@@ -99,7 +99,7 @@ func (l *Load) enterRouterless(ctx context.Context, room, user string) (*routerl
 	defer r.mu.Unlock()
 	r.cut = true
 	for _, nc := range r.conns {
-		nc.Close() //nolint:errcheck // it is cut
+		nc.Close()
 	}
 	return r, nil
 }
@@ -135,7 +135,7 @@ func (r *routerless) read() {
 
 // leave closes the reader and returns the first ordering error that it saw.
 func (r *routerless) leave() error {
-	r.session.Close() //nolint:errcheck // never fails
+	r.session.Close()
 	<-r.ended
 	return r.wrong
 }

@@ -145,7 +145,7 @@ func (l *Load) visitAll(ctx context.Context, timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	discardEvents(s)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -85,7 +85,7 @@ func (l *Load) joinAsync(ctx context.Context, user string) <-chan error {
 			result <- fmt.Errorf("%s: %w", user, err)
 			return
 		}
-		defer s.Close() //nolint:errcheck // never fails
+		defer s.Close()
 		discardEvents(s)
 		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()

@@ -49,7 +49,7 @@ func logCut(ctx context.Context, e *Episode) error {
 	if err != nil {
 		return err
 	}
-	defer person.Close() //nolint:errcheck // never fails
+	defer person.Close()
 	if err := person.Join(asking, room, nil); err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func onePort(t *testing.T, servers int) {
 		t.Fatal(err)
 	}
 	opts := Options{Dir: t.TempDir(), Binary: binary, Shards: 2, Site: newSite(t), Public: true}
-	t.Cleanup(func() { opts.Site.Close() }) //nolint:errcheck // the cluster does so, too, if it starts
+	t.Cleanup(func() { opts.Site.Close() })
 	program := released.Build(t, releasedPeople)
 	if servers > 0 {
 		opts.NATS = natstest.StartClusterAt(t, opts.Site.Net.Host(), servers)
@@ -55,7 +55,7 @@ func onePort(t *testing.T, servers int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer r.session.Close() //nolint:errcheck // never fails
+	defer r.session.Close()
 	if err := createRoom(t.Context(), r.session, "port"); err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func openPinned(ctx context.Context, l *Load, room, user string) (*pinnedSession
 				err = &e
 			}
 		}
-		conn.Close() //nolint:errcheck // not served there
+		conn.Close()
 		var moved movedError
 		if !errors.As(err, &moved) {
 			return nil, err
@@ -88,7 +88,7 @@ func (w *pinnedSession) watch() {
 
 // leave closes the session.
 func (w *pinnedSession) leave() {
-	w.conn.Close() //nolint:errcheck // it is over
+	w.conn.Close()
 	<-w.done
 }
 

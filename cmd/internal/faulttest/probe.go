@@ -32,13 +32,13 @@ func (l *Load) openProbe(ctx context.Context, room string) (*probe, error) {
 	return p, err
 }
 
-func (p *probe) close() { p.conn.Close() } //nolint:errcheck // nothing is lost
+func (p *probe) close() { p.conn.Close() }
 
 // send sends one message and returns the response: "" for an acknowledgement, otherwise an error code or the kind of
 // the event that redirected or closed the probe. A message that storage rejected must not be in the room; any other
 // unacknowledged message may be.
 func (p *probe) send(ctx context.Context) (code string, err error) {
-	stop := context.AfterFunc(ctx, func() { p.conn.Close() }) //nolint:errcheck // ends the reads below
+	stop := context.AfterFunc(ctx, func() { p.conn.Close() })
 	defer stop()
 	// A long message quickly uses up the files' spare space on a full disk.
 	content := "probe at " + time.Now().Format(time.RFC3339Nano) + strings.Repeat(".", comms.MaxContent-100)

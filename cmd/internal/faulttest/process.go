@@ -108,5 +108,5 @@ func (p *Process) arm(place string) error {
 
 // disarm disables a failpoint. One that has stopped the process has already removed its file.
 func (p *Process) disarm(place string) {
-	os.Remove(filepath.Join(p.failpointDir, place)) //nolint:errcheck // see above
+	os.Remove(filepath.Join(p.failpointDir, place))
 }

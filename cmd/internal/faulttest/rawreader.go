@@ -89,7 +89,7 @@ func rawDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn, 
 	}
 	conn := comms.NewClientConn(nc)
 	conn.SetIdle(readTimeout)
-	stop := context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends the reads below
+	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
 	if err = conn.WriteCommand(hello); err == nil {
 		for {
@@ -101,12 +101,12 @@ func rawDial(ctx context.Context, addr string, hello comms.Hello) (*comms.Conn, 
 			case comms.Welcome:
 				return conn, e, nil
 			case comms.Error:
-				conn.Close() //nolint:errcheck // refused
+				conn.Close()
 				return nil, comms.Welcome{}, &e
 			}
 		}
 	}
-	conn.Close() //nolint:errcheck // the first error counts
+	conn.Close()
 	return nil, comms.Welcome{}, err
 }
 
@@ -120,7 +120,7 @@ func (r *rawReader) locate(ctx context.Context) (addr, ticket string, err error)
 		if err != nil {
 			continue
 		}
-		defer conn.Close() //nolint:errcheck // read
+		defer conn.Close()
 		if err = conn.WriteCommand(comms.Locate{Room: r.room}); err != nil {
 			continue
 		}
@@ -167,11 +167,11 @@ func (r *rawReader) joinAt(ctx context.Context, addr, ticket string) (conn *comm
 		return nil, nil, "", err
 	}
 	conn.SetIdle(time.Minute)
-	stop := context.AfterFunc(ctx, func() { conn.Close() }) //nolint:errcheck // ends the read below
+	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
 	users, next, err = joinOnce(conn, r.room)
 	if err != nil || next != "" {
-		conn.Close() //nolint:errcheck // nothing is lost
+		conn.Close()
 		return nil, nil, next, err
 	}
 	return conn, users, "", nil
@@ -219,9 +219,9 @@ func (r *rawReader) readConn(ctx context.Context, addr string, in func()) error 
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
-	defer conn.Close() //nolint:errcheck // it is over
+	defer conn.Close()
 	asking.Go(func() {
-		defer conn.Close() //nolint:errcheck // ends the reads below
+		defer conn.Close()
 		for n := uint64(1); ctx.Err() == nil; n++ {
 			if conn.WriteCommand(comms.Ping{N: n}) != nil {
 				return

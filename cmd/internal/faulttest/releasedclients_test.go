@@ -142,8 +142,8 @@ func startPeople(t testing.TB, program string, routers []string, every time.Dura
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		cmd.Process.Kill() //nolint:errcheck // it may have ended
-		cmd.Wait()         //nolint:errcheck // likewise
+		cmd.Process.Kill()
+		cmd.Wait()
 	})
 	return &releasedTalk{t: t, stdin: stdin, lines: bufio.NewScanner(out), kill: cmd.Process.Kill}
 }
@@ -152,7 +152,7 @@ func startPeople(t testing.TB, program string, routers []string, every time.Dura
 // which they were served.
 func (p *releasedTalk) end(session *client.Session) (served []string) {
 	p.t.Helper()
-	p.stdin.Close()                                               //nolint:errcheck // the program sees it
+	p.stdin.Close()
 	defer time.AfterFunc(time.Minute, func() { p.kill() }).Stop() //nolint:errcheck // who has not ended has lost something
 	said := map[string]int{}
 	read := func(wanted func() bool) {

@@ -79,7 +79,7 @@ func (r *run) exportPauses(c *checker.Report) error {
 	if err != nil {
 		return err
 	}
-	defer f.Close() //nolint:errcheck // the writes say it
+	defer f.Close()
 	log := "sqlite"
 	if r.plan.NATS > 0 {
 		log = "nats"

@@ -74,7 +74,7 @@ func Execute(t testing.TB, plan Plan) {
 			t.Logf("history and logs are kept in %s", dir)
 			return
 		}
-		os.RemoveAll(dir) //nolint:errcheck // a temporary folder
+		os.RemoveAll(dir)
 	}()
 	if plan.NATS > 0 {
 		host := ""
@@ -101,7 +101,7 @@ func Execute(t testing.TB, plan Plan) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close() //nolint:errcheck // flushed before it is read
+	defer f.Close()
 	lines := bufio.NewWriterSize(f, 1<<16)
 	r.history = checker.NewHistory(checker.Options{PartitionOf: membership.Partition, MinMoves: plan.MinMoves}, lines)
 	r.load = newLoad(plan.Load, r.cluster.Routers(), r.history, plan.Seed, t.Logf)
@@ -249,7 +249,7 @@ func (r *run) awaitReaders(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	discardEvents(s)
 	var errs []error
 	head := func(room string) (uint64, error) {
@@ -284,7 +284,7 @@ func (r *run) awaitReaders(ctx context.Context) error {
 // discardEvents drains a session's events in the background.
 func discardEvents(s *client.Session) {
 	go func() {
-		for range s.Events() { //nolint:revive // not needed
+		for range s.Events() { // not needed
 		}
 	}()
 }
@@ -318,7 +318,7 @@ func (r *run) readBack(ctx context.Context) error {
 				errs[i] = err
 				return
 			}
-			defer s.Close() //nolint:errcheck // never fails
+			defer s.Close()
 			discardEvents(s)
 			for room := range work {
 				limited, cancel := context.WithTimeout(ctx, startTimeout)

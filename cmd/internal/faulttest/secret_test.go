@@ -23,7 +23,7 @@ func TestNewSecret(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer session.Close() //nolint:errcheck // never fails
+			defer session.Close()
 			discardEvents(session)
 			if err := createRoom(ctx, session, "port"); err != nil {
 				t.Fatal(err)

@@ -47,7 +47,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer session.Close() //nolint:errcheck // never fails
+			defer session.Close()
 			discardEvents(session)
 			if err := createRoom(ctx, session, "port"); err != nil {
 				t.Fatal(err)

@@ -76,7 +76,7 @@ func New(opts Options) *Gateway {
 // ended. It closes the listener.
 func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) error {
 	defer g.wg.Wait()
-	defer context.AfterFunc(ctx, func() { ln.Close() })() //nolint:errcheck // ends Accept
+	defer context.AfterFunc(ctx, func() { ln.Close() })()
 	for {
 		nc, err := ln.Accept()
 		switch {
@@ -101,7 +101,7 @@ func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) err
 // serve handles one connection. stopping is cancelled when the gateway stops.
 func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) {
 	defer g.connLimits.Free(nc.RemoteAddr())
-	defer nc.Close() //nolint:errcheck // it is over either way
+	defer nc.Close()
 	conn, channels, requests, err := g.handshake(stopping, nc, host)
 	if err != nil {
 		g.logger.Debug("SSH login failed", redact.Error(err))
@@ -117,7 +117,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	defer hangUp()
 	var parts sync.WaitGroup
 	defer parts.Wait()
-	defer conn.Close()                                 //nolint:errcheck // the same
+	defer conn.Close()
 	parts.Go(func() { ssh.DiscardRequests(requests) }) // This rejects port forwarding.
 	parts.Go(func() { keepAlive(ctx, conn) })
 	var sessions sync.WaitGroup
@@ -172,8 +172,8 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 func (g *Gateway) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
 	defer g.preLogin.Enter(g.connLimits.LimitedAddr(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
-	nc.SetDeadline(time.Now().Add(loginTimeout)) //nolint:errcheck // a connection that is closed says so when it is read
-	defer nc.SetDeadline(time.Time{})            //nolint:errcheck // the same
+	nc.SetDeadline(time.Now().Add(loginTimeout))
+	defer nc.SetDeadline(time.Time{})
 	from, err := netip.ParseAddrPort(nc.RemoteAddr().String())
 	if err != nil {
 		return nil, nil, nil, err

@@ -83,7 +83,7 @@ func (ask routerRequest) openHostKey(ctx context.Context, stored string, secret 
 	}
 	if stored == "" {
 		seed = make([]byte, ed25519.SeedSize)
-		rand.Read(seed) //nolint:errcheck // never fails
+		rand.Read(seed)
 	} else if err != nil {
 		return nil, errWrongSecret
 	}

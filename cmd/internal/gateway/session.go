@@ -48,7 +48,7 @@ const maxVariable = 64
 
 // run handles the channel's requests, and returns once the session has ended.
 func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
-	defer s.channel.Close() //nolint:errcheck // it is over either way
+	defer s.channel.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ended := make(chan int, 1)
@@ -72,7 +72,7 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 			}
 		case exit := <-ended:
 			s.channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(exit)})) //nolint:errcheck // the same
-			s.channel.Close()                                                                               //nolint:errcheck // the same
+			s.channel.Close()
 			ssh.DiscardRequests(requests)
 			return
 		}
@@ -137,7 +137,7 @@ func clampSize(n uint32) int { return int(min(n, 1<<15)) }
 
 // fail prints an error to the client, and returns exit status 1.
 func (s *session) fail(format string, args ...any) int {
-	fmt.Fprintf(s.channel.Stderr(), "px: %s\r\n", fmt.Sprintf(format, args...)) //nolint:errcheck // the person may have gone
+	fmt.Fprintf(s.channel.Stderr(), "px: %s\r\n", fmt.Sprintf(format, args...))
 	return 1
 }
 

@@ -48,7 +48,7 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // never fails
+	defer s.Close()
 	acks, refusals := make(chan client.Message, maxInFlight), make(chan client.SendFailed, maxInFlight)
 	go watchSession(s, opts.Notices, acks, refusals, giveUp)
 	notice := opts.WaitNotice()

@@ -87,7 +87,7 @@ func (r *spool) bufferInFile(piece []byte) bool {
 		if file, err = os.CreateTemp("", "px-send-"); err != nil {
 			return false
 		}
-		os.Remove(file.Name()) //nolint:errcheck // where an open file cannot be removed, close does it
+		os.Remove(file.Name())
 	}
 	_, err := file.WriteAt(piece, at)
 	r.mu.Lock()
@@ -146,7 +146,7 @@ func (r *spool) close() {
 	r.memory, r.from, r.to, r.err = nil, 0, 0, io.ErrClosedPipe
 	r.changed.Signal()
 	if r.file != nil {
-		r.file.Close()           //nolint:errcheck // nobody needs it any more
-		os.Remove(r.file.Name()) //nolint:errcheck // mostly it is removed already
+		r.file.Close()
+		os.Remove(r.file.Name())
 	}
 }

@@ -51,7 +51,7 @@ func (l *LogFile) Close() error { return l.File.Close() }
 
 // rotate starts a new file. If the old one cannot be renamed, it is truncated.
 func (l *LogFile) rotate() error {
-	l.Close() //nolint:errcheck // what was written is in; some systems rename no open file
+	l.Close()
 	flags := os.O_CREATE | os.O_APPEND | os.O_WRONLY
 	if os.Rename(l.path, l.path+".1") != nil {
 		flags |= os.O_TRUNC

@@ -22,7 +22,7 @@ func TestALogFileDoesNotGrowForEver(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		l.Close() //nolint:errcheck // written
+		l.Close()
 	}
 	var kept string
 	for _, name := range []string{path + ".1", path} {
@@ -36,7 +36,7 @@ func TestALogFileDoesNotGrowForEver(t *testing.T) {
 	if len(kept) < limit || len(lines) < 50 || lines[len(lines)-1] != "record 499.2" || lines[len(lines)-50] != "record 483.1" {
 		t.Errorf("%d bytes are kept, which end with %.200q", len(kept), lines[max(0, len(lines)-50):])
 	}
-	if files, _ := filepath.Glob(path + "*"); len(files) != 2 { //nolint:errcheck // the pattern is right
+	if files, _ := filepath.Glob(path + "*"); len(files) != 2 {
 		t.Errorf("there are %s", files)
 	}
 }
@@ -66,7 +66,7 @@ func TestADeviceIsNoLogFileThatGrows(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		l.Close() //nolint:errcheck // written
+		l.Close()
 		got, _ := os.ReadDir(dir)
 		if to, err := os.Readlink(link); to != target || len(got) != files {
 			t.Errorf("%s: the link leads to %q, %v; there are %v", target, to, err, got)

@@ -56,7 +56,7 @@ func hasTerminal() bool {
 	if err != nil {
 		return false
 	}
-	f.Close() //nolint:errcheck // it was only to be opened
+	f.Close()
 	return true
 }
 

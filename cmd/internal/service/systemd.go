@@ -14,6 +14,6 @@ func NotifySystemd() {
 	}
 	if conn, err := net.Dial("unixgram", socket); err == nil {
 		conn.Write([]byte("READY=1")) //nolint:errcheck // without it, systemd says that the unit did not start
-		conn.Close()                  //nolint:errcheck // it has been written
+		conn.Close()
 	}
 }

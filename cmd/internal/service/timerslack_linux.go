@@ -27,7 +27,7 @@ const reexecVariable = "PX_TIMERS_RELAXED"
 // can change it. RelaxTimers does nothing if a supervisor has already set the slack (systemd: TimerSlackNSec).
 func RelaxTimers() {
 	again := os.Getenv(reexecVariable) != ""
-	os.Unsetenv(reexecVariable) //nolint:errcheck // it is a valid name
+	os.Unsetenv(reexecVariable)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	before, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0)

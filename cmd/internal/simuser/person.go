@@ -56,7 +56,7 @@ func (p *Person) Enter(ctx context.Context, rooms ...string) error {
 	}
 	for _, room := range rooms {
 		if err := s.Join(ctx, room, p.after(room)); err != nil {
-			s.Close() //nolint:errcheck // never fails
+			s.Close()
 			p.reading.Wait()
 			return fmt.Errorf("%s: join #%s: %w", p.Name, room, err)
 		}
@@ -90,7 +90,7 @@ func (p *Person) Leave() {
 	if s == nil {
 		return
 	}
-	s.Close() //nolint:errcheck // never fails
+	s.Close()
 	p.reading.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()

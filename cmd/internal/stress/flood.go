@@ -133,7 +133,7 @@ func (f *flooder) holdSilentConn(ctx context.Context, i int) {
 			if stop() {
 				f.open.Add(-1)
 			}
-			nc.Close() //nolint:errcheck // it is over
+			nc.Close()
 		}
 		sleep(ctx, silentRedialDelay) //nolint:errcheck // the loop looks at ctx
 	}
@@ -174,7 +174,7 @@ func (f *flooder) registerOne(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	defer session.Close() //nolint:errcheck // never fails
+	defer session.Close()
 	f.names.Add(1)
 	if session.Own() {
 		f.claimed.Add(1)

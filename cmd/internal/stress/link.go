@@ -46,7 +46,7 @@ func (l *link) close(err error) {
 		return
 	}
 	l.closed = true
-	l.pipe.Close() //nolint:errcheck // it is over either way
+	l.pipe.Close()
 	if l.owner.gone {
 		return
 	}

@@ -83,7 +83,7 @@ func (e *engine) open(l *link, nc net.Conn) error {
 	var dupErr error
 	// Duplicate the descriptor and close the original, for which Go's own poller would also wake up.
 	err = raw.Control(func(s uintptr) { fd, dupErr = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) })
-	nc.Close() //nolint:errcheck // the connection lives on in fd
+	nc.Close()
 	if err != nil || dupErr != nil {
 		return fmt.Errorf("take over a connection: %w", cmp.Or(err, dupErr))
 	}
@@ -184,13 +184,13 @@ func (p *poller) watch(fd int, events uint32) {
 
 // stop ends run, once no connection has more to read.
 func (p *poller) stop() {
-	p.file.SetReadDeadline(time.Unix(1, 0)) //nolint:errcheck // the runtime's poller has taken the file
+	p.file.SetReadDeadline(time.Unix(1, 0))
 }
 
 // close closes the descriptors. Call it after run has ended.
 func (p *poller) close() {
-	p.file.Close()      //nolint:errcheck // nothing was written
-	unix.Close(p.timer) //nolint:errcheck // likewise
+	p.file.Close()
+	unix.Close(p.timer)
 }
 
 // delayAcks enables delayed TCP acknowledgements on the open connections. Linux enables them by itself once a

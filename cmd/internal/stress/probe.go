@@ -70,7 +70,7 @@ func (p *Px) probe(ctx context.Context) (said, status time.Duration, err error) 
 	if err != nil {
 		return 0, 0, err
 	}
-	defer session.Close() //nolint:errcheck // never fails
+	defer session.Close()
 	if err := session.Join(ctx, probeRoom, nil); err != nil {
 		return 0, 0, fmt.Errorf("join: %w", err)
 	}

@@ -70,7 +70,7 @@ func (p *Px) open(ctx context.Context, addr string, greet func(*comms.Conn) erro
 	if err != nil {
 		return nil, nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { nc.SetDeadline(time.Unix(1, 0)) }) //nolint:errcheck // ends what greet reads
+	stop := context.AfterFunc(ctx, func() { nc.SetDeadline(time.Unix(1, 0)) })
 	conn := comms.NewClientConn(nc)
 	err = greet(conn)
 	if !stop() && err == nil {
@@ -80,7 +80,7 @@ func (p *Px) open(ctx context.Context, addr string, greet func(*comms.Conn) erro
 		err = nc.SetDeadline(time.Time{})
 	}
 	if err != nil {
-		nc.Close() //nolint:errcheck // the first error counts
+		nc.Close()
 		return nil, nil, err
 	}
 	return nc, conn, nil
@@ -144,7 +144,7 @@ func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 	if err != nil {
 		return err
 	}
-	defer session.Close() //nolint:errcheck // never fails
+	defer session.Close()
 	for _, room := range rooms {
 		var refused *client.RefusedError
 		err := session.Create(ctx, room, "made by px stress")

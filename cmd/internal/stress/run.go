@@ -60,7 +60,7 @@ func Run(ctx context.Context, d Dialect, p Profile, opts Options) (Result, error
 		return Result{}, err
 	}
 	var random [4]byte
-	rand.Read(random[:]) //nolint:errcheck // never fails
+	rand.Read(random[:])
 	e := newEngine(ctx, d, p, hex.EncodeToString(random[:]))
 	defer e.fail(nil)
 	r := &run{engine: e, opts: opts, result: Result{Profile: p, Pids: opts.Pids}}

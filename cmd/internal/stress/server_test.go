@@ -55,10 +55,10 @@ func serve(t *testing.T, ln net.Listener, deliver func(delivery) [][]byte) *serv
 		}
 	})
 	t.Cleanup(func() {
-		ln.Close() //nolint:errcheck // ends the accepts
+		ln.Close()
 		s.mu.Lock()
 		for _, nc := range s.conns {
-			nc.Close() //nolint:errcheck // ends the reads
+			nc.Close()
 		}
 		s.mu.Unlock()
 		s.wg.Wait()
@@ -79,7 +79,7 @@ func (s *server) speak(nc net.Conn) {
 		s.mu.Lock()
 		if s.refuse != nil {
 			if e := s.refuse(c); e != nil {
-				conn.WriteEvent(e) //nolint:errcheck // the reader will see
+				conn.WriteEvent(e)
 				s.mu.Unlock()
 				continue
 			}
@@ -89,16 +89,16 @@ func (s *server) speak(nc net.Conn) {
 			s.mu.Unlock()
 			return
 		case comms.Hello:
-			conn.WriteEvent(comms.Welcome{Version: 1, User: c.User, Ticket: "t", Role: "shard"}) //nolint:errcheck // the reader will see
+			conn.WriteEvent(comms.Welcome{Version: 1, User: c.User, Ticket: "t", Role: "shard"})
 		case comms.Locate:
-			conn.WriteEvent(comms.Located{Room: c.Room, Addr: s.addr()}) //nolint:errcheck // likewise
+			conn.WriteEvent(comms.Located{Room: c.Room, Addr: s.addr()})
 		case comms.CreateRoom:
-			s.rooms[c.Room] = &scripted{seq: 7}                        // the room has messages already
-			conn.WriteEvent(comms.RoomCreated{Room: c.Room, Epoch: 1}) //nolint:errcheck // likewise
+			s.rooms[c.Room] = &scripted{seq: 7} // the room has messages already
+			conn.WriteEvent(comms.RoomCreated{Room: c.Room, Epoch: 1})
 		case comms.JoinRoom:
 			r := s.rooms[c.Room]
 			r.members = append(r.members, nc)
-			conn.WriteEvent(comms.UserJoinedRoom{Room: c.Room, Users: []string{"x"}, Head: r.seq, Epoch: 1}) //nolint:errcheck // likewise
+			conn.WriteEvent(comms.UserJoinedRoom{Room: c.Room, Users: []string{"x"}, Head: r.seq, Epoch: 1})
 		case comms.LeaveRoom:
 			r := s.rooms[c.Room]
 			for i, member := range r.members {
@@ -106,7 +106,7 @@ func (s *server) speak(nc net.Conn) {
 					r.members[i] = nil
 				}
 			}
-			conn.WriteEvent(comms.RoomLeft{Room: c.Room}) //nolint:errcheck // likewise
+			conn.WriteEvent(comms.RoomLeft{Room: c.Room})
 		case comms.SendMessage:
 			r := s.rooms[c.Room]
 			r.seq++
@@ -117,7 +117,7 @@ func (s *server) speak(nc net.Conn) {
 				}
 				m := comms.UserMessage{Room: c.Room, User: "u", Content: c.Content, ID: c.ID, Seq: r.seq, Epoch: 1, Time: 1}
 				for _, line := range s.deliver(delivery{i, sender, m}) {
-					member.Write(line) //nolint:errcheck // likewise
+					member.Write(line)
 				}
 			}
 		}

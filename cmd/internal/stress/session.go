@@ -60,7 +60,7 @@ func (e *engine) join(ctx context.Context, s *session, st *seat, addr string) er
 		e.mu.Lock()
 		if e.ctx.Err() != nil {
 			e.mu.Unlock()
-			nc.Close() //nolint:errcheck // it was not used
+			nc.Close()
 			return context.Canceled
 		}
 		l := &link{engine: e, addr: addr, owner: s}

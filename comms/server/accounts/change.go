@@ -72,7 +72,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.ClaimName: // A retry after a lost response.
 		e.addDevice(c.Key, c.Device, now)
 	case c.Do == comms.BlockName && c.Value != "":
-		lasts, _ := time.ParseDuration(c.Value) //nolint:errcheck // validated by comms.CheckCommand
+		lasts, _ := time.ParseDuration(c.Value) // validated by comms.CheckCommand
 		e.BlockedUntil, e.codeHash = now.Add(lasts).UnixMilli(), ""
 	case c.Do == comms.BlockName:
 		e.Blocked, e.codeHash = true, ""

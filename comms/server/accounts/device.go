@@ -37,7 +37,7 @@ func (d *Device) hasName() bool { return d.Name != nameFromKey(d.Key) }
 // parseDetails parses the "ADDED:NAME" part of a device token; see Entry.encode.
 func (d *Device) parseDetails(text string) {
 	added, name, _ := strings.Cut(text, ":")
-	d.Added, _ = strconv.ParseInt(added, 10, 64) //nolint:errcheck // 0: not known
+	d.Added, _ = strconv.ParseInt(added, 10, 64) // 0: not known
 	if name != "" {
 		d.Name = name
 	}

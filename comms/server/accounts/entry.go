@@ -148,11 +148,11 @@ func parseEntry(name, value string) (e Entry) {
 		case token == tokenDeleted:
 			e.Deleted = true
 		case kind == tokenBlockedUntil:
-			e.BlockedUntil, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not blocked
+			e.BlockedUntil, _ = strconv.ParseInt(rest, 10, 64) // 0: not blocked
 		case kind == tokenDeletionRequested:
-			e.DeletionRequested, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: deletion not requested
+			e.DeletionRequested, _ = strconv.ParseInt(rest, 10, 64) // 0: deletion not requested
 		case kind == tokenSince:
-			e.Since, _ = strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: not known
+			e.Since, _ = strconv.ParseInt(rest, 10, 64) // 0: not known
 		case kind == tokenInviter:
 			e.InvitedBy = rest
 		case kind == tokenInvitation:

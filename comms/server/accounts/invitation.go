@@ -56,7 +56,7 @@ func parseInvitation(text string) (i invitation) {
 	for _, word := range strings.Fields(text) {
 		i.revoked = i.revoked || word == tokenRevoked
 		kind, rest, _ := strings.Cut(word, ":")
-		number, _ := strconv.ParseInt(rest, 10, 64) //nolint:errcheck // 0: no uses, or expired
+		number, _ := strconv.ParseInt(rest, 10, 64) // 0: no uses, or expired
 		switch kind + ":" {
 		case tokenInviter:
 			i.author = rest

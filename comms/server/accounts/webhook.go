@@ -72,7 +72,7 @@ func parseWebhook(user, key, text string, reads bool) (h Webhook, ok bool) {
 	if !comms.IsHookKey(key) || len(parts) != 3 {
 		return h, false
 	}
-	added, _ := strconv.ParseInt(parts[0], 10, 64) //nolint:errcheck // 0: not known
+	added, _ := strconv.ParseInt(parts[0], 10, 64) // 0: not known
 	return Webhook{User: user, Device: parts[1], Room: parts[2], Reads: reads, key: key, added: added}, true
 }
 

@@ -24,7 +24,7 @@ func TestDeliveryAllocatesNothing(t *testing.T) {
 		for _, l := range list {
 			l.hears(t, string(event[:len(event)-1])) // and has all the memory that it needs
 			go func() {
-				for l.lines.Scan() { //nolint:revive // ends with the connection
+				for l.lines.Scan() {
 				}
 			}()
 		}

@@ -85,7 +85,7 @@ func TestRoomThatIsCaughtUpLeavesTheOthersTheirTurn(t *testing.T) {
 	old := strings.Repeat("x", 99) + "\n"
 	missed, other := p.NewRing(50_000, &book{events: slices.Repeat([]string{old}, 50_000)}), p.NewRing(0, &book{})
 	server, client := net.Pipe()
-	defer client.Close() //nolint:errcheck // never fails
+	defer client.Close()
 	o := p.NewWriter(server, func(error) {})
 	o.Attach(missed, 0, nil)
 	o.Attach(other, 0, nil)
@@ -146,7 +146,7 @@ func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
 		source.ring = p.NewRing(1, source)
 		other := p.NewRing(0, &book{})
 		server, client := net.Pipe()
-		defer client.Close() //nolint:errcheck // never fails
+		defer client.Close()
 		o := p.NewWriter(server, func(error) {})
 		o.Attach(source.ring, 0, nil)
 		o.Attach(other, 0, nil)
@@ -171,7 +171,7 @@ func TestSessionThatJoinedAgainIsNotGivenUp(t *testing.T) {
 		p, source := pool(t), &unreadable{}
 		source.ring = p.NewRing(1, source)
 		server, client := net.Pipe()
-		defer client.Close() //nolint:errcheck // never fails
+		defer client.Close()
 		o := p.NewWriter(server, func(error) {})
 		o.Attach(source.ring, 0, nil)
 		o.Flush()
@@ -207,7 +207,7 @@ func TestSessionThatCatchesUpHearsTheGoodbye(t *testing.T) {
 		p, source := NewPool(time.Minute, []byte("bye\n")), &away{asked: make(chan struct{})}
 		ctx, end := context.WithCancel(t.Context())
 		ended := make(chan struct{})
-		go func() { defer close(ended); p.Run(ctx) }() //nolint:errcheck // ends with ctx
+		go func() { defer close(ended); p.Run(ctx) }()
 		server, client := tcpPair(t)
 		heard := make(chan string)
 		go func() {

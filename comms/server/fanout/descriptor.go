@@ -51,7 +51,7 @@ func (d *descriptor) write(nc net.Conn, b []byte) (n int, err error) {
 	}
 	n, err = rawconn.Write(d.fd, b)
 	if !d.state.CompareAndSwap(fdWriting, fdIdle) {
-		nc.Close() //nolint:errcheck // deferred by close
+		nc.Close()
 		return n, net.ErrClosed
 	}
 	return n, err
@@ -60,6 +60,6 @@ func (d *descriptor) write(nc net.Conn, b []byte) (n int, err error) {
 // close closes nc, or defers that until the write in progress has finished.
 func (d *descriptor) close(nc net.Conn) {
 	if d.state.Swap(fdClosed) != fdWriting {
-		nc.Close() //nolint:errcheck // it is over either way
+		nc.Close()
 	}
 }

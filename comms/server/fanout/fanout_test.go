@@ -44,7 +44,7 @@ func pool(t testing.TB) *Pool {
 	p := NewPool(time.Minute, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	go func() { p.Run(ctx); close(done) }() //nolint:errcheck // ends with ctx
+	go func() { p.Run(ctx); close(done) }()
 	t.Cleanup(func() { cancel(); <-done })
 	return p
 }

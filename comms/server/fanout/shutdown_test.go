@@ -24,13 +24,13 @@ func TestEndOfAPoolWaitsForManyAtOnce(t *testing.T) {
 		p := NewPool(time.Minute, nil)
 		for range 1000 {
 			near, far := net.Pipe()
-			defer far.Close() //nolint:errcheck // never fails
+			defer far.Close()
 			p.NewWriter(reluctant{near}, func(error) {})
 		}
 		over, cancel := context.WithCancel(t.Context())
 		cancel()
 		began := time.Now()
-		p.Run(over) //nolint:errcheck // over's
+		p.Run(over)
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("it took %s", took)
 		}

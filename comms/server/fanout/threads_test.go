@@ -41,7 +41,7 @@ func join(t *testing.T, p *Pool, r *Ring, n int) (list []listener) {
 
 func (l listener) hears(t *testing.T, want string) {
 	t.Helper()
-	l.SetReadDeadline(time.Now().Add(time.Minute)) //nolint:errcheck // then the test hangs
+	l.SetReadDeadline(time.Now().Add(time.Minute))
 	if !l.lines.Scan() || l.lines.Text() != want {
 		t.Fatalf("heard %q, want %q: %v", l.lines.Text(), want, l.lines.Err())
 	}
@@ -288,7 +288,7 @@ func TestEndOfAPoolThatWalks(t *testing.T) {
 	r := p.NewRing(0, &book{})
 	for i, m := range join(t, p, r, largeRing) {
 		if i%2 == 0 {
-			go io.Copy(io.Discard, m.Conn) //nolint:errcheck // ends with the connection
+			go io.Copy(io.Discard, m.Conn)
 		}
 	}
 	line := make([]byte, 64<<10)
@@ -299,7 +299,7 @@ func TestEndOfAPoolThatWalks(t *testing.T) {
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	p.Run(over) //nolint:errcheck // over's
+	p.Run(over)
 	r.Wake()
 }
 
@@ -370,7 +370,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		p.Run(over) //nolint:errcheck // over's
+		p.Run(over)
 	}()
 	until := func(r *Ring, is func() bool) {
 		for done := false; !done; runtime.Gosched() {

@@ -250,7 +250,7 @@ func (o *Writer) writeLoop() {
 				continue // Data was queued between the poller callback and reacquiring o.mu.
 			}
 			if o.descriptor.raw != nil && !o.closing && !o.closed {
-				o.nc.SetWriteDeadline(time.Time{}) //nolint:errcheck // fails only on a closed connection
+				o.nc.SetWriteDeadline(time.Time{})
 			}
 			o.finishWriting()
 			return
@@ -267,7 +267,7 @@ func (o *Writer) writeLoop() {
 // because a wakeup could be lost between two.
 func (o *Writer) waitAndWrite() (result writeResult) {
 	if !o.closing {
-		o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout)) //nolint:errcheck // fails only on a closed connection, which the write reports
+		o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout))
 	}
 	o.mu.Unlock()
 	err := o.descriptor.raw.Write(func(uintptr) bool {

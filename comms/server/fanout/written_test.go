@@ -16,7 +16,7 @@ func TestWrittenWaitsForThePeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pool(t)
 		server, client := net.Pipe()
-		defer client.Close() //nolint:errcheck // never fails
+		defer client.Close()
 		r := p.NewRing(0, &book{})
 		o := p.NewWriter(server, func(error) {})
 		o.Attach(r, 0, []byte("reply\n"))

@@ -34,7 +34,7 @@ func newPoller() (*poller, error) {
 		return nil, os.NewSyscallError("epoll_create1", err)
 	}
 	if err := syscall.SetNonblock(fd, true); err != nil { // The runtime poller requires non-blocking mode.
-		syscall.Close(fd) //nolint:errcheck // nothing was done with it
+		syscall.Close(fd)
 		return nil, os.NewSyscallError("fcntl", err)
 	}
 	p := &poller{epoll: os.NewFile(uintptr(fd), "epoll")}
@@ -99,10 +99,10 @@ func (p *poller) takeReady(epoll uintptr) bool {
 
 // setDeadline sets the deadline for wait. The zero time means none.
 func (p *poller) setDeadline(at time.Time) {
-	p.epoll.SetReadDeadline(at) //nolint:errcheck // fails only after close, which wait reports
+	p.epoll.SetReadDeadline(at)
 }
 
 // close interrupts wait. It may be called more than once.
 func (p *poller) close() {
-	p.epoll.Close() //nolint:errcheck // closing twice is harmless
+	p.epoll.Close()
 }

@@ -117,14 +117,14 @@ func TestWokenByWhatComes(t *testing.T) {
 		if !l.Park(&p.place, hour()) {
 			t.Fatal("not parked")
 		}
-		p.far.Write([]byte("x")) //nolint:errcheck // the read tells
+		p.far.Write([]byte("x"))
 		p.expect(t, false)
 		if _, err := p.Read(b); err != nil {
 			t.Fatal(err)
 		}
 	}
 	// What came before is not waited for.
-	p.far.Write([]byte("x")) //nolint:errcheck // likewise
+	p.far.Write([]byte("x"))
 	if !l.Park(&p.place, hour()) {
 		t.Fatal("not parked")
 	}
@@ -139,7 +139,7 @@ func TestWokenByTheEndOfTheConnection(t *testing.T) {
 	for name, end := range map[string]func(p *parked){
 		"the peer closes":      func(p *parked) { p.far.Close() },
 		"the peer resets":      func(p *parked) { p.far.(*net.TCPConn).SetLinger(0); p.far.Close() }, //nolint:errcheck // a test's
-		"the peer half closes": func(p *parked) { p.far.(*net.TCPConn).CloseWrite() },                //nolint:errcheck // a test's
+		"the peer half closes": func(p *parked) { p.far.(*net.TCPConn).CloseWrite() },
 		"closed here":          func(p *parked) { p.Close(); l.Wake(&p.place) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -242,7 +242,7 @@ func TestDescriptorUsedAgain(t *testing.T) {
 	if len(heir.woken) > 0 {
 		t.Error("the heir was woken by the old one's end")
 	}
-	heir.far.Write([]byte("x")) //nolint:errcheck // the event tells
+	heir.far.Write([]byte("x"))
 	heir.expect(t, false)
 }
 
@@ -266,7 +266,7 @@ func (e *echo) read() {
 		if e.runs.Add(1) > 1 {
 			e.twice.Store(true)
 		}
-		e.conn.SetReadDeadline(time.Now().Add(50 * time.Microsecond)) //nolint:errcheck // the read tells
+		e.conn.SetReadDeadline(time.Now().Add(50 * time.Microsecond))
 		n, err := e.conn.Read(b)
 		if n > 0 {
 			_, err = e.conn.Write(b[:n])
@@ -307,7 +307,7 @@ func TestNothingIsLostAndNoOwnerIsWokenTwice(t *testing.T) {
 		go e.read()
 		writers.Go(func() {
 			b := make([]byte, 1)
-			p.far.SetDeadline(time.Now().Add(60 * time.Second)) //nolint:errcheck // the read tells
+			p.far.SetDeadline(time.Now().Add(60 * time.Second))
 			for n := range rounds {
 				b[0] = byte(n)
 				if _, err := p.far.Write(b); err != nil {
@@ -356,7 +356,7 @@ func BenchmarkParkAndWake(b *testing.B) {
 		if !l.Park(&p.place, hour()) {
 			b.Fatal("not parked")
 		}
-		p.far.Write(buf) //nolint:errcheck // the read tells
+		p.far.Write(buf)
 		<-p.woken
 		if _, err := p.Read(buf); err != nil {
 			b.Fatal(err)

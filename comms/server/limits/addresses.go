@@ -78,7 +78,7 @@ func (m Quota) String() string {
 
 // Address converts an IP address to a net.Addr with port 0.
 func Address(ip string) net.Addr {
-	addr, _ := netip.ParseAddr(ip) //nolint:errcheck // already validated; an invalid address has no limits
+	addr, _ := netip.ParseAddr(ip) // already validated; an invalid address has no limits
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0))
 }
 
@@ -102,7 +102,7 @@ func (p *ConnLimiter) CountedAddr(remote net.Addr) netip.Addr {
 		return netip.Addr{}
 	}
 	if addr.Is6() {
-		network, _ := addr.Prefix(64) //nolint:errcheck // 64 is a valid IPv6 prefix length
+		network, _ := addr.Prefix(64) // 64 is a valid IPv6 prefix length
 		addr = network.Addr()
 	}
 	return addr

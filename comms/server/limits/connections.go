@@ -119,10 +119,10 @@ func (p *ConnLimiter) Accept(nc net.Conn, l *PreLogin, secure bool, logger *slog
 // reject closes a new connection, after sending the reason unless the client expects TLS.
 func reject(nc net.Conn, why comms.Error, secure bool) {
 	if !secure {
-		nc.SetWriteDeadline(time.Now().Add(rejectTimeout))                                        //nolint:errcheck // best effort
+		nc.SetWriteDeadline(time.Now().Add(rejectTimeout))
 		nc.Write(comms.AppendEvent(comms.AppendEvent(nil, why), comms.Goodbye{Reason: why.Code})) //nolint:errcheck // best effort
 	}
-	nc.Close() //nolint:errcheck // it is over either way
+	nc.Close()
 }
 
 // TakeQuota charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted. Call

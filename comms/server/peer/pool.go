@@ -87,7 +87,7 @@ func (p *Pool) Link(ctx context.Context, addr, boot string) (*Conn, error) {
 	if c != nil && c.boot < boot {
 		// Boot IDs sort by start time, so the shard has restarted. If its host lost power, the old connection still
 		// appears open.
-		c.conn.Close() //nolint:errcheck // it is over either way
+		c.conn.Close()
 		select {
 		case <-c.done:
 		case <-ctx.Done():
@@ -115,7 +115,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(ctx, func() { nc.SetDeadline(time.Unix(1, 0)) }) //nolint:errcheck // ends the reads below
+	stop := context.AfterFunc(ctx, func() { nc.SetDeadline(time.Unix(1, 0)) })
 	conn := comms.NewClientConn(nc)
 	ticket, _ := p.keys.Issue(comms.AsMember, p.name, time.Now())
 	err = conn.WriteCommand(comms.Hello{Version: comms.Version, User: p.name, Ticket: ticket, As: comms.AsMember, Name: p.name, Boot: p.boot})
@@ -138,14 +138,14 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 		err = nc.SetDeadline(time.Time{})
 	}
 	if err != nil {
-		conn.Close() //nolint:errcheck // the first error counts
+		conn.Close()
 		return nil, fmt.Errorf("member connection to %s: %w", addr, err)
 	}
 	c := &Conn{conn: conn, boot: welcome.Boot, done: make(chan struct{})}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if have := p.conns[addr]; have != nil || p.closed {
-		conn.Close() //nolint:errcheck // another caller was faster, or the pool is closed
+		conn.Close()
 		if p.closed {
 			return nil, errClosed
 		}
@@ -166,7 +166,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 
 // read dispatches events to the pending requests until the connection breaks.
 func (c *Conn) read() {
-	defer c.conn.Close() //nolint:errcheck // it broke
+	defer c.conn.Close()
 	for {
 		e, err := c.conn.ReadEvent()
 		if err != nil {
@@ -252,7 +252,7 @@ func (c *Conn) abandon(req request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.pending) > 0 && time.Since(c.pending[0].sent) > stallTimeout && time.Since(c.lastEvent) > stallTimeout {
-		c.conn.Close() //nolint:errcheck // the reader ends with an error
+		c.conn.Close()
 	}
 	for i := range c.pending {
 		if c.pending[i].response == req.response {
@@ -331,7 +331,7 @@ func (p *Pool) Close() error {
 	p.mu.Lock()
 	p.closed = true
 	for _, c := range p.conns {
-		c.conn.Close() //nolint:errcheck // it is over either way
+		c.conn.Close()
 	}
 	p.mu.Unlock()
 	p.wg.Wait()

@@ -82,10 +82,10 @@ func attend(t *testing.T, conn *comms.Conn, boot string, answer func(comms.Comma
 			if err := keys.Check(hello.Ticket, comms.AsMember, hello.User, time.Now()); err != nil {
 				t.Errorf("a member's ticket: %v", err)
 			}
-			conn.WriteEvent(comms.Welcome{Version: 1, User: hello.User, Role: "shard", Name: "s1", Boot: boot}) //nolint:errcheck // its end is read above
+			conn.WriteEvent(comms.Welcome{Version: 1, User: hello.User, Role: "shard", Name: "s1", Boot: boot})
 			continue
 		}
-		conn.WriteEvent(answer(c)...) //nolint:errcheck // likewise
+		conn.WriteEvent(answer(c)...)
 	}
 }
 
@@ -101,7 +101,7 @@ func inBubble(t *testing.T, answer func(comms.Command) []comms.Event, f func(*te
 			attended.Go(func() { attend(t, comms.NewServerConn(far, time.Minute), "b", answer) })
 			return near, nil
 		})
-		defer p.Close() //nolint:errcheck // never fails
+		defer p.Close()
 		f(t, p)
 	})
 }
@@ -109,7 +109,7 @@ func inBubble(t *testing.T, answer func(comms.Command) []comms.Event, f func(*te
 func pool(t *testing.T) *peer.Pool {
 	t.Helper()
 	p := peer.NewPool(keys, "s2", "boot-2", nil)
-	t.Cleanup(func() { p.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { p.Close() })
 	return p
 }
 
@@ -149,7 +149,7 @@ func TestMachineThatLostPowerIsBack(t *testing.T) {
 			var d net.Dialer
 			return d.DialContext(ctx, "tcp", <-boots)
 		})
-		defer p.Close() //nolint:errcheck // never fails
+		defer p.Close()
 		for _, boot := range []string{"boot-1", "boot-2"} {
 			if _, err := p.Link(t.Context(), "s1", boot); err != nil {
 				t.Error(err)
@@ -363,7 +363,7 @@ func TestConnectionThatIsBeingInterruptedIsNotShared(t *testing.T) {
 			nc, err := d.DialContext(ctx, "tcp", addr)
 			return &late{Conn: nc, heard: cancel, begun: make(chan struct{}), reset: make(chan struct{})}, err
 		})
-		defer p.Close() //nolint:errcheck // never fails
+		defer p.Close()
 		if _, err := p.Link(ctx, s.addr, ""); !errors.Is(err, context.Canceled) {
 			t.Errorf("got %v", err)
 		}

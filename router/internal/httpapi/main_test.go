@@ -40,7 +40,7 @@ func newServer(t *testing.T, opts Options) (s *Server) {
 		running.Go(r.Run)
 		return r
 	})
-	running.Go(func() { opts.Pool.Run(ctx) }) //nolint:errcheck // ends with ctx
+	running.Go(func() { opts.Pool.Run(ctx) })
 	s = New(ctx, opts)
 	t.Cleanup(func() {
 		s.CloseStreams()

@@ -53,8 +53,8 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		h.Set("Content-Security-Policy", page.Policy)
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("X-Content-Type-Options", "nosniff")
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) //nolint:errcheck // then the write fails, too
-		w.Write(text)                                                                //nolint:errcheck // the browser went away
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
+		w.Write(text) //nolint:errcheck // the browser went away
 	}
 }
 

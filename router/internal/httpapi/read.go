@@ -163,7 +163,7 @@ func (l *streamReader) rewindIfLost(ctx context.Context, since comms.Position, f
 	// Epochs ascend with sequences. Records with a later epoch than the reader's last one have replaced what the
 	// reader had.
 	first = max(first, 1)
-	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { //nolint:gosec // below comms.MaxSeq
+	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { // below comms.MaxSeq
 		if err == nil { // after an error, finish the search without more requests
 			last, err = l.record(ctx, first+uint64(i))
 		}
@@ -194,7 +194,7 @@ func (l *streamReader) copyTo(ctx context.Context, w http.ResponseWriter) {
 			}
 			next = rec.Seq + 1
 		}
-		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) //nolint:errcheck // then the write fails, too
+		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
 		if _, err := w.Write(lines); err != nil {
 			return
 		}

@@ -180,7 +180,7 @@ func (s *Server) releaseHTTPConn(nc net.Conn) {
 // it during shutdown, while the shards still serve. http.Server.Shutdown is not used because it would drop a request
 // that is still being read.
 func (s *Server) Drain() {
-	s.opts.Listener.Close() //nolint:errcheck // it may be closed
+	s.opts.Listener.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	if !s.mu.Await(ctx, drainTimeout, func() bool { return s.open == 0 }) {
@@ -207,7 +207,7 @@ func (l limitListener) Accept() (net.Conn, error) {
 // otherwise exhaust the router's memory.
 func (s *Server) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
-		at, _ := netip.ParseAddrPort(req.RemoteAddr) //nolint:errcheck // the server has written it
+		at, _ := netip.ParseAddrPort(req.RemoteAddr) // the server has written it
 		from := s.opts.Limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
 		if !s.acquire(from) {
 			w.Header().Set("Retry-After", "1")

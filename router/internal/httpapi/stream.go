@@ -72,7 +72,7 @@ func (l *streamReader) waitForClose() {
 		if l.canPark {
 			until = time.Now().Add(parkAfter)
 		}
-		l.nc.SetReadDeadline(until) //nolint:errcheck // then the read fails, too
+		l.nc.SetReadDeadline(until)
 		if _, err := l.nc.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
 			break
 		}

@@ -53,7 +53,7 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 func TestReaderHangsUpInSilence(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, Options{})
-	s.opts.Running.Go(func() { s.opts.IdleWatcher.Run(s.ctx) }) //nolint:errcheck // ends with ctx
+	s.opts.Running.Go(func() { s.opts.IdleWatcher.Run(s.ctx) })
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +84,7 @@ func TestReaderWhoseRightHasJustEnded(t *testing.T) {
 		s := newServer(t, Options{}) // its shard lets nobody read
 		ours, theirs := net.Pipe()
 		s.letFollow(theirs, comms.Person{User: "ada", Key: "hook"})
-		ours.SetReadDeadline(time.Now().Add(time.Minute)) //nolint:errcheck // never fails
+		ours.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := io.ReadAll(ours); err != nil {
 			t.Errorf("it goes on: %v", err)
 		}

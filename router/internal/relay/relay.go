@@ -110,7 +110,7 @@ func (r *Relay) lastEdit(room string) *edit {
 func (r *Relay) Run() {
 	r.opts.Go(func() {
 		<-r.ctx.Done()
-		r.session.Close() //nolint:errcheck // never fails
+		r.session.Close()
 	})
 	rest := time.NewTicker(idleInterval)
 	defer rest.Stop()

@@ -71,7 +71,7 @@ func TestUnstoredLongMessagesAreBoundedBySize(t *testing.T) {
 		for i := range 2 * maxUnstored {
 			var p post
 			p.Text = fmt.Sprint(i, strings.Repeat("x", parts.MaxText-10))
-			go r.handler.deliver(ctx, ctx, from, p)
+			go r.handler.deliver(ctx, ctx, from, p) //nolint:errcheck // the test checks the effect
 			if synctest.Wait(); len(from.unstored) > maxUnstored-16 {
 				break
 			}

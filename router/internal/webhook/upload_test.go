@@ -208,7 +208,7 @@ type build struct {
 func (r *recorder) serveBuilds(t *testing.T) func() *build {
 	ln, server := make(pipeListener), &http.Server{Handler: r.handler, ReadTimeout: 10 * time.Second}
 	server.SetKeepAlivesEnabled(false)
-	go server.Serve(ln)
+	go server.Serve(ln)                                           //nolint:errcheck // the test checks the effect
 	t.Cleanup(func() { server.Close(); time.Sleep(time.Minute) }) // The server lingers before it closes a connection.
 	return func() *build {
 		ours, theirs := net.Pipe()

@@ -146,7 +146,7 @@ func (l *Log) getFromReplica(ctx context.Context, stream string, r request) (fou
 		case "404":
 			return found, 0, nil
 		case "204":
-			upTo, _ = strconv.ParseUint(m.Header.Get("Nats-UpTo-Sequence"), 10, 64) //nolint:errcheck // absent but for MultiLast
+			upTo, _ = strconv.ParseUint(m.Header.Get("Nats-UpTo-Sequence"), 10, 64) // absent but for MultiLast
 			return found, upTo, nil
 		case "413":
 			return nil, 0, errTooManySubjects

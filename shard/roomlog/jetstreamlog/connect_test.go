@@ -65,7 +65,7 @@ func TestServerThatGreetsLate(t *testing.T) {
 			conns.Go(func() {
 				defer near.Close()
 				if late.CompareAndSwap(true, false) {
-					io.Copy(io.Discard, near) //nolint:errcheck // until the client gives it up
+					io.Copy(io.Discard, near)
 					return
 				}
 				far, err := net.Dial("tcp", strings.TrimPrefix(s.URL(), "nats://"))
@@ -75,9 +75,9 @@ func TestServerThatGreetsLate(t *testing.T) {
 				}
 				conns.Go(func() {
 					defer far.Close()
-					io.Copy(far, near) //nolint:errcheck // until the client ends it
+					io.Copy(far, near)
 				})
-				io.Copy(near, far) //nolint:errcheck // likewise
+				io.Copy(near, far)
 			})
 		}
 	})

@@ -31,7 +31,7 @@ func BenchmarkBeat(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			defer l.Close() //nolint:errcheck // a benchmark's
+			defer l.Close()
 			for i := range members {
 				p := roomlog.Process{Name: fmt.Sprint("s", i), Boot: boot(i), Role: "shard", Client: "10.0.0.100:8081", OS: roomlog.ThisProcess(), Alone: true, Version: Schema}
 				if err := l.Register(b.Context(), p); err != nil {

@@ -31,7 +31,7 @@ func mustOpen(t testing.TB, o Options) patient {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() }) //nolint:errcheck // never fails
+	t.Cleanup(func() { l.Close() })
 	return l
 }
 

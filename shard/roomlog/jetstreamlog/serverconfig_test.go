@@ -309,7 +309,7 @@ func secureGreeter(t *testing.T, secure *tls.Config, version string, others ...s
 			}
 			go func() {
 				defer c.Close()
-				info, _ := json.Marshal(map[string]any{"server_id": "x", "version": version, "headers": true, "max_payload": 1 << 20, "tls_required": secure != nil, "connect_urls": others}) //nolint:errcheck // a map of these
+				info, _ := json.Marshal(map[string]any{"server_id": "x", "version": version, "headers": true, "max_payload": 1 << 20, "tls_required": secure != nil, "connect_urls": others})
 				fmt.Fprintf(c, "INFO %s\r\n", info)
 				if secure != nil {
 					c = tls.Server(c, secure)

@@ -53,7 +53,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	var random [12]byte
-	rand.Read(random[:]) //nolint:errcheck // never fails
+	rand.Read(random[:])
 	meta := map[string]string{metaIdentity: hex.EncodeToString(random[:]), metaSchema: strconv.Itoa(roomlog.NewVersion(opts.Imports)), metaPartitions: strconv.Itoa(opts.Partitions)}
 	registry := jetstream.StreamConfig{
 		Name: registryStream(opts.Cluster), Subjects: []string{registryStream(opts.Cluster) + ".>"}, Description: "px: the living processes of " + opts.Cluster,

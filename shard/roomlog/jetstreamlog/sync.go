@@ -45,7 +45,7 @@ func checkSync(opts Options) error {
 			continue
 		}
 		err = json.NewDecoder(resp.Body).Decode(&varz)
-		resp.Body.Close() //nolint:errcheck // read
+		resp.Body.Close()
 		if err != nil {
 			return fmt.Errorf("--nats-monitor %s: %w", base, err)
 		}

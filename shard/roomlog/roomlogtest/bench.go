@@ -15,7 +15,7 @@ func BenchmarkAppend(b *testing.B, open func(*testing.B) roomlog.Log, others fun
 	for _, size := range []int{1, 16, 64} {
 		b.Run(strconv.Itoa(size), func(b *testing.B) {
 			l := open(b)
-			defer l.Close() //nolint:errcheck // a benchmark's
+			defer l.Close()
 			if _, err := l.Acquire(b.Context(), 0, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
 				b.Fatal(err)
 			}

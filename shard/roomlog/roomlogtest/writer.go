@@ -44,7 +44,7 @@ func runWriter(impl Implementation, spec string) error {
 			return err
 		}
 	}
-	keep, _ := strconv.Atoi(os.Getenv(keepEnv)) //nolint:errcheck // 0: all
+	keep, _ := strconv.Atoi(os.Getenv(keepEnv)) // 0: all
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	l, err := impl.Open(spec)
@@ -160,8 +160,8 @@ func startWriter(t *testing.T, binary, spec string, partition, batch int, failpo
 	w := &writerProcess{cmd: cmd, lines: bufio.NewScanner(out), boot: strconv.Itoa(cmd.Process.Pid), batch: uint64(batch), acked: acked}
 	t.Cleanup(func() {
 		if cmd.ProcessState == nil {
-			cmd.Process.Kill() //nolint:errcheck // it may have ended
-			cmd.Wait()         //nolint:errcheck // killed
+			cmd.Process.Kill()
+			cmd.Wait() //nolint:errcheck // killed
 		}
 	})
 	return w
@@ -203,7 +203,7 @@ func (w *writerProcess) read(t *testing.T, n int) {
 	}
 }
 
-func (w *writerProcess) signal(s syscall.Signal) { w.cmd.Process.Signal(s) } //nolint:errcheck // it may have ended
+func (w *writerProcess) signal(s syscall.Signal) { w.cmd.Process.Signal(s) }
 
 // awaitStop waits until the process has stopped or killed itself.
 func (w *writerProcess) awaitStop(t *testing.T) {

@@ -20,7 +20,7 @@ func fillRoom(b *testing.B, room string, kind roomlog.Kind, n int, fact func(i i
 	if err != nil {
 		b.Fatal(err)
 	}
-	b.Cleanup(func() { l.Close() }) //nolint:errcheck // a benchmark's
+	b.Cleanup(func() { l.Close() })
 	if _, err := l.Acquire(b.Context(), 0, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
 		b.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func listPartitionFiles(dir string) (found fileListing, err error) {
 		if strings.HasPrefix(f.Name(), probePrefix) {
 			// Remove files left by a process that was killed during a probe.
 			if info, err := f.Info(); err == nil && time.Since(info.ModTime()) > time.Hour {
-				os.Remove(filepath.Join(dir, f.Name())) //nolint:errcheck // it does no harm
+				os.Remove(filepath.Join(dir, f.Name()))
 			}
 			continue
 		}

@@ -90,7 +90,7 @@ func (l *Log) reloadIdentity(here string) (clusterFile, error) {
 // membership uses for discovery.
 func (l *Log) nodeFiles() (paths []string) {
 	for _, sub := range []string{"roll", "members"} {
-		files, _ := os.ReadDir(filepath.Join(l.dir, sub)) //nolint:errcheck // members may not be there yet
+		files, _ := os.ReadDir(filepath.Join(l.dir, sub)) // members may not be there yet
 		for _, f := range files {
 			if !strings.HasPrefix(f.Name(), "probe-") { // probe files belong to a node that is starting
 				paths = append(paths, filepath.Join(l.dir, sub, f.Name()))

@@ -180,7 +180,7 @@ func TestACopyOfHardLinksIsRefused(t *testing.T) {
 	dir, _ := original(t)
 	command(t, "cp", "-al", dir, dir+"-copy")
 	if l, err := Open(dir+"-copy", Options{Cluster: "px"}); err == nil {
-		l.Close() //nolint:errcheck // it should not be open
+		l.Close()
 		t.Error("it was opened")
 	} else if !strings.Contains(err.Error(), "007.db is a hard link") {
 		t.Error(err)

@@ -39,7 +39,7 @@ func identify(dir string, opts Options) (string, error) {
 	f, err := readCluster(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		var random [12]byte
-		rand.Read(random[:]) //nolint:errcheck // never fails
+		rand.Read(random[:])
 		f = clusterFile{Identity: hex.EncodeToString(random[:]), Schema: roomlog.NewVersion(opts.Imports), Cluster: opts.Cluster, Partitions: opts.Partitions}
 		if f.Place, _, err = dirFingerprint(filepath.Join(dir, "roll")); err != nil {
 			return "", err
@@ -208,7 +208,7 @@ func (f clusterFile) write(path string, place func(from, to string) error) error
 		return err
 	}
 	tmp := fmt.Sprintf("%s.%s", path, rand.Text())
-	defer os.Remove(tmp) //nolint:errcheck // what place made stays
+	defer os.Remove(tmp)
 	if err := writeFile(tmp, b, true); err != nil {
 		return err
 	}

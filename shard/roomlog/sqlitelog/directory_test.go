@@ -22,7 +22,7 @@ func TestADirectoryHasOneCluster(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				defer l.Close() //nolint:errcheck // nothing was written
+				defer l.Close()
 				if identity != "" && l.Identity() != identity {
 					t.Errorf("the directory was %s and is %s", identity, l.Identity())
 				}

@@ -53,7 +53,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		if err != nil {
 			return err
 		}
-		defer conn.Close() //nolint:errcheck // goes back to the pool
+		defer conn.Close()
 		return p.erase(ctx, conn, epoch)
 	})
 	return l.writeError("erase deleted text of", partition, true, err)

@@ -24,7 +24,7 @@ func TestErasingLeavesADiskAloneThatIsAlmostFull(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		defer conn.Close() //nolint:errcheck // goes back to the pool
+		defer conn.Close()
 		return p.emptyWAL(t.Context(), conn)
 	})
 	if err != nil {

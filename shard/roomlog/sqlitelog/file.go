@@ -183,7 +183,7 @@ func (p *partitionFile) ensureSchema(db *sql.DB) (err error) {
 	if err := retryBusy(func() error { conn, err = db.Conn(ctx); return err }); err != nil {
 		return err
 	}
-	defer conn.Close() //nolint:errcheck // goes back to the pool
+	defer conn.Close()
 	var version int
 	if err := retryBusy(func() error { return conn.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version) }); err != nil {
 		return err
@@ -295,7 +295,7 @@ var errClosed = fmt.Errorf("%w: the partition is closed", roomlog.ErrRefused)
 func (p *partitionFile) withDB(f func(db *sql.DB) error) error {
 	for {
 		err := p.withOpenDB(f)
-		if err != errClosed { //nolint:errorlint // only withOpenDB's own error, not one wrapped by f
+		if err != errClosed { // only withOpenDB's own error, not one wrapped by f
 			return err
 		}
 		if _, err := p.open(true); err != nil {

@@ -73,8 +73,8 @@ func (l *Log) recentlyWritten(boot string) bool {
 		if made, err := probe.Stat(); err == nil {
 			now = made.ModTime()
 		}
-		probe.Close()           //nolint:errcheck // nothing was written
-		os.Remove(probe.Name()) //nolint:errcheck // likewise
+		probe.Close()
+		os.Remove(probe.Name())
 	}
 	return now.Sub(info.ModTime()) < staleEntryAge
 }

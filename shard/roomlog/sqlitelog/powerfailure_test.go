@@ -102,7 +102,7 @@ func checkLeft(t *testing.T, dir, sync string, was acknowledged) (lost int) {
 		t.Errorf("it cannot be opened: %v", err)
 		return 0
 	}
-	defer l.Close() //nolint:errcheck // a copy
+	defer l.Close()
 	for partition, epoch := range was.epochs {
 		own, err := l.Owner(t.Context(), partition)
 		if err != nil || own.Epoch < epoch {
@@ -239,7 +239,7 @@ func TestPowerCut(t *testing.T) {
 				if t.Failed() {
 					t.Fatalf("after event %d of %d, %.1f kept", i, len(events), kept)
 				}
-				os.RemoveAll(left) //nolint:errcheck // a temporary folder
+				os.RemoveAll(left)
 			}
 			t.Logf("%d events of the disk, %d appends acknowledged; %d cuts, %d lost nothing, the others %d appends", len(events), len(was.stored), len(at), whole, lost)
 			// A few cuts may all fall where nothing waits to be synced, or keep it by chance.

@@ -116,7 +116,7 @@ func probeConnections(ctx context.Context, db *sql.DB) error {
 	if err != nil {
 		return explainFault(err)
 	}
-	defer writer.Close() //nolint:errcheck // goes back to the pool
+	defer writer.Close()
 	var mode string
 	if err := writer.QueryRowContext(ctx, "PRAGMA journal_mode").Scan(&mode); err != nil {
 		return explainFault(err)
@@ -131,7 +131,7 @@ func probeConnections(ctx context.Context, db *sql.DB) error {
 	if err != nil {
 		return explainFault(err)
 	}
-	defer reader.Close() //nolint:errcheck // goes back to the pool
+	defer reader.Close()
 	var found int
 	if err := reader.QueryRowContext(ctx, "SELECT a FROM t").Scan(&found); err != nil {
 		return explainFault(err)

@@ -58,7 +58,7 @@ func init() {
 		}
 	}
 	fmt.Println("held")
-	io.Copy(io.Discard, os.Stdin) //nolint:errcheck // until the test ends it
+	io.Copy(io.Discard, os.Stdin)
 	os.Exit(0)
 }
 
@@ -109,7 +109,7 @@ func stoppedInARecovery(t *testing.T, dir string) {
 	}
 	keepOpen(t, l.fileOf(3))
 	// This process's locks would not be in its own way: another log looks.
-	awaitBlocked(t, open(t, dir), lock(t, l.fileOf(3).path+"-shm"))
+	_ = awaitBlocked(t, open(t, dir), lock(t, l.fileOf(3).path+"-shm"))
 }
 
 // keepOpen keeps a partition's file from being closed for being idle, which removes the files beside it. What
@@ -129,7 +129,7 @@ func TestStoppedWhileItWritesTheHeader(t *testing.T) {
 	l := open(t, t.TempDir())
 	hold(t, l, 3)
 	keepOpen(t, l.fileOf(3))
-	awaitBlocked(t, open(t, l.dir), lock(t, halfWritten+l.fileOf(3).path+"-shm"))
+	_ = awaitBlocked(t, open(t, l.dir), lock(t, halfWritten+l.fileOf(3).path+"-shm"))
 }
 
 // TestStoppedWhileClosing: the last process to close a partition checkpoints it, and no other
@@ -170,8 +170,8 @@ func lock(t *testing.T, path string) int {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		in.Close() //nolint:errcheck // it ends
-		cmd.Wait() //nolint:errcheck // the test may have ended it
+		in.Close()
+		cmd.Wait()
 	})
 	if line, err := bufio.NewReader(out).ReadString('\n'); line != "held\n" {
 		t.Fatal(line, err)
@@ -207,7 +207,7 @@ func TestLockHolderThatCannotBeNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close() //nolint:errcheck // nothing was written
+	defer f.Close()
 	// A lock of the open file, not of a process: the kernel names no process for it.
 	if err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Start: walWriteLock, Len: 1}); err != nil {
 		t.Fatal(err)

@@ -40,7 +40,7 @@ func TestLargeFilesAreCopiedBesideTheRooms(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		defer conn.Close() //nolint:errcheck // goes back to the pool
+		defer conn.Close()
 		if _, err := conn.ExecContext(t.Context(), "CREATE TABLE large (text BLOB); WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 65) INSERT INTO large SELECT zeroblob(1048576) FROM n"); err != nil {
 			return err
 		}

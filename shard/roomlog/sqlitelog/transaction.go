@@ -68,7 +68,7 @@ func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.
 		if err != nil {
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
-		defer conn.Close() //nolint:errcheck // goes back to the pool
+		defer conn.Close()
 		known, err = p.runTx(pooledTx{conn}, synced, func() error { return f(ctx, conn) })
 		return err
 	})

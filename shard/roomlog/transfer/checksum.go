@@ -47,7 +47,7 @@ func (s *partitionSum) addRecord(r *roomlog.Record) {
 	if r.Own { // only if set, to keep the first release's hashes valid
 		b = append(b, 1)
 	}
-	room.hash.Write(b) //nolint:errcheck // never fails
+	room.hash.Write(b)
 	room.records++
 	room.head = roomlog.Position{Seq: r.Seq, Epoch: r.Epoch}
 	s.buf = b
@@ -63,7 +63,7 @@ func (s *partitionSum) end(partition int) endLine {
 		b := appendString(nil, name)
 		b = appendString(b, room.description)
 		b = binary.AppendUvarint(b, room.records)
-		h.Write(room.hash.Sum(b)) //nolint:errcheck // never fails
+		h.Write(room.hash.Sum(b))
 		e.Records += room.records
 	}
 	e.Hash = hex.EncodeToString(h.Sum(nil))
@@ -90,8 +90,8 @@ func (t *totalSum) add(e endLine) {
 	}
 	t.Rooms += e.Rooms
 	t.Records += e.Records
-	sum, _ := hex.DecodeString(e.Hash)                                     //nolint:errcheck // ours, or compared with ours before
-	t.hash.Write(append(binary.AppendUvarint(nil, uint64(e.End)), sum...)) //nolint:errcheck // never fails
+	sum, _ := hex.DecodeString(e.Hash) // ours, or compared with ours before
+	t.hash.Write(append(binary.AppendUvarint(nil, uint64(e.End)), sum...))
 }
 
 // line returns the file's last line.

@@ -68,7 +68,7 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	if err != nil {
 		return s, err
 	}
-	defer f.Close() //nolint:errcheck // closed below where it matters
+	defer f.Close()
 	for err = errTruncated; errors.Is(err, errTruncated); {
 		s, err = exportTo(ctx, log, f, opts)
 	}

@@ -114,7 +114,7 @@ func openSQLite(t testing.TB, dir string) roomlog.Log {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() }) //nolint:errcheck // a test's
+	t.Cleanup(func() { l.Close() })
 	return l
 }
 
@@ -124,7 +124,7 @@ func openJetStream(t testing.TB, url, cluster string) roomlog.Log {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() }) //nolint:errcheck // a test's
+	t.Cleanup(func() { l.Close() })
 	return l
 }
 
@@ -251,7 +251,7 @@ func TestInterruptedTransfersGoOn(t *testing.T) {
 		if err := os.WriteFile(path+".part", part, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		os.Remove(path) //nolint:errcheck // of the round before
+		os.Remove(path)
 		got, err := ExportFile(t.Context(), from, path, options)
 		if err != nil || got != want {
 			t.Fatalf("export, interrupted after %d bytes: %s, %v", len(part), got, err)

@@ -41,7 +41,7 @@ func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) [
 	for i, m := range marked.Links {
 		url := text[m[0]:m[1]]
 		h := fnv.New64a()
-		h.Write([]byte(url + strconv.FormatUint(id, 10) + strconv.Itoa(i))) //nolint:errcheck // never fails
+		h.Write([]byte(url + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
 		paint(styles[m[0]:m[1]], base.Underline(true).Url(url).UrlId(strconv.FormatUint(h.Sum64(), 36)))
 	}
 	if search != "" {

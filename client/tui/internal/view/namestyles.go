@@ -61,7 +61,7 @@ func (f *Frame) AuthorStyle(name string, guest bool) tcell.Style {
 // Colours of users who have left are reused only when no other is free.
 func (l *nameStyles) freeColour(user string, n int, r *state.Room) int {
 	h := fnv.New32a()
-	h.Write([]byte(user)) //nolint:errcheck // never fails
+	h.Write([]byte(user))
 	first := int(h.Sum32() % uint32(n))
 	taken := make([]bool, n)
 	for _, colour := range l.colours {

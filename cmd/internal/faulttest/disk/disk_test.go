@@ -23,10 +23,10 @@ func TestMain(m *testing.M) {
 			err = d.Freeze()
 		}
 		if err != nil {
-			os.Stdout.WriteString(err.Error() + "\n") //nolint:errcheck // the test sees that nothing came
+			os.Stdout.WriteString(err.Error() + "\n")
 			os.Exit(1)
 		}
-		os.Stdout.WriteString("frozen\n") //nolint:errcheck // likewise
+		os.Stdout.WriteString("frozen\n")
 		select {}
 	}
 	goleak.VerifyTestMain(m)
@@ -147,7 +147,7 @@ func TestKilledTestLeavesNothing(t *testing.T) {
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	cmd.Wait() //nolint:errcheck // killed
+	cmd.Wait()
 	for deadline := time.Now().Add(time.Minute); mounted(t, dir); {
 		if time.Now().After(deadline) {
 			t.Fatal("the disk is still mounted")

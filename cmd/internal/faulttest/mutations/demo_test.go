@@ -43,7 +43,7 @@ func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer ada.Close() //nolint:errcheck // never fails
+	defer ada.Close()
 	if err := ada.Join(ctx, demo.Room, nil); err != nil {
 		t.Fatal(err)
 	}

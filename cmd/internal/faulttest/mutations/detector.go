@@ -61,7 +61,7 @@ func (w detector) run(ctx context.Context, root, dir, overlay string, m mutation
 	if out, err := build.CombinedOutput(); err != nil {
 		return verdict{}, fmt.Errorf("build the %s with %q: %w\n%s", w.name, m.name, err, out)
 	}
-	defer os.Remove(binary) //nolint:errcheck // goes with dir at the latest
+	defer os.Remove(binary)
 	limited, cancel := context.WithTimeout(ctx, w.limit+30*time.Second)
 	defer cancel()
 	run := exec.CommandContext(limited, binary, "-test.run", w.test, "-test.v", "-test.timeout", w.limit.String())

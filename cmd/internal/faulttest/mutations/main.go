@@ -63,7 +63,7 @@ func run(ctx context.Context, only, which, keep string) (uncaught int, err error
 		if dir, err = os.MkdirTemp("", "px-mutations-"); err != nil {
 			return 0, err
 		}
-		defer os.RemoveAll(dir) //nolint:errcheck // a temporary folder
+		defer os.RemoveAll(dir)
 	}
 	dir, err = filepath.Abs(dir)
 	if err != nil {

@@ -60,7 +60,7 @@ func serve(t *testing.T, addr string, port int) error {
 	if err != nil {
 		return err
 	}
-	t.Cleanup(func() { l.Close() }) //nolint:errcheck // nothing is lost
+	t.Cleanup(func() { l.Close() })
 	go func() {
 		for {
 			c, err := l.Accept()
@@ -68,8 +68,8 @@ func serve(t *testing.T, addr string, port int) error {
 				return
 			}
 			go func() {
-				io.Copy(c, c) //nolint:errcheck // the other side sees it
-				c.Close()     //nolint:errcheck // nothing is lost
+				io.Copy(c, c)
+				c.Close()
 			}()
 		}
 	}()
@@ -77,7 +77,7 @@ func serve(t *testing.T, addr string, port int) error {
 	if err != nil {
 		return err
 	}
-	t.Cleanup(func() { p.Close() }) //nolint:errcheck // nothing is lost
+	t.Cleanup(func() { p.Close() })
 	go func() {
 		b := make([]byte, 100)
 		for {
@@ -109,7 +109,7 @@ func answers(t *testing.T, from func(func() error) error, network, addr string, 
 			return err
 		}
 		defer c.Close()
-		c.SetDeadline(time.Now().Add(within(expected))) //nolint:errcheck // a fresh socket
+		c.SetDeadline(time.Now().Add(within(expected)))
 		if _, err := io.WriteString(c, "word"); err != nil {
 			return err
 		}
@@ -226,7 +226,7 @@ func TestOneWayCutLetsTheOtherWayPass(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { p.Close() }) //nolint:errcheck // nothing is lost
+		t.Cleanup(func() { p.Close() })
 		return p
 	}
 	a, b := socket(m[0]), socket(m[1])
@@ -237,7 +237,7 @@ func TestOneWayCutLetsTheOtherWayPass(t *testing.T) {
 		if _, err := from.WriteTo([]byte("word"), to.LocalAddr()); err != nil {
 			t.Fatal(err)
 		}
-		to.SetReadDeadline(time.Now().Add(within(expected))) //nolint:errcheck // a fresh socket
+		to.SetReadDeadline(time.Now().Add(within(expected)))
 		_, _, err := to.ReadFrom(make([]byte, 10))
 		return err == nil
 	}

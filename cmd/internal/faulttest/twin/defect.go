@@ -55,7 +55,7 @@ func (l *defectiveLog) Owner(ctx context.Context, partition int) (roomlog.Owner,
 
 // trueOwner returns the stored owner record, which Owner may falsify.
 func (l *defectiveLog) trueOwner(partition int) roomlog.Owner {
-	o, _ := l.Log.Owner(context.Background(), partition) //nolint:errcheck // the zero record will do
+	o, _ := l.Log.Owner(context.Background(), partition) // the zero record will do
 	return o
 }
 
@@ -127,7 +127,7 @@ func (l *defectiveLog) renumber(partition int, records []roomlog.Record) []rooml
 	next := map[string]uint64{}
 	for i, r := range records {
 		if next[r.Room] == 0 {
-			at, _, _ := l.Head(context.Background(), partition, r.Room) //nolint:errcheck // zero will do
+			at, _, _ := l.Head(context.Background(), partition, r.Room) // zero will do
 			next[r.Room] = at.Seq
 		}
 		next[r.Room]++

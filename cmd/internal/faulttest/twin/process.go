@@ -81,7 +81,7 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	c.processes, c.current[name] = append(c.processes, p), p
 	c.running.Go(func() {
 		defer close(p.ended)
-		defer peers.Close() //nolint:errcheck // never fails
+		defer peers.Close()
 		p.err = p.run(ctx, killed, serve, drain)
 		p.host.Kill() // an exiting process closes its connections
 		p.view.Leave()

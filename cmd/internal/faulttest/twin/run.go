@@ -60,7 +60,7 @@ func Run(seed uint64, opts Options) *Result {
 	c.stop()
 	cancel()
 	background.Wait()
-	report, _ := c.history.Finish() //nolint:errcheck // it writes to memory
+	report, _ := c.history.Finish() // it writes to memory
 	if trouble != nil {
 		res.Breaches = append(res.Breaches, "I12 converges: "+trouble.Error())
 	}
@@ -222,7 +222,7 @@ func (c *cluster) readAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer fresh.Close() //nolint:errcheck // never fails
+	defer fresh.Close()
 	for _, room := range c.rooms {
 		head, err := simuser.ReadBack(ctx, fresh, room.Name, c.history)
 		if err != nil {

@@ -70,7 +70,7 @@ func unwrap(req *http.Request, body []byte) (c content, err error) {
 
 // contentType parses a Content-Type header. A malformed one counts as missing.
 func contentType(header string) (mediaType string, params map[string]string) {
-	mediaType, params, _ = mime.ParseMediaType(header) //nolint:errcheck // see above
+	mediaType, params, _ = mime.ParseMediaType(header) // see above
 	return mediaType, params
 }
 

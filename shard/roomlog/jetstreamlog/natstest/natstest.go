@@ -148,7 +148,7 @@ func freePorts(t testing.TB, n int) []int {
 		if err != nil {
 			continue // it is in use
 		}
-		defer ln.Close() //nolint:errcheck // all are held until all are found
+		defer ln.Close()
 		if free = append(free, ln.Addr().(*net.TCPAddr).Port); len(free) == n {
 			return free
 		}
@@ -239,7 +239,7 @@ func (s *Server) Run() error {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil || line != "ready\n" {
 		s.Kill()
-		log, _ := os.ReadFile(filepath.Join(s.Config.Dir, "log")) //nolint:errcheck // there may be none yet
+		log, _ := os.ReadFile(filepath.Join(s.Config.Dir, "log")) // there may be none yet
 		return fmt.Errorf("NATS server %s says %q: %w; its log ends with %s", s.Config.Name, line, err, log[max(0, len(log)-500):])
 	}
 	return nil
@@ -250,8 +250,8 @@ func (s *Server) Kill() {
 	if s.cmd == nil {
 		return
 	}
-	s.cmd.Process.Kill() //nolint:errcheck // it may have ended
-	s.cmd.Wait()         //nolint:errcheck // killed
+	s.cmd.Process.Kill()
+	s.cmd.Wait() //nolint:errcheck // killed
 	s.cmd = nil
 }
 
@@ -260,8 +260,8 @@ func (s *Server) Stop() {
 	if s.cmd == nil {
 		return
 	}
-	s.stdin.Close() //nolint:errcheck // its end is the signal
-	s.cmd.Wait()    //nolint:errcheck // it ends either way
+	s.stdin.Close()
+	s.cmd.Wait() //nolint:errcheck // it ends either way
 	s.cmd = nil
 }
 
@@ -282,7 +282,7 @@ func (s *Server) Freeze(t testing.TB) {
 // Thaw resumes a suspended process.
 func (s *Server) Thaw() { s.signal(syscall.SIGCONT) }
 
-func (s *Server) signal(sig syscall.Signal) { s.cmd.Process.Signal(sig) } //nolint:errcheck // it may have ended
+func (s *Server) signal(sig syscall.Signal) { s.cmd.Process.Signal(sig) }
 
 // CPU returns the CPU time that the process has used, with a resolution of 10 ms. It works only on Linux.
 func (s *Server) CPU(t testing.TB) time.Duration {
@@ -322,7 +322,7 @@ func (s *Server) Leads(t testing.TB) (n int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer resp.Body.Close() //nolint:errcheck // read
+	defer resp.Body.Close()
 	var jsz struct {
 		Accounts []struct {
 			Streams []struct {
