@@ -24,6 +24,7 @@ type Keyboard struct {
 	escapeDelay atomic.Int64
 
 	framer
+	sizeLatch
 	ready bytes.Buffer // normalized input that tcell has not yet read
 }
 
