@@ -50,6 +50,7 @@ func TestNothingIsDroppedOrAltered(t *testing.T) {
 		{"code in rich text", "", `{"blocks":[{"type":"rich_text","elements":[{"type":"rich_text_preformatted","elements":[{"type":"text","text":"**a**"}]}]}]}`, "```\n**a**\n```"},
 		{"code in a comment", "/\nX-GitHub-Event: issue_comment", `{"action":"created","comment":{"body":"` + "```\\n**a**\\n```" + `"},"repository":{"full_name":"o/a"}}`, "*o/a* commented on\n> ```\n> **a**\n> ```"},
 		{"unmarked code", "", `{"message":"x**2+y**2 src/**/a/** f[i](http://a) <!--c--> &amp;"}`, "x**2+y**2 src/**/a/** f[i](http://a) <!--c--> &amp;"},
+		{"inline code across lines", "", "{\"content\":\"`a\\n**b**` **c**\"}", "`a\n**b**` *c*"},
 		{"carriage returns", "", `{"title":"T","message":"a\rb","state":"10%\rdone\n"}`, "*T*\na\nb\nstate:\ndone"},
 
 		{"an unencoded payload", "/" + form, `payload={"text": "100% C++ &title=x"}`, "100% C++ &title=x"},

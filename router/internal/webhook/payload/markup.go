@@ -27,6 +27,9 @@ var (
 
 	// Other chats also accept fences that begin within a line, and backticks that touch a word.
 	foreignCode = regexp.MustCompile("(?s)````.*?````+|```.*?```+|~~~.*?~~~+|``[^\n]+?``|`[^`\n]+`")
+	// CommonMark and Discord let inline code continue on the next line. This is a separate expression, so that a stray
+	// backtick cannot hide code that foreignCode finds.
+	multilineCode = regexp.MustCompile("`+[^`\n]+(?:\n[^`\n]+)*`+")
 )
 
 // chatMarkup converts the links, mentions, times and Markdown of other chats to px's markup. Code is unchanged.
@@ -99,9 +102,17 @@ func findCode(text string) []bool {
 	if strings.Contains(text, fence) {
 		isCode = markup.Parse(text).Block
 	}
-	for _, at := range foreignCode.FindAllStringIndex(text, -1) {
+	mark := func(at []int) {
 		for i := at[0]; i < at[1]; i++ {
 			isCode[i] = true
+		}
+	}
+	for _, at := range foreignCode.FindAllStringIndex(text, -1) {
+		mark(at)
+	}
+	for _, at := range multilineCode.FindAllStringIndex(text, -1) {
+		if !isCode[at[0]] && !isCode[at[1]-1] {
+			mark(at)
 		}
 	}
 	return isCode
