@@ -1,6 +1,6 @@
 // Package faulttest starts clusters of real px processes, simulates users, injects faults, and verifies that what the
 // users observed satisfies the invariants of package checker. It runs in real time; for a deterministic simulation,
-// see package twin. Read run.go first.
+// see package sim. Read run.go first.
 //
 // Execute starts shards and routers with failpoints enabled and, on request, NATS servers. It then starts the load:
 // rooms with readers, and with writers that send at a fixed rate (package simuser). One room has a retention of two

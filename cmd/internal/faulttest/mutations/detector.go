@@ -29,8 +29,8 @@ var detectors = []detector{
 		settings: func(m mutation) []string { return []string{"PX_FAULT_NEMESES=" + m.nemeses} },
 	},
 	{
-		name: "twin", folder: "cmd/internal/faulttest/twin", test: "^TestTwin$", limit: 5 * time.Minute,
-		settings: func(mutation) []string { return []string{"PX_TWIN_SEEDS=30"} },
+		name: "sim", folder: "cmd/internal/faulttest/sim", test: "^TestSimulation$", limit: 5 * time.Minute,
+		settings: func(mutation) []string { return []string{"PX_SIM_SEEDS=30"} },
 	},
 }
 

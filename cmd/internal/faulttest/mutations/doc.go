@@ -1,7 +1,7 @@
 // Command mutations verifies that the fault test can fail. It injects one bug at a time into a
 // copy of the source, runs the fault test, and prints which invariant caught the bug and after
 // how many seconds. An uncaught bug is a gap in the test and makes the command fail. The
-// simulation in package twin runs as a second detector.
+// simulation in package sim runs as a second detector.
 //
 //	scripts/mutations               # all
 //	scripts/mutations -only dedup   # those whose name contains "dedup"

@@ -16,7 +16,7 @@ import (
 func main() {
 	only := flag.String("only", "", "only mutations whose name has this in it")
 	keep := flag.String("keep", "", "keep what the witnesses said in this folder")
-	which := flag.String("witness", "", "only this witness: fault or twin")
+	which := flag.String("witness", "", "only this witness: fault or sim")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

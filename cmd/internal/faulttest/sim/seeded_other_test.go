@@ -1,6 +1,6 @@
 //go:build !linux
 
-package twin
+package sim
 
 import "os/exec"
 

@@ -1,4 +1,4 @@
-package twin
+package sim
 
 import (
 	"fmt"
@@ -24,15 +24,15 @@ func number(t *testing.T, name string, or uint64) uint64 {
 	return n
 }
 
-// TestTwin runs seeds from PX_TWIN_FROM (1) on, PX_TWIN_SEEDS of them: 20, or 100 with
+// TestSimulation runs seeds from PX_SIM_FROM (1) on, PX_SIM_SEEDS of them: 20, or 100 with
 // PX_LONG=1.
-// PX_TWIN_SEED replays one, with its schedule and history in the log;
-// PX_TWIN_LOG=1 adds what all processes log.
-func TestTwin(t *testing.T) {
+// PX_SIM_SEED replays one, with its schedule and history in the log;
+// PX_SIM_LOG=1 adds what all processes log.
+func TestSimulation(t *testing.T) {
 	needsTime(t)
-	if os.Getenv("PX_TWIN_SEED") != "" {
-		seed := number(t, "PX_TWIN_SEED", 0)
-		res, err := runSeed(order{Seed: seed, Start: start(t), Lines: true, Log: os.Getenv("PX_TWIN_LOG") != ""})
+	if os.Getenv("PX_SIM_SEED") != "" {
+		seed := number(t, "PX_SIM_SEED", 0)
+		res, err := runSeed(order{Seed: seed, Start: start(t), Lines: true, Log: os.Getenv("PX_SIM_LOG") != ""})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func TestTwin(t *testing.T) {
 	if os.Getenv("PX_LONG") != "" {
 		seeds = 100
 	}
-	from, n := number(t, "PX_TWIN_FROM", 1), number(t, "PX_TWIN_SEEDS", seeds)
+	from, n := number(t, "PX_SIM_FROM", 1), number(t, "PX_SIM_SEEDS", seeds)
 	began := time.Now()
 	var total Result
 	run(order{}, from, n, func(o order, res *Result, err error) bool {
@@ -67,13 +67,13 @@ func TestTwin(t *testing.T) {
 // start reads the start of the run to be replayed, see whereItStarts.
 func start(t *testing.T) uint64 {
 	t.Helper()
-	text := os.Getenv("PX_TWIN_START")
+	text := os.Getenv("PX_SIM_START")
 	if text == "" {
 		return 0
 	}
 	n, err := strconv.ParseUint(text, 16, 64)
 	if err != nil {
-		t.Fatalf("PX_TWIN_START: %v", err)
+		t.Fatalf("PX_SIM_START: %v", err)
 	}
 	return n
 }
@@ -84,9 +84,9 @@ func show(t *testing.T, res *Result) {
 	for _, b := range res.Breaches {
 		t.Errorf("seed %d: %s", res.Seed, b)
 	}
-	replay := fmt.Sprintf("PX_TWIN_SEED=%d PX_TWIN_START=%016x go test -v -run TestTwin ./cmd/internal/faulttest/twin", res.Seed, res.Start)
+	replay := fmt.Sprintf("PX_SIM_SEED=%d PX_SIM_START=%016x go test -v -run TestSimulation ./cmd/internal/faulttest/sim", res.Seed, res.Start)
 	if !res.Seeded {
-		replay = fmt.Sprintf("PX_TWIN_SEED=%d (the runtime's randomness cannot be seeded here: the schedule is the same, the order of goroutines is not)", res.Seed)
+		replay = fmt.Sprintf("PX_SIM_SEED=%d (the runtime's randomness cannot be seeded here: the schedule is the same, the order of goroutines is not)", res.Seed)
 	}
 	t.Logf("seed %d: history %016x, %d sent, %d moves. Replay: %s", res.Seed, res.Digest, res.Sent, res.Moves, replay)
 }
@@ -126,9 +126,9 @@ func run(o order, from, n uint64, took func(order, *Result, error) bool) {
 // history, to the byte and the nanosecond.
 func TestReplay(t *testing.T) {
 	needsTime(t)
-	seed := number(t, "PX_TWIN_SEED", 7)
+	seed := number(t, "PX_SIM_SEED", 7)
 	digests := map[uint64]uint64{} // by start
-	for run := range number(t, "PX_TWIN_TIMES", 20) {
+	for run := range number(t, "PX_SIM_TIMES", 20) {
 		res, err := runSeed(order{Seed: seed})
 		if err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
-package twin
+package sim
 
 import (
 	"bytes"
@@ -44,7 +44,7 @@ func parseOrder(text string) (o order, err error) {
 
 // TestChild runs one seed. runSeed starts a process for it.
 func TestChild(t *testing.T) {
-	text := os.Getenv("PX_TWIN_CHILD")
+	text := os.Getenv("PX_SIM_CHILD")
 	if text == "" {
 		t.Skip("it is run by the other tests")
 	}
@@ -132,7 +132,7 @@ func runOnce(o order) (*Result, error) {
 	}
 	var out bytes.Buffer
 	cmd := exec.Command(exe, "-test.run=^TestChild$", "-test.timeout=5m")
-	cmd.Env = []string{"PX_TWIN_CHILD=" + o.String(), "GOMAXPROCS=1", "GOGC=off", "GODEBUG=asyncpreemptoff=1"}
+	cmd.Env = []string{"PX_SIM_CHILD=" + o.String(), "GOMAXPROCS=1", "GOGC=off", "GODEBUG=asyncpreemptoff=1"}
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if o.Log {
 		cmd.Stderr = os.Stderr

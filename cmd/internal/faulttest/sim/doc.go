@@ -1,4 +1,4 @@
-// Package twin is a deterministic simulation of the fault test in one process. It checks the same invariants with the
+// Package sim is a deterministic simulation of the fault test in one process. It checks the same invariants with the
 // same checker, but simulates the network, gossip, storage and clock. A run therefore takes a fraction of a second,
 // and a failing run can be replayed. It does not test the real stores or sockets; package faulttest does. Read run.go
 // first.
@@ -31,10 +31,10 @@
 //
 // Processes that start identically produce identical histories, to the byte and the nanosecond. The start itself is
 // not controlled: the runtime's first threads briefly run in parallel, which leads to one of a few heap layouts. A
-// failure prints its start (PX_TWIN_START), and a replay starts processes until one has the same start. Replay
+// failure prints its start (PX_SIM_START), and a replay starts processes until one has the same start. Replay
 // requires the same binary on the same Linux, and permission to trace child processes. Otherwise a seed yields the
-// same schedule, but goroutines run in a different order. PX_TWIN_LOG=1 prints the processes' logs. That changes the
+// same schedule, but goroutines run in a different order. PX_SIM_LOG=1 prints the processes' logs. That changes the
 // heap, and with it the order of maps with pointer keys, so it yields a different run.
 //
 // defect.go injects bugs into storage to show that the checker detects them.
-package twin
+package sim

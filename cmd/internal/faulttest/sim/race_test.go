@@ -1,5 +1,5 @@
 //go:build race
 
-package twin
+package sim
 
 const raceEnabled = true
