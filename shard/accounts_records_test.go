@@ -6,9 +6,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRecordsTellWhoseNameIsOwn: a record keeps whether its author had shown that the name is
+// TestRecordsMarkAuthenticatedAuthors: a record keeps whether its author had shown that the name is
 // his own, wherever it is read.
-func TestRecordsTellWhoseNameIsOwn(t *testing.T) {
+func TestRecordsMarkAuthenticatedAuthors(t *testing.T) {
 	addr, _ := serve(t)
 	ada, eve := loginOwn(t, addr, "ada"), login(t, addr, "eve")
 	ada.join("go", nil)

@@ -31,9 +31,9 @@ func (c *talker) changeName(change comms.ChangeName) string {
 	return ""
 }
 
-// TestNoWayInUnderAnothersName: once ada has claimed hers, guests that used it before are put out. No
+// TestRegisteredNameRequiresItsKey: once ada has claimed hers, guests that used it before are put out. No
 // command lets a guest in under it, or a client with another key.
-func TestNoWayInUnderAnothersName(t *testing.T) {
+func TestRegisteredNameRequiresItsKey(t *testing.T) {
 	t.Parallel()
 	adas := newKey(t)
 	opts := optionsOn(t, memlog.NewStore().Open())
@@ -82,8 +82,8 @@ func TestNoWayInUnderAnothersName(t *testing.T) {
 	loginAs(t, addr, "ada", adas, "").join("go", nil)
 }
 
-// TestARemovedDeviceIsPutOut, whichever way it has come. The others of the name stay.
-func TestARemovedDeviceIsPutOut(t *testing.T) {
+// TestRemovedDeviceIsDisconnected, whichever way it has come. The others of the name stay.
+func TestRemovedDeviceIsDisconnected(t *testing.T) {
 	t.Parallel()
 	laptops, desks := newKey(t), newKey(t)
 	opts := optionsOn(t, memlog.NewStore().Open())
@@ -124,9 +124,9 @@ type silentVersion struct{ roomlog.Log }
 
 func (silentVersion) Version(context.Context) (int, error) { return 0, roomlog.ErrRefused }
 
-// TestTheVersionIsNotAskedForAgain once names are given: with NATS, it is a question to another
+// TestStorageVersionIsNotReadOnceAccountsAreEnabled once names are given: with NATS, it is a question to another
 // machine, and clients tell with each message how far they have read.
-func TestTheVersionIsNotAskedForAgain(t *testing.T) {
+func TestStorageVersionIsNotReadOnceAccountsAreEnabled(t *testing.T) {
 	opts := optionsOn(t, silentVersion{memlog.NewStore().Open()})
 	operator := operate(t, run(t, opts).opts.Listener.Addr().String())
 	if code := operator.set("role.ada", comms.RoleMember); code != comms.CodeStorage {
@@ -138,9 +138,9 @@ func TestTheVersionIsNotAskedForAgain(t *testing.T) {
 	}
 }
 
-// TestMembersHearWhoseNamesAreTaken: a guest has spoken, and somebody else claims the name. Who comes later hears of it,
+// TestMembersAreNotifiedWhenGuestNameIsRegistered: a guest has spoken, and somebody else claims the name. Who comes later hears of it,
 // too.
-func TestMembersHearWhoseNamesAreTaken(t *testing.T) {
+func TestMembersAreNotifiedWhenGuestNameIsRegistered(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	mia, guest := login(t, addr, "mia"), login(t, addr, "ada")
 	mia.join("go", nil)

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFirstWordsWhileNobodyDecidesAboutNames are refused for now, and keep their order when they come again. People whose names
+// TestFirstMessagesKeepOrderWhileAccountsAreUnavailable are refused for now, and keep their order when they come again. People whose names
 // are in use go on.
-func TestFirstWordsWhileNobodyDecidesAboutNames(t *testing.T) {
+func TestFirstMessagesKeepOrderWhileAccountsAreUnavailable(t *testing.T) {
 	t.Parallel()
 	var decided atomic.Bool
 	opts := optionsOn(t, memlog.NewStore().Open())

@@ -23,7 +23,7 @@ func awaitRoom(t *testing.T, server *Server, what string, is func(comms.RoomActi
 	return a
 }
 
-func TestActivityShowsAStoreThatDoesNotAnswer(t *testing.T) {
+func TestActivityReportsSlowStorage(t *testing.T) {
 	t.Parallel()
 	log := &slowRoom{Log: memlog.NewStore().Open(), room: "go", answer: make(chan struct{})}
 	server := serverOn(t, log)
@@ -41,7 +41,7 @@ func TestActivityShowsAStoreThatDoesNotAnswer(t *testing.T) {
 	}
 }
 
-func TestActivityNamesWhoSpeaksTooFast(t *testing.T) {
+func TestActivityListsThrottledUsers(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, memlog.NewStore().Open(), talkAt(ratelimit.Limit{Burst: 2, Every: time.Hour}))
 	eve := login(t, server.opts.Listener.Addr().String(), "eve")
@@ -50,7 +50,7 @@ func TestActivityNamesWhoSpeaksTooFast(t *testing.T) {
 	awaitRoom(t, server, "eve's name", func(r comms.RoomActivity) bool { return slices.Equal(r.Slowed, []string{"eve"}) })
 }
 
-func TestActivityNamesWhoDoesNotRead(t *testing.T) {
+func TestActivityListsSlowReaders(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, memlog.NewStore().Open())
 	addr := server.opts.Listener.Addr().String()

@@ -45,9 +45,9 @@ func (c *talker) refusedFor(command comms.Command, who comms.Person, code string
 	}
 }
 
-// TestRouterSpeaksForPeople: they are present under their own names, each with his own rights, and
+// TestRouterActsForRelayedUsers: they are present under their own names, each with his own rights, and
 // the router is not.
-func TestRouterSpeaksForPeople(t *testing.T) {
+func TestRouterActsForRelayedUsers(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open(), func(s *Server) { s.timing.reconnectGrace = 100 * time.Millisecond })
 	bob, router := login(t, addr, "bob"), loginRouter(t, addr, "r1")
 	bob.join("go", nil)
@@ -102,8 +102,8 @@ func TestRouterSpeaksForPeople(t *testing.T) {
 	bob.follow([]string{"ada", "bob"}, "bob")
 }
 
-// TestABanHitsNoRouter that is called like the banned one: it reads the room for its people.
-func TestABanHitsNoRouter(t *testing.T) {
+// TestBanDoesNotAffectRouterWithSameName that is called like the banned one: it reads the room for its people.
+func TestBanDoesNotAffectRouterWithSameName(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	router := loginRouter(t, addr, "eve")
 	router.join("go", nil)
@@ -147,8 +147,8 @@ func TestNewerSeatEndsTheOlder(t *testing.T) {
 	}
 }
 
-// TestClientsSpeakForThemselves, whomever else they name.
-func TestClientsSpeakForThemselves(t *testing.T) {
+// TestClientCannotActForAnotherUser, whomever else they name.
+func TestClientCannotActForAnotherUser(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	eve := login(t, addr, "eve")
 	if e, ok := eve.askFor(comms.JoinRoom{Room: "go"}, comms.Person{User: "ada"}).(comms.UserJoinedRoom); !ok || !slices.Equal(e.Users, []string{"eve"}) || e.Seat != 0 {

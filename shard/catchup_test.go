@@ -39,9 +39,9 @@ func crashedOwner(t *testing.T, store *memlog.Store, records uint64) roomlog.Own
 	return old
 }
 
-// TestWhyASessionIsOutOfARoomIsLogged: as a warning once, and for debugging each time,
+// TestCatchUpFailureIsLogged: as a warning once, and for debugging each time,
 // since many sessions may be affected.
-func TestWhyASessionIsOutOfARoomIsLogged(t *testing.T) {
+func TestCatchUpFailureIsLogged(t *testing.T) {
 	t.Parallel()
 	store := memlog.NewStore()
 	old := crashedOwner(t, store, 3)

@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestWhatAClientLeavesBehind is there for the next one of the same owner, until another takes its place. The next owner of
+// TestSavedClientStateBelongsToOneAccount is there for the next one of the same owner, until another takes its place. The next owner of
 // the name gets none of it, and it leaves the files.
-func TestWhatAClientLeavesBehind(t *testing.T) {
+func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	store, err := sqlitelog.Open(dir, sqlitelog.Options{})

@@ -19,9 +19,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestAnswersRepeatTheTag, whatever they are and whichever goroutine sends them. The
+// TestResponsesEchoRequestTag, whatever they are and whichever goroutine sends them. The
 // answer without a tag is the same but for that.
-func TestAnswersRepeatTheTag(t *testing.T) {
+func TestResponsesEchoRequestTag(t *testing.T) {
 	const forAnother = "s2" // the name of a shard that is not this one
 	tested := map[string]bool{}
 	for _, c := range []struct {

@@ -112,7 +112,7 @@ func TestRefusalsAreLoggedOnce(t *testing.T) {
 	})
 }
 
-func TestRefusalsThatLastAreToldAgain(t *testing.T) {
+func TestPersistentAppendFailuresAreLoggedPeriodically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, said := &refusing{Log: memlog.NewStore().Open()}, &lines{}
 		p := partitionOf(log, said)
@@ -141,9 +141,9 @@ func TestRefusalsThatLastAreToldAgain(t *testing.T) {
 	})
 }
 
-// TestLogThatLostItsEndHasItsRoomsReadAgain: the partition gets a new epoch, and its
+// TestLostLogTailReloadsPartition: the partition gets a new epoch, and its
 // sessions join again.
-func TestLogThatLostItsEndHasItsRoomsReadAgain(t *testing.T) {
+func TestLostLogTailReloadsPartition(t *testing.T) {
 	for name, answer := range map[string]error{
 		"the end of a room": fmt.Errorf("%w: %w", roomlog.ErrRefused, roomlog.ErrLostTail),
 		"a room":            roomlog.ErrNoRoom,

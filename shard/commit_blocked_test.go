@@ -46,10 +46,10 @@ func (l *blockedLog) End(_ context.Context, b *roomlog.BlockedError) error {
 	return nil
 }
 
-// TestOwnerEndsProcessThatBlocksItsAppends: a shard that lost the race for a partition may
+// TestOwnerKillsProcessThatBlocksItsAppends: a shard that lost the race for a partition may
 // have been stopped inside its transaction. The owner meets that lock when it appends, and
 // ends the process.
-func TestOwnerEndsProcessThatBlocksItsAppends(t *testing.T) {
+func TestOwnerKillsProcessThatBlocksItsAppends(t *testing.T) {
 	t.Parallel()
 	store := memlog.NewStore().Open()
 	log := &blockedLog{Log: store, os: roomlog.OSProcess{Kernel: "another", PID: 1 << 30}}

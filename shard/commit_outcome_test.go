@@ -36,9 +36,9 @@ func (e *lostAnswer) Append(ctx context.Context, partition int, epoch uint64, re
 	return err
 }
 
-// TestUnknownOutcomeIsFoundOutWhenTheLogIsBack: a message that was stored without an answer
+// TestUnknownAppendOutcomeIsResolvedAfterOutage: a message that was stored without an answer
 // is acknowledged then. It is stored once, and the room goes on after it.
-func TestUnknownOutcomeIsFoundOutWhenTheLogIsBack(t *testing.T) {
+func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
 	log := &lostAnswer{Log: memlog.NewStore().Open(), away: 700 * time.Millisecond}
 	addr := serveOn(t, log)
 	ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
@@ -161,9 +161,9 @@ func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 	}
 }
 
-// TestOwnerThatMayBeDeposedShowsNobodyAsGone: its sessions may end because they go to the
+// TestUnconfirmedOwnerDefersLeaveEvents: its sessions may end because they go to the
 // new owner, where the users are present.
-func TestOwnerThatMayBeDeposedShowsNobodyAsGone(t *testing.T) {
+func TestUnconfirmedOwnerDefersLeaveEvents(t *testing.T) {
 	t.Parallel()
 	log := memlog.NewStore().Open()
 	addr := serveOn(t, log, noGrace)

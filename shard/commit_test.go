@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestStuckLogStopsItsOwnPartitionAlone: one write has messages for two rooms, and the log
+// TestStuckAppendBlocksOnlyItsPartition: one write has messages for two rooms, and the log
 // does not answer for one of them. The other room goes on.
-func TestStuckLogStopsItsOwnPartitionAlone(t *testing.T) {
+func TestStuckAppendBlocksOnlyItsPartition(t *testing.T) {
 	if membership.Partition("go") == membership.Partition("tea") {
 		t.Fatal("the rooms are in one partition")
 	}
@@ -43,8 +43,8 @@ func TestStuckLogStopsItsOwnPartitionAlone(t *testing.T) {
 	}
 }
 
-// TestSessionGoesOnWhileOneRoomsLogHangs: it is read and answered in its other rooms.
-func TestSessionGoesOnWhileOneRoomsLogHangs(t *testing.T) {
+// TestStuckAppendDoesNotBlockSession: it is read and answered in its other rooms.
+func TestStuckAppendDoesNotBlockSession(t *testing.T) {
 	for name, behind := range map[string][]comms.Command{"alone": nil, "with a question behind it": {comms.Ping{N: 1}}} {
 		t.Run(name, func(t *testing.T) {
 			log := &slowRoom{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), answer: make(chan struct{})}

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestTheFirstReleaseHoldsNoTalk, unless an operator has chosen a limit.
-func TestTheFirstReleaseHoldsNoTalk(t *testing.T) {
+// TestFirstStorageVersionHasNoDefaultRateLimit, unless an operator has chosen a limit.
+func TestFirstStorageVersionHasNoDefaultRateLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		chosen, given bool
 		want          uint64 // messages that are held
@@ -41,8 +41,8 @@ func TestTheFirstReleaseHoldsNoTalk(t *testing.T) {
 	}
 }
 
-// TestReservedNamesAreFreeInTheFirstRelease. Who uses one is put out once the cluster gives names.
-func TestReservedNamesAreFreeInTheFirstRelease(t *testing.T) {
+// TestReservedNamesAreUsableUntilAccountsAreEnabled. Who uses one is put out once the cluster gives names.
+func TestReservedNamesAreUsableUntilAccountsAreEnabled(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts = firstNames()
 	run(t, opts)

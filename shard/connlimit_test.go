@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFullShardRefusesClientsAlone: a client is told why, with TLS too. Members get in.
-func TestFullShardRefusesClientsAlone(t *testing.T) {
+// TestFullShardRejectsClientsButAcceptsNodes: a client is told why, with TLS too. Members get in.
+func TestFullShardRejectsClientsButAcceptsNodes(t *testing.T) {
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -26,8 +26,8 @@ func (l *fullDisk) Release(ctx context.Context, partition int, epoch uint64, r r
 	return l.Log.Release(ctx, partition, epoch, r)
 }
 
-// TestDrainReportsWhatItCouldNotGiveUp: the shard leaves either way.
-func TestDrainReportsWhatItCouldNotGiveUp(t *testing.T) {
+// TestDrainCommandReportsUnreleasedPartitions: the shard leaves either way.
+func TestDrainCommandReportsUnreleasedPartitions(t *testing.T) {
 	for name, full := range map[string]bool{"gave everything up": false, "held two rooms' partitions": true} {
 		t.Run(name, func(t *testing.T) {
 			drained := make(chan struct{})

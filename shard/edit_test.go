@@ -60,9 +60,9 @@ func lineOf(r comms.Record) string {
 	return strings.TrimSpace(r.Content + " " + r.Fields.Change())
 }
 
-// TestEveryReaderHasThePresentText: members of the room, members that come back after a while, and
+// TestEditsReachAllReaders: members of the room, members that come back after a while, and
 // readers of its history.
-func TestEveryReaderHasThePresentText(t *testing.T) {
+func TestEditsReachAllReaders(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada, bob, carol := loginOwn(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
 	ada.join("go", nil)
@@ -121,8 +121,8 @@ func (l *lateReads) Read(ctx context.Context, partition int, room string, from u
 	return records, err
 }
 
-// TestAPageThatIsReadDuringADeletion does not bring the text back after the news.
-func TestAPageThatIsReadDuringADeletion(t *testing.T) {
+// TestHistoryPageReflectsConcurrentDeletion does not bring the text back after the news.
+func TestHistoryPageReflectsConcurrentDeletion(t *testing.T) {
 	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
 	addr := serveOn(t, log)
 	ada, bob := loginOwn(t, addr, "ada"), login(t, addr, "bob")
@@ -148,8 +148,8 @@ func TestAPageThatIsReadDuringADeletion(t *testing.T) {
 	}
 }
 
-// TestAPageThatIsReadDuringAMove is refused: the next owner may have deleted something.
-func TestAPageThatIsReadDuringAMove(t *testing.T) {
+// TestHistoryPageReadDuringMoveIsRejected is refused: the next owner may have deleted something.
+func TestHistoryPageReadDuringMoveIsRejected(t *testing.T) {
 	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
 	server := serverOn(t, log)
 	addr := server.opts.Listener.Addr().String()
@@ -168,8 +168,8 @@ func TestAPageThatIsReadDuringAMove(t *testing.T) {
 	bob.refused(comms.CodeNotReady)
 }
 
-// TestARepeatThatIsFoundDuringADeletion does not bring the text back after the news.
-func TestARepeatThatIsFoundDuringADeletion(t *testing.T) {
+// TestDuplicateAckReflectsConcurrentDeletion does not bring the text back after the news.
+func TestDuplicateAckReflectsConcurrentDeletion(t *testing.T) {
 	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
 	addr := serveOn(t, log)
 	before, ada := loginOwn(t, addr, "ada"), loginOwn(t, addr, "ada")
@@ -197,8 +197,8 @@ func TestARepeatThatIsFoundDuringADeletion(t *testing.T) {
 	}
 }
 
-// TestADeletionStays whatever its author does at the same moment.
-func TestADeletionStays(t *testing.T) {
+// TestDeletionWinsOverConcurrentEdit whatever its author does at the same moment.
+func TestDeletionWinsOverConcurrentEdit(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada, operator := loginOwn(t, addr, "ada"), operate(t, addr)
 	ada.join("go", nil)
@@ -217,8 +217,8 @@ func TestADeletionStays(t *testing.T) {
 	}
 }
 
-// TestMessagesStayInAStoreOfTheFirstVersion: the first release could not read it any more.
-func TestMessagesStayInAStoreOfTheFirstVersion(t *testing.T) {
+// TestFirstStorageVersionRejectsEdits: the first release could not read it any more.
+func TestFirstStorageVersionRejectsEdits(t *testing.T) {
 	log := memlog.NewStore().Open()
 	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
 		t.Fatal(err)
@@ -230,8 +230,8 @@ func TestMessagesStayInAStoreOfTheFirstVersion(t *testing.T) {
 	}
 }
 
-// TestDeletedTextLeavesTheFiles by itself once the partition is quiet.
-func TestDeletedTextLeavesTheFiles(t *testing.T) {
+// TestDeletedTextIsErasedFromDisk by itself once the partition is quiet.
+func TestDeletedTextIsErasedFromDisk(t *testing.T) {
 	dir := t.TempDir()
 	store, err := sqlitelog.Open(dir, sqlitelog.Options{})
 	if err != nil {
@@ -296,9 +296,9 @@ func (f *follower) readTo(seq uint64) {
 	}
 }
 
-// TestReadersEndWithTheSameText has somebody talk, edit and delete at random, while readers come
+// TestReadersConvergeAfterRandomEdits has somebody talk, edit and delete at random, while readers come
 // and go and the room is taken anew. In the end all have what the history says.
-func TestReadersEndWithTheSameText(t *testing.T) {
+func TestReadersConvergeAfterRandomEdits(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -348,8 +348,8 @@ func TestReadersEndWithTheSameText(t *testing.T) {
 	}
 }
 
-// TestADeletedDescriptionLeavesTheRoom: members, its history and lists have the one before it again.
-func TestADeletedDescriptionLeavesTheRoom(t *testing.T) {
+// TestDeletedTopicIsRevertedEverywhere: members, its history and lists have the one before it again.
+func TestDeletedTopicIsRevertedEverywhere(t *testing.T) {
 	store := memlog.NewStore().Open()
 	addr := serveOn(t, store)
 	ada, eve, operator := loginOwn(t, addr, "ada"), login(t, addr, "eve"), operate(t, addr)

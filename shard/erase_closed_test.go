@@ -27,9 +27,9 @@ func (l *refusedLook) HasUnerased(ctx context.Context, partition int) (bool, err
 	return l.Log.HasUnerased(ctx, partition)
 }
 
-// TestTheTextOfAClosedRoomLeavesTheFiles by itself, also if the shard has ended before, and nobody
+// TestClosedRoomIsErasedFromDisk by itself, also if the shard has ended before, and nobody
 // uses the partition again.
-func TestTheTextOfAClosedRoomLeavesTheFiles(t *testing.T) {
+func TestClosedRoomIsErasedFromDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	open := func(t *testing.T, quiet time.Duration) (addr string) {
@@ -68,8 +68,8 @@ func TestTheTextOfAClosedRoomLeavesTheFiles(t *testing.T) {
 	})
 }
 
-// TestNoPageComesFromAClosedRoom, though it was asked for and read before.
-func TestNoPageComesFromAClosedRoom(t *testing.T) {
+// TestHistoryPageReadDuringCloseIsRejected, though it was asked for and read before.
+func TestHistoryPageReadDuringCloseIsRejected(t *testing.T) {
 	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
 	addr := serveOn(t, log)
 	ada, bob, operator := login(t, addr, "ada"), login(t, addr, "bob"), operate(t, addr)

@@ -23,8 +23,8 @@ func (l slowLog) Inspect(context.Context) roomlog.Health {
 	return roomlog.Health{Stuck: true}
 }
 
-// TestASlowStoreIsAFault while it lasts, and nobody who asks for the status waits for it.
-func TestASlowStoreIsAFault(t *testing.T) {
+// TestSlowStorageIsReportedAsFault while it lasts, and nobody who asks for the status waits for it.
+func TestSlowStorageIsReportedAsFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}}
 		done := make(chan struct{})

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFirstLineIsShort: before hello, the shard keeps no more of a line than a hello needs.
-func TestFirstLineIsShort(t *testing.T) {
+// TestFrameLimitIsLowerBeforeHello: before hello, the shard keeps no more of a line than a hello needs.
+func TestFrameLimitIsLowerBeforeHello(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open(), patient)
 	stranger := dial(t, addr)
 	if _, err := io.WriteString(stranger.nc, strings.Repeat("x", comms.MaxHelloFrame)); err != nil {

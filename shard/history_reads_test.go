@@ -15,9 +15,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestManyPagesForARoutersPeople: they ask for more at once than the router has read, and its connection,
+// TestHistoryBurstDoesNotDisconnectRouter: they ask for more at once than the router has read, and its connection,
 // which all its people use, stays.
-func TestManyPagesForARoutersPeople(t *testing.T) {
+func TestHistoryBurstDoesNotDisconnectRouter(t *testing.T) {
 	const messages, asked = 40, 60
 	addr, _ := serve(t)
 	bob := login(t, addr, "bob")
@@ -71,9 +71,9 @@ func (l *busyLog) delay() {
 	}
 }
 
-// TestAnswersWhileMessagesChange come at the first attempt, though a bot that owns the room edits again during each
+// TestRequestsSucceedDuringContinuousEdits come at the first attempt, though a bot that owns the room edits again during each
 // read. They have the present texts.
-func TestAnswersWhileMessagesChange(t *testing.T) {
+func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
 	log, edits := &busyLog{Log: memlog.NewStore().Open()}, 0
 	addr := serveOn(t, log)
 	makeOwners(t, addr, "bot")
@@ -116,8 +116,8 @@ func TestAnswersWhileMessagesChange(t *testing.T) {
 	}
 }
 
-// TestARepeatThatIsFoundDuringAMove is not answered: the next owner may have deleted the message.
-func TestARepeatThatIsFoundDuringAMove(t *testing.T) {
+// TestDuplicateFoundDuringMoveIsRejected is not answered: the next owner may have deleted the message.
+func TestDuplicateFoundDuringMoveIsRejected(t *testing.T) {
 	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
 	server := serverOn(t, log, patient)
 	addr := server.opts.Listener.Addr().String()

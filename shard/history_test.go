@@ -19,9 +19,9 @@ func (damagedEnd) ReadBack(context.Context, int, string, uint64, int, int) ([]ro
 	return nil, roomlog.ErrDamaged
 }
 
-// TestHistoryBeforeADamagedEnd: a room whose newest records cannot be read cannot be
+// TestHistoryIsReadableBeforeDamagedTail: a room whose newest records cannot be read cannot be
 // joined, but people can still read what was said before.
-func TestHistoryBeforeADamagedEnd(t *testing.T) {
+func TestHistoryIsReadableBeforeDamagedTail(t *testing.T) {
 	store := memlog.NewStore()
 	first := serverOn(t, store.Open())
 	ada := login(t, first.opts.Listener.Addr().String(), "ada")

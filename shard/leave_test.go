@@ -7,10 +7,10 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestMessagesAreAnsweredBeforeTheSessionLeaves: a session sends a message and leaves at
+// TestMessagesAreAcknowledgedBeforeLeave: a session sends a message and leaves at
 // once, while another's reader stores a batch. It gets its copy before the farewell, or the
 // client would take the message for not stored. A page of history has the message, too.
-func TestMessagesAreAnsweredBeforeTheSessionLeaves(t *testing.T) {
+func TestMessagesAreAcknowledgedBeforeLeave(t *testing.T) {
 	for name, c := range map[string]struct {
 		last     comms.Command
 		farewell func(comms.Event) bool
@@ -55,8 +55,8 @@ func TestMessagesAreAnsweredBeforeTheSessionLeaves(t *testing.T) {
 	}
 }
 
-// TestLeavingDoesNotWaitLongForAnAnswer: the log does not answer for an earlier message.
-func TestLeavingDoesNotWaitLongForAnAnswer(t *testing.T) {
+// TestLeaveDoesNotWaitForStuckAppend: the log does not answer for an earlier message.
+func TestLeaveDoesNotWaitForStuckAppend(t *testing.T) {
 	t.Parallel()
 	log := newGated()
 	ada, bob := queueAfterAnother(t, log, serveOn(t, log))

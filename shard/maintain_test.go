@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestRoomsInWhichNothingHappensAreSeldomMaintained, but at each tick while somebody may come back.
-func TestRoomsInWhichNothingHappensAreSeldomMaintained(t *testing.T) {
+// TestIdlePartitionsAreMaintainedLessOften, but at each tick while somebody may come back.
+func TestIdlePartitionsAreMaintainedLessOften(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {
 		about                  string

@@ -34,9 +34,9 @@ func inUse() (m runtime.MemStats, sum uint64) {
 // person alone is in.
 const personBytes = 6400
 
-// TestSilentSessionIsSmall: the peers are bare sockets, which use no memory of the Go
+// TestIdleSessionMemoryIsBounded: the peers are bare sockets, which use no memory of the Go
 // runtime.
-func TestSilentSessionIsSmall(t *testing.T) {
+func TestIdleSessionMemoryIsBounded(t *testing.T) {
 	t.Run("of a guest", func(t *testing.T) { measureSilence(t, serveChanged(t, parkSoon), false, sessionBytes) })
 	t.Run("with a personal room", func(t *testing.T) {
 		opts := optionsOn(t, memlog.NewStore().Open())

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestMeterTellsThePace(t *testing.T) {
+func TestMeterReportsMessageRate(t *testing.T) {
 	const s = time.Second
 	start := time.Date(2026, 1, 1, 12, 0, 3, 0, time.UTC) // within a period
 	for name, c := range map[string]struct {

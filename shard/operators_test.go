@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestOnlyActsOfOperatorsAreKept: an edit or a reaction takes no operator, and none could do more there. So nothing says that
+// TestRejectedEditsAndReactionsAreNotAudited: an edit or a reaction takes no operator, and none could do more there. So nothing says that
 // one has deleted what somebody said, if that was only not to be edited.
-func TestOnlyActsOfOperatorsAreKept(t *testing.T) {
+func TestRejectedEditsAndReactionsAreNotAudited(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	var acts []string
@@ -54,8 +54,8 @@ func TestOnlyActsOfOperatorsAreKept(t *testing.T) {
 	}
 }
 
-// TestWhatOperatorsDidInWords: px audit shows this, and nothing else is kept of what a command did.
-func TestWhatOperatorsDidInWords(t *testing.T) {
+// TestDescribeActionForAuditLog: px audit shows this, and nothing else is kept of what a command did.
+func TestDescribeActionForAuditLog(t *testing.T) {
 	for fact, want := range map[comms.Fact]string{
 		{Key: "role.eve", Value: comms.RoleBanned}:         "banned eve in #go",
 		{Key: "until.eve", Value: "+172800000"}:            "limited the ban or silence of eve to 48 hours in #go",

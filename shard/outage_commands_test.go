@@ -44,9 +44,9 @@ func (l *leaderless) Head(ctx context.Context, partition int, room string) (room
 	return l.Log.Head(ctx, partition, room)
 }
 
-// TestCommandsDoNotQueueForALogThatIsAway: otherwise sessions whose connection has ended
+// TestCommandsDoNotQueueDuringStorageOutage: otherwise sessions whose connection has ended
 // would stay, and new ones would wait for them.
-func TestCommandsDoNotQueueForALogThatIsAway(t *testing.T) {
+func TestCommandsDoNotQueueDuringStorageOutage(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		room string

@@ -77,8 +77,8 @@ func TestOutageIsLoggedOnceForAllCommands(t *testing.T) {
 	}
 }
 
-// TestMessageThatIsNotEvenQueuedCounts among those that the store did not take.
-func TestMessageThatIsNotEvenQueuedCounts(t *testing.T) {
+// TestMessageRejectedBeforeQueueingIsCounted among those that the store did not take.
+func TestMessageRejectedBeforeQueueingIsCounted(t *testing.T) {
 	t.Parallel()
 	log := &headless{Log: memlog.NewStore().Open()}
 	server := run(t, optionsOn(t, log))

@@ -65,9 +65,9 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 	<-loaded
 }
 
-// TestEarlierAnswersDoNotWaitForALogThatHangs: one write has several commands, and the log
+// TestStuckCommandDoesNotDelayEarlierResponses: one write has several commands, and the log
 // does not answer for the last.
-func TestEarlierAnswersDoNotWaitForALogThatHangs(t *testing.T) {
+func TestStuckCommandDoesNotDelayEarlierResponses(t *testing.T) {
 	for _, hangs := range []comms.Command{
 		comms.JoinRoom{Room: "new"}, comms.Locate{Room: "new"}, comms.History{Room: "new", Limit: 1}, comms.SendMessage{Room: "new", ID: "a2", Content: "2"},
 	} {

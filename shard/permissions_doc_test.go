@@ -46,8 +46,8 @@ func seedNames(t *testing.T, store *memlog.Store) {
 	}
 }
 
-// TestThePageOnRights tries every cell of the table that says who may do what in a room.
-func TestThePageOnRights(t *testing.T) {
+// TestDocumentedPermissionsMatchBehaviour tries every cell of the table that says who may do what in a room.
+func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 	page, err := os.ReadFile("../cmd/PEOPLE.md")
 	if err != nil {
 		t.Fatal(err)

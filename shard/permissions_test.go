@@ -57,9 +57,9 @@ func makeOwners(t *testing.T, addr string, users ...string) {
 	}
 }
 
-// TestTableOfRights checks what each role may do. That it is the same after a shard was killed,
+// TestPermissionMatrix checks what each role may do. That it is the same after a shard was killed,
 // TestTableOfRightsAfterSIGKILL tests in cmd/px.
-func TestTableOfRights(t *testing.T) {
+func TestPermissionMatrix(t *testing.T) {
 	addrOf := func(s *Server) string { return s.opts.Listener.Addr().String() }
 	t.Run("connections that stood before the roles", func(t *testing.T) {
 		rightstest.Prepare(t, keys, serveOn(t, memlog.NewStore().Open())).Check()
@@ -101,9 +101,9 @@ func TestTableOfRights(t *testing.T) {
 	})
 }
 
-// TestNobodyElseActsAsAnOperator: shards let nobody in under a name that people may take for an operator's, and nobody
+// TestOperatorLookalikeNamesAreRejected: shards let nobody in under a name that people may take for an operator's, and nobody
 // owns a room under one.
-func TestNobodyElseActsAsAnOperator(t *testing.T) {
+func TestOperatorLookalikeNamesAreRejected(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	makeOwners(t, addr, "ada")
 	for _, name := range []string{"operator", "0perator"} {
@@ -118,9 +118,9 @@ func TestNobodyElseActsAsAnOperator(t *testing.T) {
 	}
 }
 
-// TestABanPutsOut: the banned one is out over each connection, and hears why when a client
+// TestBanRemovesUserFromRoom: the banned one is out over each connection, and hears why when a client
 // tries to come back. All others see the operator's name.
-func TestABanPutsOut(t *testing.T) {
+func TestBanRemovesUserFromRoom(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	operator, ada, eve, eve2 := operate(t, addr), login(t, addr, "ada"), login(t, addr, "eve"), login(t, addr, "eve")
 	for _, c := range []*talker{ada, eve, eve2} {
@@ -157,8 +157,8 @@ func TestABanPutsOut(t *testing.T) {
 	eve.join("go", nil)
 }
 
-// TestFactsNeedTheirVersion of what is stored: shards of the first release may use it too.
-func TestFactsNeedTheirVersion(t *testing.T) {
+// TestFactsRequireUpgradedStorage of what is stored: shards of the first release may use it too.
+func TestFactsRequireUpgradedStorage(t *testing.T) {
 	log := memlog.NewStore().Open()
 	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
 		t.Fatal(err)

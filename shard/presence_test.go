@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-func TestPresenceTellsAccountsFromGuests(t *testing.T) {
+func TestPresenceDistinguishesAccountsFromGuests(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	claimNames(t, addr, "ada")
 	guest := login(t, addr, "gus")

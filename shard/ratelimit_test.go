@@ -35,8 +35,8 @@ func (c *talker) hearAll(n int) {
 	}
 }
 
-// TestFastTalkHoldsUpNobodyElse: neither others nor the talker's own other rooms wait for what is held.
-func TestFastTalkHoldsUpNobodyElse(t *testing.T) {
+// TestThrottlingDoesNotDelayOtherUsersOrRooms: neither others nor the talker's own other rooms wait for what is held.
+func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, memlog.NewStore().Open(), talkAt(ratelimit.Limit{Burst: 100, Every: time.Hour}))
 	addr := server.opts.Listener.Addr().String()
@@ -60,8 +60,8 @@ func TestFastTalkHoldsUpNobodyElse(t *testing.T) {
 	}
 }
 
-// TestHeldTalkIsStoredBeforeAMove: nobody is there any more to say it again.
-func TestHeldTalkIsStoredBeforeAMove(t *testing.T) {
+// TestThrottledMessagesAreStoredBeforeMove: nobody is there any more to say it again.
+func TestThrottledMessagesAreStoredBeforeMove(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, memlog.NewStore().Open(), talkAt(ratelimit.Limit{Burst: 10, Every: time.Hour}))
 	addr := server.opts.Listener.Addr().String()
@@ -87,8 +87,8 @@ func TestHeldTalkIsStoredBeforeAMove(t *testing.T) {
 	}
 }
 
-// TestHeldTalkOfABlockedUserIsNotStored: else a spammer would go on for as long as it is held.
-func TestHeldTalkOfABlockedUserIsNotStored(t *testing.T) {
+// TestThrottledMessagesOfBlockedUserAreDropped: else a spammer would go on for as long as it is held.
+func TestThrottledMessagesOfBlockedUserAreDropped(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts, opts.Limits.MessageRate = accounts.New(), ratelimit.Limit{Burst: 10, Every: time.Hour}

@@ -46,9 +46,9 @@ func storedRoom(b *testing.B, messages int, reacted bool) roomlog.Log {
 	return log
 }
 
-// BenchmarkLateReader is what somebody waits for who comes to a room of 100,000 messages with as many reactions, and
+// BenchmarkHistoryWithReactions is what somebody waits for who comes to a room of 100,000 messages with as many reactions, and
 // to one without: for the newest page, for 1,000 messages further up, and for all of them.
-func BenchmarkLateReader(b *testing.B) {
+func BenchmarkHistoryWithReactions(b *testing.B) {
 	for name, reacted := range map[string]bool{"messages": false, "reactions": true} {
 		addr := serveOn(b, storedRoom(b, 100_000, reacted))
 		nc, _ := enterRoom(b, addr, "carol")

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestEveryReaderHasTheReactions: members of the room hear of each, and whoever reads the message later has them there.
-func TestEveryReaderHasTheReactions(t *testing.T) {
+// TestReactionsReachAllReaders: members of the room hear of each, and whoever reads the message later has them there.
+func TestReactionsReachAllReaders(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada, bob, carol := loginOwn(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
 	ada.join("go", nil)

@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestAnswersKeepWhatTheyAnswer, live, in history, after an edit and for a repeat. Data that the
+// TestRepliesKeepTheirReference, live, in history, after an edit and for a repeat. Data that the
 // first release can read have them as ordinary messages.
-func TestAnswersKeepWhatTheyAnswer(t *testing.T) {
+func TestRepliesKeepTheirReference(t *testing.T) {
 	for _, newer := range []bool{true, false} {
 		opts := optionsOn(t, memlog.NewStore().Open())
 		if opts.Accounts = firstNames(); newer {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestWhenTheClockRemovesMessages: what it shows may be wrong by years.
-func TestWhenTheClockRemovesMessages(t *testing.T) {
+// TestRetentionRequiresTrustworthyClock: what it shows may be wrong by years.
+func TestRetentionRequiresTrustworthyClock(t *testing.T) {
 	now, month := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC), 30*24*time.Hour
 	type look struct {
 		ran   time.Duration // since the process has begun

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-func TestRetentionPassesOverMisdatedRecords(t *testing.T) {
+func TestRetentionSkipsMisdatedRecords(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	times := map[rune]time.Time{'o': now.Add(-20 * aDay), 'r': now.Add(-time.Hour), '0': time.UnixMilli(5), 'f': now.AddDate(1, 0, 0)}

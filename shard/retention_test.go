@@ -58,7 +58,7 @@ func keepTenDays(t *testing.T, addr string) {
 	}
 }
 
-func TestRoomsKeepWhatIsSaidForATime(t *testing.T) {
+func TestRetentionRemovesExpiredMessages(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, logOfDays(t), runsFor(2*time.Hour))
 	addr := server.opts.Listener.Addr().String()
@@ -139,8 +139,8 @@ func TestRoomsKeepWhatIsSaidForATime(t *testing.T) {
 	})
 }
 
-// TestNothingIsRemovedByAClockThatMayBeWrong: the machine may just have started.
-func TestNothingIsRemovedByAClockThatMayBeWrong(t *testing.T) {
+// TestRetentionWaitsAfterStartup: the machine may just have started.
+func TestRetentionWaitsAfterStartup(t *testing.T) {
 	t.Parallel()
 	log := logOfDays(t)
 	server := serverOn(t, log)
@@ -163,8 +163,8 @@ func TestNothingIsRemovedByAClockThatMayBeWrong(t *testing.T) {
 	}
 }
 
-// TestRoomsThatSpeakByThemselvesProveNoClock: bans end by a wrong clock, too.
-func TestRoomsThatSpeakByThemselvesProveNoClock(t *testing.T) {
+// TestSystemMessagesDoNotValidateClock: bans end by a wrong clock, too.
+func TestSystemMessagesDoNotValidateClock(t *testing.T) {
 	t.Parallel()
 	for user, want := range map[string]bool{"ada": true, comms.NoticeUser: false} {
 		log, now := memlog.NewStore().Open(), time.Now()

@@ -42,9 +42,9 @@ func (l *unlistedRooms) Rooms(ctx context.Context, partition int, after string, 
 	return l.Log.Rooms(ctx, partition, after, limit)
 }
 
-// TestPartitionIsReportedWholeOrNotYet: a router would take rooms that are missing in a
+// TestRoomReportIsNeverPartial: a router would take rooms that are missing in a
 // report for deleted.
-func TestPartitionIsReportedWholeOrNotYet(t *testing.T) {
+func TestRoomReportIsNeverPartial(t *testing.T) {
 	t.Parallel()
 	const made = "made-since"
 	partition := membership.Partition(made)

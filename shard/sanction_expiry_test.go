@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestABanEndsWhileNobodyIsInTheRoom: then the room is not open, and nothing takes the ban away. Whoever comes back after it
+// TestBanExpiresWhileRoomIsUnloaded: then the room is not open, and nothing takes the ban away. Whoever comes back after it
 // is let in at once.
-func TestABanEndsWhileNobodyIsInTheRoom(t *testing.T) {
+func TestBanExpiresWhileRoomIsUnloaded(t *testing.T) {
 	t.Parallel()
 	log, ctx, partition := memlog.NewStore().Open(), t.Context(), membership.Partition("go")
 	if _, err := log.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Name: "s0", Boot: "0"}); err != nil {

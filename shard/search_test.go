@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-func TestSearchFindsWhatWasSaid(t *testing.T) {
+func TestSearchFindsMessagesAndTopics(t *testing.T) {
 	addr := serveChanged(t, patient)
 	ada := login(t, addr, "ada")
 	there := ada.join("go", nil)
@@ -38,8 +38,8 @@ func TestSearchFindsWhatWasSaid(t *testing.T) {
 	}
 }
 
-// TestSearchLeavesChangesOut: nobody has said "deleted #1" or "(deleted)".
-func TestSearchLeavesChangesOut(t *testing.T) {
+// TestSearchSkipsEditAndDeletionRecords: nobody has said "deleted #1" or "(deleted)".
+func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
 	addr, _ := serve(t)
 	ada := loginOwn(t, addr, "ada")
 	ada.join("go", nil)
@@ -81,9 +81,9 @@ func (l longSearch) Search(ctx context.Context, partition int, room string, q ro
 	}
 }
 
-// TestSearchesTakeTurns: a client talks on while it searches, others wait for their turn, and the
+// TestSearchesRunOneAtATime: a client talks on while it searches, others wait for their turn, and the
 // search of one who hangs up ends.
-func TestSearchesTakeTurns(t *testing.T) {
+func TestSearchesRunOneAtATime(t *testing.T) {
 	t.Parallel()
 	log := longSearch{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
 	server := serverOn(t, log)
@@ -113,8 +113,8 @@ func TestSearchesTakeTurns(t *testing.T) {
 	}
 }
 
-// TestAPersonSearchesOnceAtATime, over however many connections: others wait for their turn.
-func TestAPersonSearchesOnceAtATime(t *testing.T) {
+// TestOneSearchPerUserAcrossConnections, over however many connections: others wait for their turn.
+func TestOneSearchPerUserAcrossConnections(t *testing.T) {
 	t.Parallel()
 	log := longSearch{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
 	addr := serveOn(t, log, patient, func(s *Server) { s.timing.searchQueueTimeout = time.Hour })

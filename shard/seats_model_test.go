@@ -23,7 +23,7 @@ import (
 //  4. When the room gets another owner, all seats end. Routers have px's clients join again,
 //     and they repeat what is not acknowledged. Routers take no new seats for them.
 //
-// TestSeats tries all orders in which one client, two routers and the owners can act.
+// TestSeatModelStoresMessagesOnceInOrder tries all orders in which one client, two routers and the owners can act.
 
 // design is the rule, or the rule without one of its sentences.
 type design struct {
@@ -336,7 +336,7 @@ func (d design) search(b bounds) (states int, wrongs map[string]string) {
 	return len(all), wrongs
 }
 
-func TestSeats(t *testing.T) {
+func TestSeatModelStoresMessagesOnceInOrder(t *testing.T) {
 	t.Parallel()
 	for name, b := range map[string]bounds{
 		"one change of owner, two connections given up":            {messages: 2, giveUps: 2, moves: 1, floods: 1},
@@ -354,9 +354,9 @@ func TestSeats(t *testing.T) {
 	}
 }
 
-// TestSeatsNeedEachRule leaves out one sentence of the rule at a time. A message is then
+// TestSeatModelNeedsEveryRule leaves out one sentence of the rule at a time. A message is then
 // stored twice.
-func TestSeatsNeedEachRule(t *testing.T) {
+func TestSeatModelNeedsEveryRule(t *testing.T) {
 	for name, d := range map[string]design{
 		"the owner takes messages whose seat has ended": {endedSeatsSpeak: true},
 		"routers answer joins before the owner does":    {answersEarly: true},

@@ -29,8 +29,8 @@ func (l *gatedReads) Read(ctx context.Context, partition int, room string, from 
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-// TestManyRepeatsReadTheLogOnce: others talk on meanwhile, and the client has to catch up.
-func TestManyRepeatsReadTheLogOnce(t *testing.T) {
+// TestResendsShareOneLogScan: others talk on meanwhile, and the client has to catch up.
+func TestResendsShareOneLogScan(t *testing.T) {
 	log := &countingLog{Log: memlog.NewStore().Open()}
 	addr := serveOn(t, log)
 	before, ada := login(t, addr, "ada"), login(t, addr, "ada")
@@ -53,10 +53,10 @@ func TestManyRepeatsReadTheLogOnce(t *testing.T) {
 	}
 }
 
-// TestRepeatBeforeTheCutIsRead: ada has seen 1 to 6 when she sends a message. The log has
+// TestResendBeforeHistoryCutIsDeduplicated: ada has seen 1 to 6 when she sends a message. The log has
 // lost 4 to 6 and gives the message number 4, and her connection breaks before the answer.
 // The SDK sends the message again as soon as it has joined, before it reads the cut.
-func TestRepeatBeforeTheCutIsRead(t *testing.T) {
+func TestResendBeforeHistoryCutIsDeduplicated(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open())
 	addr := server.opts.Listener.Addr().String()
 	bob := login(t, addr, "bob")

@@ -57,9 +57,9 @@ func skipWhereNothingParks(t *testing.T) {
 	}
 }
 
-// TestSilentSessionHasNoReader: it still gets events, and is read as soon as a command
+// TestIdleSessionHasNoReaderGoroutine: it still gets events, and is read as soon as a command
 // comes or the connection ends.
-func TestSilentSessionHasNoReader(t *testing.T) {
+func TestIdleSessionHasNoReaderGoroutine(t *testing.T) {
 	skipWhereNothingParks(t)
 	addr := serveChanged(t, parkSoon, noGrace)
 	const n = 20
@@ -140,9 +140,9 @@ func (c *talker) answerPings(count int) (alive bool) {
 	}
 }
 
-// TestSilentSessionUnderTLS: TLS may have read more than one command at once. Those must be
+// TestIdleTLSSessionHandlesBufferedCommands: TLS may have read more than one command at once. Those must be
 // handled before the session is parked.
-func TestSilentSessionUnderTLS(t *testing.T) {
+func TestIdleTLSSessionHandlesBufferedCommands(t *testing.T) {
 	skipWhereNothingParks(t)
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestRecordThatCannotBeRead: a session that has to catch up over it is put out of that
+// TestUnreadableRecordRemovesSessionFromOneRoom: a session that has to catch up over it is put out of that
 // room, with a reason, and stays in its others.
-func TestRecordThatCannotBeRead(t *testing.T) {
+func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	t.Parallel()
 	dir, ctx, partition := t.TempDir(), t.Context(), membership.Partition("go")
 	store, err := sqlitelog.Open(dir, sqlitelog.Options{})

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestAHookSpeaksUnseen: people read what it says under its name, and nothing tells them that it comes or goes.
-func TestAHookSpeaksUnseen(t *testing.T) {
+// TestWebhookPostsWithoutPresence: people read what it says under its name, and nothing tells them that it comes or goes.
+func TestWebhookPostsWithoutPresence(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts = accounts.New()

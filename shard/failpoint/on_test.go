@@ -20,7 +20,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestDueOnceAtItsPassageEachTimeTheFileIsThere(t *testing.T) {
+func TestPointFiresOnNthHitEachTimeItIsArmed(t *testing.T) {
 	file := t.TempDir() + "/armed"
 	p := &point{fireAt: 2, hitsLeft: 2, armedBy: file}
 	if p.due() || p.hitsLeft != 2 {
@@ -36,7 +36,7 @@ func TestDueOnceAtItsPassageEachTimeTheFileIsThere(t *testing.T) {
 	}
 }
 
-func TestDelayIsInItsRangeEachTimeWhileTheFileIsThere(t *testing.T) {
+func TestDelayAndFailApplyWhileArmed(t *testing.T) {
 	file := t.TempDir() + "/armed"
 	t.Setenv("PX_FAILPOINTS", "slow=delay:20ms-40ms@"+file+";slow=fail@"+file)
 	took := func() time.Duration {

@@ -23,9 +23,9 @@ func (l *counted) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return l.Log.Entries(ctx)
 }
 
-// TestGoneDoesNotReadTheRollForALivingBoot: a router asks several times a second whether a
+// TestGoneSkipsRegistryForLiveNode: a router asks several times a second whether a
 // shard is gone that it has sent a client to and that the table does not name any more.
-func TestGoneDoesNotReadTheRollForALivingBoot(t *testing.T) {
+func TestGoneSkipsRegistryForLiveNode(t *testing.T) {
 	log := &counted{Log: memlog.NewStore().Open()}
 	c := NewMonitor(log, roomlog.Process{Name: "r1", Boot: "1"}, Options{Alive: func(boot string) bool { return boot == "2" }})
 	if c.Gone("2") || log.reads != 0 {
@@ -36,8 +36,8 @@ func TestGoneDoesNotReadTheRollForALivingBoot(t *testing.T) {
 	}
 }
 
-// TestShardThatHasLeftIsNotMissed, although its process ends before the roll is read again.
-func TestShardThatHasLeftIsNotMissed(t *testing.T) {
+// TestDeregisteredShardIsNotReportedSilent, although its process ends before the roll is read again.
+func TestDeregisteredShardIsNotReportedSilent(t *testing.T) {
 	ended := roomlog.ThisProcess()
 	ended.PID = 1<<22 + 1 // above the highest that Linux gives
 	if known, gone := roomlog.ProcessGone(ended); !known || !gone {
@@ -67,9 +67,9 @@ func TestShardThatHasLeftIsNotMissed(t *testing.T) {
 	})
 }
 
-// TestFrozenWhileReadingTheRoll: what was read before a shard stood still says
+// TestStaleRegistryReadDoesNotMarkNodeGone: what was read before a shard stood still says
 // nothing of the time after it.
-func TestFrozenWhileReadingTheRoll(t *testing.T) {
+func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		time.Sleep(HeartbeatInterval / 4) // not in step
@@ -97,10 +97,10 @@ func TestFrozenWhileReadingTheRoll(t *testing.T) {
 	})
 }
 
-// TestNoHeartbeatFollowsTheStrike: a member that has left in order has not lost
+// TestNoHeartbeatAfterDeregister: a member that has left in order has not lost
 // its name, though its entry is not on the roll any more; and a heartbeat that
 // was under way must not put the entry back.
-func TestNoHeartbeatFollowsTheStrike(t *testing.T) {
+func TestNoHeartbeatAfterDeregister(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		goOn := make(chan struct{})

@@ -14,9 +14,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestEnrollStrikesKilledProcessesOffTheRoll, whatever their names. Routers have random
+// TestRegisterRemovesKilledProcesses, whatever their names. Routers have random
 // names, so no later process would replace their entries, and each heartbeat reads all.
-func TestEnrollStrikesKilledProcessesOffTheRoll(t *testing.T) {
+func TestRegisterRemovesKilledProcesses(t *testing.T) {
 	killed := roomlog.ThisProcess()
 	if killed.PID == 0 {
 		t.Skip("no process here can be told from another")
@@ -57,9 +57,9 @@ func TestEnrollStrikesKilledProcessesOffTheRoll(t *testing.T) {
 	}
 }
 
-// TestNameOfTheDeadIsFreeAfterAStandstill: a process that stood still while it read the
+// TestRegisterReusesDeadNodeNameAfterFreeze: a process that stood still while it read the
 // roll has seen the entry of its dead namesake once, which does not show that it is silent.
-func TestNameOfTheDeadIsFreeAfterAStandstill(t *testing.T) {
+func TestRegisterReusesDeadNodeNameAfterFreeze(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		dead := w.start("a")
 		dead.stop()
@@ -78,8 +78,8 @@ func TestNameOfTheDeadIsFreeAfterAStandstill(t *testing.T) {
 	})
 }
 
-// TestEnrollWaitsForTheLog: its servers may have been started at the same moment.
-func TestEnrollWaitsForTheLog(t *testing.T) {
+// TestRegisterWaitsForStorage: its servers may have been started at the same moment.
+func TestRegisterWaitsForStorage(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.boot("a")
 		a.log.CutOff(true)

@@ -13,9 +13,9 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestWhoUsesTheSameLog: an entry tells it that is new, or is renewed. That of a copied roll stands
+// TestUsesDetectsSharedStorage: an entry tells it that is new, or is renewed. That of a copied roll stands
 // still.
-func TestWhoUsesTheSameLog(t *testing.T) {
+func TestUsesDetectsSharedStorage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := memlog.NewStore().Open()
 		register := func(boot string) {
@@ -64,8 +64,8 @@ func (l *slowRoll) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return l.Log.Entries(ctx)
 }
 
-// TestOneReadingAnswersForAllMembers: a new member of a large cluster asks about all others at once.
-func TestOneReadingAnswersForAllMembers(t *testing.T) {
+// TestConcurrentUsesShareOneRegistryRead: a new member of a large cluster asks about all others at once.
+func TestConcurrentUsesShareOneRegistryRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &slowRoll{Log: memlog.NewStore().Open()}
 		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, Options{Alive: func(string) bool { return true }})

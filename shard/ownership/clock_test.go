@@ -66,10 +66,10 @@ func TestClockSetBack(t *testing.T) {
 	})
 }
 
-// TestShardThatStoodStillIsNotCutOff: no heartbeat succeeded meanwhile, since none was
+// TestFrozenShardDoesNotReportStorageOutage: no heartbeat succeeded meanwhile, since none was
 // tried. A shard that took that for an outage would be left out of the others' tables,
 // and would end without giving its partitions up.
-func TestShardThatStoodStillIsNotCutOff(t *testing.T) {
+func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 	for name, drains := range map[string]bool{"it goes on": false, "it drains": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
@@ -94,9 +94,9 @@ func TestShardThatStoodStillIsNotCutOff(t *testing.T) {
 	}
 }
 
-// TestMachineIsSuspended: its monotonic clock stands still meanwhile, and others may depose
+// TestOwnerRechecksAfterSuspend: its monotonic clock stands still meanwhile, and others may depose
 // the shard. A heartbeat alone must not make it answer again.
-func TestMachineIsSuspended(t *testing.T) {
+func TestOwnerRechecksAfterSuspend(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		p := a.partitionOf(a)

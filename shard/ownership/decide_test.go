@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-func TestDecideNeverTakesFromTheLiving(t *testing.T) {
+func TestDecideNeverTakesFromLiveOwner(t *testing.T) {
 	me := membership.Member{Name: "me", Boot: "b-me", Client: "me:1", State: membership.StateActive}
 	draining := me
 	draining.State = membership.StateDraining

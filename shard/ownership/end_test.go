@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestNothingIsStartedAfterTheEnd: a session's append may still be fenced, or an offer
+// TestStoppedManagerStartsNoGoroutines: a session's append may still be fenced, or an offer
 // come, when the keeper has ended. A goroutine started then would use a closed log.
-func TestNothingIsStartedAfterTheEnd(t *testing.T) {
+func TestStoppedManagerStartsNoGoroutines(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		p := a.partitionOf(a)

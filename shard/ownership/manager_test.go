@@ -30,7 +30,7 @@ func TestFirstUseAcquiresAndOthersRedirect(t *testing.T) {
 	})
 }
 
-func TestYieldOfAnUnusedPartitionIsAtOnce(t *testing.T) {
+func TestUnusedPartitionIsYieldedImmediately(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		p := 0
@@ -98,8 +98,8 @@ func TestMoveIsAnnouncedAndCarriesPresence(t *testing.T) {
 	})
 }
 
-// TestKilledBeforeAnybodySawIt: the record names a boot that gossip never knew.
-func TestKilledBeforeAnybodySawIt(t *testing.T) {
+// TestFailoverFromOwnerUnknownToGossip: the record names a boot that gossip never knew.
+func TestFailoverFromOwnerUnknownToGossip(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		ghost := w.start("ghost")
 		p := ghost.partitionOf(ghost)
@@ -115,7 +115,7 @@ func TestKilledBeforeAnybodySawIt(t *testing.T) {
 	})
 }
 
-func TestLostAnswerToAnAcquire(t *testing.T) {
+func TestRecoveryFromLostAcquireResponse(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -204,10 +204,10 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 	})
 }
 
-// TestReleasedToAShardThatCameBackElsewhere: the whole cluster ended after a partition was
+// TestRedirectUsesNewAddressOfRestartedShard: the whole cluster ended after a partition was
 // given to b, and b started again under another address. Clients that come to a must be
 // sent to b's new address.
-func TestReleasedToAShardThatCameBackElsewhere(t *testing.T) {
+func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -226,10 +226,10 @@ func TestReleasedToAShardThatCameBackElsewhere(t *testing.T) {
 	})
 }
 
-// TestNoShardTakesFromALivingOne separates two shards that reach one log, each with a
+// TestNetworkSplitDoesNotDeposeLiveOwner separates two shards that reach one log, each with a
 // table of its own. Clients of both sides use the partition all the time, and its owner
 // must not change.
-func TestNoShardTakesFromALivingOne(t *testing.T) {
+func TestNetworkSplitDoesNotDeposeLiveOwner(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -252,9 +252,9 @@ func TestNoShardTakesFromALivingOne(t *testing.T) {
 	})
 }
 
-// TestWantsReachAHolderWithoutConnections: as above, but no client reaches the holder
+// TestIsolatedOwnerReleasesRequestedPartition: as above, but no client reaches the holder
 // either. Then it gives the partition up.
-func TestWantsReachAHolderWithoutConnections(t *testing.T) {
+func TestIsolatedOwnerReleasesRequestedPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -285,7 +285,7 @@ func TestWantsReachAHolderWithoutConnections(t *testing.T) {
 	})
 }
 
-func TestDrainGivesEverythingToShardsThatTakeIt(t *testing.T) {
+func TestDrainHandsOverAllPartitions(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		a.set(func() { a.sessions, a.heard = 1, 1 })
@@ -341,9 +341,9 @@ func TestDrainEndsByItsDeadline(t *testing.T) {
 	})
 }
 
-// TestDrainTellsWhatItCouldNotGiveUp: the log does not answer, or not to a
+// TestDrainReportsUnreleasedPartitions: the log does not answer, or not to a
 // release. It ends in time all the same, and others take over once it is gone.
-func TestDrainTellsWhatItCouldNotGiveUp(t *testing.T) {
+func TestDrainReportsUnreleasedPartitions(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		for p := range 3 {
@@ -367,8 +367,8 @@ func TestDrainTellsWhatItCouldNotGiveUp(t *testing.T) {
 	})
 }
 
-// TestShardThatEnrollsIsNotCut: it may wait for its name, and reaches the log.
-func TestShardThatEnrollsIsNotCut(t *testing.T) {
+// TestRegisteringShardDoesNotReportStorageOutage: it may wait for its name, and reaches the log.
+func TestRegisteringShardDoesNotReportStorageOutage(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.boot("a")
 		ctx, cancel := context.WithCancel(t.Context())

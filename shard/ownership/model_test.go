@@ -10,9 +10,9 @@ import (
 // everything is what can happen to three shards and their log.
 const everything = freeze | kill | gossipCut | blackHole | cutLog | stallBeats | drain | join | loseAnswer | freezeInside | appends | duplicate | restart
 
-// TestModelHolds searches all states of the protocol within bounds. PX_MODEL=big
+// TestModelSatisfiesInvariants searches all states of the protocol within bounds. PX_MODEL=big
 // goes further: 14 million states, a minute and a half, some gigabytes.
-func TestModelHolds(t *testing.T) {
+func TestModelSatisfiesInvariants(t *testing.T) {
 	t.Parallel()
 	type bound struct {
 		name  string
@@ -61,10 +61,10 @@ func TestModelHolds(t *testing.T) {
 	}
 }
 
-// TestModelCatchesFallenDesigns puts back, one at a time, designs that were rejected,
+// TestModelCatchesRejectedDesigns puts back, one at a time, designs that were rejected,
 // defects that the program once had, and defects of the log. The model must break on
 // each, and on the same property as before.
-func TestModelCatchesFallenDesigns(t *testing.T) {
+func TestModelCatchesRejectedDesigns(t *testing.T) {
 	t.Parallel()
 	table := "\n| Fallen design | what it breaks | states searched | steps | s |\n|---|---|---|---|---|\n"
 	for _, c := range []struct {

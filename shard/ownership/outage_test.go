@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// TestOutageIsToldOnce: while the log is away every caller asks it again and again. It is
+// TestStorageOutageIsLoggedOnce: while the log is away every caller asks it again and again. It is
 // logged when that begins and when it is over.
-func TestOutageIsToldOnce(t *testing.T) {
+func TestStorageOutageIsLoggedOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		const held, unused = 3, 4

@@ -20,9 +20,9 @@ func (l *countedLog) Owner(ctx context.Context, partition int) (roomlog.Owner, e
 	return l.Log.Owner(ctx, partition)
 }
 
-// TestPartitionsWithoutPeopleRest: their owner records are not read while the shard's heartbeats show others
+// TestUnusedPartitionsAreNotRechecked: their owner records are not read while the shard's heartbeats show others
 // that it lives.
-func TestPartitionsWithoutPeopleRest(t *testing.T) {
+func TestUnusedPartitionsAreNotRechecked(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.boot("a")
 		log := &countedLog{Log: a.log}

@@ -12,10 +12,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestReacquiredSlowlyIsReacquired: an owner that acquires again after an append of unknown
+// TestSlowReacquireReturnsNewEpoch: an owner that acquires again after an append of unknown
 // outcome must learn its new epoch, however long the log took to answer. Otherwise it
 // appends under the old one, and is fenced for ever.
-func TestReacquiredSlowlyIsReacquired(t *testing.T) {
+func TestSlowReacquireReturnsNewEpoch(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		p := a.partitionOf(a)
@@ -31,9 +31,9 @@ func TestReacquiredSlowlyIsReacquired(t *testing.T) {
 	})
 }
 
-// TestReleasedSlowlyIsReleased: the record names the next owner before the answer to the
+// TestSlowReleaseIsNotReportedAsLoss: the record names the next owner before the answer to the
 // release has come. A shard that reads it then must not take itself for deposed.
-func TestReleasedSlowlyIsReleased(t *testing.T) {
+func TestSlowReleaseIsNotReportedAsLoss(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -57,9 +57,9 @@ func (l *frozenInRelease) Release(ctx context.Context, partition int, epoch uint
 	return l.Log.Release(ctx, partition, epoch, r)
 }
 
-// TestServingSideOfAnotherEpochIsEnded: a serving side that is fenced although
+// TestFencedStaleEpochIsReportedLost: a serving side that is fenced although
 // its shard holds the partition has missed an epoch.
-func TestServingSideOfAnotherEpochIsEnded(t *testing.T) {
+func TestFencedStaleEpochIsReportedLost(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a := w.start("a")
 		p := a.partitionOf(a)

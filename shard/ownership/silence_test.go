@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestHeartbeatAloneDoesNotMakeADeposedOwnerAnswer: a shard that was silent long enough to
+// TestDeposedOwnerDoesNotServeAfterHeartbeat: a shard that was silent long enough to
 // be deposed beats again before it reads its records again. In between it must not answer.
-func TestHeartbeatAloneDoesNotMakeADeposedOwnerAnswer(t *testing.T) {
+func TestDeposedOwnerDoesNotServeAfterHeartbeat(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -65,9 +65,9 @@ func TestCutOffShardMovesNothing(t *testing.T) {
 	})
 }
 
-// TestOwnerWhoseHeartbeatsFailReadsBeforeEachAnswer: its record may be another's
+// TestOwnerWithoutHeartbeatsRechecksEveryRequest: its record may be another's
 // a moment after it was read.
-func TestOwnerWhoseHeartbeatsFailReadsBeforeEachAnswer(t *testing.T) {
+func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -91,9 +91,9 @@ func TestOwnerWhoseHeartbeatsFailReadsBeforeEachAnswer(t *testing.T) {
 	})
 }
 
-// TestFrozenInsideAcquire: the answer to an acquire reaches its shard after it
+// TestOwnerDeposedDuringAcquireDoesNotServe: the answer to an acquire reaches its shard after it
 // was deposed again.
-func TestFrozenInsideAcquire(t *testing.T) {
+func TestOwnerDeposedDuringAcquireDoesNotServe(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -113,10 +113,10 @@ func TestFrozenInsideAcquire(t *testing.T) {
 	})
 }
 
-// TestWantsOfTheDeadDoNotCount: the roll keeps the entry of a shard that died
+// TestPartitionRequestsOfDeadShardsAreIgnored: the roll keeps the entry of a shard that died
 // wanting a partition; its holder, quiet just now, must not give it to a dead
 // shard, again and again.
-func TestWantsOfTheDeadDoNotCount(t *testing.T) {
+func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -185,11 +185,11 @@ func (l *frozenInAcquire) Acquire(ctx context.Context, partition int, from, to r
 	return own, err
 }
 
-// TestWhatIsTakenBackStays: two shards that cannot reach each other, each with
+// TestReacquiredPartitionDoesNotFlap: two shards that cannot reach each other, each with
 // clients of its own now and then. One gives a quiet partition up because the
 // other wants it, and takes it back when its next client is there first: it must
 // not give it up for each further want.
-func TestWhatIsTakenBackStays(t *testing.T) {
+func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -225,10 +225,10 @@ func TestWhatIsTakenBackStays(t *testing.T) {
 	})
 }
 
-// TestWantsReachAnOwnerThatDoesNotServe: the answer to an acquire was lost, and no client
+// TestNonServingOwnerReleasesRequestedPartition: the answer to an acquire was lost, and no client
 // reaches the shard that the record names, so it never acquires again. Other shards
 // cannot ask it either.
-func TestWantsReachAnOwnerThatDoesNotServe(t *testing.T) {
+func TestNonServingOwnerReleasesRequestedPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
@@ -247,9 +247,9 @@ func TestWantsReachAnOwnerThatDoesNotServe(t *testing.T) {
 	})
 }
 
-// TestWhatCameFromOneOutOfReachStays: a partition that was taken by a want stays, even if
+// TestPartitionFromUnreachableShardDoesNotFlap: a partition that was taken by a want stays, even if
 // the client for which it was wanted comes again late.
-func TestWhatCameFromOneOutOfReachStays(t *testing.T) {
+func TestPartitionFromUnreachableShardDoesNotFlap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)

@@ -140,7 +140,7 @@ func FuzzTokenFile(f *testing.F) {
 	})
 }
 
-func TestRetriedCallsWaitAndCanBeSeen(t *testing.T) {
+func TestRetriedNotificationsWaitAndAreCancelledByActivity(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	call, retryAt := comms.Call{Time: now.UnixMilli()}, now.Add(time.Hour)
 	var calls Queue

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestWhereOperatorsLetPeoplePost: no other host, no other port than the usual one, unless it is named.
-func TestWhereOperatorsLetPeoplePost(t *testing.T) {
+// TestHostAllowlist: no other host, no other port than the usual one, unless it is named.
+func TestHostAllowlist(t *testing.T) {
 	hosts, bad := ParseHosts([]string{"ntfy.sh", "Ntfy.lan:2586", "10.0.0.0/8", "192.0.2.7:443", "[fd00::7]:80"})
 	if bad != "" {
 		t.Fatal(bad)
@@ -35,8 +35,8 @@ func TestWhereOperatorsLetPeoplePost(t *testing.T) {
 	}
 }
 
-// TestAddressesToWhichNamesMayLead: public ones, and those that operators name.
-func TestAddressesToWhichNamesMayLead(t *testing.T) {
+// TestHostsMustResolveToPublicOrAllowedAddresses: public ones, and those that operators name.
+func TestHostsMustResolveToPublicOrAllowedAddresses(t *testing.T) {
 	hosts, _ := ParseHosts([]string{"ntfy.sh", "10.1.0.0/16", "192.168.1.5", "[::1]:2586"})
 	for _, c := range []struct {
 		addresses string
@@ -55,8 +55,8 @@ func TestAddressesToWhichNamesMayLead(t *testing.T) {
 	}
 }
 
-// TestPosts: once, as text, to the address that was checked when it was dialled, and no further.
-func TestPosts(t *testing.T) {
+// TestPostSendsOneRequestToAllowedHost: once, as text, to the address that was checked when it was dialled, and no further.
+func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 	var got []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)

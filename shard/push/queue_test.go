@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatAPhoneHears: what comes and what the person does, each with the second in which it happens. "late" is a message
+// TestQueueBatchesAndCancelsNotifications: what comes and what the person does, each with the second in which it happens. "late" is a message
 // that was stored two seconds before, and "due" asks for what the phone hears, after a pause of a minute.
-func TestWhatAPhoneHears(t *testing.T) {
+func TestQueueBatchesAndCancelsNotifications(t *testing.T) {
 	start := time.UnixMilli(1_800_000_000_000)
 	for name, c := range map[string]struct {
 		steps string
@@ -54,8 +54,8 @@ func TestWhatAPhoneHears(t *testing.T) {
 	}
 }
 
-// TestWhatPeopleWantToHear: what is for them alone, and mentions where they take part.
-func TestWhatPeopleWantToHear(t *testing.T) {
+// TestWantsDirectMessagesAndMentionsInJoinedRooms: what is for them alone, and mentions where they take part.
+func TestWantsDirectMessagesAndMentionsInJoinedRooms(t *testing.T) {
 	facts := map[string]string{comms.FactRead: "go:7 tea:9", comms.FactRead + ".2": "zoo:1", comms.FactIgnored + "eve": "yes"}
 	for _, c := range []struct {
 		call comms.Call
@@ -77,8 +77,8 @@ func TestWhatPeopleWantToHear(t *testing.T) {
 	}
 }
 
-// TestNotices have the texts, and the names of private rooms, only for who wants them, and no text looks like another line.
-func TestNotices(t *testing.T) {
+// TestNotificationText have the texts, and the names of private rooms, only for who wants them, and no text looks like another line.
+func TestNotificationText(t *testing.T) {
 	call := func(room, by, text string) comms.Call {
 		return comms.Call{User: "ada", Room: room, By: by, Text: Preview(text)}
 	}

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestQuietRoomForgetsMostMessages: though it has members.
-func TestQuietRoomForgetsMostMessages(t *testing.T) {
+// TestIdleRoomShrinksDedupWindow: though it has members.
+func TestIdleRoomShrinksDedupWindow(t *testing.T) {
 	r, effects, ada := Open("go", InitialState{}, Limits{}), Effects{}, &Person{User: "ada"}
 	r.Enter(&effects, ada)
 	r.Trim(epoch)
@@ -25,9 +25,9 @@ func TestQuietRoomForgetsMostMessages(t *testing.T) {
 	}
 }
 
-// TestLongTextsAreNotKept: a hash tells whether an old message has come again, and the answer has the text all the
+// TestDedupHashesLongTexts: a hash tells whether an old message has come again, and the answer has the text all the
 // same.
-func TestLongTextsAreNotKept(t *testing.T) {
+func TestDedupHashesLongTexts(t *testing.T) {
 	s := newScene(t, Limits{})
 	long := "a" + strings.Repeat("1", 2*maxKeptText)
 	s.play(long + " store")

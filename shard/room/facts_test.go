@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestForHowLongRoomsKeepWhatIsSaid where the cluster has a time for all: owners decide first, and private rooms keep all.
-func TestForHowLongRoomsKeepWhatIsSaid(t *testing.T) {
+// TestRoomRetentionOverridesClusterDefault where the cluster has a time for all: owners decide first, and private rooms keep all.
+func TestRoomRetentionOverridesClusterDefault(t *testing.T) {
 	set := map[string]string{comms.FactKeeps: "7200000"}
 	for name, c := range map[string]struct {
 		room  string

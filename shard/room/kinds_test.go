@@ -14,8 +14,8 @@ type owned []string
 
 func (o owned) Claimed(name string) bool { return slices.Contains(o, name) }
 
-// TestRecordsTellThatTheirAuthorsNamesAreTaken: a guest has written them, and somebody else has claimed the name since.
-func TestRecordsTellThatTheirAuthorsNamesAreTaken(t *testing.T) {
+// TestGuestRecordsAreMarkedOnceNameIsRegistered: a guest has written them, and somebody else has claimed the name since.
+func TestGuestRecordsAreMarkedOnceNameIsRegistered(t *testing.T) {
 	for _, kind := range []roomlog.Kind{roomlog.KindMessage, roomlog.KindTopic, roomlog.KindChanged} {
 		for author, want := range map[roomlog.Record]bool{{User: "ada"}: true, {User: "ada", Own: true}: false, {User: "bob"}: false} {
 			rec := author
@@ -31,9 +31,9 @@ func TestRecordsTellThatTheirAuthorsNamesAreTaken(t *testing.T) {
 	}
 }
 
-// TestRecordsOfNewerKinds: a newer shard has written kinds that this version does not know. Everybody gets them as
+// TestUnknownRecordKindsAreSentAsMessages: a newer shard has written kinds that this version does not know. Everybody gets them as
 // messages in words, with the further fields.
-func TestRecordsOfNewerKinds(t *testing.T) {
+func TestUnknownRecordKindsAreSentAsMessages(t *testing.T) {
 	const fields = comms.Fields(`"kind":"poll","ends":5`)
 	for content, want := range map[string]comms.UserMessage{
 		comms.JoinContent("asks: lunch?", fields): {Room: "go", User: "ada", ID: "p", Content: "asks: lunch?", Fields: fields, Seq: 1},

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestARoomHasAThousandFacts at most. Each can be changed and taken away then, and the room can be closed to
+// TestFactsPerRoomAreLimited at most. Each can be changed and taken away then, and the room can be closed to
 // guests, or for ever.
-func TestARoomHasAThousandFacts(t *testing.T) {
+func TestFactsPerRoomAreLimited(t *testing.T) {
 	f, operator := Facts{Set: map[string]string{}}, &Person{Operator: true}
 	for i := range maxFacts {
 		f.Set[fmt.Sprint("role.u", i)] = comms.RoleBanned
@@ -34,9 +34,9 @@ func TestARoomHasAThousandFacts(t *testing.T) {
 	}
 }
 
-// TestNobodyOwnsARoomAsAGuest: anybody can use a name that nobody has claimed. Earlier versions made such names
+// TestGuestCannotOwnRoom: anybody can use a name that nobody has claimed. Earlier versions made such names
 // owners, and they are still in rooms.
-func TestNobodyOwnsARoomAsAGuest(t *testing.T) {
+func TestGuestCannotOwnRoom(t *testing.T) {
 	f := Facts{Room: "go", Set: map[string]string{"role.ada": comms.RoleOwner, "role.bob": comms.RoleOwner, "role.meg": comms.RoleMember, comms.FactGuests: "no"}}
 	operator, guest, ada, meg := &Person{User: "operator", Operator: true}, &Person{User: "ada"}, &Person{User: "ada", Key: "A"}, &Person{User: "meg"}
 	for _, act := range []struct {
@@ -85,8 +85,8 @@ func TestNobodyBansThemselves(t *testing.T) {
 	}
 }
 
-// TestFollowedInvitationsTakeNoSpace from others, or from the people that somebody ignores.
-func TestFollowedInvitationsTakeNoSpace(t *testing.T) {
+// TestAcceptedInvitationsDoNotCountTowardsLimits from others, or from the people that somebody ignores.
+func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 	f := Facts{Set: map[string]string{}}
 	name := func(i int) string { return fmt.Sprintf("r~%08d", i) }
 	for i := range maxFacts {
@@ -100,9 +100,9 @@ func TestFollowedInvitationsTakeNoSpace(t *testing.T) {
 	}
 }
 
-// TestStrangersKeepNobodyOut: however many people invite somebody who is away, as often as they like, all who have
+// TestInvitationSpamDoesNotDisplaceOlderAccounts: however many people invite somebody who is away, as often as they like, all who have
 // been in the cluster for longer get through, and stay.
-func TestStrangersKeepNobodyOut(t *testing.T) {
+func TestInvitationSpamDoesNotDisplaceOlderAccounts(t *testing.T) {
 	for strangers, each := range map[int]int{90: MaxOpenFromOne + 1, MaxOpen + 1: 1} {
 		f, open := Facts{Set: map[string]string{}}, map[string]int{}
 		since := func(user string) int64 {
@@ -138,8 +138,8 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 	}
 }
 
-// TestRights of people as their messages and changes are stored, and not as they were when these came.
-func TestRights(t *testing.T) {
+// TestPermissionsAreCheckedAtCommit of people as their messages and changes are stored, and not as they were when these came.
+func TestPermissionsAreCheckedAtCommit(t *testing.T) {
 	scenes(t, Limits{}, map[string][2]string{
 		"a ban among messages":                  {"x1 a1 o=bob:banned x2 a2 x3 store", "1 1 [banned bob] x out x!2 x!3 2"},
 		"the log refuses the ban":               {"x1 o=bob:banned x2 batch ok batch refused store", "1 o- 2"},
@@ -152,8 +152,8 @@ func TestRights(t *testing.T) {
 	})
 }
 
-// TestWhoMaySpeak where owners have decided about that, and where the cluster's door is closed to new people.
-func TestWhoMaySpeak(t *testing.T) {
+// TestPostingRestrictions where owners have decided about that, and where the cluster's door is closed to new people.
+func TestPostingRestrictions(t *testing.T) {
 	scenes(t, Limits{}, map[string][2]string{
 		"names that are not new": {"o=guests:known store a1 y1 g1 store", "[lets nobody speak here whose name is new] y!1 g!1 1"},
 		"names of 30 s":          {"o=guests:known:30000 store a1 y1 g1 store", "[lets nobody speak here whose name is new] g!1 1 1"},
@@ -168,8 +168,8 @@ func TestWhoMaySpeak(t *testing.T) {
 	})
 }
 
-// TestBansEnd by themselves, and a later one not with an earlier one.
-func TestBansEnd(t *testing.T) {
+// TestTimedSanctionsExpire by themselves, and a later one not with an earlier one.
+func TestTimedSanctionsExpire(t *testing.T) {
 	scenes(t, Limits{}, map[string][2]string{
 		"a ban":                    {"o=bob:banned o=until.bob:90s store minute x1 store minute store x2 store", "[banned bob] [lifts the ban on bob in 2 minutes] x!1 [lifted the ban on bob] 2"},
 		"the log is not to be had": {"o=bob:muted o=until.bob:30s store minute batch refused second store x1 store", "[lets bob only read here] [lets bob speak again in 1 minute] ?- [lets bob speak again] 1"},
@@ -192,8 +192,8 @@ func TestWhoMayChangeMessages(t *testing.T) {
 	})
 }
 
-// TestThirtyChangesAMinute are enough, and the count begins anew with each minute.
-func TestThirtyChangesAMinute(t *testing.T) {
+// TestEditsAreRateLimited are enough, and the count begins anew with each minute.
+func TestEditsAreRateLimited(t *testing.T) {
 	s := newScene(t, Limits{})
 	s.play("a1 store")
 	for range 2 {
@@ -208,9 +208,9 @@ func TestThirtyChangesAMinute(t *testing.T) {
 	}
 }
 
-// TestNoOwnerEnds: a shard of an earlier version, which knows of no ends, may have made somebody an owner who was banned for a
+// TestStaleExpiryDoesNotRevokeOwnerRole: a shard of an earlier version, which knows of no ends, may have made somebody an owner who was banned for a
 // time.
-func TestNoOwnerEnds(t *testing.T) {
+func TestStaleExpiryDoesNotRevokeOwnerRole(t *testing.T) {
 	facts := map[string]string{"role.ada": comms.RoleOwner, "until.ada": "5", "until.eve": "5"}
 	r := Open("go", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
 	if r.ExpireSanctions(epoch); r.HasQueued() || r.Facts().At(epoch).role("ada") != comms.RoleOwner {

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestDuetIsSlowed: two users that only answer each other are slowed down until a third one speaks, and
+// TestBotLoopIsThrottled: two users that only answer each other are slowed down until a third one speaks, and
 // the room's owners are mentioned.
-func TestDuetIsSlowed(t *testing.T) {
+func TestBotLoopIsThrottled(t *testing.T) {
 	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
 	r, effects, now := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch
 	people := []*Person{{User: "ping"}, {User: "pong"}, {User: "ada"}}
@@ -47,8 +47,8 @@ func TestDuetIsSlowed(t *testing.T) {
 	}
 }
 
-// TestALongMessageIsOneWhereTalkIsSlow, also if it has to wait. Parts of one that was refused are refused, too.
-func TestALongMessageIsOneWhereTalkIsSlow(t *testing.T) {
+// TestSlowModeCountsMultipartMessageOnce, also if it has to wait. Parts of one that was refused are refused, too.
+func TestSlowModeCountsMultipartMessageOnce(t *testing.T) {
 	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{comms.FactSlow: "60"}}}
 	r, effects, now, eve := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch, &Person{User: "eve"}
 	r.Enter(&effects, eve)
@@ -81,8 +81,8 @@ func TestALongMessageIsOneWhereTalkIsSlow(t *testing.T) {
 	release(1)
 }
 
-// TestFactsAreLimited, but for operators: each costs a sync of the disk.
-func TestFactsAreLimited(t *testing.T) {
+// TestFactChangesAreRateLimited, but for operators: each costs a sync of the disk.
+func TestFactChangesAreRateLimited(t *testing.T) {
 	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
 	r := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)})
 	set := func(who *Person, value string) error {
@@ -103,8 +103,8 @@ func TestFactsAreLimited(t *testing.T) {
 	}
 }
 
-// TestFastTalkIsSlowed: all of it is stored once, in its order.
-func TestFastTalkIsSlowed(t *testing.T) {
+// TestThrottledMessagesAreStoredInOrder: all of it is stored once, in its order.
+func TestThrottledMessagesAreStoredInOrder(t *testing.T) {
 	scenes(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Second}}, map[string][2]string{
 		"others go on":                              {"a1 a2 a3 a4 x5 store second store x6 store second store", "1 2 5 3 6 4"},
 		"the log refuses what came first":           {"a1 a2 a3 batch a4 refused a1+ a2+ minute a3+ a4+ minute store", "a-1 a-2 a-3 a-4 1 2 3 4"},
@@ -114,8 +114,8 @@ func TestFastTalkIsSlowed(t *testing.T) {
 	})
 }
 
-// TestNobodySpeaksFasterAfterAPause in which the room was empty: it stays open until the limit has recovered.
-func TestNobodySpeaksFasterAfterAPause(t *testing.T) {
+// TestEmptyRoomStaysLoadedUntilRateLimitRecovers in which the room was empty: it stays open until the limit has recovered.
+func TestEmptyRoomStaysLoadedUntilRateLimitRecovers(t *testing.T) {
 	s := newScene(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Minute}})
 	s.play("a1 a2 store a<")
 	s.room.Trim(s.now)

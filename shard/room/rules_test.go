@@ -41,8 +41,8 @@ var rules = map[string]struct{ file, text, broken string }{
 	"limits: thirty changes a minute":                    {"edit.go", "return c.byUser[person.User] <= MaxChangesAMinute", "return true"},
 }
 
-// TestEachRuleIsHeld breaks one rule at a time, with PX_LONG=1: then another test of this package must fail.
-func TestEachRuleIsHeld(t *testing.T) {
+// TestEveryRuleMutationIsCaught breaks one rule at a time, with PX_LONG=1: then another test of this package must fail.
+func TestEveryRuleMutationIsCaught(t *testing.T) {
 	for name, rule := range rules {
 		t.Run(name, func(t *testing.T) {
 			source, err := os.ReadFile(rule.file)
@@ -63,7 +63,7 @@ func TestEachRuleIsHeld(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			run := exec.Command("go", "test", "-vet=off", "-timeout=30s", "-skip=TestEachRuleIsHeld", "-overlay="+overlay, ".")
+			run := exec.Command("go", "test", "-vet=off", "-timeout=30s", "-skip=TestEveryRuleMutationIsCaught", "-overlay="+overlay, ".")
 			out, err := run.CombinedOutput()
 			if err == nil || !strings.Contains(string(out), "--- FAIL: ") {
 				t.Errorf("no test fails:\n%s", out)

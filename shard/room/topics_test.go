@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestARoomGetsItsDescriptionBack when the present one is deleted: the newest of somebody else.
-func TestARoomGetsItsDescriptionBack(t *testing.T) {
+// TestDeletingTopicRestoresPreviousOne when the present one is deleted: the newest of somebody else.
+func TestDeletingTopicRestoresPreviousOne(t *testing.T) {
 	const unchanged = "as it is"
 	for name, c := range map[string]struct {
 		topics  string // who has set which, the creation first; px gives former ones back, and a dash is deleted
@@ -77,8 +77,8 @@ func TestARoomGetsItsDescriptionBack(t *testing.T) {
 	}
 }
 
-// TestWhoMayDeleteDescriptions: who has set them with a key, owners and operators. What px has given back is nobody's.
-func TestWhoMayDeleteDescriptions(t *testing.T) {
+// TestWhoMayDeleteTopics: who has set them with a key, owners and operators. What px has given back is nobody's.
+func TestWhoMayDeleteTopics(t *testing.T) {
 	f := Facts{Room: "go", Set: map[string]string{"role.olga": comms.RoleOwner}}
 	kept := Facts{Room: "go", Set: map[string]string{"role.olga": comms.RoleOwner, comms.FactTopics: "owners"}}
 	by := func(user string, own bool) *roomlog.Record {
