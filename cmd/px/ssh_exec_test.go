@@ -14,7 +14,9 @@ import (
 // TestVisitorsRunCommands in a process that many share: with their own streams, under their own name, and without what
 // belongs to the process.
 func TestVisitorsRunCommands(t *testing.T) {
-	router := shared(t, "ci").router
+	t.Setenv("HOME", t.TempDir())
+	router, _ := startCluster(t)
+	mustRun(t, "create", "--router", router, "ci")
 	for _, name := range []string{"PX_ROOM", "PX_USER", "PX_ROUTER", "PX_JSON"} {
 		t.Setenv(name, "true")
 	}

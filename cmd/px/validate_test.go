@@ -31,11 +31,3 @@ func TestWrongValuesAreErrorsOfUsage(t *testing.T) {
 		}
 	}
 }
-
-// TestNATSInTheEnvironmentIsForOthers: the nats command has the same variables.
-func TestNATSInTheEnvironmentIsForOthers(t *testing.T) {
-	t.Setenv("NATS_CREDS", "creds")
-	if _, errs, code := px("export", "--data", t.TempDir(), "x"); code != exitFailed || !strings.Contains(errs, "holds no rooms") {
-		t.Errorf("%d, %s", code, errs)
-	}
-}

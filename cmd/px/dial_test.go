@@ -1,0 +1,39 @@
+package main
+
+import (
+	"context"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+)
+
+func TestStatusSurvivesAnAccountChangeWithRegistrationClosed(t *testing.T) {
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	router, dir := startCluster(t)
+	mustRun(t, "people", "--router", router, "--data", dir, "door", "shut")
+	interrupted := false
+	status := func(ctx context.Context, guest *client.Session) (err error) {
+		if !interrupted {
+			interrupted = true
+			mustRun(t, "people", "--router", router, "--data", dir, "keep", "bot")
+			for ; err == nil; time.Sleep(10 * time.Millisecond) {
+				_, err = guest.Status(ctx)
+			}
+			if ctx.Err() != nil {
+				t.Fatal("the guest was not disconnected")
+			}
+			return err
+		}
+		_, err = guest.Status(ctx)
+		return err
+	}
+	app := &cli.App{HideHelp: true, ErrWriter: io.Discard, Flags: []cli.Flag{routerFlag()}, Action: func(c *cli.Context) error { return runQuery(c, nil, "", status) }}
+	if err := app.RunContext(t.Context(), []string{"px", "--router", router}); err != nil {
+		t.Errorf("got %v, want a second attempt to succeed", err)
+	}
+}

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"positivity-exchange/cmd/internal/app"
+)
+
+// TestMain isolates the commands, which run in this process, from the developer's own PX_ variables. The tests that
+// run the px binary are in cmd/systemtest.
+func TestMain(m *testing.M) {
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PX_") {
+			os.Unsetenv(name)
+		}
+	}
+	os.Setenv("PX_PATIENCE", "1m") // The default timeout is too short for a busy machine.
+	os.Exit(m.Run())
+}
+
+// startCluster runs a router and two shards in this process until the test ends. It returns the router's address and
+// the data directory.
+func startCluster(t *testing.T) (router, dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	up, err := app.NewUp(app.Config{Name: "r1", Data: dir, Listen: "127.0.0.1:0", Gossip: "127.0.0.1:0"}, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() {
+		done <- up.Run(ctx)
+		cancel() // Unblock Ready if Run fails.
+	}()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-done; err != nil && !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
+	if err := up.Ready(ctx); err != nil {
+		t.Fatal(err)
+	}
+	return up.Router.Self().Client, dir
+}
+
+// mustRun runs a px command in this process. Flags must precede the arguments.
+func mustRun(t *testing.T, args ...string) {
+	t.Helper()
+	if err := newApp().RunContext(t.Context(), append([]string{"px"}, args...)); err != nil {
+		t.Fatalf("px %s: %v", strings.Join(args, " "), err)
+	}
+}

@@ -1,0 +1,15 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+// TestRowsOfATableEndWithTheirText: blanks after it would fill a line of the terminal, and leave the next one empty.
+func TestRowsOfATableEndWithTheirText(t *testing.T) {
+	var got strings.Builder
+	if err := printTable(&got, func(w io.Writer) { io.WriteString(w, "ada\tbanned eve\t\nbob\tbanned\tspam\n") }); err != nil || got.String() != "ada  banned eve\nbob  banned      spam\n" {
+		t.Errorf("%q, %v", got.String(), err)
+	}
+}

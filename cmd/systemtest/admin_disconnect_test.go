@@ -1,0 +1,49 @@
+package systemtest
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"positivity-exchange/comms"
+)
+
+// secretFile returns a file with the secret of a cluster.
+func secretFile(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(path, []byte(strings.Repeat("ab", 32)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// onlyShard is the status of a cluster with one shard, at an address.
+func onlyShard(addr string) []comms.Event {
+	return []comms.Event{comms.StatusReport{Members: []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active", Client: addr}}}}
+}
+
+// TestAShardThatHangsUpHasDoneNothing, so px asks again. A shard says goodbye to the oldest of too many
+// connections, and to all of them when it ends.
+func TestAShardThatHangsUpHasDoneNothing(t *testing.T) {
+	t.Parallel()
+	var asked atomic.Int32
+	addr := fakeServer(t, func(addr string, command comms.Command) []comms.Event {
+		switch command := command.(type) {
+		case comms.Status:
+			return onlyShard(addr)
+		case comms.SetFact:
+			if asked.Add(1) == 1 {
+				return []comms.Event{comms.Goodbye{Reason: comms.CodeTooMany}}
+			}
+			return []comms.Event{comms.Done{Room: command.Room}}
+		}
+		return nil
+	})
+	out, errs, code := px("room", "--router", addr, "--secret-file", secretFile(t), "go", "ban", "eve")
+	if code != 0 || asked.Load() < 2 { // more often if a busy machine answers late
+		t.Errorf("ended with %d after %d questions: %s%s", code, asked.Load(), out, errs)
+	}
+}

@@ -1,0 +1,86 @@
+package systemtest
+
+import (
+	"encoding/json"
+	"os"
+	"testing"
+	"time"
+)
+
+// These are read before TestMain takes them away.
+var (
+	calmFor  = os.Getenv("PX_CALM")         // how long TestNoAlertInALongRoutine runs, such as 1h
+	calmFile = os.Getenv("PX_CALM_SCRAPES") // where it keeps its scrapes; without PX_CALM it replays them
+)
+
+// checkCalm wants no alert at any scrape of a routine.
+func checkCalm(t *testing.T, scrapes recording) {
+	t.Helper()
+	r := replayOf(scrapes)
+	r.every, r.questions = scrapeEvery, firing()
+	r.moreRules = wantShards(t, routineShards)
+	if err := r.run(t); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestNoAlertInARoutineWhichTheDashboardShows: one round of it, without its pauses. The replay has a scrape from right
+// after each step, then the cluster as it has settled for a minute, and the end for as long as any alert waits.
+func TestNoAlertInARoutineWhichTheDashboardShows(t *testing.T) {
+	needsPromtool(t)
+	t.Parallel()
+	r := startRoutine(t)
+	scrapes := recording{r.settled()}
+	say(t, r.routers["r1"].addr("client"), "general", "hello") // so that counters grow between two scrapes
+	scrapes = append(scrapes, r.settled())
+	for _, step := range r.round() {
+		step()
+		scrapes = append(scrapes, r.scrape())
+		scrapes = append(scrapes, held(time.Minute, r.settled())...)
+	}
+	checkDashboard(t, scrapes)
+	checkCalm(t, append(scrapes, held(longestWait, r.settled())...))
+}
+
+// TestNoAlertInALongRoutine, which is scraped by the clock. Its replay has all scrapes as they came.
+func TestNoAlertInALongRoutine(t *testing.T) {
+	if calmFor == "" && calmFile == "" {
+		t.Skip("takes long: set PX_CALM=1h")
+	}
+	needsPromtool(t)
+	var scrapes recording
+	if calmFor == "" {
+		text, err := os.ReadFile(calmFile)
+		if err == nil {
+			err = json.Unmarshal(text, &scrapes)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	} else {
+		d, err := time.ParseDuration(calmFor)
+		if err != nil || d < time.Minute {
+			t.Fatalf("PX_CALM is %q, want a minute or more, such as 1h", calmFor)
+		}
+		scrapes = startRoutine(t).record(d)
+		keepScrapes(t, scrapes)
+	}
+	t.Logf("%d scrapes, one each %s", len(scrapes), scrapeEvery)
+	checkCalm(t, scrapes)
+	checkDashboard(t, scrapes)
+}
+
+// keepScrapes writes them to calmFile, if there is one: changed rules can then be tried without another hour.
+func keepScrapes(t *testing.T, scrapes recording) {
+	t.Helper()
+	if calmFile == "" {
+		return
+	}
+	text, err := json.Marshal(scrapes)
+	if err == nil {
+		err = os.WriteFile(calmFile, text, 0o600)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,97 @@
+package systemtest
+
+import (
+	"database/sql"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/membership"
+)
+
+// TestAlertOfAStoreThatRefuses, here since somebody has left a transaction open in a room's file.
+func TestAlertOfAStoreThatRefuses(t *testing.T) {
+	needsPromtool(t)
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	say(t, router.addr("client"), "go", "before")
+	db, err := sql.Open("sqlite", filepath.Join(dir, "partitions", fmt.Sprintf("%03d.db", membership.Partition("go"))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	db.SetMaxOpenConns(1)
+	await(t, "lock on the file", func() bool { _, err := db.Exec("BEGIN IMMEDIATE"); return err == nil })
+	if _, _, err := spawn(t, exec.Command(pxBinary(), "send", "--router", router.addr("client"), "--room", "go", "--timeout", "1h", "hello")); err != nil {
+		t.Fatal(err)
+	}
+	awaitMetric(t, router, `px_fault\{.*`)
+	seesAlerts(t, router, "PxStoreFails")
+}
+
+// TestAlertOfSQLiteThatDoesNotWork in a directory where files can be made: its path is too long for SQLite, which fails
+// as it does on a file system without shared memory.
+func TestAlertOfSQLiteThatDoesNotWork(t *testing.T) {
+	needsPromtool(t)
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	awaitWell(t, router)
+	rooms, deep := filepath.Join(dir, "partitions"), filepath.Join(t.TempDir(), strings.Repeat(strings.Repeat("d", 200)+"/", 3))
+	if err := errors.Join(os.CopyFS(deep, os.DirFS(rooms)), os.Rename(rooms, rooms+".former"), os.Symlink(deep, rooms)); err != nil {
+		t.Fatal(err)
+	}
+	awaitHealth(t, router, http.StatusServiceUnavailable, "SQLite does not work in")
+	seesAlerts(t, router, "PxSQLiteFails", "PxNotReady")
+}
+
+// TestAlertOfAFaultThatChanges: it is one alert while the fault's words change and a scrape fails, and has the words of px.
+// A fault of one moment fires none.
+func TestAlertOfAFaultThatChanges(t *testing.T) {
+	needsPromtool(t)
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	say(t, router.addr("client"), "go", "before")
+	with := func(fault string) scrape {
+		return twice(awaitMetrics(t, router, "no fault but "+fault, func(metrics string) bool {
+			return strings.Count(metrics, "\npx_fault{") == 1 && strings.Contains(metrics, fault)
+		}))
+	}
+	rooms, well := filepath.Join(dir, "partitions"), twice(awaitWellMetrics(t, router, 1))
+	if err := os.Rename(rooms, rooms+".away"); err != nil {
+		t.Fatal(err)
+	}
+	first := with("which has its rooms")
+	if err := os.Mkdir(rooms, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	second := with("of the room files are missing")
+
+	moment := replayOf(append(held(45*time.Second, first), held(longestWait, well)...))
+	moment.questions = firing()
+	// The rules are evaluated at the failed scrape. Neither part lasts long enough to fire an alert by itself.
+	lasting := replayOf(slices.Concat(held(2*time.Minute, second), recording{twice("")}, held(150*time.Second, first)))
+	lasting.questions = firing("PxRoomFilesMissing")
+	lasting.texts = []alertText{{Name: "PxRoomFilesMissing", Want: []map[string]map[string]string{{
+		"exp_labels": {"job": "px", "kind": "store-missing", "severity": "critical"},
+		"exp_annotations": {
+			"summary": "Room files are missing", "row": rowsOfAlerts(t)["PxRoomFilesMissing"],
+			"description": fmt.Sprintf("s1: %[1]s, which has its rooms, is missing: restore it from a backup or mount its disk; to begin without the old rooms, make it: mkdir -m 700 %[1]s\n", rooms),
+		},
+	}}}}
+	if err := errors.Join(moment.run(t), lasting.run(t)); err != nil {
+		t.Error(err)
+	}
+}

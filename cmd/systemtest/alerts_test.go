@@ -1,0 +1,147 @@
+package systemtest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// longestWait is longer than any alert waits before it fires, also if it needs the result of another group of rules,
+// which may come one evaluation later.
+const longestWait = 12 * time.Minute
+
+// seesAlerts waits until the router's metrics fire these alerts and no other, if they stay as they are. Two routers
+// say them, so that an alert for each would be noticed.
+func seesAlerts(t *testing.T, router *process, alerts ...string) {
+	t.Helper()
+	awaitAlerts(t, func() replay { return replayOf(held(longestWait, twice(metricsOf(router)))) }, alerts...)
+}
+
+// replayOf evaluates the rules on one cluster each minute, as Prometheus does unless it is told otherwise.
+func replayOf(r recording) replay {
+	return replay{jobs: map[string]recording{"px": r}, every: time.Minute}
+}
+
+// awaitAlerts waits until next returns a replay that fires these alerts and no other, and in which the dashboard shows
+// their cause. It may take several, since a busy machine has faults of its own for a moment. Without promtool only this
+// step is skipped.
+func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
+	t.Helper()
+	t.Run(strings.Join(alerts, ","), func(t *testing.T) {
+		needsPromtool(t)
+		questions, said := append(firing(alerts...), shownWith(t, alerts)...), ""
+		await(t, "replay with just these alerts", func() bool {
+			r := next()
+			r.questions = questions
+			err := r.run(t)
+			if err != nil && err.Error() != said {
+				said = err.Error()
+				t.Log("not yet:", said)
+			}
+			return err == nil
+		})
+	})
+}
+
+// rowsOfAlerts returns the annotation "row" of each alert by the alert's name.
+func rowsOfAlerts(t *testing.T) map[string]string {
+	t.Helper()
+	rows := map[string]string{}
+	for _, rule := range strings.Split(readMonitoring(t, "alerts.yml"), "- alert: ")[1:] {
+		name, _, _ := strings.Cut(rule, "\n")
+		_, row, _ := strings.Cut(rule, " row: ")
+		rows[name], _, _ = strings.Cut(row, "\n")
+	}
+	return rows
+}
+
+var alertName = regexp.MustCompile(`\bPx[A-Z]\w+`)
+
+// TestAlertsAndRowsOfOperationsNameEachOther: each fault of the page has an alert, and each alert a row.
+func TestAlertsAndRowsOfOperationsNameEachOther(t *testing.T) {
+	t.Parallel()
+	rows := rowsOfAlerts(t)
+	text, err := os.ReadFile(filepath.Join(root, "cmd", "OPERATIONS.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, page, _ := strings.Cut(string(text), "\n## When something breaks\n")
+	page, _, _ = strings.Cut(page, "\n## ")
+	for _, name := range alertName.FindAllString(page, -1) {
+		if _, exists := rows[name]; !exists {
+			t.Errorf("the page names %s, which is no alert", name)
+		}
+	}
+	running, refusing, _ := strings.Cut(page, "### When px refuses to start")
+	list, _, _ := strings.Cut(running, "\n### ")
+	for _, fault := range append(strings.Split(list, "\n- ")[1:], refusing) {
+		if !alertName.MatchString(fault) {
+			t.Errorf("there is no alert for %q", fault)
+		}
+	}
+	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|.*\| (.*) \|$`).FindAllStringSubmatch(strings.ReplaceAll(running, "`", ""), -1) {
+		words, _, _ := strings.Cut(row[1], ": ")
+		if alert := row[2]; alert != "Alert" && rows[alert] != words {
+			t.Errorf("the row %q has the alert %q, which names the row %q", words, alert, rows[alert])
+		}
+		delete(rows, row[2])
+	}
+	for alert := range rows {
+		t.Errorf("%s has no row", alert)
+	}
+}
+
+// TestEachAlertIsProvoked by some test of this folder.
+func TestEachAlertIsProvoked(t *testing.T) {
+	t.Parallel()
+	files, err := filepath.Glob("*_test.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := rowsOfAlerts(t)
+	for _, file := range slices.DeleteFunc(files, func(file string) bool { return file == "dashboard_test.go" }) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range regexp.MustCompile(`"(Px\w+)"`).FindAllSubmatch(text, -1) {
+			delete(rows, string(name[1]))
+		}
+	}
+	for alert := range rows {
+		t.Errorf("no test fires %s", alert)
+	}
+}
+
+// examples returns the files that the page of the alerts shows: prometheus.yml, and the rule that wants three shards.
+func examples(t *testing.T) (config, wanted string) {
+	t.Helper()
+	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readMonitoring(t, "README.md"), -1)
+	if len(blocks) != 2 {
+		t.Fatalf("the page has %d files, want 2", len(blocks))
+	}
+	return blocks[0][1], blocks[1][1]
+}
+
+// TestPrometheusTakesTheAlertsAsThePageSays: its two examples and the rules are valid.
+func TestPrometheusTakesTheAlertsAsThePageSays(t *testing.T) {
+	needsPromtool(t)
+	t.Parallel()
+	dir := t.TempDir()
+	config, wanted := examples(t)
+	for name, text := range map[string]string{
+		"prometheus.yml": strings.ReplaceAll(config, "/usr/share/px/monitoring/", ""), "px-wanted.yml": wanted, "alerts.yml": readMonitoring(t, "alerts.yml"),
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if out, err := exec.Command("promtool", "check", "config", filepath.Join(dir, "prometheus.yml")).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

@@ -1,0 +1,99 @@
+package systemtest
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// signFor replaces the cluster's certificate by one for a host that lasts for d.
+func (c *secured) signFor(host string, d time.Duration) {
+	c.t.Helper()
+	if _, err := c.authority.Sign(time.Now().Add(d), host); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// copied returns the same cluster with a copy of its TLS files, for members that are to keep them as they are.
+func (c *secured) copied() *secured {
+	c.t.Helper()
+	other, dir := *c, c.t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(filepath.Dir(c.files.Cert))); err != nil {
+		c.t.Fatal(err)
+	}
+	for _, file := range []*string{&other.files.Cert, &other.files.Key, &other.files.CA} {
+		*file = filepath.Join(dir, filepath.Base(*file))
+	}
+	return &other
+}
+
+// expireAt gives a member a certificate that lasts for a moment, and waits until a router says that it has expired.
+func (c *secured) expireAt(member, router *process) {
+	c.t.Helper()
+	ctx := patient(c.t)
+	for lasts := 2 * time.Second; !strings.Contains(metricsOf(router), `fault="the TLS certificate has expired`); lasts *= 2 {
+		c.signFor("127.0.0.1", lasts) // a busy member may read it too late, and does not take it then
+		member.signal(syscall.SIGHUP)
+		if pass(ctx, lasts); ctx.Err() != nil {
+			c.t.Fatal("no certificate has expired")
+		}
+	}
+}
+
+// TestAlertsOfCertificates: one of two routers gets a certificate that it cannot use, loses its file of authorities, and
+// at last its certificate expires; then that of a shard does. All certificates of tests expire within a day.
+func TestAlertsOfCertificates(t *testing.T) {
+	takesLong(t)
+	needsPromtool(t)
+	t.Parallel()
+	c := newSecured(t)
+	c.signFor("127.0.0.1", 20*time.Hour)
+	kept := c.copied()
+	s1 := kept.shard("s1")
+	r1, r2 := kept.startRouter(), c.startRouter()
+	now := func() replay { return replayOf(held(longestWait, scrape{"r1": metricsOf(r1), "r2": metricsOf(r2)})) }
+	awaitWell(t, r1)
+
+	c.signFor("px.test", 20*time.Hour)
+	r2.signal(syscall.SIGHUP)
+	awaitMetric(t, r2, `px_fault\{.*is not for 127.0.0.1.*`)
+	awaitAlerts(t, now, "PxCertificateExpires", "PxNewCertificateUnused")
+
+	c.signFor("127.0.0.1", 20*time.Hour)
+	if err := os.Rename(c.files.CA, c.files.CA+".away"); err != nil {
+		t.Fatal(err)
+	}
+	r2.signal(syscall.SIGHUP)
+	awaitMetric(t, r2, `px_fault\{.*the new authorities.*`)
+	awaitAlerts(t, now, "PxCertificateExpires", "PxOtherFault")
+	if err := os.Rename(c.files.CA+".away", c.files.CA); err != nil {
+		t.Fatal(err)
+	}
+
+	c.expireAt(r2, r2)
+	awaitAlerts(t, now, "PxCertificateExpires", "PxCertificateExpired", "PxRouterNotReady")
+
+	// A router that starts now is not told by the shard that its certificate has expired: it cannot connect.
+	c.signFor("127.0.0.1", 20*time.Hour)
+	s2 := c.shard("s2")
+	awaitWellMetrics(t, r1, 2)
+	s1.signal(syscall.SIGTERM)
+	<-s1.ended
+	c.expireAt(s2, r1)
+	late := kept.startRouter()
+	awaitMetric(t, late, `px_fault\{.*shard s2 cannot be reached.*`)
+	seesAlerts(t, late, "PxCertificateExpires", "PxCertificateExpired", "PxNotReady")
+}
+
+// TestAlertOfACertificateThatNobodyTrusts at a router, which starts with it. It is not ready, since it has no shard.
+func TestAlertOfACertificateThatNobodyTrusts(t *testing.T) {
+	needsPromtool(t)
+	t.Parallel()
+	c := newSecured(t)
+	c.signFor("127.0.0.1", 20*time.Hour)
+	c.files.CA = newSecured(t).files.CA
+	seesAlerts(t, c.startRouter(), "PxCertificateUntrusted", "PxCertificateExpires", "PxNotReady")
+}

@@ -1,0 +1,42 @@
+package systemtest
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestANameTypedForLinesIsOnesOwn, as one that was typed on the screen is.
+func TestANameTypedForLinesIsOnesOwn(t *testing.T) {
+	router := shared(t, "lines").router
+	t.Parallel()
+	term := newTerminal(t)
+	send := []string{"send", "--router", router, "--user", "lou", "--room", "lines", "I am lou"}
+	w := term.client("lines", 80, 24, "--plain", "--router", router, "--room", "lines")
+	w.seeText("Which name will you use?")
+	w.line("lou")
+	w.seeText("lou is your name from now on")
+	w.seeText("* you are in #lines")
+	if out, code := pxAt(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou belongs to somebody") {
+		t.Errorf("somebody else says it: %d, %s", code, out)
+	}
+	if out, code := pxAt(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), send...); code != 0 {
+		t.Errorf("lou says it in a script: %d, %s", code, out)
+	}
+	w.seeText("#lines lou: I am lou")
+	w.line("/quit")
+	w.ended()
+}
+
+// TestANameTypedForLinesThatNobodyMayOwn is used by a guest, as on the screen.
+func TestANameTypedForLinesThatNobodyMayOwn(t *testing.T) {
+	t.Parallel()
+	term, c := newTerminal(t), shared(t)
+	if out, code := pxAt(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "typed-bot"); code != 0 {
+		t.Fatalf("%d, %s", code, out)
+	}
+	w := term.client("lines", 80, 24, "--plain", "--router", c.router)
+	w.seeText("Which name will you use?")
+	w.line("typed-bot")
+	w.seeText("the name is not your own")
+	w.seeText("* you are in #general")
+}

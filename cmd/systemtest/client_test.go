@@ -1,0 +1,146 @@
+package systemtest
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// TestPlainClient talks by lines alone, through pipes.
+func TestPlainClient(t *testing.T) {
+	router := shared(t, "pipes").router
+	t.Parallel()
+	client := exec.Command(pxBinary(), "client", "--plain", "--router", router, "--user", "ada", "--room", "pipes")
+	client.Stdin = strings.NewReader("hello\n/fly\n//slash\n/me waves\n/where\n/list gen\n/goto 1\n/goto 2020-01-01\n/goto yesterday\n/msg pipes a secret\n/msg #tea hi\n/create new-room All of us\n/msg #pipes from afar\n")
+	out, err := client.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "there is no command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto takes a message number or a date", "px people --router " + router + " claim ada makes this one yours\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
+		if !strings.Contains(string(out), want) {
+			t.Errorf("%q is missing in\n%s", want, out)
+		}
+	}
+	// Either shard may have the room: a busy machine may take the other one for dead.
+	if !regexp.MustCompile(`(?m)^\* #pipes is served by s[12] at `).Match(out) {
+		t.Errorf("/where does not name a shard in\n%s", out)
+	}
+	// What /goto shows has numbers. The room's own news can arrive between its lines.
+	shown := strings.Join(regexp.MustCompile(`(?m)^#pipes \d.*\n`).FindAllString(string(out), -1), "")
+	if want := strings.Repeat("#pipes 1 ada: hello\n#pipes 2 ada: /slash\n#pipes 3 * ada waves\n", 2); shown != want {
+		t.Errorf("/goto showed\n%sinstead of\n%sin\n%s", shown, want, out)
+	}
+	stored, _, code := px("tail", "--router", router, "--room", "pipes", "--since", "0", "--count", "4", "--json")
+	if code != 0 || strings.Count(stored, `"kind":"message"`) != 4 || strings.Contains(stored, "fly") {
+		t.Errorf("stored: %s", stored)
+	}
+}
+
+// TestCommandsSayThatTheyConnect while no router answers. They run at once, since each says so after a while.
+func TestCommandsSayThatTheyConnect(t *testing.T) {
+	t.Parallel()
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	nowhere := freeAddr(t)
+	all := map[*process]string{} // with the router's address
+	for _, args := range []string{"client --plain", "status", "rooms", "where go", "create go", "send --room go", "tail --room go", "drain s1 --data " + t.TempDir()} {
+		for _, addr := range []string{silent.Addr().String(), nowhere} {
+			p, _, err := spawn(t, exec.Command(pxBinary(), append(strings.Fields(args), "--router", addr)...))
+			if err != nil {
+				t.Fatal(err)
+			}
+			all[p] = addr
+		}
+	}
+	for p, addr := range all {
+		awaitLog(t, p, "px: connecting to "+addr+"\n")
+		p.signal(syscall.SIGINT)
+		<-p.ended
+	}
+}
+
+// TestTheConfigurationNamesRoomsAsPeopleDo, with a '#'.
+func TestTheConfigurationNamesRoomsAsPeopleDo(t *testing.T) {
+	router := shared(t, "configured").router
+	t.Parallel()
+	config := filepath.Join(t.TempDir(), "client.toml")
+	if err := os.WriteFile(config, []byte("room = \"#configured\"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, code := pxReading("hello\n", "client", "--plain", "--config", config, "--router", router); code != 0 || !strings.Contains(out, "* you are in #configured, ") {
+		t.Errorf("%d, %s", code, out)
+	}
+}
+
+// TestLinesGoOnWithoutTheFirstRoom: it is closed for ever, and other rooms are not. What a script says that
+// has named the room was meant for it.
+func TestLinesGoOnWithoutTheFirstRoom(t *testing.T) {
+	c := shared(t, "shut", "ajar")
+	t.Parallel()
+	if _, errs, code := px("room", "--router", c.router, "--data", c.dir, "shut", "close"); code != 0 {
+		t.Fatal(errs)
+	}
+	config := filepath.Join(t.TempDir(), "client.toml")
+	if err := os.WriteFile(config, []byte("room = \"shut\"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"client", "--plain", "--config", config, "--router", c.router}
+	out, code := pxReading("/join ajar\nhello\n", args...)
+	if code != 0 || !strings.Contains(out, "* #shut is closed for ever; /list finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
+		t.Errorf("a script: %d, %s", code, out)
+	}
+	if out, code = pxReading("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "closed for ever: nothing from there on was sent") {
+		t.Errorf("a script that names the room: %d, %s", code, out)
+	}
+	w := newTerminal(t).client("lines", 80, 24, append(args[1:], "--user", "ajay")...)
+	w.seeText("* #shut is closed for ever")
+	w.line("/join ajar")
+	w.seeText("* you are in #ajar")
+	w.line("/quit")
+	w.ended()
+}
+
+func TestConfigurationCommands(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "client.toml")
+	sample, _, code := px("client", "--print-config")
+	if code != 0 || !strings.Contains(sample, "router = ") {
+		t.Fatalf("print: %d, %s", code, sample)
+	}
+	if err := os.WriteFile(path, []byte(sample), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, errs, code := px("client", "--check-config", "--config", path); code != 0 {
+		t.Errorf("what is printed does not pass the check: %s%s", out, errs)
+	}
+	if out, errs, code := px("client", "--check-config", "--config", path, "--profile", "nope"); code != exitFailed || out != "" || !strings.Contains(errs, "no [profiles.nope]") {
+		t.Errorf("a profile that there is not: %d, %s%s", code, out, errs)
+	}
+	none := exec.Command(pxBinary(), "client", "--check-config")
+	none.Env = append(os.Environ(), "XDG_CONFIG_HOME="+t.TempDir())
+	if out, err := none.CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "no configuration file at ") {
+		t.Errorf("none: %v, %s", err, out)
+	}
+	for text, want := range map[string]string{
+		"router = 7":                    "router",
+		"# there\nrouter = \"a:b:c\"":   "client.toml, line 2: \"a:b:c\" is no router's address; use host:port",
+		"colour = true":                 `"colour"`,
+		"[keys]\n\"Alt-J\" = \"dance\"": "dance",
+	} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, errs, code := px("client", "--check-config", "--config", path)
+		if code != exitFailed || !strings.Contains(errs, want) || strings.Count(errs, "\n") != 1 {
+			t.Errorf("%q: %d, %q", text, code, errs)
+		}
+	}
+}

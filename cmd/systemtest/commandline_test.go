@@ -1,0 +1,232 @@
+package systemtest
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+)
+
+func TestBadCommandLines(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	rooms := filepath.Join(dir, "rooms.json")
+	if err := os.WriteFile(rooms, []byte(`[{"name":"a"},{"name":"a"}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		args []string
+		code int
+		want string
+	}{
+		"unknown command":  {[]string{"fly"}, exitUsage, `"fly"`},
+		"unknown flag":     {[]string{"status", "--fly"}, exitUsage, "-fly"},
+		"no shard's name":  {[]string{"shard", "--data", dir}, exitUsage, "px shard needs --name"},
+		"bad log level":    {[]string{"shard", "--name", "s1", "--log-level", "loud"}, exitUsage, "loud"},
+		"port in use":      {[]string{"shard", "--name", "s1", "--data", dir, "--listen", taken.Addr().String()}, exitFailed, "px: --listen " + taken.Addr().String() + ": address already in use: name another, or port 0 for any free one\n"},
+		"HTTP port in use": {[]string{"router", "--data", dir, "--listen", "127.0.0.1:0", "--http", taken.Addr().String()}, exitFailed, "px: --http " + taken.Addr().String() + ": address already in use"},
+		"rooms file":       {[]string{"shard", "--name", "s1", "--data", dir, "--rooms", rooms}, exitFailed, "twice"},
+		"no rooms file":    {[]string{"shard", "--name", "s1", "--data", dir, "--rooms", rooms + "x"}, exitFailed, "rooms.jsonx"},
+		"data is a file":   {[]string{"shard", "--name", "s1", "--data", rooms}, exitFailed, "data directory"},
+		"not an address":   {[]string{"shard", "--name", "s1", "--data", dir, "--listen", "0.0.0.0:0"}, exitFailed, "0.0.0.0:0 is no address that others can reach: add --advertise HOST"},
+		"no plain address": {[]string{"client", "--plain", "--router", "http://x:1"}, exitUsage, `"http://x:1" is no router's address`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			out, errs, code := px(c.args...)
+			if code != c.code || out != "" || !strings.Contains(errs, c.want) || strings.Contains(errs, "panic") {
+				t.Errorf("ended with %d, %q, %q; want %d and a word of %q", code, out, errs, c.code, c.want)
+			}
+		})
+	}
+}
+
+// TestBadVariables: the error names the variable, since no flag was typed.
+func TestBadVariables(t *testing.T) {
+	t.Parallel()
+	up := []string{"up", "--data", t.TempDir()}
+	for set, c := range map[string]struct {
+		args []string
+		want string
+	}{
+		"PX_NO_CLIENT=yes": {up, "PX_NO_CLIENT \"yes\": use true or false; "},
+		"PX_SHARDS=three":  {up, "PX_SHARDS \"three\": use a whole number; "},
+		"PX_PATIENCE=60":   {[]string{"rooms"}, "PX_PATIENCE \"60\": use a time such as 30s or 1m\n"},
+	} {
+		cmd := exec.Command(pxBinary(), c.args...)
+		cmd.Env = append(os.Environ(), set)
+		out, err := cmd.CombinedOutput()
+		if err == nil || cmd.ProcessState.ExitCode() != exitUsage || !strings.HasPrefix(string(out), "px: usage: "+c.want) {
+			t.Errorf("%s: %v, %s", set, err, out)
+		}
+	}
+}
+
+// TestHelpTellsWhatJSONHolds: a script is written by it.
+func TestHelpTellsWhatJSONHolds(t *testing.T) {
+	router := shared(t, "json").router
+	t.Parallel()
+	for _, command := range []string{"send --room json hello", "tail --room json --since 0 --count 1", "rooms --prefix gen", "where json", "status", "version"} {
+		name, rest, _ := strings.Cut(command, " ")
+		cmd := exec.Command(pxBinary(), append([]string{name, "--json"}, strings.Fields(rest)...)...)
+		cmd.Env = append(os.Environ(), "PX_ROUTER="+router)
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("px %s: %v", command, err)
+		}
+		help := helpOf(t, name)
+		printed, _, _ := strings.Cut(string(out), `"faults":`) // the last field, which a busy machine may add: comms/PROTOCOL.md describes it
+		for _, key := range regexp.MustCompile(`"([a-z]+)":`).FindAllStringSubmatch(printed, -1) {
+			if !regexp.MustCompile(`(?s)--json prints.*\b` + key[1] + `\b.*OPTIONS`).MatchString(help) {
+				t.Errorf("px %s: %s is not told of", name, key[1])
+			}
+		}
+	}
+}
+
+// TestHelpIsARoomAndAWord: the command-line library takes it for a command.
+func TestHelpIsARoomAndAWord(t *testing.T) {
+	router := shared(t).router
+	t.Parallel()
+	if out, errs, code := px("send", "--router", router, "--room", "help", "--json", "help", "me"); code != 0 || !strings.Contains(out, `"seq":1`) {
+		t.Errorf("send: %d, %s%s", code, out, errs)
+	}
+	if out, errs, code := px("where", "help", "--router", router, "--json"); code != 0 || !strings.Contains(out, `"room":"help"`) {
+		t.Errorf("where: %d, %s%s", code, out, errs)
+	}
+	if out, _, code := px("tail", "--router", router, "--room", "help", "--since", "0", "--count", "1"); code != 0 || !strings.Contains(out, "help me") {
+		t.Errorf("tail: %d, %s", code, out)
+	}
+}
+
+// TestRoomsAreNamedAsTheyArePrinted, with a '#', or without.
+func TestRoomsAreNamedAsTheyArePrinted(t *testing.T) {
+	router := shared(t).router
+	t.Parallel()
+	run := func(input, args string) (out string, code int) {
+		command, rest, _ := strings.Cut(args, " ")
+		return pxReading(input, append([]string{command, "--router", router}, strings.Fields(rest)...)...)
+	}
+	for _, c := range []struct {
+		input, args, want string
+	}{
+		{"", "create #our-room", ""},
+		{"", "send --room #our-room hello", ""},
+		{"", "tail --room #our-room --since 0 --count 1", ": hello\n"},
+		{"/where\n", "client --plain --room #our-room", "* you are in #our-room"},
+	} {
+		if out, code := run(c.input, c.args); code != 0 || !strings.Contains(out, c.want) {
+			t.Errorf("px %s: %d, %s; want %q", c.args, code, out, c.want)
+		}
+	}
+	// A busy machine may take s1 for dead for a moment, and a router hears of a new room after it was made.
+	for args, want := range map[string]string{"where #our-room": "#our-room is served by s1", "rooms --prefix #our": "#our-room"} {
+		await(t, "answer of px "+args+" with "+want, func() bool {
+			out, code := run("", args)
+			return code == 0 && strings.Contains(out, want)
+		})
+	}
+}
+
+// TestWordsOfAMessageAreNoFlags, whatever they look like.
+func TestWordsOfAMessageAreNoFlags(t *testing.T) {
+	router := shared(t, "words").router
+	t.Parallel()
+	texts := []string{"try px -h", "room for one", "-- is a dash", "-h", "- or --room rust"}
+	for _, text := range texts {
+		args := strings.Fields(text)
+		if strings.HasPrefix(text, "-") {
+			args = append([]string{"--"}, args...)
+		}
+		if out, errs, code := px(append([]string{"send", "--router", router, "--room", "words"}, args...)...); code != 0 || out != "" {
+			t.Errorf("%s: %d, %s%s", text, code, out, errs)
+		}
+	}
+	if got := storedTexts(t, router, "words", len(texts)); !slices.Equal(got, texts) {
+		t.Errorf("stored %q, sent %q", got, texts)
+	}
+}
+
+// TestNoShardIsSaidInWords, not as the library's deadline.
+func TestNoShardIsSaidInWords(t *testing.T) {
+	router := startRouter(t, t.TempDir()).addr("client")
+	var waiting sync.WaitGroup
+	for _, command := range []string{"where", "create"} {
+		waiting.Go(func() {
+			if _, errs, code := pxWaiting(command, "go", "--router", router); code != exitFailed || errs != "px: waiting for a shard that serves #go\npx: #go: no shard answered within 10s; px status shows who is there\n" {
+				t.Errorf("px %s: %d, %s", command, code, errs)
+			}
+		})
+	}
+	t.Parallel()
+	waiting.Wait()
+}
+
+// TestStatusOfWhatIsNotKnown is a dash: a router asks shards, not the others.
+func TestStatusOfWhatIsNotKnown(t *testing.T) {
+	asked := shared(t).router
+	t.Parallel()
+	await(t, "a dash for the other router alone", func() bool {
+		out, errs, code := px("status", "--router", asked)
+		if code != 0 {
+			t.Fatal(errs)
+		}
+		members := strings.Split(strings.TrimSpace(strings.Split(out, "\n\n")[1]), "\n")[1:] // faults follow after an empty line
+		right := len(members) == 4
+		for _, line := range members {
+			f := strings.Fields(line)
+			right = right && len(f) == 7 && (f[6] == "-") != (f[1] == "shard" || f[3] == asked)
+		}
+		return right
+	})
+}
+
+// TestASilentRouterIsSaidInWords, by all that only a router answers.
+func TestASilentRouterIsSaidInWords(t *testing.T) {
+	addr := fakeServer(t, func(string, comms.Command) []comms.Event { return nil })
+	data := t.TempDir()
+	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
+		t.Fatal(err)
+	}
+	var waiting sync.WaitGroup
+	for _, command := range []string{"status", "rooms", "drain s1 --data " + data} {
+		waiting.Go(func() {
+			args := append(strings.Fields(command), "--router", addr)
+			if _, errs, code := pxWaiting(args...); code != exitFailed || errs != "px: waiting for the router's answer\npx: the router did not answer within 10s\n" {
+				t.Errorf("px %s: %d, %s", command, code, errs)
+			}
+		})
+	}
+	t.Parallel()
+	waiting.Wait()
+}
+
+// TestNATSInTheEnvironmentIsForOthers: the nats command has the same variables.
+func TestNATSInTheEnvironmentIsForOthers(t *testing.T) {
+	t.Setenv("NATS_CREDS", "creds")
+	if _, errs, code := px("export", "--data", t.TempDir(), "x"); code != exitFailed || !strings.Contains(errs, "holds no rooms") {
+		t.Errorf("%d, %s", code, errs)
+	}
+}
+
+// helpOf returns the help of a command.
+func helpOf(t *testing.T, command string) string {
+	t.Helper()
+	out, errs, code := px(command, "--help")
+	if code != 0 || !strings.Contains(out, "\n   px "+command+" - ") || !strings.Contains(out, "OPTIONS") {
+		t.Errorf("px %s --help: %d, %s%s", command, code, out, errs)
+	}
+	return out
+}

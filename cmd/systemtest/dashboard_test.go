@@ -1,0 +1,135 @@
+package systemtest
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// panelsOfFaults names the panels that are empty, or zero, in a cluster that is well and has neither TLS nor NATS. The
+// tests that fire these alerts check them.
+var panelsOfFaults = map[string][]string{
+	"PxRoomFilesMissing":   {"What does not work", "Alerts"},
+	"PxShardMissing":       {"Missing shards"},
+	"PxNATSAway":           {"Shards cut off"},
+	"PxNATSServerGone":     {"Missing copies in NATS"},
+	"PxCertificateExpires": {"Days until certificates expire"},
+}
+
+// dashboard returns the queries of each panel by its title, as Grafana would send them for a job.
+func dashboard(t *testing.T, job string) map[string][]string {
+	t.Helper()
+	var file struct {
+		Panels []struct {
+			Title   string
+			Targets []struct{ Expr string }
+		}
+	}
+	if err := json.Unmarshal([]byte(readMonitoring(t, "dashboard.json")), &file); err != nil {
+		t.Fatal(err)
+	}
+	variables := strings.NewReplacer("$job", job, "$__rate_interval", "4m")
+	queries := map[string][]string{}
+	for _, panel := range file.Panels {
+		for _, target := range panel.Targets {
+			queries[panel.Title] = append(queries[panel.Title], variables.Replace(target.Expr))
+		}
+	}
+	return queries
+}
+
+// sometime returns the question whether expr gave a series at any time of the last ten minutes.
+func sometime(expr string, want bool) question {
+	q := question{Expr: fmt.Sprintf("max_over_time(group(%s)[10m:%s])", expr, seconds(scrapeEvery))}
+	if want {
+		q.Want = []sample{{"{}", 1}}
+	}
+	return q
+}
+
+// shownWith returns the questions whether the panels of these alerts show something.
+func shownWith(t *testing.T, alerts []string) (questions []question) {
+	t.Helper()
+	panels := dashboard(t, "px")
+	for _, alert := range alerts {
+		for _, title := range panelsOfFaults[alert] {
+			for _, expr := range panels[title] {
+				questions = append(questions, sometime("("+expr+") > 0", true))
+			}
+		}
+	}
+	return questions
+}
+
+// checkDashboard wants numbers from each query that needs no fault, and the same ones from one router as from two.
+func checkDashboard(t *testing.T, talk recording) {
+	t.Helper()
+	var one, two recording
+	for _, s := range talk {
+		one, two = append(one, scrape{"r1": s["r1"]}), append(two, twice(s["r1"]))
+	}
+	r := replay{jobs: map[string]recording{"px": one, "px-two": two}}
+	ofOne, ofTwo := dashboard(t, "px"), dashboard(t, "px-two")
+	for title, queries := range ofOne {
+		for i, expr := range queries {
+			if strings.Count(expr, "px_")+strings.Count(expr, "ALERTS") != strings.Count(expr, `{job="px"`) {
+				t.Errorf("%s: a metric is not limited to the chosen cluster: %s", title, expr)
+			}
+			// Sums of the same numbers in another order may differ in their last digit.
+			r.questions = append(r.questions, sometime(fmt.Sprintf("abs((%s) - (%s)) > 1e-6", expr, ofTwo[title][i]), false))
+			if !needsFault(title) {
+				r.questions = append(r.questions, sometime("("+expr+") >= 0", true))
+			}
+		}
+	}
+	if err := r.run(t); err != nil {
+		t.Error(err)
+	}
+}
+
+func needsFault(title string) bool {
+	for _, titles := range panelsOfFaults {
+		if slices.Contains(titles, title) {
+			return true
+		}
+	}
+	return false
+}
+
+// TestDashboardHasThePanelsOfFaults, and their alerts exist: else no test would check those panels.
+func TestDashboardHasThePanelsOfFaults(t *testing.T) {
+	t.Parallel()
+	panels, alerts := dashboard(t, "px"), rowsOfAlerts(t)
+	for alert, titles := range panelsOfFaults {
+		for _, title := range titles {
+			if alerts[alert] == "" || len(panels[title]) == 0 {
+				t.Errorf("there is no alert %s, or no panel %q", alert, title)
+			}
+		}
+	}
+}
+
+// TestDashboardRatesSpanFourSlowScrapes checks each panel's minimum interval. Grafana makes $__rate_interval four times
+// that, and otherwise assumes 15 s; a range of one minute never contains the two samples that rate needs.
+func TestDashboardRatesSpanFourSlowScrapes(t *testing.T) {
+	t.Parallel()
+	var file struct {
+		Panels []struct {
+			Title   string
+			Targets []struct{ Expr, Interval string }
+		}
+	}
+	if err := json.Unmarshal([]byte(readMonitoring(t, "dashboard.json")), &file); err != nil {
+		t.Fatal(err)
+	}
+	for _, panel := range file.Panels {
+		for _, target := range panel.Targets {
+			if step, _ := time.ParseDuration(target.Interval); strings.Contains(target.Expr, "[") && step < time.Minute {
+				t.Errorf("%s: minimum step = %q, want at least 1m", panel.Title, target.Interval)
+			}
+		}
+	}
+}

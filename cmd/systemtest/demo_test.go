@@ -1,0 +1,184 @@
+package systemtest
+
+import (
+	"bufio"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/demo"
+)
+
+// processesOf returns the ids of the processes whose command lines have all of some words.
+func processesOf(t *testing.T, words ...string) (pids []int) {
+	t.Helper()
+	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
+	if len(files) == 0 {
+		t.Skip("this system has no /proc")
+	}
+	for _, file := range files {
+		line, _ := os.ReadFile(file)
+		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(string(line), word) }) {
+			pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(file)))
+			pids = append(pids, pid)
+		}
+	}
+	return pids
+}
+
+// awaitNothingLeft waits until a directory is empty, and no process uses it.
+func awaitNothingLeft(t *testing.T, dir string) {
+	t.Helper()
+	await(t, "the end of all that the demo has made", func() bool {
+		files, err := os.ReadDir(dir)
+		return err == nil && len(files) == 0 && len(processesOf(t, dir+"/px-demo-")) == 0
+	})
+}
+
+// demoRoom is a demo without a screen, and a friend in its room.
+type demoRoom struct {
+	t      *testing.T
+	cmd    *exec.Cmd
+	dir    string // its home, and where it makes its directory
+	router string // for friends
+	friend *client.Session
+}
+
+func startDemo(t *testing.T, env ...string) *demoRoom {
+	t.Helper()
+	d := &demoRoom{t: t, dir: t.TempDir(), cmd: exec.Command(pxBinary(), "demo", "--listen", "127.0.0.1:0")}
+	d.cmd.Env, d.cmd.Stderr = append(append(os.Environ(), env...), "TMPDIR="+d.dir, "HOME="+d.dir), t.Output()
+	out, err := d.cmd.StdoutPipe()
+	if err == nil {
+		err = d.cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { d.end(syscall.SIGTERM) }) //nolint:errcheck // it has ended, unless the test has failed
+	for lines := bufio.NewScanner(out); d.router == "" && lines.Scan(); {
+		if m := regexp.MustCompile(`^Friends come in with px client --router (\S+)`).FindStringSubmatch(lines.Text()); m != nil {
+			d.router = m[1]
+		}
+	}
+	d.friend = connectTo(t, "bob", d.router)
+	if err := d.friend.Join(patient(t), demo.Room, nil); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+func (d *demoRoom) end(s syscall.Signal) error {
+	return errors.Join(d.cmd.Process.Signal(s), d.cmd.Wait())
+}
+
+// say says something, unless that is empty, and waits for an answer of the host that matches a pattern.
+func (d *demoRoom) say(text, pattern string) {
+	d.t.Helper()
+	if text != "" {
+		if _, err := d.friend.Post(demo.Room, text); err != nil {
+			d.t.Fatal(err)
+		}
+	}
+	for over := patient(d.t).Done(); ; {
+		select {
+		case e := <-d.friend.Events():
+			if m, ok := e.(client.Message); ok && m.User == demo.HostName {
+				if d.t.Log(m.Content); regexp.MustCompile(pattern).MatchString(m.Content) {
+					return
+				}
+				if strings.HasPrefix(m.Content, "🔴") {
+					d.t.FailNow()
+				}
+			}
+		case <-over:
+			d.t.Fatalf("the host does not say %q", pattern)
+		}
+	}
+}
+
+// TestDemoKeepsToItselfAndLeavesNothing, while a friend kills and freezes its shards through one port. Tests of
+// the demo are not parallel: beside all others its shards would take each other for dead.
+func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
+	other, err := net.Listen("tcp", "127.0.0.1:0") // stands for another cluster
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	go func() {
+		if _, err := other.Accept(); err == nil {
+			t.Error("the demo has gone to another cluster")
+		}
+	}()
+	addr, data := other.Addr().String(), t.TempDir()
+	d := startDemo(t, "PX_JOIN="+addr, "PX_LOG=nats://"+addr, "PX_ROUTER="+addr, "PX_SSH="+addr, "PX_DATA="+data, "PX_SECRET=wrong", "PX_TLS_CERT=none")
+	_, key, _ := ed25519.GenerateKey(nil)
+	for _, opts := range []client.Options{{User: demo.HostName}, {User: demo.HostName, Key: key, Claim: true}, {User: "sim-bob"}} {
+		opts.Routers = []string{d.router}
+		if _, err := client.Connect(patient(t), opts); !errors.As(err, new(*client.RefusedError)) {
+			t.Errorf("somebody else as %s: %v, want a refusal", opts.User, err)
+		}
+	}
+	d.say("Kill!", `^bob killed s\d\. \d+ rooms moved; .* 0 of [\d,]+ messages lost\.$`)
+	d.say("freeze", `^bob froze s\d\. .* 0 of [\d,]+ messages lost\.$`)
+	if err := d.end(syscall.SIGTERM); err != nil {
+		t.Error(err)
+	}
+	awaitNothingLeft(t, d.dir)
+	awaitNothingLeft(t, data)
+}
+
+// TestDemoWhoseProcessesAreKilled from outside: shards, the last one too, and then the demo itself while a shard is frozen.
+func TestDemoWhoseProcessesAreKilled(t *testing.T) {
+	takesLong(t)
+	d := startDemo(t)
+	for n := 1; n <= 5; n++ {
+		for _, pid := range processesOf(t, d.dir, fmt.Sprintf("--name\x00s%d\x00", n)) {
+			syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // the answer shows it
+		}
+		d.say("", fmt.Sprintf(`^s%d has ended without a command .* 0 of [\d,]+ messages lost`, n))
+	}
+	d.say("kill", `^s5 is the last shard`)
+	d.say("add", `^bob added s1`)
+	d.say("freeze s1", `^bob froze s1`)
+	d.end(syscall.SIGKILL) //nolint:errcheck // killed
+	awaitNothingLeft(t, d.dir)
+}
+
+// TestDemoInATerminal that is closed: the user's own files are not touched.
+func TestDemoInATerminal(t *testing.T) {
+	takesLong(t)
+	term, dir := newTerminal(t), t.TempDir()
+	w := term.open("demo", 80, 24, fmt.Sprintf("HOME=%s XDG_STATE_HOME= XDG_CACHE_HOME= TMPDIR=%[1]s USER=Ada exec %s demo", dir, pxBinary()))
+	w.seeText("Watch in a second terminal")
+	w.line("drain s1")
+	w.seeText("ada drained s1.")
+	w.tmux("kill-session", "-t", w.name)
+	awaitNothingLeft(t, dir)
+}
+
+func TestDemoRefusesAddressesThatFriendsCannotUse(t *testing.T) {
+	t.Parallel()
+	for args, want := range map[string]string{
+		"--listen 0.0.0.0:0":               "add --public",
+		"--listen :0":                      "add --public",
+		"--public 127.0.0.1:1":             "--listen",
+		"--listen 127.0.0.1:0 --public me": "give the host and the port",
+		"--ssh nowhere":                    "use host:port",
+	} {
+		if _, stderr, code := px(strings.Fields("demo " + args)...); code != exitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("px demo %s ends with %d and %q, want %d and %q", args, code, stderr, exitUsage, want)
+		}
+	}
+}

@@ -1,0 +1,193 @@
+package systemtest
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"net"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/comms"
+)
+
+// TestALostLaptop is taken off nora's name at her desk: it is put out within seconds, and neither its key
+// nor its ticket lets anybody in. Operators take off the last one, too.
+func TestALostLaptop(t *testing.T) {
+	c, laptop, desk := shared(t, "lost"), t.TempDir(), t.TempDir()
+	t.Parallel()
+	router := c.router
+	people := func(home string, words ...string) (out string, code int) {
+		return pxAt(home, append([]string{"people", "--router", router}, words...)...)
+	}
+	done := func(home string, words ...string) string {
+		t.Helper()
+		var out string
+		await(t, "success of px people "+strings.Join(words, " "), func() bool { // a busy machine may have nobody who decides about names for a while
+			var code int
+			if out, code = people(home, words...); code != 0 && !strings.Contains(out, "just now") {
+				t.Fatalf("px people %s: %s", words, out)
+			}
+			return code == 0
+		})
+		return out
+	}
+	await(t, "nora has her name", func() bool { _, code := people(laptop, "claim", "nora"); return code == 0 })
+	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(laptop, "device", "nora"))
+	done(desk, "claim", "--code", code, "nora")
+	var names []string // of the laptop and of the desk: they run on the same machine
+	for line := range strings.Lines(done(desk, "devices", "nora")) {
+		if fields := strings.Fields(line); len(fields) > 3 && fields[1] == "added" {
+			names = append(names, fields[0])
+			if isDesk := len(names) == 2; strings.Contains(line, "this one") != isDesk {
+				t.Errorf("device %d: %s", len(names), line)
+			}
+		}
+	}
+	if len(names) != 2 || names[1] != names[0]+"-2" {
+		t.Fatalf("the devices are %q", names)
+	}
+
+	keys, err := filepath.Glob(filepath.Join(laptop, "positivity-exchange/keys/*"))
+	if err != nil || len(keys) != 1 {
+		t.Fatal(keys, err)
+	}
+	key, err := profile.ReadKey(keys[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := connectWithKey(t, "nora", key, router)
+	if err := found.Join(t.Context(), "lost", nil); err != nil {
+		t.Fatal(err)
+	}
+	ticket := ticketWith(t, router, "nora", key)
+	if out, code := people(desk, "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device phone") {
+		t.Errorf("a device that there is not: %d, %s", code, out)
+	}
+	done(desk, "remove", "nora", names[0])
+	began, lateness := time.Now(), watch(t) // not before: a busy machine takes seconds to start px
+	awaitEvent(t, found, func(e client.RouterLink) bool {
+		var refused *client.RefusedError
+		return errors.As(e.Err, &refused) && refused.Code == comms.CodeNameTaken
+	})
+	await(t, "shard that refuses the laptop's ticket", func() bool {
+		answer := helloTo(t, c.members[0].addr("client"), func(string) comms.Hello { return comms.Hello{Version: comms.Version, User: "nora", Ticket: ticket} })
+		refused, _ := answer.(comms.Error)
+		return refused.Code == comms.CodeNameTaken
+	})
+	if took := time.Since(began); took > 10*time.Second+10*lateness() {
+		t.Errorf("the laptop is put out after %s", took)
+	}
+	if out, code := people(laptop, "devices", "nora"); code != exitFailed || !strings.Contains(out, "belongs to somebody") {
+		t.Errorf("the laptop is still nora's: %s", out)
+	}
+
+	// She finds the laptop again. Its former key stays worth nothing, since somebody may have copied it.
+	code = regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(desk, "device", "nora"))
+	done(laptop, "claim", "--code", code, "nora")
+	answer := helloTo(t, router, func(session string) comms.Hello {
+		return comms.Hello{Version: comms.Version, User: "nora"}.Sign(key, session, nil)
+	})
+	if refused, _ := answer.(comms.Error); refused.Code != comms.CodeNameTaken {
+		t.Errorf("the former key is answered with %+v", answer)
+	}
+	done(desk, "remove", "nora", names[0])
+
+	if out, code := people(desk, "remove", "nora", names[1]); code != exitFailed || !strings.Contains(out, "last device") {
+		t.Errorf("nora removes her last device: %d, %s", code, out)
+	}
+	done(t.TempDir(), "--data", c.dir, "remove", "nora", names[1])
+	if out := done(t.TempDir(), "--data", c.dir, "devices", "nora"); strings.Contains(out, names[0]) {
+		t.Errorf("devices are left: %s", out)
+	}
+	if out, code := people(t.TempDir(), "claim", "nora"); code != exitFailed {
+		t.Errorf("somebody else has the name: %s", out)
+	}
+}
+
+// ticketWith logs in at a router with a key, and returns the ticket.
+func ticketWith(t *testing.T, router, user string, key ed25519.PrivateKey) string {
+	t.Helper()
+	answer := helloTo(t, router, func(session string) comms.Hello {
+		return comms.Hello{Version: comms.Version, User: user}.Sign(key, session, nil)
+	})
+	welcome, ok := answer.(comms.Welcome)
+	if !ok {
+		t.Fatalf("got %+v", answer)
+	}
+	return welcome.Ticket
+}
+
+// helloTo says hello to a router or a shard, and returns the answer. hello gets the id in a router's greeting.
+func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) comms.Event {
+	t.Helper()
+	nc, err := net.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn := comms.NewClientConn(nc)
+	defer conn.Close()
+	if said := hello(""); said.Ticket != "" { // a shard speaks second
+		conn.WriteCommand(said)
+	} else if greeting, _ := conn.ReadEvent(); greeting != nil {
+		conn.WriteCommand(hello(greeting.(comms.LoginSuccessful).Session))
+	}
+	answer, err := conn.ReadEvent()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return answer
+}
+
+// TestDevicesInTheClient are added, listed and removed there, and so are hooks. At last their owner wishes to be deleted.
+func TestDevicesInTheClient(t *testing.T) {
+	t.Parallel()
+	router, desk := newTerminal(t).alone("otto")
+	desk.seeOwn("otto")
+	desk.line("/device")
+	screen := desk.seeText("good once")
+	laptop := t.TempDir()
+	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(screen)
+	if out, status := pxAt(laptop, "people", "--router", router, "claim", "--code", code, "otto"); status != 0 {
+		t.Fatalf("with the code %q: %s", code, out)
+	}
+	desk.line("/device list")
+	list := words(desk.seeText("takes one off"))
+	names := regexp.MustCompile(`You log in as otto on (\S+) \(this one\), (\S+)\.`).FindStringSubmatch(list)
+	if names == nil {
+		t.Fatalf("the list is in %q", list)
+	}
+	desk.line("/device remove phone")
+	desk.seeText("otto has no device phone")
+	desk.keys("C-c") // the notice goes with the next key
+	desk.line("/device remove " + names[2])
+	desk.seeText("cannot log in or speak as otto any more")
+	await(t, "the laptop is put out", func() bool {
+		_, status := pxAt(laptop, "send", "--router", router, "--user", "otto", "--room", "otto", "hi")
+		return status == exitFailed
+	})
+	desk.line("/device remove " + names[1])
+	desk.seeText("last device")
+
+	desk.keys("C-c")
+	desk.line("/hook")
+	address := regexp.MustCompile(`http://\S+`).FindString(desk.seeText("as said by you"))
+	if status, answer := request(t, "POST", address, "", "the kettle boils"); status != 200 {
+		t.Errorf("a post to %s: got %d, %s", address, status, answer)
+	}
+	desk.seeText("the kettle boils")
+	desk.line("/device list")
+	desk.seeText("hook-otto (speaks in #otto)")
+	desk.line("/device remove hook-otto")
+	desk.seeText("hook-otto cannot log in or speak as otto any more")
+
+	desk.keys("C-c")
+	desk.line("/forget-me")
+	desk.seeText("The operators see that you ask to be deleted")
+	desk.line("/forget-me no")
+	desk.seeText("You stay.")
+}

@@ -1,0 +1,183 @@
+package systemtest
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+)
+
+// TestDrainedShardIsGoneOnceItIsSaid: the next command of a script may stop the
+// machine, or look whether it may.
+func TestDrainedShardIsGoneOnceItIsSaid(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	addr := freeAddr(t) // nobody else is given the port once it is free again
+	startShard(t, dir, "s2", "--listen", addr)
+	router := startRouter(t, dir).addr("client")
+	out, errs, code := px("drain", "--router", router, "--data", dir, "s2")
+	if code != 0 || !strings.HasSuffix(out, "s2 holds nothing and has left\n") {
+		t.Fatalf("drain: %d, %s%s", code, out, errs)
+	}
+	if nc, err := net.Dial("tcp", addr); err == nil {
+		nc.Close()
+		t.Error("its port still takes connections")
+	}
+	if out, errs, code := px("status", "--router", router); code != 0 || strings.Contains(out, "s2") {
+		t.Errorf("status: %d, %s%s", code, out, errs)
+	}
+}
+
+// TestDrainWithTheSecretOfAnother cluster names where that secret is.
+func TestDrainWithTheSecretOfAnother(t *testing.T) {
+	c, other := shared(t), t.TempDir()
+	t.Parallel()
+	if _, _, err := membership.LoadSecret(other, "", ""); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(other, "secret")
+	secret, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		args, env []string
+		want      string
+	}{
+		"a directory": {[]string{"--data", other}, nil, file},
+		"a file":      {[]string{"--secret-file", file, "--data", c.dir}, nil, file},
+		"a variable":  {[]string{"--data", c.dir}, []string{"PX_SECRET=" + strings.TrimSpace(string(secret))}, "PX_SECRET"},
+	} {
+		want := "px: " + tc.want + " has another cluster's secret than s1: name the right --data or --secret-file; if the secret was changed, copy its file anew\n"
+		await(t, name+": "+want, func() bool { // the router may take s1 for dead on a busy machine
+			cmd := exec.Command(pxBinary(), append([]string{"drain", "--router", c.router, "s1"}, tc.args...)...)
+			cmd.Env = append(os.Environ(), tc.env...)
+			out, err := cmd.CombinedOutput()
+			return err != nil && strings.HasSuffix(string(out), want)
+		})
+	}
+}
+
+// TestDrainSaysThatAShardIsSilent, and goes on once the shard does.
+func TestDrainSaysThatAShardIsSilent(t *testing.T) {
+	t.Parallel()
+	data, speaks := t.TempDir(), make(chan struct{})
+	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
+		t.Fatal(err)
+	}
+	addr, _ := slowDrain(t, speaks)
+	drain, line, err := spawn(t, exec.Command(pxBinary(), "drain", "--router", addr, "--data", data, "s1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitLog(t, drain, "px: s1 has said nothing for 2s; waiting up to 1m15s")
+	close(speaks)
+	select {
+	case got := <-line:
+		if want := "s1 holds 3 partitions, 2 sessions"; got != want {
+			t.Errorf("it says %q, want %q", got, want)
+		}
+	case <-drain.ended:
+		t.Error(drain.log())
+	}
+}
+
+// TestDrainOfADeadShard, which the cluster has yet to notice.
+func TestDrainOfADeadShard(t *testing.T) {
+	t.Parallel()
+	data, nowhere := t.TempDir(), freeAddr(t)
+	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
+		t.Fatal(err)
+	}
+	router := fakeServer(t, func(string, comms.Command) []comms.Event {
+		shards := []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active"}, {Name: "s2", Role: "shard", State: "active", Client: nowhere}}
+		return []comms.Event{comms.StatusReport{Cluster: "px", Members: shards}}
+	})
+	_, errs, code := px("drain", "--router", router, "--data", data, "s2")
+	if want := "px: shard s2 does not answer at " + nowhere + " and may have died: others take over its rooms then, px status shows it\n"; code != exitFailed || errs != want {
+		t.Errorf("ended with %d, %swant %s", code, errs, want)
+	}
+}
+
+// TestDrainInterruptedSaysWhatTheShardDoes: the shard drains on without px drain.
+func TestDrainInterruptedSaysWhatTheShardDoes(t *testing.T) {
+	t.Parallel()
+	data := t.TempDir()
+	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
+		t.Fatal(err)
+	}
+	spoken := make(chan struct{})
+	close(spoken)
+	for want, speaks := range map[string]chan struct{}{"px: s1 goes on draining; px status shows it\n": spoken, "px: s1 may drain all the same; px status shows it\n": nil} {
+		addr, asked := slowDrain(t, speaks)
+		drain, line, err := spawn(t, exec.Command(pxBinary(), "drain", "--router", addr, "--data", data, "s1"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-asked
+		if speaks != nil {
+			<-line
+		}
+		drain.signal(syscall.SIGINT)
+		<-drain.ended
+		if got, code := drain.log(), drain.cmd.ProcessState.ExitCode(); code != exitInterrupted || !strings.HasSuffix(got, want) {
+			t.Errorf("ended with %d, %swant %s", code, got, want)
+		}
+	}
+}
+
+// slowDrain is a router and a shard in one that drains for ever, and says how far it is once speaks is
+// closed. asked gets one when it was told to.
+func slowDrain(t *testing.T, speaks <-chan struct{}) (addr string, asked <-chan struct{}) {
+	told := make(chan struct{}, 1)
+	addr = fakeServer(t, func(addr string, command comms.Command) []comms.Event {
+		switch command.(type) {
+		case comms.Status:
+			return []comms.Event{comms.StatusReport{Cluster: "px", Members: []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active", Client: addr}}}}
+		case comms.Drain:
+			told <- struct{}{}
+			select {
+			case <-t.Context().Done():
+			case <-speaks:
+				return []comms.Event{comms.DrainProgress{Name: "s1", Held: 3, Sessions: 2}}
+			}
+		}
+		return nil
+	})
+	return addr, told
+}
+
+// TestDrainAsksBeforeNobodyServes, a person alone: a script has nobody who could answer.
+func TestDrainAsksBeforeNobodyServes(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	dir := t.TempDir()
+	shard := startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	drain := pxBinary() + " drain --router " + router + " --data " + dir + " s1"
+	w := term.open("asked", 100, 24, drain+"; echo ended with $?; read line; "+drain+"; read line")
+	const question = "Drain s1 all the same, and end the service? (y/N)"
+	w.seeText(question)
+	w.keys("Enter")
+	w.seeText("ended with 1")
+	if _, errs, code := px("send", "--router", router, "--room", "go", "still here"); code != 0 {
+		t.Error(errs)
+	}
+	w.keys("Enter")
+	w.see("the question again", func(screen string) bool { return strings.Count(screen, question) == 2 })
+	w.line("yes")
+	w.seeText("s1 holds nothing and has left")
+	<-shard.ended
+
+	startShard(t, dir, "s1")
+	if out, errs, code := px("drain", "--router", router, "--data", dir, "s1"); code != 0 || strings.Contains(errs, "(y/N)") {
+		t.Errorf("a script: %d, %s%s", code, out, errs)
+	}
+}

@@ -1,0 +1,126 @@
+package systemtest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// editor makes a script the editor of the clients to come.
+func (term *terminal) editor(script string) {
+	term.t.Helper()
+	path := filepath.Join(term.t.TempDir(), "editor")
+	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+script), 0o700); err != nil {
+		term.t.Fatal(err)
+	}
+	term.env = append(term.env, "EDITOR="+path, "VISUAL=")
+}
+
+// TestInterruptsAreTheEditors while it has the terminal: many use them for what
+// runs inside, and go on. A mention rings, since the user does not see it.
+func TestInterruptsAreTheEditors(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	term.editor("trap '' INT QUIT\necho open\nread line\necho \"$line\" > \"$1\"\n")
+	router, w := term.alone("pam")
+	w.keys("M-e")
+	w.seeText("open")
+	w.keys("C-c", "C-\\", "C-c")
+	say(t, router, "pam", "pam: look")
+	await(t, "a bell", func() bool {
+		return term.tmux("display-message", "-p", "-t", "pam", "#{window_bell_flag}") == "1\n"
+	})
+	w.line("from the editor")
+	w.seeText("pam ▸ from the editor")
+	w.seeText("1 new")
+	w.keys("C-q")
+	w.ended()
+}
+
+// TestAnEditorDoesNotStopTheCluster of px up when it is suspended: it goes on too.
+func TestAnEditorDoesNotStopTheCluster(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	term.editor("kill -TSTP 0\necho from the editor > \"$1\"\n")
+	w := term.up("ada", t.TempDir())
+	w.keys("M-e")
+	w.seeText("ada ▸ from the editor")
+	w.keys("C-q") // or the cluster would write into a folder that is being removed
+	w.seeText("quit again to confirm")
+	w.keys("C-q")
+	w.ended()
+}
+
+// up opens px up with the client of a user, from a shell with job control as people
+// have it.
+func (term *terminal) up(user, dir string) *pane {
+	term.t.Helper()
+	w := term.open(user, 80, 24, "set -m; "+pxBinary()+" up --shards 1 --listen 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --data "+dir+" --user "+user+"; exit")
+	w.seeText("nobody has said anything yet")
+	return w
+}
+
+// TestAClosedTerminalIsToldOfTwice, by the kernel and by the shell: the second time
+// hurries nobody, and what the editor saved is the draft of the next client.
+func TestAClosedTerminalIsToldOfTwice(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	dir := t.TempDir()
+	told, end := filepath.Join(dir, "told"), filepath.Join(dir, "end")
+	term.editor("trap 'touch " + told + "' HUP\necho from the editor > \"$1\"\necho saved\nwhile [ ! -e " + end + " ]; do sleep 0.01; done\n")
+	router, w := term.alone("sam")
+	w.keys("M-e")
+	w.seeText("saved")
+	pid := w.pid()
+	for range 2 {
+		if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "SIGHUP in the editor", func() bool { _, err := os.Stat(told); return err == nil })
+	}
+	if err := os.WriteFile(end, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.ended()
+	w = term.client("again", 80, 24, "--router", router, "--user", "sam")
+	w.seeText("sam ▸ from the editor")
+}
+
+// TestSuspendedAndContinued by a key, by a signal, and by one that px cannot see coming: the shell
+// has the terminal meanwhile, and the client draws itself again.
+func TestSuspendedAndContinued(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	router, _ := term.alone("tess")
+	w := term.open("shell", 80, 24, "PS1='shell> ' exec bash --norc --noprofile -i") // which puts the terminal in order for itself
+	w.seeText("shell>")
+	w.line(pxBinary() + " client --user tom --router " + router)
+	w.seeText("tom ▸")
+	children := func() string {
+		out, _ := exec.Command("pgrep", "-P", strconv.Itoa(w.pid())).Output()
+		return strings.TrimSpace(string(out))
+	}
+	for i, stop := range []func(){
+		func() { w.keys("C-z") },
+		func() { exec.Command("kill", "-TSTP", children()).Run() },
+		func() { exec.Command("kill", "-STOP", children()).Run() },
+	} {
+		draft := strings.Repeat("x", i+1)
+		stop()
+		w.see("the shell", func(screen string) bool { return strings.HasSuffix(strings.TrimSpace(screen), "shell>") })
+		w.line("clear; fg")
+		w.see("the client, drawn again", func(screen string) bool { // a signal leaves its former picture, with the shell's line in it
+			return !strings.Contains(screen, "shell>") && strings.Contains(screen, strings.TrimSpace("tom ▸ "+draft[1:]))
+		})
+		w.typed("x")
+		w.see("the client, which takes keys", func(screen string) bool {
+			return strings.Contains(screen, "tom ▸ "+draft) && strings.Contains(screen, "? help")
+		})
+	}
+	w.keys("C-q")
+	w.seeText("shell>")
+}

@@ -1,0 +1,57 @@
+package systemtest
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+)
+
+// closeWithSecret has a secret said in a room, and closes it.
+func closeWithSecret(t *testing.T, dir, router, room string) {
+	t.Helper()
+	for _, args := range [][]string{
+		{"send", "--router", router, "--room", room, "secret-000001-"},
+		{"send", "--router", router, "--room", "tea", "tea is ready"},
+		{"room", "--router", router, "--data", dir, room, "close"},
+	} {
+		if out, errs, code := px(args...); code != 0 {
+			t.Fatalf("px %s: %s%s", strings.Join(args, " "), out, errs)
+		}
+	}
+}
+
+// TestAnExportLacksTheTextOfAClosedRoom from the moment on at which it is closed.
+func TestAnExportLacksTheTextOfAClosedRoom(t *testing.T) {
+	c := shared(t, "closing")
+	t.Parallel()
+	closeWithSecret(t, c.dir, c.router, "closing")
+	out, errs, code := px("export", "--data", c.dir, "-")
+	if code != 0 || strings.Contains(out, "secret") || !strings.Contains(out, "tea is ready") || !strings.Contains(out, "closed the room") {
+		t.Errorf("an export has %s%s", out, errs)
+	}
+}
+
+// TestTheTextOfAClosedRoomIsErasedAfterACrash, although nobody uses the room's partition again.
+func TestTheTextOfAClosedRoomIsErasedAfterACrash(t *testing.T) {
+	takesLong(t)
+	t.Parallel()
+	dir := t.TempDir()
+	shard := startShard(t, dir, "s1")
+	closeWithSecret(t, dir, startRouter(t, dir).addr("client"), "go")
+	shard.kill()
+	hasSecret := func() bool {
+		found, err := exec.Command("grep", "-rl", "secret-000001-", dir).CombinedOutput()
+		t.Logf("%s: %s", time.Now().Format(time.TimeOnly), found)
+		return err == nil
+	}
+	if !hasSecret() {
+		t.Fatal("the secret is in no file, though nobody has erased it")
+	}
+	startShard(t, dir, "s1")
+	for deadline := time.Now().Add(5 * time.Minute); hasSecret(); pass(t.Context(), 10*time.Second) {
+		if time.Now().After(deadline) {
+			t.Fatal("the secret is still there")
+		}
+	}
+}

@@ -1,0 +1,168 @@
+package systemtest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestFromFirstRunToFirstMessage answers the only question and types; then
+// pastes 30 lines, which are one message.
+func TestFromFirstRunToFirstMessage(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	w := term.client("ada", 80, 24, "--router", router)
+	w.seeText("Which name will you use?")
+	w.line("ada")
+	w.seeText("nobody has said anything yet")
+	w.seeOwn("ada")
+	w.line("hello from a real terminal")
+	w.see("the first message, stored", func(screen string) bool {
+		return strings.Contains(screen, "hello from a real") && marks(screen, "✓") == 1
+	})
+	var lines []string
+	for i := range 30 {
+		lines = append(lines, fmt.Sprintf("line %d of what was pasted", i+1))
+	}
+	term.tmux("set-buffer", strings.Join(lines, "\n"))
+	term.tmux("paste-buffer", "-p", "-t", "ada")
+	w.seeText("A paste of 30 lines, as one message")
+	w.keys("Enter")
+	w.seeText("ada ▸ line 25 of what was pasted") // the end of it, with the cursor
+	w.keys("Enter")
+	w.see("the paste, stored and folded", func(screen string) bool {
+		return strings.Contains(screen, "line 6 of what was pasted") && strings.Contains(screen, "… 24 more lines ✓") && marks(screen, "✓") == 1
+	})
+	w.keys("S-Up")
+	w.seeText("Enter opens")
+	w.keys("Enter")
+	w.seeText("line 19 of what was pasted")
+	w.keys("NPage")
+	w.seeText("line 30 of what was pasted")
+	if texts := storedTexts(t, router, "general", 2); len(texts) != 2 || strings.Count(texts[1], `\n`) != 29 {
+		t.Errorf("stored: %q", texts)
+	}
+	w.keys("C-q")
+	w.ended()
+	w = term.client("again", 80, 24) // which goes back there
+	w.seeText("line 6 of what was pasted")
+	w.line("/whoami")
+	w.see("the router", func(screen string) bool { return strings.Contains(words(screen), "router "+router) })
+	w.keys("C-q")
+	w.ended()
+}
+
+// TestTheFileOfTheLastRoutersIsMissing, as after somebody has tried TLS with a certificate of their own. Nothing on
+// the command line names that file.
+func TestTheFileOfTheLastRoutersIsMissing(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	state := filepath.Join(filepath.Dir(term.socket), "XDG_STATE_HOME", "positivity-exchange")
+	if err := errors.Join(os.MkdirAll(state, 0o700), os.WriteFile(filepath.Join(state, "routers"), []byte("127.0.0.1:1\n/missing.pem\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	w := term.open("ada", 120, 24, pxBinary()+" client; exec cat")
+	w.see("what to do", func(screen string) bool {
+		return strings.Contains(words(screen), "px client was at 127.0.0.1:1 last") && strings.Contains(words(screen), "another router with --router")
+	})
+}
+
+// TestTheConfigurationIsFollowed: its room is opened first, and the last one after
+// that; its words are mentions.
+func TestTheConfigurationIsFollowed(t *testing.T) {
+	router := shared(t, "first", "last").router
+	t.Parallel()
+	term := newTerminal(t)
+	config := filepath.Join(t.TempDir(), "client.toml")
+	if err := os.WriteFile(config, []byte("room = \"first\"\nhighlight = [\"s4\"]\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"--config", config, "--user", "uma", "--router", router}
+	w := term.client("first", 80, 24, args...)
+	w.seeText(" #first  ")
+	w.line("/join last")
+	w.seeText(" #last  ")
+	w.keys("C-q")
+	w.ended()
+	w = term.client("second", 80, 24, args...)
+	w.seeText(" #last  ")
+	// The client joins each room by itself. A mention that came before that is shown only in its room.
+	w.line("/join first")
+	w.see("#first, joined", func(screen string) bool {
+		return strings.Contains(screen, " #first  ") && strings.Contains(screen, "nobody has said anything yet")
+	})
+	w.line("/join last")
+	w.seeText(" #last  ")
+	if _, errs, code := px("send", "--router", router, "--room", "first", "S4 is back"); code != 0 {
+		t.Fatal(errs)
+	}
+	w.seeText("@1")
+}
+
+// TestLinesAskAndRememberAName as the screen does, where a person reads them; a
+// pipe's lines are a guest's.
+func TestLinesAskAndRememberAName(t *testing.T) {
+	router := shared(t).router
+	t.Parallel()
+	term := newTerminal(t)
+	w := term.client("first", 80, 24, "--plain", "--router", router)
+	w.seeText("Which name will you use?")
+	w.line("Not A Name")
+	w.seeText("is no user name")
+	w.line("una")
+	w.seeText("* you are in #general")
+	w.line("/whoami")
+	w.seeText("* you are una")
+	w.line("/quit")
+	w.ended()
+
+	w = term.client("second", 80, 24, "--plain", "--router", router)
+	w.seeText("* you are in #general")
+	w.line("/whoami")
+	w.seeText("* you are una")
+	w.line("/quit")
+	w.ended()
+
+	pipe := exec.Command(pxBinary(), "client", "--plain", "--router", router)
+	pipe.Env = append(os.Environ(), term.env...)
+	pipe.Stdin = strings.NewReader("/whoami\n")
+	if out, err := pipe.CombinedOutput(); err != nil || !strings.Contains(string(out), "* you are ") || strings.Contains(string(out), "* you are una") {
+		t.Errorf("through a pipe: %v, %s", err, out)
+	}
+}
+
+// TestAChosenThemeBeatsNoColor, as no-color.org has it; without one px has no colours, also beside people who come
+// over ssh, for whom the variable does not count.
+func TestAChosenThemeBeatsNoColor(t *testing.T) {
+	router := shared(t).router
+	t.Parallel()
+	term := newTerminal(t)
+	term.env = append(term.env, "NO_COLOR=1")
+	dir := t.TempDir()
+	for theme, coloured := range map[string]bool{"auto": false, "dark": true, "ssh": false} {
+		command := " client --user vic --router " + router + " --config " + filepath.Join(dir, theme)
+		if theme == "ssh" {
+			command = " up --user vic --listen 127.0.0.1:0 --http= --gossip 127.0.0.1:0 --ssh 127.0.0.1:0 --data " + filepath.Join(dir, "data")
+		} else if err := os.WriteFile(filepath.Join(dir, theme), []byte("theme = \""+theme+"\"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		w := term.open(theme, 80, 24, "NO_COLOR=1 exec "+pxBinary()+command)
+		w.see("the room, joined", regexp.MustCompile(`\d here`).MatchString) // there are no colours before
+		if screen := term.tmux("capture-pane", "-e", "-p", "-t", theme); strings.Contains(screen, "\x1b[38;5;") != coloured {
+			t.Errorf("%s: colours: %v\n%q", theme, !coloured, screen)
+		}
+		w.keys("C-q")
+		if theme == "ssh" {
+			w.keys("C-q") // it asks first
+		}
+		w.ended()
+	}
+}

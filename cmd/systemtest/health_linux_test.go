@@ -1,0 +1,136 @@
+package systemtest
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// nobody is a user for whom files can be read-only.
+const nobody = 65534
+
+// startAsNobody starts px as that user, with a data directory of its own.
+func startAsNobody(t *testing.T, dir string, args ...string) *process {
+	t.Helper()
+	cmd := exec.Command(pxBinary(), append(args, "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0")...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	p, err := launch(t, cmd)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, p.log())
+	}
+	return p
+}
+
+// TestRoomFilesThatBecomeReadOnly are named at once. /readyz changes its mind once no room
+// that has messages takes any.
+func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
+	t.Parallel()
+	if os.Getuid() != 0 {
+		t.Skip("px runs as another user here")
+	}
+	dir, err := os.MkdirTemp("", "px-test-nobody-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	if err := errors.Join(os.Chown(dir, nobody, nobody), os.Chmod(filepath.Dir(pxBinary()), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	shards := map[string]*process{"s1": startAsNobody(t, dir, "shard", "--name", "s1"), "s2": startAsNobody(t, dir, "shard", "--name", "s2")}
+	router := startAsNobody(t, dir, "router", "--http", "127.0.0.1:0")
+	send := func(room, wait string) int {
+		_, _, code := px("send", "--router", router.addr("client"), "--room", room, "--timeout", wait, "hello")
+		return code
+	}
+	owner := func(room string) string {
+		out, _, _ := px("where", "--router", router.addr("client"), room)
+		for name := range shards {
+			if strings.Contains(out, name) {
+				return name
+			}
+		}
+		t.Fatalf("where: %s", out)
+		return ""
+	}
+	var used []string // rooms with messages, all of one shard
+	for _, room := range []string{"general", "go", "rust", "music", "tea", "help", "books", "games"} {
+		if len(used) == 0 || owner(room) == owner(used[0]) {
+			if code := send(room, "5m"); code != 0 {
+				t.Fatalf("send ended with %d", code)
+			}
+			used = append(used, room)
+		}
+	}
+	awaitWell(t, router)
+	files, err := filepath.Glob(filepath.Join(dir, "partitions", "[0-9]*.db")) // px makes others for a moment, to try the disk
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, file := range files {
+		if err := os.Chmod(file, 0o444); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitHealth(t, router, http.StatusOK, "of the room files cannot be written, the first is "+files[0]+": permission denied")
+	seesFault(t, router, "of the room files cannot be written")
+	seesAlerts(t, router, "PxRoomFilesReadOnly")
+	if code := send(used[0], "5m"); code != 0 { // the shard has the file open
+		t.Errorf("send ended with %d though /readyz answers 200", code)
+	}
+
+	shards[owner(used[0])].kill()
+	awaitHealth(t, router, http.StatusServiceUnavailable, "no room can be written to")
+	if code := send(used[0], "1s"); code == 0 {
+		t.Error("a message was stored though /readyz answers 503")
+	}
+	// As px advises: a shard that has opened a read-only file has made others beside it that are read-only, too.
+	if out, err := exec.Command("chmod", "-R", "u+rwX", filepath.Join(dir, "partitions")).CombinedOutput(); err != nil {
+		t.Fatalf("%v %s", err, out)
+	}
+	awaitWell(t, router)
+	if code := send(used[0], "5m"); code != 0 {
+		t.Errorf("send ended with %d after the files were mended", code)
+	}
+}
+
+// TestAFullDiskUnderTheRooms, while the shard's heartbeats lie on another.
+func TestAFullDiskUnderTheRooms(t *testing.T) {
+	t.Parallel()
+	small, dir := mountSmall(t, 16), t.TempDir()
+	if err := os.Symlink(small, filepath.Join(dir, "partitions")); err != nil {
+		t.Fatal(err)
+	}
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	awaitWell(t, router)
+	awaitMetric(t, router, `px_disk_size_bytes\{.*\} 16777216`)
+	ballast := filepath.Join(small, "ballast")
+	more, noneFree := make([]byte, 17<<20), regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} 0$`)
+	// The ballast grows until px finds no free byte. px tries the disk with a file now and then: if that is
+	// there as the disk becomes full, there is space again once it is removed.
+	await(t, "disk without a free byte", func() bool {
+		f, err := os.OpenFile(ballast, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		if _, err := f.Write(more); !errors.Is(err, syscall.ENOSPC) {
+			t.Fatal(err)
+		}
+		_, body := ask(t, router, "/metrics")
+		return noneFree.MatchString(body)
+	})
+	awaitHealth(t, router, http.StatusServiceUnavailable, "is full")
+	seesFault(t, router, "is full")
+	seesAlerts(t, router, "PxDiskFull", "PxDiskLow", "PxNotReady")
+	if err := os.Remove(ballast); err != nil {
+		t.Fatal(err)
+	}
+	awaitWell(t, router)
+}

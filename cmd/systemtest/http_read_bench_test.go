@@ -1,0 +1,54 @@
+package systemtest
+
+import (
+	"bufio"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// BenchmarkReadersByHTTP has 500 people follow a room by HTTP, each of whom gets 100 messages, and reports what they add to
+// the router's memory. It is once a run: -benchtime 1x.
+func BenchmarkReadersByHTTP(b *testing.B) {
+	const readers, messages = 500, 100
+	const quietAfter = 10 * time.Second // px has given back by then what it needed for a moment
+	dir := b.TempDir()
+	startShard(b, dir, "s1")
+	router := startToolRouter(b, dir, "127.0.0.1:0")
+	host := strings.TrimPrefix(router.addr("hooks"), "http://")
+	follow := func() (lines *bufio.Scanner) {
+		nc := dialPlain(b, host)
+		fmt.Fprint(nc, "GET /rooms/general HTTP/1.1\r\nHost: px\r\nAccept: text/event-stream\r\n\r\n")
+		lines = bufio.NewScanner(nc)
+		for lines.Scan() && !strings.HasPrefix(lines.Text(), "id: ") {
+		}
+		return lines
+	}
+	hear := func(lines *bufio.Scanner) {
+		for n := 0; n < messages; {
+			if !lines.Scan() {
+				b.Fatalf("a reader has got %d messages: %v", n, lines.Err())
+			}
+			if strings.HasPrefix(lines.Text(), "data: ") {
+				n++
+			}
+		}
+	}
+	first := follow()
+	fillRoom(b, router.addr("client"), "general", messages)
+	hear(first)
+	pass(b.Context(), quietAfter)
+	before := residentMiB(b, router)
+	all := []*bufio.Scanner{first}
+	for range readers {
+		all = append(all, follow())
+	}
+	fillRoom(b, router.addr("client"), "general", messages)
+	for _, lines := range all {
+		hear(lines)
+	}
+	pass(b.Context(), quietAfter)
+	b.ReportMetric(residentMiB(b, router)-before, "MiB/500-readers")
+	b.ReportMetric(0, "ns/op")
+}

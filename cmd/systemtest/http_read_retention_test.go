@@ -1,0 +1,104 @@
+package systemtest
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/comms"
+)
+
+// forgetAllButOne makes a room of somebody that is on the web, and says something in it. It returns the first message, and the last one when
+// that alone is left.
+func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, last comms.Position) {
+	t.Helper()
+	drainEvents(owner)
+	if err := errors.Join(owner.Create(patient(t), room, ""), owner.Join(patient(t), room, nil)); err != nil {
+		t.Fatal(err)
+	}
+	say := func(text string) comms.Position {
+		t.Helper()
+		m, err := owner.Send(patient(t), room, text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return comms.Position{Seq: m.Seq, Epoch: m.Epoch}
+	}
+	first = say("first")
+	for i := range 20 {
+		say(strconv.Itoa(i))
+	}
+	for _, fact := range []comms.Fact{{Key: comms.FactPage, Value: comms.PageQuiet}, {Key: comms.FactKeeps, Value: "2000"}} {
+		if err := owner.SetFact(patient(t), room, fact); err != nil {
+			t.Fatal(err)
+		}
+	}
+	last = say("last")
+	await(t, "the others are removed", func() bool {
+		page, err := owner.History(patient(t), comms.History{Room: room, From: 1, Limit: 9})
+		return err == nil && page.First == last.Seq && len(page.Records) == 1
+	})
+	return first, last
+}
+
+// TestReadersByHTTPGoOnWhereMessagesAreRemoved, and no web page has these.
+func TestReadersByHTTPGoOnWhereMessagesAreRemoved(t *testing.T) {
+	c := shared(t)
+	t.Parallel()
+	web, sieve := c.members[2].addr("hooks"), "sieve"
+	owner := ownSessions(t, c.router, "sita")["sita"]
+	seen, last := forgetAllButOne(t, owner, sieve)
+	for _, events := range []bool{false, true} {
+		got := readSome(t, web+"/rooms/"+sieve, seen.String(), events, 2)
+		if len(got) != 2 || got[0].Kind != "cut" || got[0].Seq != last.Seq-1 || got[1].Content != "last" {
+			t.Errorf("events %v: got %+v", events, got)
+		}
+	}
+	for page, has := range map[string]bool{sieve: true, sieve + "/" + time.Now().UTC().Format(time.DateOnly): true, fmt.Sprint(sieve, "/", last.Seq): true, sieve + "/2": false} {
+		answer, err := http.Get(web + "/pages/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := io.ReadAll(answer.Body)
+		answer.Body.Close()
+		if err != nil || strings.Contains(string(text), "last") != has || strings.Contains(string(text), "first") || (answer.StatusCode == http.StatusOK) != has {
+			t.Errorf("%s: %d %s", page, answer.StatusCode, text)
+		}
+	}
+}
+
+// TestProgramsGoOnWhereMessagesAreRemoved: released ones, too, however they reach the room. They have read its first
+// message, and come back when it has the last one alone.
+func TestProgramsGoOnWhereMessagesAreRemoved(t *testing.T) {
+	takesLong(t)
+	c := shared(t)
+	t.Parallel()
+	seen, last := forgetAllButOne(t, ownSessions(t, c.router, "dora")["dora"], "den")
+	for _, version := range []string{released.Commit, "c9dd366d", ""} {
+		program := pxBinary()
+		if version != "" {
+			program = released.Px(t, version)
+		}
+		for name, router := range map[string]string{"at the shard": c.router, "through a router": c.public} {
+			for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 1, Epoch: last.Epoch}.String()} {
+				for _, until := range []string{"--count=1", "--no-follow"} {
+					if version == released.Commit && (until == "--no-follow" || strings.Contains(since, "@")) {
+						continue // it has neither
+					}
+					out, errs, code := finish(exec.Command(program, "tail", "--router", router, "--room", "den", "--since", since, until))
+					if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 1 {
+						t.Errorf("%s %s, %s, since %s: %d, %q, %s", version, until, name, since, code, out, errs)
+					}
+				}
+			}
+		}
+	}
+}

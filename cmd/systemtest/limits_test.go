@@ -1,0 +1,247 @@
+package systemtest
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/membership"
+)
+
+// TestSendReadsOnWhileItIsSlowed: the program that feeds it does not wait. More lines are slowed than
+// px send has under way (maxInFlight) and the pipe between the two takes.
+func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	const rate, slowed = 50, 600
+	const atOnce, lines = rate * app.BurstSeconds, rate*app.BurstSeconds + slowed
+	startShard(t, dir, "s1", "--talk-rate", fmt.Sprint(rate))
+	router := startRouter(t, dir)
+	ada := connectTo(t, "ada", router.addr("client"))
+	if err := ada.Join(t.Context(), "general", nil); err != nil {
+		t.Fatal(err)
+	}
+	sender := exec.Command(pxBinary(), "send", "--router", router.addr("client"), "--room", "general", "--user", "ci")
+	input, err := sender.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := sender.Start(); err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	for i := range lines {
+		length := 20
+		if i >= atOnce {
+			length = 15_000
+		}
+		fmt.Fprintf(input, "%d %s\n", i, strings.Repeat("x", length))
+	}
+	input.Close()
+	written := time.Now()
+	later := 0 // messages that were stored after all lines had been written
+	for i := range lines {
+		m := awaitEvent(t, ada, func(client.Message) bool { return true })
+		if !strings.HasPrefix(m.Content, fmt.Sprint(i, " ")) {
+			t.Fatalf("got %.20q, want line %d", m.Content, i)
+		}
+		if time.UnixMilli(m.Time).After(written) {
+			later++
+		}
+	}
+	if err := sender.Wait(); err != nil {
+		t.Errorf("px send: %v", err)
+	}
+	if later < slowed/2 {
+		t.Errorf("whoever feeds px send waited until all but %d of %d slowed messages were stored", later, slowed)
+	}
+	if time.Since(began) < 5*slowed/rate*time.Second/4 { // else the machine itself was slower than the limit
+		awaitMetric(t, router, `px_slowed_total\{.*\} [1-9].*`)
+	}
+}
+
+// TestNobodyAtARouterWaitsForAFastTalker, whether that is one of px's clients or of the
+// original's.
+func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1", "--talk-rate", "2")
+	addr := freeAddr(t)
+	start(t, "router", "--data", dir, "--listen", addr, "--http", "", "--gossip", "127.0.0.1:0", "--public", addr)
+	ada, eve := connectWithin(t, "ada", addr), connectWithin(t, "eve", addr)
+	for _, s := range []*client.Session{ada, eve} {
+		if err := s.Join(t.Context(), "general", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	drainEvents(ada)
+	drainEvents(eve)
+	original, err := net.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer original.Close()
+	go io.Copy(io.Discard, bufio.NewReader(original))
+	fmt.Fprintln(original, `{"_ct":"join_room","r":"general"}`)
+	for range 4 * app.BurstSeconds {
+		fmt.Fprintln(original, `{"_ct":"send_message","r":"general","c":"faster"}`)
+		if _, err := eve.Post("general", "faster"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	await(t, "eve is slowed", func() bool { return len(eve.Unacknowledged()) < 2*app.BurstSeconds })
+	for range 10 {
+		start := time.Now()
+		if _, err := ada.Send(t.Context(), "general", "hello"); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(start); took > 5*time.Second {
+			t.Errorf("ada waited for %s", took)
+		}
+	}
+	if len(eve.Unacknowledged()) == 0 {
+		t.Error("eve was not slowed")
+	}
+}
+
+// TestOneAddressHasLimits: silent connections and new rooms. Others at the address, and
+// operators, can see what happens.
+func TestOneAddressHasLimits(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1", "--shared-address", "none")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0", "--shared-address", "none")
+	addr := router.addr("client")
+	s := connectTo(t, "ada", addr)
+	made := 0
+	var err error
+	for _, room := range roomsOfOnePartition(1000) {
+		if err = s.Create(t.Context(), room, ""); err != nil {
+			break
+		}
+		made++
+	}
+	if want := "100 new rooms from your address"; err == nil || !strings.Contains(err.Error(), want) || made < 100 || made > 110 {
+		t.Errorf("after %d rooms: %v, want %s", made, err, want)
+	}
+	var why error
+	names := 0
+	for ; why == nil && names < 120; names++ {
+		s, err := client.Connect(t.Context(), client.Options{Routers: []string{addr}, User: fmt.Sprint("new", names), Key: newKey(t), Claim: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		why = s.WhyGuest()
+		s.Close()
+	}
+	if want := "100 new names from your address"; why == nil || !strings.Contains(why.Error(), want) || names < 100 {
+		t.Errorf("after %d names: %v, want %s", names, why, want)
+	}
+	await(t, "px status with --shared-address", func() bool { // a shard that answers late is left out
+		out, _, code := px("status", "--router", addr)
+		return code == 0 && strings.Contains(out, "--shared-address")
+	})
+	var first net.Conn
+	for range 600 {
+		nc, err := net.Dial("tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer nc.Close()
+		if first == nil {
+			first = nc
+		}
+	}
+	first.SetReadDeadline(time.Now().Add(commandPatience))
+	if _, err := io.Copy(io.Discard, first); err != nil {
+		t.Errorf("the oldest silent connection is still there: %v", err)
+	}
+	connectTo(t, "bob", addr)
+	awaitMetric(t, router, `px_turned_away_total\{.*\} [1-9].*`)
+	h := startSSH(t, &cluster{dir: dir, router: addr}) // skips the rest without OpenSSH
+	for from, want := range map[string]string{"127.0.0.1": "not your own name: there were 100 new names", "127.0.0.2": ""} {
+		name := "from" + from[len(from)-1:]
+		command := append([]string{"ssh", "-q", "-b", from}, h.ssh(name, h.newKey(name, "ed25519"))[1:]...)
+		if _, errs, exit := h.says("hi", command, "send", "general"); exit != 0 || !strings.Contains(errs, want) || want == "" && errs != "" {
+			t.Errorf("over ssh from %s: %d, %s", from, exit, errs)
+		}
+	}
+}
+
+// roomsOfOnePartition returns the names of n rooms. One partition has them all, so that a shard makes
+// one file for them and not n.
+func roomsOfOnePartition(n int) (rooms []string) {
+	for i := 0; len(rooms) < n; i++ {
+		if room := fmt.Sprint("room-", i); membership.Partition(room) == 0 {
+			rooms = append(rooms, room)
+		}
+	}
+	return rooms
+}
+
+// releasedTalker is a program written against the release's SDK. It says more at once than one
+// person may, and ends with an error if anything is refused or takes another place.
+const releasedTalker = `package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"positivity-exchange/client"
+)
+
+func main() {
+	session, err := client.Connect(context.Background(), client.Options{Routers: os.Args[1:2], User: "bot"})
+	if err != nil {
+		panic(err)
+	}
+	go func() {
+		if err := session.Join(context.Background(), "go", nil); err != nil {
+			panic(err)
+		}
+		for i := range 5200 {
+			if _, err := session.Post("go", fmt.Sprint(i)); err != nil {
+				panic(err)
+			}
+		}
+	}()
+	for next := 0; next < 5200; {
+		switch event := (<-session.Events()).(type) {
+		case client.Message:
+			if event.Content != fmt.Sprint(next) {
+				panic("got " + event.Content + ", want " + fmt.Sprint(next))
+			}
+			next++
+		case client.SendFailed:
+			panic(event.Err)
+		case client.RoomLink:
+			if event.State == client.LinkReconnecting {
+				panic(event.Err)
+			}
+		}
+	}
+}
+`
+
+// TestReleasedProgramIsSlowed: nothing is refused, and it does not connect again.
+func TestReleasedProgramIsSlowed(t *testing.T) {
+	takesLong(t)
+	t.Parallel()
+	talker := released.Build(t, releasedTalker)
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	if out, err := exec.Command(talker, router.addr("client")).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+	awaitMetric(t, router, `px_slowed_total\{.*\} [1-9].*`)
+}

@@ -1,0 +1,101 @@
+package systemtest
+
+import (
+	testflag "flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+// root is the repository root, relative to this package.
+const root = "../.."
+
+// The exit codes of px. Scripts depend on these values.
+const (
+	exitFailed      = 1
+	exitUsage       = 2
+	exitInterrupted = 130
+)
+
+// binaryPath is px, built once without the race detector. Tests call pxBinary instead.
+var binaryPath string
+
+// pxBinary returns the path of px, and makes the cached test result depend on its source. The go command does not
+// notice what a child process reads, but it records the directories that the tests list, with the size and
+// modification time of each entry. It only does so during m.Run, so TestMain cannot list them.
+var pxBinary = sync.OnceValue(func() string {
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && path != root && strings.HasPrefix(entry.Name(), ".") {
+			return fs.SkipDir
+		}
+		return err
+	})
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "cached test results may miss changes to px:", err)
+	}
+	return binaryPath
+})
+
+// long is true if the tests that take long are wanted.
+var long = os.Getenv("PX_LONG") != "" // before TestMain takes it away
+
+// takesLong skips a test unless such tests are wanted.
+func takesLong(t *testing.T) {
+	t.Helper()
+	os.Getenv("PX_LONG") // This makes a cached skip depend on the variable; see pxBinary.
+	if testing.Short() || !long {
+		t.Skip("takes long: set PX_LONG=1")
+	}
+}
+
+// commandPatience is how long commands wait for an answer in tests. It is more than a busy machine takes, so
+// that a command which waits for nothing is told from a slow one.
+const commandPatience = time.Minute
+
+// TestMain builds px for all tests. They mostly wait for processes, so that more of
+// them run at once than there are processors. What measures time is not parallel, as
+// the others would add to it. Commands that wait for seconds until they give up are started
+// before t.Parallel: they wait while other tests run, and take the place of none.
+func TestMain(m *testing.M) {
+	natstest.Main()
+	// Else each of px's servers would start twice, to relax its timers: it has those of this process.
+	service.RelaxTimers()
+	testflag.Set("test.parallel", fmt.Sprint(6*runtime.NumCPU())) //nolint:errcheck // a number; the command line comes later and wins
+	// Variables for the tester's own cluster must not reach the tests' processes.
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PX_") {
+			os.Unsetenv(name)
+		}
+	}
+	os.Setenv("PX_PATIENCE", commandPatience.String())
+	if signal.Ignored(syscall.SIGHUP) { // by nohup: px would ignore it, too
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
+	dir, err := os.MkdirTemp("", "px-test-")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	binaryPath = filepath.Join(dir, "px")
+	build := exec.Command("go", "build", "-ldflags=-w", "-o", binaryPath, "positivity-exchange/cmd/px")
+	build.Stderr = os.Stderr
+	err = build.Run()
+	code := 1
+	if err == nil {
+		code = m.Run()
+	}
+	os.RemoveAll(dir)
+	os.Exit(code)
+}

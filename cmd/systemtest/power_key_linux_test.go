@@ -1,0 +1,14 @@
+package systemtest
+
+import "testing"
+
+// TestPowerCutAfterAClaim: the cluster gives the name to nobody else, so its key must be there.
+func TestPowerCutAfterAClaim(t *testing.T) {
+	router, d := shared(t, "kept").router, newDisk(t)
+	t.Parallel()
+	await(t, "wanda has her name", func() bool { _, code := pxAt(d.dir, "people", "--router", router, "claim", "wanda"); return code == 0 })
+	d.cut()
+	if out, code := pxAt(d.dir, "send", "--router", router, "--user", "wanda", "--room", "kept", "hi"); code != 0 {
+		t.Error(out)
+	}
+}

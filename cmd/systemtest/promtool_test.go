@@ -1,0 +1,122 @@
+package systemtest
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// monitoring is the folder with the alert rules and the dashboard.
+const monitoring = root + "/resources/monitoring"
+
+func needsPromtool(t *testing.T) {
+	t.Helper()
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("no promtool here: it comes with Prometheus, and .ci/run installs it")
+	}
+}
+
+// replay is one run of promtool test rules: Prometheus scrapes a recording, evaluates the alert rules, and is asked
+// questions at the end.
+type replay struct {
+	jobs      map[string]recording // by the name of the job; all of one length
+	every     time.Duration        // between two evaluations of the rules; zero: there are no rules
+	moreRules string               // the text of another file of rules
+	questions []question
+	texts     []alertText
+}
+
+// question is an expression, and all that it must give.
+type question struct {
+	Expr string   `json:"expr"`
+	At   string   `json:"eval_time"`
+	Want []sample `json:"exp_samples"`
+}
+
+type sample struct {
+	Labels string  `json:"labels"`
+	Value  float64 `json:"value"`
+}
+
+// alertText is all that alerts of one name must say.
+type alertText struct {
+	Name string                         `json:"alertname"`
+	At   string                         `json:"eval_time"`
+	Want []map[string]map[string]string `json:"exp_alerts"` // with the keys exp_labels and exp_annotations
+}
+
+// ever is a range that is longer than all recordings.
+const ever = "[1y]"
+
+// firing returns the questions that want these alerts to fire at the end, each once, and no other to have fired before.
+func firing(alerts ...string) []question {
+	var want []sample
+	for _, name := range alerts {
+		want = append(want, sample{fmt.Sprintf("{alertname=%q}", name), 1})
+	}
+	return []question{
+		{Expr: `count by (alertname) (ALERTS{alertstate="firing"})`, Want: want},
+		{Expr: `count by (alertname) (max_over_time(ALERTS{alertstate="firing"}` + ever + `))`, Want: want},
+	}
+}
+
+// run returns an error with promtool's words unless each answer is as wanted.
+func (r replay) run(t *testing.T) error {
+	t.Helper()
+	dir := t.TempDir()
+	write := func(name string, text []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	var input []map[string]string
+	end := ""
+	for job, scrapes := range r.jobs {
+		end = seconds(time.Duration(len(scrapes)-1) * scrapeEvery)
+		for series, values := range scrapes.series(job) {
+			input = append(input, map[string]string{"series": series, "values": strings.Join(values, " ")})
+		}
+	}
+	questions, texts := slices.Clone(r.questions), slices.Clone(r.texts)
+	for i := range questions {
+		questions[i].At = end
+	}
+	for i := range texts {
+		texts[i].At = end
+	}
+	file := map[string]any{
+		"evaluation_interval": seconds(cmp.Or(r.every, scrapeEvery)), // also without rules: promtool reads no scrape after the last evaluation
+		"tests":               []any{map[string]any{"interval": seconds(scrapeEvery), "input_series": input, "promql_expr_test": questions, "alert_rule_test": texts}},
+	}
+	if r.every != 0 {
+		file["rule_files"] = []string{write("alerts.yml", []byte(readMonitoring(t, "alerts.yml"))), write("more.yml", []byte(r.moreRules))}
+	}
+	text, err := json.Marshal(file) // which is YAML, too
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("promtool", "test", "rules", write("test.yml", text)).CombinedOutput(); err != nil {
+		return fmt.Errorf("promtool: %w\n%s", err, strings.ReplaceAll(string(out), dir, ""))
+	}
+	return nil
+}
+
+func seconds(d time.Duration) string { return fmt.Sprintf("%.0fs", d.Seconds()) }
+
+func readMonitoring(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(monitoring, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

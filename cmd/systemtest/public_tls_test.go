@@ -1,0 +1,52 @@
+package systemtest
+
+import (
+	"net"
+	"strings"
+	"testing"
+	"time"
+)
+
+// newPublic is newSecured with a certificate for localhost alone, where people reach the cluster. The
+// returned flags are those of its px up, whose own parts reach each other at 127.0.0.1.
+func newPublic(t *testing.T) (c *secured, flags []string) {
+	t.Helper()
+	c = newSecured(t)
+	var err error
+	if c.files, err = c.authority.Sign(time.Now().Add(time.Hour), "localhost"); err != nil {
+		t.Fatal(err)
+	}
+	listen := freeAddr(t)
+	_, port, err := net.SplitHostPort(listen)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.router = net.JoinHostPort("localhost", port)
+	return c, append(c.flags(), "--data", c.dir, "--listen", listen, "--http", "", "--gossip", "127.0.0.1:0", "--public", c.router)
+}
+
+// TestACertificateForThePublicHost is enough for px up, and for operators, who reach its shards as it
+// does itself.
+func TestACertificateForThePublicHost(t *testing.T) {
+	t.Parallel()
+	c, flags := newPublic(t)
+	start(t, append([]string{"up", "--no-client", "--shards", "2"}, flags...)...)
+	c.px("send", "--room", "go", "hello")
+	c.px("room", "--data", c.dir, "go", "member", "ada")
+	c.px("drain", "--data", c.dir, "s1")
+	c.px("send", "--room", "go", "still", "here")
+	if out := c.px("tail", "--room", "go", "--since", "0", "--no-follow"); !strings.Contains(out, "hello") || !strings.Contains(out, "still here") {
+		t.Errorf("the room has\n%s", out)
+	}
+}
+
+// TestTheClientBesideAPublicHost is in the same process, and takes the certificate, too.
+func TestTheClientBesideAPublicHost(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	_, flags := newPublic(t)
+	w := term.open("ada", 80, 24, "exec "+pxBinary()+" up --shards 1 --user ada '"+strings.Join(flags, "' '")+"'")
+	w.seeOwn("ada")
+	w.line("/ban eve")
+	w.seeText("ada banned eve")
+}

@@ -1,0 +1,259 @@
+package systemtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// raiders are people from five addresses who spoil rooms.
+type raiders struct {
+	t        *testing.T
+	router   string
+	rooms    []string
+	victim   string // is invited, and written to alone
+	sessions []*client.Session
+	out      sync.WaitGroup // until all were put out
+}
+
+// marker is a part of all that raiders write.
+const marker = "cheap pills"
+
+// come has somebody come and do what a raider does. A guest has no key.
+func (r *raiders) come(i int, user string, own bool) *client.Session {
+	from := &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%5))}
+	opts := client.Options{Routers: []string{r.router}, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
+		return (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", addr)
+	}}
+	if own {
+		opts.Key, opts.Claim = newKey(r.t), true
+	}
+	s, err := client.Connect(patient(r.t), opts)
+	if own && err != nil { // the door is closed to new names
+		opts.Key, opts.Claim = nil, false
+		s, err = client.Connect(patient(r.t), opts)
+	}
+	if err != nil {
+		r.t.Error(err)
+		return nil
+	}
+	r.out.Add(1)
+	go func() {
+		defer drainEvents(s)
+		defer r.out.Done()
+		for e := range s.Events() {
+			var refused *client.RefusedError
+			if link, ok := e.(client.RouterLink); ok && errors.As(link.Err, &refused) && refused.Code == comms.CodeNameBlocked {
+				return
+			}
+		}
+	}()
+	ctx := r.t.Context()
+	for n := range 2 {
+		room := r.rooms[(i+n)%len(r.rooms)]
+		s.Join(ctx, room, nil) //nolint:errcheck // the messages tell
+		for range 3 {
+			s.Post(room, marker) //nolint:errcheck // what is stored counts
+		}
+		s.PostTopic(room, marker+" here") //nolint:errcheck // the same
+	}
+	if own {
+		alone := comms.Conversation(user, r.victim)
+		s.Join(ctx, alone, nil)                                                                               //nolint:errcheck // the same
+		s.Post(alone, marker)                                                                                 //nolint:errcheck // the same
+		s.SetFact(ctx, comms.PersonalRoom(r.victim), comms.Fact{Key: comms.FactInvited + alone, Value: user}) //nolint:errcheck // the same
+		s.Create(ctx, "pills-of-"+user, marker)                                                               //nolint:errcheck // the same
+	}
+	return s
+}
+
+// comeAll has so many people come who want names, and so many guests.
+func (r *raiders) comeAll(names, guests int) {
+	var wg sync.WaitGroup
+	r.sessions = make([]*client.Session, names+guests)
+	next := make(chan int)
+	for range 8 {
+		wg.Go(func() {
+			for i := range next {
+				own := i < names
+				r.sessions[i] = r.come(i, fmt.Sprintf("%s-%d", map[bool]string{true: "eve", false: "gus"}[own], i), own)
+			}
+		})
+	}
+	for i := range r.sessions {
+		next <- i
+	}
+	close(next)
+	wg.Wait()
+}
+
+// TestADoorStopsARaid: who has no invitation only reads.
+func TestADoorStopsARaid(t *testing.T) {
+	t.Parallel()
+	names, guests := 6, 3
+	if long {
+		names, guests = 200, 50
+	}
+	dir := t.TempDir()
+	startShard(t, dir, "s1", "--shared-address", "none")
+	router := startRouter(t, dir).addr("client")
+	ada := connectWithKey(t, "ada", newKey(t), router)
+	drainEvents(ada)
+	if out, errs, code := px("people", "--router", router, "--data", dir, "door", "invited"); code != 0 {
+		t.Fatal(out, errs)
+	}
+	await(t, "the door", func() bool {
+		_, _, code := px("send", "--router", router, "--user", "guest", "--room", "go", "hi")
+		return code == exitFailed
+	})
+	r := &raiders{t: t, router: router, rooms: []string{"general", "go"}, victim: "ada"}
+	r.comeAll(names, guests)
+	for _, s := range r.sessions {
+		if page, err := s.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
+			t.Errorf("somebody cannot read: %+v, %v", page, err)
+		}
+	}
+	if out, errs, code := px("export", "--data", dir, "-"); code != 0 || strings.Contains(out, marker) || strings.Contains(out, "eve-") {
+		t.Errorf("they have done something: %d, %s\n%s", code, errs, out)
+	}
+}
+
+// talk is how long the messages of people took who talk on, in two phases: before px people out, and meanwhile.
+type talk struct {
+	mu    sync.Mutex
+	phase int
+	took  [2][]time.Duration
+}
+
+// goOn has somebody say something ten times a second, until ctx ends.
+func (k *talk) goOn(ctx context.Context, s *client.Session, room string) {
+	for ctx.Err() == nil {
+		began := time.Now()
+		if _, err := s.Send(ctx, room, "tick"); err == nil {
+			k.mu.Lock()
+			k.took[k.phase] = append(k.took[k.phase], time.Since(began))
+			k.mu.Unlock()
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// next begins the next phase, and returns the p99 of the last one.
+func (k *talk) next() time.Duration {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	took := slices.Sorted(slices.Values(k.took[k.phase]))
+	k.phase = 1
+	if len(took) == 0 {
+		return 0
+	}
+	return took[len(took)*99/100]
+}
+
+// TestARaidEndsInOneCommand: new names and guests flood rooms, change descriptions, invite people and write to them alone.
+// With PX_LONG=1 they are 250.
+func TestARaidEndsInOneCommand(t *testing.T) {
+	t.Parallel()
+	rooms, people, names, guests := 3, 4, 15, 5
+	if long {
+		rooms, people, names, guests = 24, 30, 200, 50
+	}
+	dir := t.TempDir()
+	startShard(t, dir, "s1", "--shared-address", "none")
+	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--shared-address", "none").addr("client")
+	r := &raiders{t: t, router: router, victim: "ada"}
+	ada := connectWithKey(t, "ada", newKey(t), router)
+	drainEvents(ada)
+	for i := range rooms {
+		r.rooms = append(r.rooms, fmt.Sprint("room-", i))
+		if err := ada.Create(t.Context(), r.rooms[i], ""); err != nil {
+			t.Fatal(err)
+		}
+		if err := ada.Join(t.Context(), r.rooms[i], nil); err != nil {
+			t.Fatal(err)
+		}
+		ada.PostTopic(r.rooms[i], fmt.Sprint("about things ", i)) //nolint:errcheck // seen below
+	}
+	var others talk
+	talkOn, stopTalk := context.WithCancel(t.Context())
+	defer stopTalk()
+	for i := range people {
+		s := connectTo(t, fmt.Sprint("friend-", i), router)
+		drainEvents(s)
+		if err := s.Join(t.Context(), r.rooms[i%rooms], nil); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.Send(t.Context(), r.rooms[i%rooms], "good morning"); err != nil {
+			t.Fatal(err)
+		}
+		go others.goOn(talkOn, s, r.rooms[i%rooms])
+	}
+	r.comeAll(names, guests)
+	export := func() string {
+		out, errs, code := px("export", "--data", dir, "-")
+		if code != 0 {
+			t.Fatalf("px export: %d, %s", code, errs)
+		}
+		return out
+	}
+	await(t, "spam", func() bool { return strings.Count(export(), marker) > names+guests })
+	before, began := others.next(), time.Now()
+	allOut := make(chan time.Duration, 1)
+	go func() {
+		r.out.Wait()
+		allOut <- time.Since(began)
+	}()
+	args := []string{"people", "--router", router, "--data", dir, "--why", "raid", "--last", "10m"}
+	for i := range 5 {
+		args = append(args, "--address", fmt.Sprint("127.0.0.", 2+i))
+	}
+	out, errs, code := px(append(args, "out")...)
+	if code != 0 || !strings.Contains(out, fmt.Sprint(names+guests, " names put out")) {
+		t.Errorf("px people out: %d, %q, %q", code, out, errs)
+	}
+	t.Logf("it took %s, and others' words %s at p99, before %s: %s", time.Since(began).Round(time.Millisecond), others.next(), before, errs)
+	stopTalk()
+	if _, errs, _ := px(append(args, "out", "Eve-0")...); !strings.Contains(errs, "puts out 1 name (eve-0)") {
+		t.Errorf("px people out does not take capitals: %q", errs)
+	}
+	if left := strings.Count(export(), marker); left > 0 {
+		t.Errorf("%d texts of theirs are left", left)
+	}
+	for i, s := range r.sessions {
+		await(t, fmt.Sprint("end of raider ", i), func() bool { return s == nil || s.Join(t.Context(), r.rooms[0], nil) != nil })
+	}
+	t.Logf("all were out after %s", <-allOut)
+	if known, _, _ := px("people", "--data", dir, "list"); strings.Count(known, "  blocked until 20") != guests || strings.Count(known, "1 key, blocked\n") != names {
+		t.Errorf("px people list does not tell who is blocked for how long:\n%s", known)
+	}
+	listed, _, _ := px("rooms", "--router", router)
+	for i := range rooms {
+		if !strings.Contains(listed, fmt.Sprint("about things ", i)) {
+			t.Errorf("the description of room %d is not back:\n%s", i, listed)
+		}
+	}
+	if strings.Contains(listed, "pills") {
+		t.Errorf("their rooms are listed:\n%s", listed)
+	}
+	facts, err := ada.Facts(t.Context(), comms.PersonalRoom("ada"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, fact := range facts {
+		if strings.HasPrefix(fact.Key, comms.FactInvited) {
+			t.Errorf("%+v is left", fact)
+		}
+	}
+	if said := strings.Count(export(), "good morning"); said != people {
+		t.Errorf("%d of %d messages of others are left", said, people)
+	}
+}

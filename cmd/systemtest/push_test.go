@@ -1,0 +1,117 @@
+package systemtest
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"positivity-exchange/comms"
+)
+
+// TestAPhoneHearsWhatNobodyHasSeen: one notice for five mentions, none for what was on a screen, and each once while a
+// shard is killed and another one leaves. The phone's topic is a server of the test's own.
+func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
+	t.Parallel()
+	notices := make(chan string, 100)
+	topic := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		notices <- string(body)
+	}))
+	defer topic.Close()
+	hears := func(want string) {
+		t.Helper()
+		select {
+		case got := <-notices:
+			if got != want {
+				t.Fatalf("the phone hears %q, want %q", got, want)
+			}
+		case <-patient(t).Done():
+			t.Fatalf("the phone does not hear %q", want)
+		}
+	}
+	const greeting = "px tells you here when somebody mentions ada, or writes to ada alone."
+	dir, flags := t.TempDir(), []string{"--phones", strings.TrimPrefix(topic.URL, "http://"), "--phone-pause", "2s"}
+	shards := map[string]*process{"s1": startShard(t, dir, "s1", flags...), "s2": startShard(t, dir, "s2", flags...)}
+	router := startRouter(t, dir).addr("client")
+	bob := connectWithKey(t, "bob", newKey(t), router)
+	drainEvents(bob)
+	say := func(room, text string) {
+		t.Helper()
+		if _, err := bob.Send(patient(t), room, text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	join := func(room string) {
+		t.Helper()
+		if err := bob.Join(patient(t), room, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	join("general")
+
+	public := freeAddr(t) // she reaches no shard
+	start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--http", "", "--listen", public, "--public", public)
+	ada := newTerminal(t).client("ada", 100, 30, "--router", public, "--user", "ada", "--room", "general")
+	looksAway := func() { // until her client counts what comes as unread
+		t.Helper()
+		ada.typed("\x1b[O") // as a terminal tells it
+		unread := regexp.MustCompile(`general +\d`)
+		ada.see("what is unread in #general", func(screen string) bool {
+			say("general", "the kettle boils")
+			return unread.MatchString(screen)
+		})
+	}
+	ada.seeOwn("ada")
+	ada.line("/phone " + topic.URL + "/k3f9q2x7")
+	hears(greeting) // from the shard that serves the names, and #general, too. The other one knows of it a moment later
+	looksAway()
+	for range 5 {
+		if _, err := bob.Post("general", "ada: are you there?"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	hears("bob mentioned you in #general (5 times)")
+
+	ada.typed("\x1b[I")
+	ada.line("/join tea")
+	ada.seeText("#tea ")
+	say("general", "ada: you do not read this, but see that it is there")
+	ada.seeText("@1")
+	ada.line("/phone " + topic.URL + "/k3f9q2x7 text")
+	hears(greeting)
+	ada.line("/join general")
+	ada.seeText("see that it is there")
+	looksAway()
+	join("ada+bob")
+	say("ada+bob", "this is for you alone")
+	hears("bob: this is for you alone")
+
+	served, err := bob.Where(patient(t), comms.PersonalRoom("ada"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	shards[served.Shard].kill()
+	delete(shards, served.Shard)
+	await(t, "new owner of ada's own room", func() bool {
+		now, err := bob.Where(patient(t), comms.PersonalRoom("ada"))
+		return err == nil && now.Shard != served.Shard
+	})
+	say("general", "all is well again")
+	ada.seeText("all is well again") // and she is in the room again
+	say("general", "ada: it was a crash")
+	hears("bob in #general: ada: it was a crash")
+
+	startShard(t, dir, "s3", flags...)
+	say("general", "ada: now it moves")
+	for _, last := range shards {
+		last.signal(syscall.SIGTERM)
+	}
+	hears("bob in #general: ada: now it moves")
+	if len(notices) > 0 {
+		t.Errorf("the phone also hears %q", <-notices)
+	}
+}

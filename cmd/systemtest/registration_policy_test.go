@@ -1,0 +1,56 @@
+package systemtest
+
+import (
+	"strings"
+	"testing"
+
+	"positivity-exchange/comms"
+)
+
+// TestADoorKeepsNewPeopleOut of the talk, whatever program they use: what they hear tells them how to come in.
+func TestADoorKeepsNewPeopleOut(t *testing.T) {
+	t.Parallel()
+	dir, founder, friend := t.TempDir(), t.TempDir(), t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	step := func(home string, code int, want string, args ...string) string {
+		t.Helper()
+		out := ""
+		await(t, strings.Join(args, " ")+": "+want, func() bool {
+			var got int
+			out, got = pxAt(home, args...)
+			return got == code && strings.Contains(strings.Join(strings.Fields(out), " "), want)
+		})
+		return out
+	}
+	people := func(words ...string) []string {
+		return append([]string{"people", "--router", router, "--data", dir}, words...)
+	}
+	send := func(user string) []string {
+		return []string{"send", "--router", router, "--user", user, "--room", "general", "hi"}
+	}
+	step(founder, 0, "your own", "people", "--router", router, "claim", "ada")
+	step(founder, 0, "", people("appoint", "ada")...)
+	eve := connectTo(t, "eve", router)
+	drainEvents(eve)
+	if err := eve.Join(t.Context(), "general", nil); err != nil {
+		t.Fatal(err)
+	}
+	step(founder, 0, "", "people", "--router", router, "--user", "ada", "--for", "1h", "door", "invited")
+	step(founder, 0, "invited (names are new until they are 24h old), open again 20", people("door")...)
+	step(friend, exitFailed, "guests only read here for the next 60 minutes", send("eve")...)
+	step(friend, exitFailed, "new people need an invitation here", "people", "--router", router, "claim", "mia")
+	if _, err := eve.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
+		t.Errorf("a guest cannot read: %v", err)
+	}
+	code := strings.Fields(step(founder, 0, "good for 2 new names", people("--places", "2", "invite")...))[0]
+	step(friend, 0, "your own", "people", "--router", router, "claim", "--code", code, "mia")
+	step(friend, 0, "", send("mia")...)
+	step(founder, 0, "", send("ada")...)
+	step(founder, 0, "", people("door", "shut")...)
+	step(friend, exitFailed, "nobody new comes in here; an operator could change that", send("gus")...)
+	step(friend, exitFailed, "nobody new comes in here", "people", "--router", router, "claim", "tom")
+	step(founder, 0, "", people("door", "open")...)
+	step(friend, 0, "", send("gus")...)
+	step(founder, 0, "set the door to shut", "audit", "--router", router, "--data", dir)
+}

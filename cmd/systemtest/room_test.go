@@ -1,0 +1,117 @@
+package systemtest
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+// TestAnOwnerKeepsOrder: an operator names ada, she bans eve, and what was done survives the
+// room's shard. Then the operator closes the room.
+func TestAnOwnerKeepsOrder(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	first := startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	room := func(want string, words ...string) {
+		t.Helper()
+		out, errs, code := px(append([]string{"room", "--router", router, "--data", dir, "go"}, words...)...)
+		if code != 0 || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
+			t.Errorf("px room go %s: %d, %q, %q; want %q", strings.Join(words, " "), code, out, errs, want)
+		}
+	}
+	room("owners nobody members nobody muted nobody banned nobody may speak everybody")
+	if _, errs, code := px("room", "--router", router, "--data", dir, "go", "owner", "ada"); code != exitFailed || !strings.Contains(errs, "has to claim it first") {
+		t.Errorf("a name that any guest can use becomes an owner: %d, %q", code, errs)
+	}
+	ada, eve := connectWithKey(t, "ada", newKey(t), router), connectTo(t, "eve", router)
+	room("", "owner", "ada")
+	left := make(chan client.Left, 1)
+	drainEvents(ada)
+	go func() {
+		for e := range eve.Events() {
+			if l, ok := e.(client.Left); ok {
+				left <- l
+			}
+		}
+	}()
+	if err := eve.Join(t.Context(), "go", nil); err != nil {
+		t.Fatal(err)
+	}
+	if err := eve.SetFact(t.Context(), "go", comms.Fact{Key: "role.ada", Value: comms.RoleBanned}); !errors.Is(err, client.ErrNotAllowed) || !strings.Contains(err.Error(), "ada could") {
+		t.Errorf("eve bans the owner: %v", err)
+	}
+	ban := comms.Fact{Key: "role.eve", Value: comms.RoleBanned}
+	if err := ada.SetFact(t.Context(), "go", ban); err != nil {
+		t.Fatal(err)
+	}
+	if l := <-left; l.Room != "go" || !errors.Is(l.Err, client.ErrNotAllowed) {
+		t.Errorf("eve heard %+v", l)
+	}
+	page, err := ada.History(t.Context(), comms.History{Room: "go", From: 1, Limit: 10})
+	if err != nil || len(page.Records) != 2 || page.Records[1].Content != "banned eve" {
+		t.Fatalf("the room says %+v, %v", page.Records, err)
+	}
+	if fact, ok := page.Records[1].Fields.Fact(); !ok || fact != ban {
+		t.Errorf("a program reads %+v", fact)
+	}
+	first.kill()
+	startShard(t, dir, "s2")
+	room("owners ada members nobody muted nobody banned eve may speak everybody")
+	if err := eve.Join(t.Context(), "go", nil); !errors.Is(err, client.ErrNotAllowed) {
+		t.Errorf("eve comes back: %v", err)
+	}
+	room("", "guests", "no")
+	room("may speak all but guests")
+	room("", "speak", "known", "10m")
+	room("", "slow", "30s")
+	room("", "describe", "owners")
+	room("", "ban", "fay", "1h")
+	room("banned eve fay may speak names that are 10 minutes old slow one message every 30 s description changed by owners alone")
+	room("", "close")
+	room("", "close")                                      // as when the first answer comes late
+	await(t, "list without the closed room", func() bool { // the shard reports its rooms to the router after it has closed one
+		out, _, code := px("rooms", "--router", router, "--prefix", "go")
+		return code == 0 && !strings.Contains(out, "#go ")
+	})
+	if _, err := ada.History(t.Context(), comms.History{Room: "go", From: 1, Limit: 10}); !errors.Is(err, client.ErrNotAllowed) {
+		t.Errorf("a closed room is read: %v", err)
+	}
+}
+
+// TestReleasedClusterTurnsPeopleOn: until then it has no roles, and keeps its version.
+func TestReleasedClusterTurnsPeopleOn(t *testing.T) {
+	t.Parallel()
+	for store, more := range map[string]func(dir string) (data string, log []string){
+		"SQLite": func(dir string) (string, []string) { return filepath.Join(dir, "data"), nil },
+		"JetStream": func(dir string) (string, []string) {
+			server := natstest.Start(t, natstest.Config{Dir: filepath.Join(dir, "js")})
+			return filepath.Join(dir, "jsdata"), []string{"--log", server.URL()}
+		},
+	} {
+		data, log := more(unpack(t, strings.ToLower(store)+".tgz"))
+		startShard(t, data, "s1", log...)
+		router := start(t, append([]string{"router", "--data", data, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, log...)...).addr("client")
+		member := func() (errs string, code int) {
+			_, errs, code = px("room", "--router", router, "--data", data, "release-room", "member", "ada")
+			return errs, code
+		}
+		if errs, code := member(); code != exitFailed || !strings.Contains(errs, "px people on") {
+			t.Errorf("%s: before: %d, %q", store, code, errs)
+		}
+		for _, want := range []string{"from now on", "already"} {
+			if out, errs, code := px(append([]string{"people", "--data", data, "on"}, log...)...); code != 0 || !strings.Contains(out, want) {
+				t.Errorf("%s: px people on: %d, %q, %q", store, code, out, errs)
+			}
+		}
+		if errs, code := member(); code != 0 {
+			t.Errorf("%s: after: %d, %q", store, code, errs)
+		}
+		holds(t, router, map[string]int{"release-room": 7}) // the record of the member counts
+	}
+}

@@ -1,0 +1,94 @@
+package systemtest
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/comms"
+)
+
+// TestRolesSurviveFailoverAndRestore checks delegated ownership and suspended roles after the operator is dismissed,
+// after the shard is killed, and after an export and import.
+func TestRolesSurviveFailoverAndRestore(t *testing.T) {
+	t.Parallel()
+	dir, home := t.TempDir(), t.TempDir()
+	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")
+	run := func(code int, want, words string) {
+		t.Helper()
+		command, args, _ := strings.Cut(words, " ")
+		await(t, "px "+words+": "+want, func() bool {
+			out, got := pxAt(home, append([]string{command, "--router", router, "--data", dir}, strings.Fields(args)...)...)
+			return got == code && strings.Contains(out, want)
+		})
+	}
+	for _, words := range []string{
+		"people claim olga", "people claim bob", "people claim ada", "people claim max", "people appoint olga",
+		"room general owner ada", "room general member max", "room general mute max", "room general ban max 1h",
+		"room --user olga general owner olga", "room --user olga general owner bob", "people dismiss olga",
+	} {
+		run(0, "", words)
+	}
+	const facts = `"suspended":{"max":["member","muted"]},"delegated":["bob","olga"]`
+	check := func() {
+		t.Helper()
+		run(0, facts, "room --json general")
+		run(exitFailed, "comes from an appointed operator", "room --user olga general close")
+		run(exitFailed, "comes from an appointed operator", "room --user bob general close")
+	}
+	check()
+	shard.kill()
+	startShard(t, dir, "s2")
+	check()
+	run(0, "", "room --user ada general unban max")
+	run(0, `"muted":["max"]`, "room --json general")
+
+	file, restored := filepath.Join(t.TempDir(), "rooms.jsonl"), t.TempDir()
+	for _, args := range [][]string{{"export", "--data", dir, file}, {"import", "--data", restored, file}} {
+		if _, errs, code := px(args...); code != 0 {
+			t.Fatal(errs)
+		}
+	}
+	run(0, "", "room --user ada general close")
+	run(0, "closed the room for ever in #general", "audit")
+
+	dir = restored
+	startShard(t, dir, "s3")
+	router = startRouter(t, dir).addr("client")
+	run(0, `"suspended":{"max":["member"]},"delegated":["bob","olga"]`, "room --json general")
+	run(0, "", "room general unmute max")
+	run(0, `"members":["max"]`, "room --json general")
+	run(0, "", "room general ban max")
+	run(0, "max is deleted", "people delete max")
+	run(0, `"members":[],"muted":[],"banned":[],"guests":true,"speak":"everybody","delegated"`, "room --json general")
+}
+
+// TestTimedBanInPrivateRoomEnds checks that the member can read again, and that her client is invited back.
+func TestTimedBanInPrivateRoomEnds(t *testing.T) {
+	c := shared(t)
+	t.Parallel()
+	owner, member := connectWithKey(t, "tb-owner", newKey(t), c.router), connectWithKey(t, "tb-member", newKey(t), c.router)
+	drainEvents(owner)
+	drainEvents(member)
+	room, ctx := comms.NewPrivateRoom("timed"), patient(t)
+	if _, err := chat.PersonalFacts(ctx, member); err != nil {
+		t.Fatal(err)
+	}
+	if err := owner.Create(ctx, room, ""); err != nil {
+		t.Fatal(err)
+	}
+	for _, fact := range []comms.Fact{{Key: "role.tb-member", Value: comms.RoleMember}, {Key: "role.tb-member", Value: comms.RoleBanned}, {Key: "until.tb-member", Value: "+1"}} {
+		if err := owner.SetFact(ctx, room, fact); err != nil {
+			t.Fatal(err)
+		}
+	}
+	await(t, "the invitation", func() bool {
+		facts, err := member.Facts(ctx, comms.PersonalRoom("tb-member"))
+		return err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactInvited + room, Value: comms.NoticeUser})
+	})
+	if err := member.Join(ctx, room, nil); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,34 @@
+package systemtest
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestSearch finds what was said in a room, the newest first, and tells by its exit code if
+// there is nothing.
+func TestSearch(t *testing.T) {
+	router := shared(t, "searched").router
+	t.Parallel()
+	fillRoom(t, router, "searched", 1200)
+	for _, c := range []struct {
+		args       string
+		out, error string // ends of what is printed
+		lines      int
+		code       int
+	}{
+		{"searched MESSAGE-000007", " writer: message-000007\n", "px: 1 found in all of #searched\n", 1, 0},
+		{"#searched message --limit 600", " writer: message-000601\n", "px: 600 found, searched back to #601 of ", 600, 0},
+		{"searched message-00 --json", `"content":"message-000001"}` + "\n", "px: 1200 found in all of #searched\n", 1200, 0},
+		{"searched 100%", "", "px: nothing in #searched has \"100%\"\n", 0, 1},
+		{"--all no-such-message", "", "rooms has \"no-such-message\"\n", 0, 1},
+		{"nowhere x", "", "px: there is no room #nowhere; create it first\n", 0, 1},
+		{"-- searched --json", "", "px: nothing in #searched has \"--json\"\n", 0, 1},
+		{"searched", "", "px: usage: px search takes a room and a text, or --all and a text; px search --help shows an example\n", 0, 2},
+	} {
+		out, errs, code := px(append([]string{"search", "--router", router}, strings.Fields(c.args)...)...)
+		if !strings.HasSuffix(out, c.out) || strings.Count(out, "\n") != c.lines || !strings.Contains(errs, c.error) || code != c.code {
+			t.Errorf("px search %s ends with %d, and printed %d lines up to %q, and %q", c.args, code, strings.Count(out, "\n"), out[max(0, len(out)-100):], errs)
+		}
+	}
+}

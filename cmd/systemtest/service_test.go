@@ -1,0 +1,205 @@
+package systemtest
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"positivity-exchange/comms/tlsconn"
+)
+
+// TestServicesOutliveAHangup, which log rotation and "reload" send, and read their certificates again. That they do
+// also without it, a little later, while people talk.
+func TestServicesOutliveAHangup(t *testing.T) {
+	t.Parallel()
+	c := newSecured(t)
+	shard := c.shard("s1")
+	router := c.startRouter()
+	up := start(t, append([]string{"up", "--no-client", "--shards", "1", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
+	serial := func(addr string) int64 {
+		nc, err := tlsconn.Dial(t.Context(), addr, c.roots)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer nc.Close()
+		return nc.(*tlsconn.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64()
+	}
+	all := []*process{shard, router, up}
+	for _, p := range all {
+		if got := serial(p.addr("client")); got != 2 {
+			t.Errorf("%s: certificate %d", p.cmd.Args[1], got)
+		}
+	}
+	ada := c.connect("ada")
+	if err := ada.Join(t.Context(), "go", nil); err != nil {
+		t.Fatal(err)
+	}
+	c.sign()
+	for _, addr := range []string{c.router, strings.TrimPrefix(router.addr("hooks"), "https://"), shard.addr("client")} {
+		await(t, "new certificate at "+addr, func() bool { return serial(addr) == 3 })
+	}
+	if _, err := ada.Send(t.Context(), "go", "still here"); err != nil {
+		t.Error(err)
+	}
+	c.sign()
+	for _, p := range all {
+		p.signal(syscall.SIGHUP)
+	}
+	for i, member := range []string{"s1", "router-", "s1"} { // which the first ready line names
+		p := all[i]
+		awaitLog(t, p, `"read the TLS files again" member=`+member)
+		if got := serial(p.addr("client")); got != 4 {
+			t.Errorf("%s: certificate %d", p.cmd.Args[1], got)
+		}
+	}
+	if err := os.WriteFile(c.files.Key, []byte("half"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		shard.signal(syscall.SIGHUP)
+		awaitLog(t, shard, "the TLS files cannot be used")
+	}
+	c.px("send", "--room", "go", "still", "here")
+	for _, p := range all {
+		p.signal(syscall.SIGTERM)
+		<-p.ended
+		if code := p.cmd.ProcessState.ExitCode(); code != 0 {
+			t.Errorf("%s ended with %d", p.cmd.Args[1], code)
+		}
+	}
+}
+
+// TestServicesOutliveTheReaderOfTheirOutput, which may have wanted the ready line alone.
+func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
+	t.Parallel()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close()
+	router := freeAddr(t)
+	cmd := exec.Command(pxBinary(), "up", "--no-client", "--shards", "2", "--data", t.TempDir(), "--listen", router, "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
+	cmd.Stdout, cmd.Stderr = w, w
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	w.Close()
+	await(t, "router", func() bool {
+		nc, err := net.Dial("tcp", router) // px send waits ten seconds for it
+		if err == nil {
+			nc.Close()
+		}
+		return err == nil
+	})
+	if _, errs, code := px("send", "--router", router, "--room", "go", "hello"); code != 0 {
+		t.Error(errs)
+	}
+	cmd.Process.Signal(syscall.SIGTERM)
+	if err := cmd.Wait(); err != nil {
+		t.Errorf("ended with %v", err)
+	}
+}
+
+// TestAClosedTerminalEndsWhatItStarted, a service too.
+func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
+	t.Parallel()
+	for name, how := range map[string]string{"in front": "exec ", "behind": "set -m; "} {
+		term := newTerminal(t)
+		dir := t.TempDir()
+		out := filepath.Join(dir, "out")
+		command := how + pxBinary() + " up --no-client --shards 1 --listen 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --data " + dir + " > " + out + " 2>&1"
+		if name == "behind" {
+			command = "bash --norc -ic '" + strings.TrimPrefix(command, how) + " & echo $! > " + out + ".pid; read line'"
+		}
+		w := term.open("service", 80, 24, command)
+		await(t, "ready line", func() bool { b, _ := os.ReadFile(out); return strings.Contains(string(b), "ready router") })
+		pid := strings.TrimSpace(w.tmux("display-message", "-p", "-t", "service", "#{pane_pid}"))
+		if name == "behind" {
+			await(t, "number of the process", func() bool { // the shell writes it once it has started px
+				b, err := os.ReadFile(out + ".pid")
+				pid = strings.TrimSpace(string(b))
+				return err == nil && pid != ""
+			})
+		}
+		n, err := strconv.Atoi(pid)
+		if err != nil {
+			t.Fatal(err)
+		}
+		// From a person it is no reason to end.
+		if err := syscall.Kill(n, syscall.SIGHUP); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "px that goes on "+name, func() bool {
+			b, _ := os.ReadFile(out)
+			return strings.Contains(string(b), "no TLS files to read again")
+		})
+		w.tmux("kill-session", "-t", "service")
+		await(t, "end "+name, func() bool { return hasEnded(n) })
+	}
+}
+
+// TestWithoutAHome px asks where the data are to be, and uses what lies in the current
+// directory already.
+func TestWithoutAHome(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	run := func(args ...string) string {
+		cmd := exec.Command(pxBinary(), args...)
+		cmd.Dir, cmd.Env = dir, []string{"PX_NAME=s1"}
+		out, _ := cmd.CombinedOutput()
+		return string(out)
+	}
+	for _, args := range [][]string{
+		{"shard"}, {"router"}, {"up", "--no-client"}, {"export", "x"}, {"import", "x"}, {"drain", "s1"},
+		{"people", "on"}, {"people", "list"}, {"people", "block", "eve"}, {"room", "go", "close"}, {"delete", "go", "1"},
+	} {
+		if out := run(args...); !strings.HasPrefix(out, "px: usage: px "+args[0]+" needs --data DIR, or PX_DATA: there is no home") {
+			t.Errorf("px %s: %s", args, out)
+		}
+	}
+	for _, args := range [][]string{
+		{"drain", "--secret-file", "x", "s1"}, {"people", "--secret-file", "x", "block", "eve"}, {"delete", "--secret-file", "x", "go", "1"},
+		{"room", "go"}, {"people", "claim", "ada"}, {"people", "device", "ada"}, {"delete", "--user", "ada", "go", "1"},
+	} {
+		if out := run(append(args, "--router", "127.0.0.1:1:1")...); strings.Contains(out, "--data") {
+			t.Errorf("px %s needs no data: %s", args, out)
+		}
+	}
+	if out := run("shard", "--help"); !strings.Contains(out, "--data DIR") {
+		t.Errorf("help: %s", out)
+	}
+	if made, err := os.ReadDir(dir); err != nil || len(made) > 0 {
+		t.Errorf("px made %v, %v", made, err)
+	}
+	if err := os.MkdirAll(filepath.Join(dir, ".local/share/positivity-exchange"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if out := run("export", "x"); !strings.HasPrefix(out, "px: there is no home directory") || !strings.Contains(out, filepath.Join(dir, ".local/share/positivity-exchange")+" holds no rooms") {
+		t.Errorf("data in the current directory: %s", out)
+	}
+}
+
+// TestTimesNeedNoZoneFiles of the system, nor those that come with Go.
+func TestTimesNeedNoZoneFiles(t *testing.T) {
+	t.Parallel()
+	const hide = "for d in /usr/share/zoneinfo /usr/share/lib/zoneinfo /usr/lib/locale/TZ /etc/zoneinfo \"$GOROOT/lib/time\"; do [ ! -d \"$d\" ] || mount -t tmpfs none \"$d\" || exit 9; done; "
+	root, err := exec.Command("go", "env", "GOROOT").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := exec.Command("unshare", "-rm", "true").Run(); err != nil {
+		t.Skip("the system's zone files cannot be hidden: ", err)
+	}
+	cmd := exec.Command("unshare", "-rm", "sh", "-c", hide+`exec "$0" shard --name s1 --data "$1" --gossip 127.0.0.1:0`, pxBinary(), t.TempDir())
+	cmd.Env = append(os.Environ(), "TZ=Asia/Tokyo", "GOROOT="+strings.TrimSpace(string(root)))
+	p, err := launch(t, cmd) // its log has the times
+	if err != nil {
+		t.Fatalf("%v, %s", err, p.log())
+	}
+	awaitLog(t, p, "+09:00 level=INFO")
+}

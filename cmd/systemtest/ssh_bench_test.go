@@ -1,0 +1,186 @@
+package systemtest
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"fmt"
+	"io"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/cmd/internal/stress"
+)
+
+// visitorScreen is the terminal of somebody who has come over ssh.
+type visitorScreen struct {
+	keys io.Writer
+	more chan struct{} // gets a value when there is more in drawn
+
+	mu    sync.Mutex
+	drawn []byte // since the last key
+}
+
+// Write takes what the client draws.
+func (s *visitorScreen) Write(drawn []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.drawn = append(s.drawn, drawn...)
+	select {
+	case s.more <- struct{}{}:
+	default:
+	}
+	return len(drawn), nil
+}
+
+// sees waits until the client has drawn a text in one piece.
+func (s *visitorScreen) sees(text string) error {
+	for late := time.After(commandPatience); ; {
+		s.mu.Lock()
+		there := bytes.Contains(s.drawn, []byte(text))
+		s.mu.Unlock()
+		if there {
+			return nil
+		}
+		select {
+		case <-s.more:
+		case <-late:
+			return fmt.Errorf("%q is not on the screen", text)
+		}
+	}
+}
+
+// types presses one key, and returns the time until its letter is on the screen.
+func (s *visitorScreen) types(letter string) (time.Duration, error) {
+	s.mu.Lock()
+	s.drawn = nil
+	s.mu.Unlock()
+	began := time.Now()
+	if _, err := io.WriteString(s.keys, letter); err != nil {
+		return 0, err
+	}
+	err := s.sees(letter)
+	return time.Since(began), err
+}
+
+// visit comes to a px ssh with a new name, in a window of 120x35, and waits for the chat.
+func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
+	_, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return nil, err
+	}
+	key, err := ssh.NewSignerFromKey(private)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := ssh.Dial("tcp", addr, &ssh.ClientConfig{
+		User: name, Auth: []ssh.AuthMethod{ssh.PublicKeys(key)}, HostKeyCallback: ssh.InsecureIgnoreHostKey(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	b.Cleanup(func() { conn.Close() })
+	session, err := conn.NewSession()
+	if err != nil {
+		return nil, err
+	}
+	s := &visitorScreen{more: make(chan struct{}, 1)}
+	session.Stdout = s
+	if s.keys, err = session.StdinPipe(); err != nil {
+		return nil, err
+	}
+	if err := session.RequestPty("xterm-256color", 35, 120, nil); err != nil {
+		return nil, err
+	}
+	if err := session.Shell(); err != nil {
+		return nil, err
+	}
+	return s, s.sees("▸")
+}
+
+// BenchmarkPeopleOverSSH has 10 people and then 500 in one room, where 10 of them type. It reports what they add to the
+// memory of px ssh, and the time from a key to the screen: while the room is quiet, and while a message comes every second.
+// On a busy machine, the processor time that px ssh takes meanwhile tells more.
+func BenchmarkPeopleOverSSH(b *testing.B) {
+	dir := b.TempDir()
+	startShard(b, dir, "s1")
+	router := startRouter(b, dir).addr("client")
+	server := start(b, "ssh", "--router", router, "--data", dir, "--listen", "127.0.0.1:0", "--places", "1000")
+	usage := func() stress.Usage {
+		u, err := stress.UsageOf([]int{server.cmd.Process.Pid})
+		if err != nil {
+			b.Fatal(err)
+		}
+		return u
+	}
+	speaker := connectTo(b, "speaker", router)
+	drainEvents(speaker)
+	if err := speaker.Join(b.Context(), "general", nil); err != nil {
+		b.Fatal(err)
+	}
+	var people []*visitorScreen
+	empty := usage().Memory
+	for _, n := range []int{10, 500} {
+		come(b, server.addr("ssh"), &people, n)
+		pass(b.Context(), 10*time.Second) // what it needs for a moment is given back
+		for _, room := range []string{"quiet", "talk"} {
+			var keys, work []time.Duration
+			spokeAt := time.Now()
+			for began := spokeAt; time.Since(began) < 15*time.Second; pass(b.Context(), 5*time.Millisecond) {
+				if room == "talk" && time.Since(spokeAt) > time.Second {
+					spokeAt = time.Now()
+					if _, err := speaker.Post("general", "a message of some words, as people write them"); err != nil {
+						b.Fatal(err)
+					}
+				}
+				before := usage().CPU
+				took, err := people[len(keys)%10].types(string('а' + rune(len(keys)/10%32)))
+				if err != nil {
+					b.Fatal(err)
+				}
+				keys, work = append(keys, took), append(work, usage().CPU-before)
+			}
+			report := func(took []time.Duration, what string) {
+				b.ReportMetric(float64(checker.Percentile(took, 0.99).Microseconds())/1000, fmt.Sprintf("%s-p99-ms/%d-%s", what, n, room))
+			}
+			report(keys, "key")
+			report(work, "cpu")
+		}
+		b.ReportMetric(float64(usage().Memory-empty)/(1<<20), fmt.Sprintf("MiB/%d", n))
+	}
+	b.ReportMetric(0, "ns/op")
+}
+
+// come brings more people in, 8 at a time, until there are n.
+func come(b *testing.B, addr string, people *[]*visitorScreen, n int) {
+	var coming sync.WaitGroup
+	var mu sync.Mutex
+	next := len(*people)
+	for range 8 {
+		coming.Go(func() {
+			for {
+				mu.Lock()
+				number := next
+				next++
+				mu.Unlock()
+				if number >= n {
+					return
+				}
+				s, err := visit(b, addr, fmt.Sprint("person", number))
+				if err != nil {
+					b.Error(err)
+					return
+				}
+				mu.Lock()
+				*people = append(*people, s)
+				mu.Unlock()
+			}
+		})
+	}
+	if coming.Wait(); b.Failed() {
+		b.FailNow()
+	}
+}

@@ -1,0 +1,123 @@
+package systemtest
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestTailGoesOnAfterARestoredBackup: the position of a message that the backup has not is
+// recognised, though another message has its number by now.
+func TestTailGoesOnAfterARestoredBackup(t *testing.T) {
+	takesLong(t)
+	t.Parallel()
+	dir, restored := t.TempDir(), t.TempDir()
+	old := startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	say := func(texts ...string) {
+		t.Helper()
+		for _, text := range texts {
+			if _, errs, code := px("send", "--router", router.addr("client"), "--room", "go", text); code != 0 {
+				t.Fatal(errs)
+			}
+		}
+	}
+	contents := func(lines string) (texts string) {
+		for _, m := range regexp.MustCompile(`"content":"([^"]*)"`).FindAllStringSubmatch(lines, -1) {
+			texts += m[1]
+		}
+		return texts
+	}
+	tail := func(since string) (texts, errs string) {
+		t.Helper()
+		out, errs, code := px("tail", "--router", router.addr("client"), "--room", "go", "--no-follow", "--json", "--since", since)
+		if code != 0 {
+			t.Fatalf("--since %s: %d, %s", since, code, errs)
+		}
+		return contents(out), errs
+	}
+	say("a", "b", "c")
+	backup := filepath.Join(t.TempDir(), "rooms.jsonl")
+	if _, errs, code := px("export", "--data", dir, backup); code != 0 {
+		t.Fatal(errs)
+	}
+	say("d", "e")
+	out, _, _ := px("tail", "--router", router.addr("client"), "--room", "go", "--no-follow", "--json")
+	var positions []string
+	for _, m := range regexp.MustCompile(`"pos":"([^"]*)"`).FindAllStringSubmatch(out, -1) {
+		positions = append(positions, m[1])
+	}
+	if len(positions) != 5 {
+		t.Fatalf("got %s", out)
+	}
+	if texts, errs := tail(positions[2]); texts != "de" || errs != "" {
+		t.Errorf("before: %q, %s", texts, errs)
+	}
+	old.kill()
+	router.kill()
+	if _, errs, code := px("import", "--data", restored, backup); code != 0 {
+		t.Fatal(errs)
+	}
+	secret, err := os.ReadFile(filepath.Join(dir, "secret"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(restored, "secret"), secret, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	startShard(t, restored, "s1")
+	router = startToolRouter(t, restored, "127.0.0.1:0")
+	const lost = "px: the store has lost the messages after #3, up to #5\n"
+	for _, c := range []struct{ say, since, texts, errs string }{
+		{"", positions[2], "", ""},
+		{"", positions[4], "", lost},
+		{"D", positions[4], "D", lost},
+		{"E", positions[4], "DE", lost},
+		{"F", positions[4], "DEF", lost},
+		{"", positions[2], "DEF", ""},
+		{"", "5", "F", ""},
+		{"", "0", "abcDEF", ""},
+	} {
+		if c.say != "" {
+			say(c.say)
+		}
+		if texts, errs := tail(c.since); texts != c.texts || errs != c.errs {
+			t.Errorf("--since %s: got %q, %s; want %q, %s", c.since, texts, errs, c.texts, c.errs)
+		}
+		_, lines := request(t, http.MethodGet, router.addr("hooks")+"/rooms/go?since="+c.since, "", "")
+		if want := strings.TrimSuffix(strings.TrimPrefix(c.errs, "px: "), "\n") + c.texts; contents(lines) != want {
+			t.Errorf("since=%s by HTTP: got %s, want %q", c.since, lines, want)
+		}
+	}
+}
+
+// TestTailPrintsWhatIsThere and ends, in an empty room too.
+func TestTailPrintsWhatIsThere(t *testing.T) {
+	router := shared(t, "tailed").router
+	t.Parallel()
+	tail := func(more ...string) string {
+		out, errs, code := px(append([]string{"tail", "--router", router, "--room", "tailed", "--no-follow"}, more...)...)
+		if code != 0 || errs != "" {
+			t.Errorf("%s: %d, %s", more, code, errs)
+		}
+		return out
+	}
+	if out := tail(); out != "" {
+		t.Errorf("an empty room: %s", out)
+	}
+	const messages = 3000 // more than a page
+	if out, code := pxReading(strings.Repeat("x\n", messages), "send", "--router", router, "--room", "tailed"); code != 0 {
+		t.Fatalf("%d, %s", code, out)
+	}
+	for want, args := range map[int][]string{messages: nil, 7: {"--since", "2993"}, 0: {"--since", "3000"}, 5: {"--count", "5"}} {
+		if got := strings.Count(tail(args...), "\n"); got != want {
+			t.Errorf("%s: %d messages, want %d", args, got, want)
+		}
+	}
+	if _, errs, code := px("tail", "--router", router, "--room", "nowhere", "--no-follow"); code != exitFailed || !strings.Contains(errs, "there is no room #nowhere") {
+		t.Errorf("no room: %d, %s", code, errs)
+	}
+}

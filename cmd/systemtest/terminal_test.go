@@ -1,0 +1,340 @@
+package systemtest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"positivity-exchange/shard/roomlog"
+)
+
+// terminal is a tmux server of the test's own, with clients in its windows: the
+// nearest thing to a person at a terminal.
+type terminal struct {
+	t      testing.TB
+	socket string
+	env    []string
+}
+
+// newTerminal starts nothing yet; without tmux the test is skipped.
+func newTerminal(t testing.TB) *terminal {
+	t.Helper()
+	if _, err := exec.LookPath("tmux"); err != nil {
+		t.Skip("tmux is not installed: the client is not tried in a real terminal")
+	}
+	dir, err := os.MkdirTemp("", "px-tmux") // short: the path of a socket has a bound
+	if err != nil {
+		t.Fatal(err)
+	}
+	term := &terminal{t: t, socket: filepath.Join(dir, "s")}
+	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
+		term.env = append(term.env, v+"="+filepath.Join(dir, v))
+	}
+	t.Cleanup(func() {
+		out, _ := exec.Command("tmux", "-S", term.socket, "list-panes", "-a", "-F", "#{pane_pid}").Output()
+		exec.Command("tmux", "-S", term.socket, "kill-server").Run()
+		awaitEnds(strings.Fields(string(out)))
+		os.RemoveAll(dir)
+	})
+	return term
+}
+
+// awaitEnds waits, for a while, until processes have ended that are not our
+// children: a client that loses its terminal saves first, into its folders.
+func awaitEnds(pids []string) {
+	deadline := time.Now().Add(10 * time.Second)
+	for _, pid := range pids {
+		for n, err := strconv.Atoi(pid); err == nil && !hasEnded(n) && time.Now().Before(deadline); {
+			<-time.After(5 * time.Millisecond)
+		}
+	}
+}
+
+// hasEnded reports whether a process has ended that is not our child. Its parent may never ask for its
+// exit code, as the first process of a container.
+func hasEnded(pid int) bool {
+	state, _, err := roomlog.ProcessStat(pid)
+	return err == nil && state == 'Z' || syscall.Kill(pid, 0) != nil
+}
+
+// tmux runs one command of tmux.
+func (term *terminal) tmux(args ...string) string {
+	term.t.Helper()
+	cmd := exec.Command("tmux", append([]string{"-S", term.socket, "-f", "/dev/null"}, args...)...)
+	cmd.Env = append(os.Environ(), append(term.env, "LC_ALL=C.UTF-8", "TMUX=")...)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		term.t.Fatalf("tmux %s: %v: %s", strings.Join(args, " "), err, out)
+	}
+	return string(out)
+}
+
+// passThrough lets programs write to the terminal that tmux itself runs in, as TERMINAL.md asks for
+// it: those in hidden windows, too, if this tmux can.
+func (term *terminal) passThrough() {
+	term.t.Helper()
+	term.tmux("set-option", "-wg", "allow-passthrough", "on")
+	exec.Command("tmux", "-S", term.socket, "set-option", "-wg", "allow-passthrough", "all").Run()
+}
+
+// pane is a session of one client.
+type pane struct {
+	*terminal
+	name string
+}
+
+// client opens px client in a window of its own.
+func (term *terminal) client(name string, width, height int, args ...string) *pane {
+	term.t.Helper()
+	command := "exec " + pxBinary() + " client"
+	for _, arg := range args {
+		command += " '" + arg + "'"
+	}
+	return term.open(name, width, height, command)
+}
+
+// open has a shell run a command in a window of its own.
+func (term *terminal) open(name string, width, height int, command string) *pane {
+	term.t.Helper()
+	// Without a window the server would end, and a window that is opened just then with it.
+	term.tmux("new-session", "-d", "-s", name, "-x", strconv.Itoa(width), "-y", strconv.Itoa(height), command, ";", "set-option", "-g", "exit-empty", "off")
+	return &pane{term, name}
+}
+
+// alone opens the client of a user of the shared cluster in a room that has the user's name, too. Nobody
+// else is there.
+func (term *terminal) alone(user string) (router string, w *pane) {
+	term.t.Helper()
+	router = shared(term.t, user).router
+	w = term.client(user, 80, 24, "--router", router, "--user", user, "--room", user)
+	w.seeText("nobody has said anything yet")
+	return router, w
+}
+
+func (w *pane) keys(names ...string) {
+	w.t.Helper()
+	w.tmux(append([]string{"send-keys", "-t", w.name}, names...)...)
+}
+
+// line types text and sends it, once the client has read it: text and Enter in one piece, with
+// more after them, are a paste.
+func (w *pane) line(text string) {
+	w.t.Helper()
+	w.typed(text)
+	words := strings.Fields(text)
+	last := words[len(words)-1]
+	w.see(last, func(screen string) bool { // in the client's line: it may stand elsewhere, too
+		return strings.Contains(screen[max(0, strings.LastIndex(screen, "▸")):], last)
+	})
+	w.keys("Enter")
+}
+
+func (w *pane) typed(text string) {
+	w.t.Helper()
+	w.tmux("send-keys", "-t", w.name, "-l", text)
+}
+
+func (w *pane) screen() string {
+	w.t.Helper()
+	return w.tmux("capture-pane", "-p", "-t", w.name)
+}
+
+// see waits until the screen is as it is to be.
+func (w *pane) see(what string, done func(screen string) bool) string {
+	w.t.Helper()
+	ctx := patient(w.t)
+	for pause := 30 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) { // each look starts a tmux
+		screen := w.screen()
+		if done(screen) {
+			if testing.Verbose() {
+				w.t.Logf("%s:\n%s", what, screen)
+			}
+			return screen
+		}
+		if strings.Contains(screen, "could not reach") && strings.Contains(screen, "Enter connects") {
+			w.keys("Enter") // at a first visit the client gives a router two seconds, and then leaves the next try to the user
+		}
+		select {
+		case <-ctx.Done():
+			w.t.Fatalf("%s is not on the screen:\n%s", what, screen)
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (w *pane) seeText(text string) string {
+	w.t.Helper()
+	return w.see(text, func(screen string) bool { return strings.Contains(screen, text) })
+}
+
+// words returns the words on a screen with one blank between two, wherever the client has broken a line.
+func words(screen string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(screen, "│", "")), " ")
+}
+
+// seeOwn waits until the client says that the name is the user's own. If nobody decides about that in
+// time, as on a busy machine, /claim asks again.
+func (w *pane) seeOwn(user string) {
+	w.t.Helper()
+	own, asked := user+" is your name from now on", time.Time{}
+	w.see(own, func(screen string) bool {
+		if strings.Contains(screen, own) || strings.Contains(screen, user+" is your own name already") {
+			return true
+		}
+		guest := strings.Contains(screen, "Shall "+user+" be your name alone?") || strings.Contains(screen, user+" is not your own name:")
+		if guest && time.Since(asked) > 10*time.Second {
+			w.line("/claim")
+			asked = time.Now()
+		}
+		return false
+	})
+}
+
+// pid is the client's process.
+func (w *pane) pid() int {
+	w.t.Helper()
+	pid, err := strconv.Atoi(strings.TrimSpace(w.tmux("display-message", "-p", "-t", w.name, "#{pane_pid}")))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return pid
+}
+
+// end sends the client a signal and waits until its window has closed.
+func (w *pane) end(s syscall.Signal) {
+	w.t.Helper()
+	if err := syscall.Kill(w.pid(), s); err != nil {
+		w.t.Fatal(err)
+	}
+	w.ended()
+}
+
+func (w *pane) ended() {
+	w.t.Helper()
+	await(w.t, "the end of "+w.name, func() bool {
+		return exec.Command("tmux", "-S", w.socket, "has-session", "-t", "="+w.name).Run() != nil
+	})
+}
+
+// marks counts a mark behind own messages, at the end of a row or before its time.
+func marks(screen, mark string) int {
+	return len(regexp.MustCompile(`(?m) `+mark+`( +\d\d:\d\d)? *$`).FindAllString(screen, -1))
+}
+
+// storedTexts are the messages of a room as a fresh client reads them.
+func storedTexts(t testing.TB, router, room string, n int) (texts []string) {
+	t.Helper()
+	out, errs, code := px("tail", "--router", router, "--room", room, "--since", "0", "--count", strconv.Itoa(n), "--json")
+	if code != 0 {
+		t.Fatalf("tail: %d, %s", code, errs)
+	}
+	for _, line := range strings.Split(strings.TrimSpace(out), "\n") {
+		_, text, _ := strings.Cut(line, `"content":"`)
+		text, _, _ = strings.Cut(text, `"`)
+		texts = append(texts, text)
+	}
+	return texts
+}
+
+// TestTerminalsOfAllKinds: windows of any size keep what was written; a broken
+// configuration is named with its line; what cannot draw gets lines.
+func TestTerminalsOfAllKinds(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	router, w := term.alone("abe")
+	w.typed("half a sentence")
+	for _, size := range [][2]string{{"1", "1"}, {"2", "2"}, {"7", "3"}, {"200", "50"}, {"40", "10"}} {
+		term.tmux("resize-window", "-t", "abe", "-x", size[0], "-y", size[1])
+		w.see("a window of "+size[0], func(screen string) bool {
+			if size[1] == "10" || size[1] == "50" {
+				return strings.Contains(screen, "half a sentence") && strings.Contains(screen, "? help")
+			}
+			return w.pid() > 0 // too small for anything: it lives on
+		})
+	}
+	w.line(", whole now")
+	w.see("the message", func(screen string) bool { return marks(screen, "✓") == 1 })
+	config := filepath.Join(t.TempDir(), "client.toml")
+	if err := os.WriteFile(config, []byte("user = \"bea\"\ncolour = 3\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	bea := term.client("bea", 80, 24, "--router", router, "--user", "bea", "--room", "abe", "--config", config)
+	bea.see("what is wrong with the configuration", func(screen string) bool { // over several rows, if the path is long
+		return strings.Contains(strings.Join(strings.Fields(screen), ""), "client.toml,line2")
+	})
+	term.tmux("new-session", "-d", "-s", "dumb", "-x", "80", "-y", "24", "TERM=dumb exec "+pxBinary()+" client --router "+router+" --user eve --room abe")
+	dumb := &pane{term, "dumb"}
+	dumb.seeText("* you are in #abe")
+	dumb.line("from a dumb one")
+	bea.seeText("eve from a dumb one")
+	w.seeText("from a dumb one")
+}
+
+// TestNothingIsLeftOfWideClusters: a terminal may draw an emoji with a skin tone
+// wider than the client counts, over the text after it.
+func TestNothingIsLeftOfWideClusters(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	_, w := term.alone("cid")
+	w.typed("thanks 👍🏽")
+	w.seeText("cid ▸ thanks 👍")
+	w.keys("Enter")
+	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
+	screen := w.see("an empty line", func(screen string) bool {
+		return strings.HasSuffix(strings.TrimSpace(lineOf(screen, "cid ▸")), "▸")
+	})
+	if n := strings.Count(screen, "🏽"); n > 1 {
+		t.Errorf("it stands %d times on the screen:\n%s", n, screen)
+	}
+}
+
+// lineOf is the line of a screen that has a text.
+func lineOf(screen, text string) string {
+	for _, line := range strings.Split(screen, "\n") {
+		if strings.Contains(line, text) {
+			return line
+		}
+	}
+	return ""
+}
+
+// TestCopyThroughTmux, where the screen library knows of no clipboard; what tmux must
+// be told to allow is said.
+func TestCopyThroughTmux(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	router, _ := term.alone("dee")
+	term.tmux("set-option", "-g", "set-clipboard", "on")
+	term.tmux("set-option", "-g", "default-terminal", "screen")
+	w := term.client("dov", 80, 24, "--router", router, "--user", "dov", "--room", "dee")
+	w.seeText("nobody has said anything yet")
+	w.line("for the clipboard")
+	w.line("/copy")
+	w.seeText("1 copied (tmux needs")
+	await(t, "the copy", func() bool {
+		return term.tmux("list-buffers", "-F", "#{buffer_sample}") == "for the clipboard\n"
+	})
+}
+
+// TestALinkIsSelectedAsAWhole among the messages alone: the terminal knows that its rows are one.
+func TestALinkIsSelectedAsAWhole(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	router, w := term.alone("eli")
+	link := "https://example.org/" + strings.Repeat("a-long-path/", 20) + "end"
+	if _, errs, code := px("send", "--router", router, "--room", "eli", "--user", "bob", link); code != 0 {
+		t.Fatal(errs)
+	}
+	w.seeText("/end")
+	w.keys("M-l")
+	w.see("the link alone", func(screen string) bool { return !strings.Contains(screen, "▸") })
+	await(t, "the link, whole", func() bool {
+		return strings.TrimSpace(lineOf(term.tmux("capture-pane", "-p", "-J", "-t", "eli"), "https")) == link
+	})
+}

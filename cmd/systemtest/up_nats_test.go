@@ -1,0 +1,40 @@
+package systemtest
+
+import (
+	"os/exec"
+	"syscall"
+	"testing"
+	"time"
+
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+// TestUpWaitsForNATS if that is started at the same moment, and says so on the terminal.
+func TestUpWaitsForNATS(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	server := natstest.Start(t, natstest.Config{})
+	server.Stop()
+	w := term.open("ada", 80, 24, pxBinary()+" up --shards 1 --user ada --log "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
+	w.seeText("px: waiting for the rooms on " + server.URL())
+	pass(t.Context(), 4*time.Second)
+	server.Start(t)
+	w.seeOwn("ada")
+}
+
+// TestWaitingForNATSCanBeEnded with one signal, as everything else.
+func TestWaitingForNATSCanBeEnded(t *testing.T) {
+	t.Parallel()
+	server := natstest.Start(t, natstest.Config{})
+	server.Stop()
+	p, _, err := spawn(t, exec.Command(pxBinary(), "shard", "--name", "s1", "--log", server.URL(), "--data", t.TempDir(), "--gossip", "127.0.0.1:0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitLog(t, p, "waiting for a NATS server")
+	p.signal(syscall.SIGTERM)
+	<-p.ended
+	if code := p.cmd.ProcessState.ExitCode(); code != 0 {
+		t.Errorf("it ended with %d", code)
+	}
+}

@@ -1,0 +1,89 @@
+package systemtest
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/sqlitelog"
+)
+
+// firstData returns a data directory as the first release makes it.
+func firstData(t testing.TB) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), []byte(`{"identity":"x","schema":1}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// TestAMemberOfTheReleaseIsNamed also if it has started while names were turned on: it does not know
+// who is banned.
+func TestAMemberOfTheReleaseIsNamed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	log, err := sqlitelog.Open(dir, sqlitelog.Options{Cluster: "default"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	old := roomlog.Process{Name: "s1", Boot: "b", Role: "shard", OS: roomlog.ThisProcess()}
+	if err := log.Register(t.Context(), old); err != nil {
+		t.Fatal(err)
+	}
+	if out, errs, code := px("people", "--data", dir, "on"); code != exitFailed || !strings.Contains(errs, "shard s1 is of an earlier version") {
+		t.Errorf("%d, %q, %q", code, out, errs)
+	}
+}
+
+// TestNamesAreKeptFromTheFirstMoment: a name that is claimed before the routers have read that there
+// are names belongs to who has claimed it.
+func TestNamesAreKeptFromTheFirstMoment(t *testing.T) {
+	t.Parallel()
+	dir, home := firstData(t), t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	if out, code := pxAt(home, "people", "--router", router, "claim", "ada"); code != exitFailed || !strings.Contains(out, "gives no names yet") {
+		t.Errorf("before there are names: %d, %q", code, out)
+	}
+	if _, errs, code := px("people", "--data", dir, "on"); code != 0 {
+		t.Fatal(errs)
+	}
+	for _, command := range []string{"claim", "device"} {
+		var out string
+		var code int
+		await(t, "decision about ada", func() bool { // a router waits three seconds for it
+			out, code = pxAt(home, "people", "--router", router, command, "ada")
+			return !strings.Contains(out, "gives no name just now")
+		})
+		if code != 0 {
+			t.Errorf("px people %s ada: %d, %q", command, code, out)
+		}
+	}
+}
+
+// TestReservedNamesAreNamed by px people on, and nobody can use them from then on.
+func TestReservedNamesAreNamed(t *testing.T) {
+	t.Parallel()
+	dir := firstData(t)
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	for _, room := range []string{"go", "general"} {
+		if _, errs, code := px("send", "--router", router, "--room", room, "--user", "px", "hello"); code != 0 {
+			t.Fatal(errs)
+		}
+	}
+	if out, errs, code := px("people", "--data", dir, "on"); code != 0 || !strings.Contains(out, "px has spoken in #go, #general:") {
+		t.Errorf("%d, %q, %q", code, out, errs)
+	}
+	await(t, "refusal of px", func() bool {
+		_, errs, code := px("send", "--router", router, "--room", "go", "--user", "px", "again")
+		return code == exitFailed && strings.Contains(errs, "choose another than px")
+	})
+	if out, errs, code := px("people", "--data", dir, "on"); code != 0 || strings.Contains(out, "has spoken") {
+		t.Errorf("a second time: %d, %q, %q", code, out, errs)
+	}
+}

@@ -1,0 +1,104 @@
+package systemtest
+
+import (
+	"crypto/ed25519"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/tlsconn/testcert"
+)
+
+// connectWithKey connects a client that has a key for its name, and claims the name.
+func connectWithKey(t *testing.T, user string, key ed25519.PrivateKey, routers ...string) (s *client.Session) {
+	t.Helper()
+	await(t, user+" with a name", func() bool { // a router waits three seconds for the decision, and a busy machine takes longer for the first one
+		var err error
+		if s, err = client.Connect(t.Context(), client.Options{Routers: routers, User: user, Key: key, Claim: true}); err != nil {
+			t.Log(err)
+			return false
+		}
+		if !s.Own() {
+			s.Close()
+		}
+		return s.Own()
+	})
+	t.Cleanup(func() { s.Close() })
+	return s
+}
+
+func newKey(t *testing.T) ed25519.PrivateKey {
+	t.Helper()
+	_, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key
+}
+
+// keyFile writes a key as px takes it with --key.
+func keyFile(t *testing.T, key ed25519.PrivateKey) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "key")
+	if err := os.WriteFile(file, []byte(base64.RawURLEncoding.EncodeToString(key.Seed())), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// startProxy runs a proxy that ends TLS, until the test ends. It returns the proxy's address.
+func startProxy(t *testing.T, files testcert.Files, target func() string) string {
+	t.Helper()
+	certificate, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ln, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{certificate}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { ln.Close() })
+	go passOn(ln, func() (net.Conn, error) { return net.Dial("tcp", target()) })
+	return ln.Addr().String()
+}
+
+// TestKeysBehindAProxyThatEndsTLS: the router takes logins with a key only if it was told of the proxy.
+func TestKeysBehindAProxyThatEndsTLS(t *testing.T) {
+	t.Parallel()
+	secure, key := newSecured(t), newKey(t)
+	startShard(t, secure.dir, "s1")
+	var router atomic.Pointer[process]
+	proxy := startProxy(t, secure.files, func() string { return router.Load().addr("client") })
+	args := []string{"router", "--data", secure.dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--public", proxy}
+	options := client.Options{Routers: []string{proxy}, User: "ada", Key: key, Claim: true, TLS: secure.roots}
+	router.Store(start(t, args...))
+	var refused *client.RefusedError
+	if _, err := client.Connect(t.Context(), options); !errors.As(err, &refused) || refused.Code != comms.CodeBadKey || !strings.Contains(err.Error(), "--behind-proxy") {
+		t.Errorf("without the flag: %v", err)
+	}
+	router.Load().kill()
+	router.Store(start(t, append(args, "--behind-proxy")...))
+	ada, err := client.Connect(t.Context(), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ada.Close()
+	if err := ada.Join(t.Context(), "go", nil); err != nil || !ada.Own() {
+		t.Errorf("ada joins: %v; her name is hers: %t", err, ada.Own())
+	}
+	options.TLS = options.TLS.Clone()
+	options.TLS.Renegotiation = tls.RenegotiateOnceAsClient // then Go gives no binding, as with an old proxy's TLS 1.2
+	unbound, err := client.Connect(t.Context(), options)
+	if err != nil || !unbound.Own() {
+		t.Fatalf("over TLS without a binding: %v", err)
+	}
+	unbound.Close()
+}

@@ -1,0 +1,223 @@
+package systemtest
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// pxAt runs a command as somebody whose files are below home. The output is as that of px.
+func pxAt(home string, args ...string) (out string, code int) {
+	cmd := exec.Command(pxBinary(), args...)
+	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home)
+	var both bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &both, &both
+	cmd.Run()
+	return saysWaiting.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
+}
+
+// TestANameIsOnesOwn: willa claims hers. From then on others cannot use it, also those who did.
+func TestANameIsOnesOwn(t *testing.T) {
+	c, willa, eve := shared(t, "owned"), t.TempDir(), t.TempDir()
+	t.Parallel()
+	router := c.router
+	step := func(home string, code int, want string, args ...string) {
+		t.Helper()
+		await(t, strings.Join(args, " ")+": "+want, func() bool {
+			out, got := pxAt(home, args...)
+			return got == code && strings.Contains(strings.Join(strings.Fields(out), " "), want)
+		})
+	}
+	guest := connectTo(t, "willa", router)
+	if err := guest.Join(t.Context(), "owned", nil); err != nil {
+		t.Fatal(err)
+	}
+	step(willa, 0, "your own", "people", "--router", router, "claim", "willa")
+	for e := range guest.Events() { // until the name is refused to the guest
+		if link, ok := e.(client.RouterLink); ok {
+			var refused *client.RefusedError
+			if errors.As(link.Err, &refused) && refused.Code == comms.CodeNameTaken {
+				break
+			}
+		}
+	}
+	send := func(user string) []string {
+		return []string{"send", "--router", router, "--user", user, "--room", "owned", "hi"}
+	}
+	step(willa, 0, "", send("willa")...)
+	step(eve, exitFailed, "belongs to somebody", send("willa")...)
+	step(eve, exitFailed, "looks like willa", send("w-illa")...)
+	step(eve, exitFailed, "belongs to somebody", "people", "--router", router, "claim", "willa")
+	operator := func(words ...string) []string {
+		return append([]string{"people", "--router", router, "--data", c.dir}, words...)
+	}
+	out, _ := pxAt(eve, "tail", "--router", router, "--room", "owned", "--no-follow", "--json")
+	if lines := strings.Split(strings.TrimSpace(out), "\n"); !strings.HasSuffix(lines[len(lines)-1], `"own":true}`) {
+		t.Errorf("what willa has said is not shown as hers:\n%s", out)
+	}
+	step(eve, 0, "", operator("block", "willa")...)
+	step(willa, exitFailed, "blocked", send("willa")...)
+	step(eve, 0, "", operator("unblock", "willa")...)
+	step(willa, 0, "", send("willa")...)
+	const reserved = "under the name px this system speaks itself"
+	step(eve, exitFailed, reserved, send("px")...)
+	step(eve, exitFailed, reserved, send("p-x")...)
+	step(eve, exitUsage, reserved, operator("keep", "p-x")...)
+	step(eve, exitUsage, reserved, "people", "--router", router, "claim", "px-")
+	step(eve, 0, "", operator("keep", "deploy-bot")...)
+	step(eve, 0, "", send("deploy-bot")...)
+	step(eve, exitFailed, "kept for programs", "people", "--router", router, "claim", "deploy-bot")
+	step(eve, exitFailed, "choose another than 0perator", "people", "--router", router, "claim", "0perator")
+	step(eve, 0, "willa 1 key", operator("list")...)
+	step(eve, 0, "deploy-bot kept for programs without a key", operator("list")...)
+}
+
+// TestAClaimNeedsNoOtherFile than the key: one that is damaged does not make it fail.
+func TestAClaimNeedsNoOtherFile(t *testing.T) {
+	router, home := shared(t).router, t.TempDir()
+	t.Parallel()
+	dir := filepath.Join(home, "positivity-exchange")
+	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "servers.json"), []byte("damaged"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "zara has her name", func() bool {
+		out, code := pxAt(home, "people", "--router", router, "claim", "zara")
+		return code == 0 && strings.Contains(out, "zara is your own name")
+	})
+}
+
+// TestANameOnAnotherComputer: it takes a code, which is good for one computer, also if two use it at
+// the same moment through different routers. For lost keys, operators give one.
+func TestANameOnAnotherComputer(t *testing.T) {
+	c := shared(t, "computers")
+	t.Parallel()
+	routers := []string{c.router, c.public}
+	people := func(home string, n int, words ...string) (out string, code int) {
+		return pxAt(home, append([]string{"people", "--router", routers[n]}, words...)...)
+	}
+	first := t.TempDir()
+	await(t, "xena has her name", func() bool { _, code := people(first, 0, "claim", "xena"); return code == 0 })
+	code := func(home string, words ...string) string {
+		t.Helper()
+		out, status := people(home, 0, words...)
+		if status != 0 {
+			t.Fatal(out)
+		}
+		return regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(out)
+	}
+	for range 3 {
+		device := code(first, "device", "xena")
+		var wg sync.WaitGroup
+		outs, codes := make([]string, 2), make([]int, 2)
+		for i := range outs {
+			home := t.TempDir()
+			wg.Go(func() { outs[i], codes[i] = people(home, i, "claim", "--code", strings.ToUpper(device), "xena") })
+		}
+		wg.Wait()
+		for i := range outs {
+			if codes[i] == 0 && codes[1-i] == 0 || codes[i] != 0 && (codes[1-i] != 0 || !strings.Contains(outs[i], "this code is wrong, was used")) {
+				t.Errorf("%d: %s, %d: %s", codes[0], outs[0], codes[1], outs[1])
+			}
+		}
+	}
+	lost := t.TempDir()
+	given := code(t.TempDir(), "--data", c.dir, "code", "xena")
+	if out, status := people(lost, 1, "claim", "--code", given, "xena"); status != 0 {
+		t.Error(out)
+	}
+	if out, status := pxAt(lost, "send", "--router", routers[1], "--user", "xena", "--room", "computers", "hi"); status != 0 {
+		t.Errorf("right after that: %s", out)
+	}
+	if out, status := people(t.TempDir(), 0, "device", "xena"); status != exitFailed || !strings.Contains(out, "belongs to somebody") {
+		t.Errorf("a stranger's code: %d, %s", status, out)
+	}
+}
+
+// TestANameAtANewAddress of the same cluster: px says what to do, and does not use the key unasked.
+func TestANameAtANewAddress(t *testing.T) {
+	c, home := shared(t, "moved"), t.TempDir()
+	t.Parallel()
+	old, moved := c.router, c.public
+	await(t, "yves has her name", func() bool { _, code := pxAt(home, "people", "--router", old, "claim", "yves"); return code == 0 })
+	send := func() (string, int) {
+		return pxAt(home, "send", "--router", moved, "--user", "yves", "--room", "moved", "hi")
+	}
+	await(t, "px says what to do", func() bool {
+		out, code := send()
+		return code == exitFailed && strings.Contains(out, "px people claim --router "+moved+" --same-as "+old+" yves")
+	})
+	if out, code := pxAt(home, "people", "claim", "--router", moved, "--same-as", old, "yves"); code != 0 {
+		t.Error(out)
+	}
+	if out, code := send(); code != 0 {
+		t.Error(out)
+	}
+}
+
+// TestWhoIsBlockedIsPutOut: the commands that run end, and say why and what is stored.
+func TestWhoIsBlockedIsPutOut(t *testing.T) {
+	c := shared(t, "blocked")
+	t.Parallel()
+	router := c.router
+	in, input, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	defer input.Close() // not before: the input does not end
+	start := func(args ...string) (*process, <-chan string) {
+		cmd := exec.Command(pxBinary(), append(args, "--router", router)...)
+		cmd.Stdin = in
+		p, out, err := spawn(t, cmd)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p, out
+	}
+	tail, said := start("tail", "--room", "blocked", "--user", "mallory", "--since", "0")
+	send, stored := start("send", "--room", "blocked", "--user", "mallory", "--json")
+	if _, err := input.WriteString("hello\n"); err != nil {
+		t.Fatal(err)
+	}
+	<-stored
+	<-said
+	plainIn, plainInput, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer plainIn.Close()
+	defer plainInput.Close()
+	cmd := exec.Command(pxBinary(), "client", "--plain", "--room", "blocked", "--user", "mallory", "--router", router)
+	cmd.Stdin = plainIn
+	plain, shown, err := spawn(t, cmd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	<-shown
+	if out, code := pxAt(t.TempDir(), "people", "--router", router, "--data", c.dir, "block", "mallory"); code != 0 {
+		t.Fatal(out)
+	}
+	const why = "the name mallory is blocked; an operator could lift that"
+	for _, tc := range []struct {
+		p    *process
+		want string
+	}{
+		{tail, "px: " + why + "\n"},
+		{send, "px: " + why + ": everything up to line 1 of the input is stored\n"},
+		{plain, "px: " + why + "\n"},
+	} {
+		<-tc.p.ended
+		if got, code := tc.p.log(), tc.p.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.HasSuffix(got, tc.want) {
+			t.Errorf("%q ended with %d, %swant %s", tc.p.cmd.Args[1:], code, got, tc.want)
+		}
+	}
+}

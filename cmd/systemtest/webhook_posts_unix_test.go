@@ -1,0 +1,95 @@
+//go:build unix
+
+package systemtest
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// TestNothingIsRefusedWhileTheRouterRestarts: the test holds the port, as systemd does. A tool that never repeats posts
+// on, and another one follows the room.
+func TestNothingIsRefusedWhileTheRouterRestarts(t *testing.T) {
+	t.Parallel()
+	c := startTools(t, 1, 1)
+	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	held, err := ln.File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer held.Close()
+	ln.Close()
+	restart := func() *process {
+		cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ LISTEN_FDS=1 exec "$0" "$@"`, pxBinary(),
+			"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "systemd")
+		cmd.ExtraFiles = append(cmd.ExtraFiles, held)
+		p, err := launch(t, cmd)
+		if err != nil {
+			t.Fatal(err, p.log())
+		}
+		return p
+	}
+	router := restart()
+	url := router.addr("hooks")
+	restarted := make(chan struct{})
+	go func() {
+		defer close(restarted)
+		for range 2 {
+			if follower, err := http.Get(url + "/rooms/go?follow"); err == nil {
+				defer follower.Body.Close()
+			}
+			router.signal(syscall.SIGTERM)
+			<-router.ended
+			router = restart()
+		}
+	}()
+	var want []string
+	for over := false; !over; {
+		select {
+		case <-restarted:
+			over = true
+		default:
+		}
+		want = append(want, fmt.Sprint("tick ", len(want)))
+		if status, answer := post(t, url+"/hook/"+c.secret, want[len(want)-1]); status != 200 {
+			t.Fatalf("post %d: %d %s", len(want), status, answer)
+		}
+	}
+	if got := c.said(); strings.Join(got, "\n") != strings.Join(want, "\n") {
+		t.Errorf("%d of %d messages are stored", len(got), len(want))
+	}
+}
+
+// TestASenderThatHangsUp: what it has said is stored all the same. If it sends that again, this is the same message; after
+// an answer, it is another one.
+func TestASenderThatHangsUp(t *testing.T) {
+	t.Parallel()
+	c := startTools(t, 1, 1)
+	post(t, c.url(0), "begun")
+	c.shards[0].signal(syscall.SIGSTOP)
+	hurried := &http.Client{Timeout: 200 * time.Millisecond}
+	if res, err := hurried.Post(c.url(0), "", strings.NewReader("done")); err == nil {
+		res.Body.Close()
+		t.Errorf("a frozen shard has stored something: %s", res.Status)
+	}
+	c.shards[0].signal(syscall.SIGCONT)
+	await(t, "message", func() bool { return len(c.said()) == 2 })
+	post(t, c.url(0), "done")
+	if got, want := c.said(), []string{"begun", "done"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	post(t, c.url(0), "done")
+	if got, want := c.said(), []string{"begun", "done", "done"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

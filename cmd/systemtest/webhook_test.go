@@ -1,0 +1,88 @@
+package systemtest
+
+import (
+	"io"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestHooks are made by operators and by the owner of a name, listed among its devices, and taken back.
+func TestHooks(t *testing.T) {
+	c, home := shared(t, "alarms"), t.TempDir()
+	t.Parallel()
+	step := func(router, want string, code int, args ...string) (out string) {
+		t.Helper()
+		args = append([]string{args[0], "--router", router}, args[1:]...)
+		await(t, "answer to px "+strings.Join(args, " "), func() bool { // a busy machine may have nobody who decides about names for a while
+			var got int
+			out, got = pxAt(home, args...)
+			if got != code && regexp.MustCompile("just now|try again|only operators").MatchString(out) { // the router may not know yet who is one
+				return false
+			}
+			if got != code || !strings.Contains(out, want) {
+				t.Fatalf("px %s: got %d, %s", args, got, out)
+			}
+			return true
+		})
+		return out
+	}
+	link := regexp.MustCompile(`http://\S+`)
+
+	step(c.public, "--hooks-url", exitFailed, "hook", "--data", c.dir, "siren", "alarms")
+	step(c.router, "there is no room #alarm; px create alarm makes it", exitFailed, "hook", "--data", c.dir, "siren", "alarm")
+	siren := link.FindString(step(c.router, "said by siren", 0, "hook", "--data", c.dir, "siren", "#alarms"))
+	if status, answer := request(t, http.MethodPost, siren, "", "the fridge is warm"); status != http.StatusOK || answer != "ok" {
+		t.Errorf("got %d, %s", status, answer)
+	}
+	step(c.router, "siren: the fridge is warm", 0, "tail", "--no-follow", "--room", "alarms")
+	step(c.router, "hook-alarms  speaks in #alarms", 0, "people", "--data", c.dir, "devices", "siren")
+	step(c.router, "put out", 0, "people", "--data", c.dir, "remove", "siren", "hook-alarms")
+	await(t, "refusal of the hook", func() bool {
+		status, _ := request(t, http.MethodPost, siren, "", "x")
+		return status == http.StatusNotFound
+	})
+
+	step(c.router, "your own name", 0, "people", "claim", "warden")
+	step(c.router, "only operators", exitFailed, "hook", "--user", "warden", "klaxon", "alarms")
+	step(c.router, "", 0, "people", "--data", c.dir, "appoint", "warden")
+	step(c.router, "said by klaxon", 0, "hook", "--user", "warden", "klaxon", "alarms")
+	step(c.router, "speaks in #alarms", 0, "people", "--user", "warden", "devices", "klaxon")
+	step(c.router, "put out", 0, "people", "--user", "warden", "remove", "klaxon", "hook-alarms")
+	vault := strings.TrimSpace(step(c.router, "vault~", 0, "create", "--user", "warden", "--private", "vault"))
+	step(c.router, "", 0, "send", "--user", "warden", "--room", vault, "the key is under the mat")
+	step(c.router, "there is no room", exitFailed, "hook", "warden", "vault~abcdefgh")
+	made := step(c.router, "warden may read", 0, "hook", "--read", "warden", vault)
+	step(c.router, "reader-private  reads a private room", 0, "people", "--secret-file", filepath.Join(c.dir, "secret"), "devices", "warden")
+	secret, address := regexp.MustCompile(`(?m)^[a-z0-9]{26}$`).FindString(made), link.FindString(made)
+	if status, read := request(t, http.MethodGet, address, secret, ""); status != http.StatusOK || !strings.Contains(read, "under the mat") {
+		t.Errorf("with the secret: got %d, %s", status, read)
+	}
+	if status, read := request(t, http.MethodGet, address, "", ""); status != http.StatusNotFound {
+		t.Errorf("without: got %d, %s", status, read)
+	}
+}
+
+// request sends a request of a tool, perhaps with a secret, and returns the answer.
+func request(t *testing.T, method, address, secret, text string) (status int, answer string) {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, address, strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if secret != "" {
+		req.Header.Set("Authorization", "Bearer "+secret)
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return resp.StatusCode, string(body)
+}
