@@ -18,7 +18,8 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// TestDeviceCodesAndPhonesAreLimited: each is a record that all members read, and that stays, and a new phone gets a post.
+// TestDeviceCodesAndPhonesAreLimited checks both quotas. Each change is a permanent record that every node reads, and
+// a new push endpoint also receives a request.
 func TestDeviceCodesAndPhonesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -34,8 +35,8 @@ func TestDeviceCodesAndPhonesAreLimited(t *testing.T) {
 	})
 }
 
-// TestAClaimThatNobodyAnswers may be carried out all the same: the client must not hear then that the name
-// belongs to somebody, and forget the key.
+// TestAClaimThatNobodyAnswers covers a registration that takes effect although its response is lost. The client must
+// not be told that the name is taken, or it would discard its key.
 func TestAClaimThatNobodyAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -66,8 +67,8 @@ func TestAClaimThatNobodyAnswers(t *testing.T) {
 	})
 }
 
-// TestKeyNeedsABoundConnection: over TLS to which no login can be tied, a key is refused, even if the login was
-// signed for no channel. Guests are let in, and so are keys behind a proxy.
+// TestKeyNeedsABoundConnection checks that key authentication is rejected on a TLS connection without channel
+// binding, even if the login was signed without one. Guests are accepted, and so are keys behind a proxy.
 func TestKeyNeedsABoundConnection(t *testing.T) {
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {
@@ -95,7 +96,7 @@ func TestKeyNeedsABoundConnection(t *testing.T) {
 				r, stop := inBubble()
 				defer stop()
 				r.opts.BehindProxy = c.behindProxy
-				// With renegotiation, Go gives no binding, as it does without Extended Master Secret.
+				// With renegotiation enabled, Go exports no channel binding, just as without Extended Master Secret.
 				r.opts.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}, Renegotiation: tls.RenegotiateOnceAsClient}
 				nc := tls.Client(meet(t, r).nc, &tls.Config{InsecureSkipVerify: true})
 				defer nc.Close()
@@ -120,8 +121,9 @@ func TestKeyNeedsABoundConnection(t *testing.T) {
 	}
 }
 
-// TestNamesThatNobodyCanOwnAreGuests in a cluster of the first release, whose people may use them, also if their
-// client would claim a name. Later they are refused.
+// TestNamesThatNobodyCanOwnAreGuests covers clusters from the first release, whose users may have names that cannot
+// be registered. They log in as guests, even if the client asks to register. Once accounts are enabled, they are
+// rejected.
 func TestNamesThatNobodyCanOwnAreGuests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

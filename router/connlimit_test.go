@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
-// TestFullRouterRefusesNewcomers, whichever protocol they speak. Who is logged in stays.
+// TestFullRouterRefusesNewcomers covers both protocols. Clients that are already logged in stay connected.
 func TestFullRouterRefusesNewcomers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

@@ -9,9 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRouterWatchesTheRoomsAskedForLast: a client asks for more rooms than the router
-// watches. The router keeps the rooms whose shard the client named, and of the others
-// the newest.
+// TestRouterWatchesTheRoomsAskedForLast locates more rooms than the router watches per client. The router keeps the
+// rooms whose shard the client named, and the most recent of the others.
 func TestRouterWatchesTheRoomsAskedForLast(t *testing.T) {
 	r := start(t)
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"))
@@ -41,8 +40,8 @@ func TestRouterWatchesTheRoomsAskedForLast(t *testing.T) {
 	}
 }
 
-// TestOnlyThoseOfTheCrashedShardSpread: the time over which clients spread their
-// reconnects depends on the number of the dead shard's clients, not of all clients.
+// TestOnlyThoseOfTheCrashedShardSpread checks that the period over which clients spread their reconnects depends on
+// the number of clients of the crashed shard, not on the total.
 func TestOnlyThoseOfTheCrashedShardSpread(t *testing.T) {
 	r := start(t)
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"))

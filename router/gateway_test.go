@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAGatewayLetsPeopleIn: who has the secret learns which keys are whose, and vouches for them. Limits and lists of
-// arrivals then know people by their own addresses.
+// TestAGatewayLetsPeopleIn checks that a gateway with the cluster secret can list an account's keys and vouch for
+// them. Limits and recent logins then use the user's address, not the gateway's.
 func TestAGatewayLetsPeopleIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -21,7 +21,7 @@ func TestAGatewayLetsPeopleIn(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, claim, true)
-		// ask says hello, perhaps asks something more, and returns the last answer.
+		// ask sends hello and any further commands, and returns the last response.
 		ask := func(hello func(session string) comms.Hello, more ...comms.Command) comms.Event {
 			t.Helper()
 			nc := meet(t, r).nc

@@ -9,11 +9,12 @@ import (
 	"positivity-exchange/comms/server/health"
 )
 
-// TestCertificatesThatKeepEverybodyOut make a router unready; one shard that people can reach is enough.
+// TestCertificatesThatKeepEverybodyOut checks that one shard with a valid certificate is enough, provided that the
+// router's own is valid.
 func TestCertificatesThatKeepEverybodyOut(t *testing.T) {
 	past, soon := time.Now().Add(-time.Minute), time.Now().Add(time.Hour)
 	for name, c := range map[string]struct {
-		router, s1, s2 time.Time // when their certificates end
+		router, s1, s2 time.Time // certificate expiry times
 		proxy          bool
 		want           string
 	}{

@@ -11,13 +11,13 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// TestSilentClientHasNoReader: it is still answered when it says something, and the router hears when
-// it goes.
+// TestSilentClientHasNoReader also checks that the router still responds to an idle client and detects its
+// disconnect.
 func TestSilentClientHasNoReader(t *testing.T) {
 	r := start(t)
 	silent := func() bool {
 		var b bytes.Buffer
-		pprof.Lookup("goroutine").WriteTo(&b, 2) //nolint:errcheck // to memory
+		pprof.Lookup("goroutine").WriteTo(&b, 2) //nolint:errcheck // writes to memory
 		return !bytes.Contains(b.Bytes(), []byte("router.(*conn).read("))
 	}
 	var clients []*rawConn

@@ -8,7 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestARaidIsKnown, however many names it has: the router forgets older ones, and who comes again is listed once.
+// TestARaidIsKnown simulates a raid with many names. The router drops the oldest logins, and lists a returning user
+// once.
 func TestARaidIsKnown(t *testing.T) {
 	t.Parallel()
 	var a recentLogins
@@ -28,7 +29,6 @@ func TestARaidIsKnown(t *testing.T) {
 	}
 }
 
-// TestArrivalsOfADay are listed, and no earlier ones.
 func TestArrivalsOfADay(t *testing.T) {
 	t.Parallel()
 	var a recentLogins

@@ -113,8 +113,7 @@ px_store_seconds_count{name="s\"1\\",role="shard",boot="b"} 4
 	}
 }
 
-// TestStatusHasAllNumbersOfAShard: the status, from which the metrics are made, has all
-// that a shard reports.
+// TestStatusHasAllNumbersOfAShard matters because the metrics are derived from the status.
 func TestStatusHasAllNumbersOfAShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

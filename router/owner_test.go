@@ -10,32 +10,31 @@ import (
 	"positivity-exchange/comms"
 )
 
-// owner is the shard that owns all rooms, as the router's relay sees it. A test says what is
-// different about it.
+// owner is a shard that owns all rooms, as seen by the router's relay. Its fields configure its behaviour.
 type owner struct {
-	idle    time.Duration                   // of its connections; then silent is called
-	silent  func(o *ownerConn)              // nil: the connection ends
-	joined  func(room string) []comms.Event // the answer when the relay itself joins a room, and what follows once somebody has a seat there; nil: bob is in it
-	seats   time.Duration                   // time that it takes to give a seat
-	leaves  time.Duration                   // time that it takes to let somebody leave
+	idle    time.Duration                   // read timeout, after which onIdle is called
+	silent  func(o *ownerConn)              // nil: close the connection
+	joined  func(room string) []comms.Event // reply to the relay's own join, then events sent after the next seat; nil: bob is in the room
+	seats   time.Duration                   // delay before a seat is granted
+	leaves  time.Duration                   // delay before a leave is confirmed
 	says    func(o *ownerConn, m comms.SendMessage, user string)
-	history func(o *ownerConn, q comms.History) []comms.Record    // what a page has; nil: no room is there before somebody joins
-	first   uint64                                                // sequence of the oldest record that it has; 0: none was removed
-	search  func(o *ownerConn, c comms.SearchRoom) []comms.Record // what is found
-	older   bool                                                  // it is of a version that takes no routers
-	deaf    bool                                                  // it answers no hello
-	hangsUp bool                                                  // it ends a connection after the first join on it
-	refuses bool                                                  // it gives nobody a seat
-	left    func(room string)                                     // the relay leaves a room; nil: nothing is done
+	history func(o *ownerConn, q comms.History) []comms.Record    // records of a page; nil: rooms do not exist until joined
+	first   uint64                                                // oldest retained sequence number; 0: nothing has expired
+	search  func(o *ownerConn, c comms.SearchRoom) []comms.Record // search results
+	older   bool                                                  // act as an old version that rejects routers
+	deaf    bool                                                  // never respond to hello
+	hangsUp bool                                                  // close a connection after its first user joins
+	refuses bool                                                  // reject every user's join
+	left    func(room string)                                     // optional; called when the relay leaves a room
 }
 
-// ownerConn is one connection to an owner.
+// ownerConn is one connection to a fakeShard.
 type ownerConn struct {
 	nc    net.Conn
-	room  string            // joined last
-	seq   uint64            // newest sequence
-	seats map[uint64]string // users by the numbers of their seats
-	later []comms.Event     // what follows the next seat
+	room  string            // most recently joined room
+	seq   uint64            // latest sequence number
+	seats map[uint64]string // users by seat number
+	later []comms.Event     // events to send after the next seat is granted
 }
 
 func (o *ownerConn) send(events ...comms.Event) {
@@ -46,7 +45,7 @@ func (o *ownerConn) send(events ...comms.Event) {
 	o.nc.Write(lines)
 }
 
-// dial returns what connects a router to the owner.
+// dial returns a dial function that connects r to the fake shard.
 func (w owner) dial(r *Router) func(context.Context, string) (net.Conn, error) {
 	return func(context.Context, string) (net.Conn, error) {
 		ours, theirs := net.Pipe()

@@ -15,9 +15,8 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
-// TestWebPageSaysNothing: a web page can make the browser send an HTTP request to a
-// router on the same machine, with commands in its body. The router executes none of
-// them.
+// TestWebPageSaysNothing covers a web page that makes the browser send an HTTP request, with commands in its body, to
+// a router on the same machine.
 func TestWebPageSaysNothing(t *testing.T) {
 	r := start(t)
 	c := r.dial()
@@ -34,8 +33,7 @@ func TestWebPageSaysNothing(t *testing.T) {
 	}
 }
 
-// TestSlipOfTheTongueIsForgiven: an invalid line does not end a connection that said
-// hello or joined a room.
+// TestSlipOfTheTongueIsForgiven applies to connections that have sent hello or joined a room.
 func TestSlipOfTheTongueIsForgiven(t *testing.T) {
 	r := start(t)
 	for _, said := range []string{hello, `{"_ct":"join_room","r":"go"}`} {
@@ -46,8 +44,8 @@ func TestSlipOfTheTongueIsForgiven(t *testing.T) {
 	}
 }
 
-// TestStrangersDoNotFillTheRouter: if too many connections have not said who they are,
-// the oldest of them is closed. The others stay.
+// TestStrangersDoNotFillTheRouter checks that the router closes the oldest unidentified connection when there are too
+// many, and keeps the others.
 func TestStrangersDoNotFillTheRouter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -85,7 +83,7 @@ func TestStrangersDoNotFillTheRouter(t *testing.T) {
 	})
 }
 
-// TestStrangerThatTalksIsDisconnected: commands other than hello give it no more time.
+// TestStrangerThatTalksIsDisconnected checks that commands other than hello do not extend the login timeout.
 func TestStrangerThatTalksIsDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

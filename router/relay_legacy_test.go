@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// inBubble makes a router with one shard for tests in a testing/synctest bubble. Run is
-// not called: tests connect over pipes. stop ends the router.
+// inBubble returns a router with one shard for use in a testing/synctest bubble. Run is not called: tests connect
+// over pipes. stop shuts the router down.
 func inBubble(rooms ...comms.Room) (r *Router, stop func()) {
 	gossip := &fakeGossip{}
 	gossip.set(shardAt("s1", "s1"))
@@ -26,7 +26,7 @@ func inBubble(rooms ...comms.Room) (r *Router, stop func()) {
 	return r, func() { r.cancel(); r.wg.Wait(); stopPool() }
 }
 
-// meet connects a client to the router.
+// meet connects a client to the router over a pipe.
 func meet(t *testing.T, r *Router) *rawConn {
 	ours, theirs := net.Pipe()
 	r.limiter.Add()
@@ -40,8 +40,8 @@ var talkative = owner{idle: time.Minute, leaves: time.Second, silent: func(o *ow
 	o.send(comms.UserMessage{Room: o.room, User: "bob", Content: fmt.Sprint("minute ", o.seq), ID: fmt.Sprint("b", o.seq), Seq: o.seq, Epoch: 1, Time: 1})
 }}
 
-// TestOriginalClientMayListenInSilence: once one of the original's clients is in a
-// room, it need not send anything. One that joins no room is disconnected.
+// TestOriginalClientMayListenInSilence checks that a legacy client need not send anything once it has joined a room.
+// One that never joins is disconnected.
 func TestOriginalClientMayListenInSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -72,8 +72,8 @@ func TestOriginalClientMayListenInSilence(t *testing.T) {
 	})
 }
 
-// TestOriginalClientLeavesAndComesBackAtOnce: it does not wait for an answer to
-// leave_room, since the original gave none.
+// TestOriginalClientLeavesAndComesBackAtOnce covers a client that does not wait for a response to leave_room, because
+// the original server sent none.
 func TestOriginalClientLeavesAndComesBackAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -92,8 +92,8 @@ func TestOriginalClientLeavesAndComesBackAtOnce(t *testing.T) {
 	})
 }
 
-// TestOriginalClientIsOneSession: the status does not count the connection that the
-// relay's session has to the same router.
+// TestOriginalClientIsOneSession checks that the status excludes the connection from the relay's session to its own
+// router.
 func TestOriginalClientIsOneSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -109,8 +109,8 @@ func TestOriginalClientIsOneSession(t *testing.T) {
 	})
 }
 
-// TestOriginalClientKnowsAllUsers: such a client gets one list of a room's users. The
-// relay tells it how later lists differ, and that the author of a message has joined.
+// TestOriginalClientKnowsAllUsers matters because a legacy client receives a room's user list only once. The relay
+// must report later differences as joins and leaves, and announce a message's author as joined.
 func TestOriginalClientKnowsAllUsers(t *testing.T) {
 	var crowd []string
 	for i := range comms.MaxUsersListed {
@@ -124,7 +124,7 @@ func TestOriginalClientKnowsAllUsers(t *testing.T) {
 		Fields: comms.Fact{Key: comms.FactRole + "ada", Value: comms.RoleOwner}.Fields(),
 	}
 	for name, c := range map[string]struct {
-		answers [][]comms.Event // to each join of the relay itself; the connection breaks between two
+		answers [][]comms.Event // one per join of the relay; the connection drops between joins
 		want    []string
 	}{
 		"who came, spoke and left meanwhile": {[][]comms.Event{
@@ -162,7 +162,7 @@ func TestOriginalClientKnowsAllUsers(t *testing.T) {
 				defer old.nc.Close()
 				old.say(`{"_ct":"join_room","r":"go"}`)
 				old.hear(`"user_joined_room"`)
-				old.hear(`"room_participation"`) // its own
+				old.hear(`"room_participation"`) // the client's own join
 				for _, want := range c.want {
 					if line := old.hear(`"r":"go"`); !strings.Contains(line, want) {
 						t.Errorf("got %s, want %s", line, want)
@@ -173,8 +173,8 @@ func TestOriginalClientKnowsAllUsers(t *testing.T) {
 	}
 }
 
-// TestOriginalClientHearsWhy something is refused, although it skips errors: as a message, once a second. When
-// it is put out of a room it hears that it has left, and can come back.
+// TestOriginalClientHearsWhy matters because legacy clients ignore error events. They get at most one such message
+// per second. A client that is removed from a room is told that it has left, and can rejoin.
 func TestOriginalClientHearsWhy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestManyAreFarBehind: all get what was said while they were away, and the room's owner is asked for each
-// page about once for each of them, however many they are.
+// TestManyAreFarBehind checks that every client receives the messages that it missed, and that the shard is asked for
+// each page about once per client.
 func TestManyAreFarBehind(t *testing.T) {
 	const people, missed = 8, 2000
 	const cachePageSize = 256 // records per request of the relay
@@ -36,7 +36,7 @@ func TestManyAreFarBehind(t *testing.T) {
 			c.say(fmt.Sprintf(`{"_ct":"join_room","r":"go","after":{"seq":%d,"epoch":1}}`, i*missed))
 			all = append(all, c)
 		}
-		synctest.Wait() // nobody has read anything yet
+		synctest.Wait() // no client has read anything yet
 		ended := make(chan bool)
 		for i, c := range all {
 			go func() {
@@ -56,7 +56,7 @@ func TestManyAreFarBehind(t *testing.T) {
 	})
 }
 
-// TestWhatSomebodyLacksIsRemovedMeanwhile: the client goes on with the oldest record that is left.
+// TestWhatSomebodyLacksIsRemovedMeanwhile checks that the client continues from the oldest retained record.
 func TestWhatSomebodyLacksIsRemovedMeanwhile(t *testing.T) {
 	const first, head = 700, 1000
 	synctest.Test(t, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRoomsOfOthersAreNotAskedFor: the owner would make them, since the router asks.
+// TestRoomsOfOthersAreNotAskedFor matters because the shard trusts the router and would create the rooms.
 func TestRoomsOfOthersAreNotAskedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -17,7 +17,7 @@ func TestRoomsOfOthersAreNotAskedFor(t *testing.T) {
 			t.Errorf("%s is asked for", room)
 			return []comms.Event{*comms.NoRoom(room)}
 		}}.dial(r)
-		eve := welcomed(t, r, "ada") // a guest under that name
+		eve := welcomed(t, r, "ada") // a guest who uses the name ada
 		defer eve.nc.Close()
 		original := meet(t, r)
 		defer original.nc.Close()
@@ -30,7 +30,7 @@ func TestRoomsOfOthersAreNotAskedFor(t *testing.T) {
 	})
 }
 
-// TestTheRouterIsInNoRoomWithoutItsPeople for long: after a refusal, too.
+// TestTheRouterIsInNoRoomWithoutItsPeople checks that the relay does not stay in a room in which it has no users.
 func TestTheRouterIsInNoRoomWithoutItsPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

@@ -17,10 +17,10 @@ import (
 
 const publicAddr = "chat.example.org:8080"
 
-// welcomed connects one of px's clients that reaches no shard.
+// welcomed connects and logs in a relayed client.
 func welcomed(t *testing.T, r *Router, user string) *rawConn {
 	t.Helper()
-	if r.opts.Public == "" { // else others are connected, and it is read
+	if r.opts.Public == "" { // write only once: earlier connections read the field
 		r.opts.Public = publicAddr
 	}
 	c := meet(t, r)
@@ -29,8 +29,8 @@ func welcomed(t *testing.T, r *Router, user string) *rawConn {
 	return c
 }
 
-// TestVisitorJoinsAgainBeforeItRepeats: when the room's owner is lost, the router has the client join
-// again. Until then it passes on nothing that the client says.
+// TestVisitorJoinsAgainBeforeItRepeats checks that the router tells the client to rejoin when the connection to the
+// shard is lost, and forwards none of its messages until it has.
 func TestVisitorJoinsAgainBeforeItRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -66,7 +66,7 @@ func TestVisitorJoinsAgainBeforeItRepeats(t *testing.T) {
 	})
 }
 
-// TestVisitorIsToldOfACrowd as the room's owner tells it: some names, and the number of all.
+// TestVisitorIsToldOfACrowd checks that the relay passes on the shard's partial user list and total count.
 func TestVisitorIsToldOfACrowd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -93,9 +93,9 @@ func TestVisitorIsToldOfACrowd(t *testing.T) {
 	})
 }
 
-// TestVisitorRepeatsWhatAReplacedSeatLeft unanswered: a join that the client had given up came late and
-// ended the seat. The client is told so, and not that its messages are refused: those it would not say
-// again.
+// TestVisitorRepeatsWhatAReplacedSeatLeft covers an abandoned join that arrives late and replaces the seat. The
+// client must be told that the seat was replaced, not that its messages were rejected, because it does not resend
+// rejected messages.
 func TestVisitorRepeatsWhatAReplacedSeatLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -114,8 +114,8 @@ func TestVisitorRepeatsWhatAReplacedSeatLeft(t *testing.T) {
 	})
 }
 
-// TestVisitorsMessageIsPassedOnOnce, though the shard refuses another person's for now, which the router
-// repeats. The visitor's client repeats its own in their order, and a copy could come between them.
+// TestVisitorsMessageIsPassedOnOnce covers the router retrying another user's temporarily rejected message. A relayed
+// client resends its own messages in order, so a copy from the router could reorder them.
 func TestVisitorsMessageIsPassedOnOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -135,7 +135,7 @@ func TestVisitorsMessageIsPassedOnOnce(t *testing.T) {
 		original.say(`{"_ct":"join_room","r":"go"}`)
 		original.hear(`"user_joined_room"`)
 		visitor.say(`{"_ct":"send_message","r":"go","c":"hello","id":"1"}`)
-		synctest.Wait() // else the other one may overtake it
+		synctest.Wait() // otherwise the legacy client's message may overtake it
 		original.say(`{"_ct":"send_message","r":"go","c":"refused"}`)
 		time.Sleep(time.Second)
 		synctest.Wait()
@@ -145,8 +145,8 @@ func TestVisitorsMessageIsPassedOnOnce(t *testing.T) {
 	})
 }
 
-// TestVisitorGetsNoFormerTextAfterTheNews that a message is deleted: the owner had read a page before, and
-// answers late.
+// TestVisitorGetsNoFormerTextAfterTheNews covers a shard that reads a history page before a deletion and responds
+// after it.
 func TestVisitorGetsNoFormerTextAfterTheNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -178,7 +178,7 @@ func TestVisitorGetsNoFormerTextAfterTheNews(t *testing.T) {
 	})
 }
 
-// TestVisitorFindsNothingThatIsDeletedMeanwhile: the owner is asked once, since a search may take long.
+// TestVisitorFindsNothingThatIsDeletedMeanwhile also checks that the search is not repeated, because it may be slow.
 func TestVisitorFindsNothingThatIsDeletedMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -213,8 +213,8 @@ func TestVisitorFindsNothingThatIsDeletedMeanwhile(t *testing.T) {
 	})
 }
 
-// TestVisitorIsAnsweredInTime even if shards answer nothing: after 3 s the client would give up the
-// connection, with all its rooms.
+// TestVisitorIsAnsweredInTime matters because after 3 s the client would abandon the connection, and with it all its
+// rooms.
 func TestVisitorIsAnsweredInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -239,7 +239,7 @@ func TestVisitorIsAnsweredInTime(t *testing.T) {
 	})
 }
 
-// TestSlowShardLetsVisitorsIn: a join that takes long goes on while the client is told to try again.
+// TestSlowShardLetsVisitorsIn checks that a slow join continues in the background while the client is told to retry.
 func TestSlowShardLetsVisitorsIn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -259,8 +259,8 @@ func TestSlowShardLetsVisitorsIn(t *testing.T) {
 	})
 }
 
-// TestRoutersShareTheirPeople: a hash of the name chooses the router, the same one wherever a client
-// asks, and shards are named to nobody.
+// TestRoutersShareTheirPeople checks that a hash of the user name selects the same router for every room, and that
+// shard addresses are never returned.
 func TestRoutersShareTheirPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -288,12 +288,12 @@ func TestRoutersShareTheirPeople(t *testing.T) {
 	})
 }
 
-// outsider is a connection that comes from another machine.
+// outsider is an in-memory connection that reports a non-loopback remote address.
 type outsider struct{ net.Conn }
 
 func (outsider) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7), Port: 4242} }
 
-// fromOutside connects ada, whose name is her own, from another machine.
+// fromOutside connects the registered user ada over a remoteConn.
 func fromOutside(t *testing.T, r *Router) *rawConn {
 	t.Helper()
 	r.opts.Public = publicAddr
@@ -308,7 +308,7 @@ func fromOutside(t *testing.T, r *Router) *rawConn {
 	return ada
 }
 
-// newRooms returns how many more rooms may be made from ada's address.
+// newRooms uses up the room quota of remoteConn's address and returns how much was left.
 func newRooms(r *Router) (n int) {
 	for r.limiter.TakeQuota(limits.RoomQuota, outsider{}.RemoteAddr()) == nil {
 		n++
@@ -316,8 +316,8 @@ func newRooms(r *Router) (n int) {
 	return n
 }
 
-// TestConversationsThatThereAreAreNotNew: ada comes back to more of them than one address may begin in an
-// hour. Nobody is refused anything for that, and operators hear of nothing.
+// TestConversationsThatThereAreAreNotNew rejoins more conversations than one address may start in an hour. Nothing is
+// rejected and no fault is reported.
 func TestConversationsThatThereAreAreNotNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -341,8 +341,8 @@ func TestConversationsThatThereAreAreNotNew(t *testing.T) {
 	})
 }
 
-// TestConversationThatIsLeftAtOnceCounts: its owner makes it all the same. One that the owner refuses does not
-// count.
+// TestConversationThatIsLeftAtOnceCounts checks that a conversation that is left immediately counts, because the
+// shard still creates it. One that the shard rejects does not.
 func TestConversationThatIsLeftAtOnceCounts(t *testing.T) {
 	for name, c := range map[string]struct {
 		owner owner
@@ -359,7 +359,7 @@ func TestConversationThatIsLeftAtOnceCounts(t *testing.T) {
 				ada := fromOutside(t, r)
 				defer ada.nc.Close()
 				ada.say(`{"_ct":"join_room","r":"ada+bob"}`)
-				time.Sleep(time.Second / 2) // the owner is asked for a seat meanwhile
+				time.Sleep(time.Second / 2) // meanwhile the relay asks the shard for a seat
 				ada.say(`{"_ct":"leave_room","r":"ada+bob"}`)
 				ada.hear(comms.CodeNotJoined)
 				time.Sleep(5 * time.Second)
@@ -371,7 +371,7 @@ func TestConversationThatIsLeftAtOnceCounts(t *testing.T) {
 	}
 }
 
-// TestRefusalOfOneRoomTooManySaysUntilWhen: without that, a program would give up.
+// TestRefusalOfOneRoomTooManySaysUntilWhen matters because a bot would otherwise give up.
 func TestRefusalOfOneRoomTooManySaysUntilWhen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -387,8 +387,8 @@ func TestRefusalOfOneRoomTooManySaysUntilWhen(t *testing.T) {
 	})
 }
 
-// TestVisitorCannotBeOneOfTheOriginalsClients as well: the router would forget one of the two when the
-// connection ends, and the user would stay in its rooms.
+// TestVisitorCannotBeOneOfTheOriginalsClients checks that a connection cannot be both a legacy and a relayed client.
+// The router would clean up only one of the two on disconnect, and the user would stay in the other's rooms.
 func TestVisitorCannotBeOneOfTheOriginalsClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

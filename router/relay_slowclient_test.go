@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestClientReadsLate: a client asks for all rooms a hundred times before it reads.
-// The router keeps few of the answers meanwhile, and the client gets all in the end.
+// TestClientReadsLate lists all rooms 100 times before it reads. The router buffers only a few responses, and the
+// client eventually receives all of them.
 func TestClientReadsLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, ours, leave := stranger()
@@ -39,7 +39,6 @@ func TestClientReadsLate(t *testing.T) {
 	})
 }
 
-// TestClientNeverReads: the router ends its connection.
 func TestClientNeverReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, ours, leave := stranger()
@@ -55,8 +54,7 @@ func TestClientNeverReads(t *testing.T) {
 	})
 }
 
-// TestOriginalClientGetsAllOfABurst: far more events come at once than a connection's
-// queue holds, and the client gets all of them.
+// TestOriginalClientGetsAllOfABurst sends far more events at once than a connection's queue holds.
 func TestOriginalClientGetsAllOfABurst(t *testing.T) {
 	const people, messages = 800, 1000
 	synctest.Test(t, func(t *testing.T) {
@@ -77,7 +75,7 @@ func TestOriginalClientGetsAllOfABurst(t *testing.T) {
 	})
 }
 
-// burst is what a shard sends to the relay that joins a room: many users and many messages at once.
+// burst returns a shard's response to the relay's join, followed by many users and messages.
 func burst(room string, people, messages int) []comms.Event {
 	joined := comms.Presence{Room: room, Count: people}
 	for i := range people {
@@ -90,7 +88,7 @@ func burst(room string, people, messages int) []comms.Event {
 	return events
 }
 
-// stranger connects a client to a router with many rooms. leave ends both.
+// stranger connects a client, without logging in, to a router with many rooms. leave stops both.
 func stranger() (r *Router, ours net.Conn, leave func()) {
 	var rooms []comms.Room
 	for i := range 600 {

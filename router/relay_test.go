@@ -17,8 +17,8 @@ import (
 
 // storing is a shard that stores one message at a time.
 type storing struct {
-	takes  time.Duration // for each message; negative: it never stores one
-	deaf   bool          // it does not answer hello either
+	takes  time.Duration // per message; negative: never store
+	deaf   bool          // do not respond to hello either
 	stored atomic.Int32
 }
 
@@ -34,8 +34,8 @@ func (s *storing) owner() owner {
 	}}
 }
 
-// connect connects one of the original's clients to a router with this shard. ended is
-// closed once the router has ended the connection.
+// connect connects a legacy client to a router that uses this shard. ended is closed once the router has closed the
+// connection.
 func (s *storing) connect(t *testing.T) (c *rawConn, ended <-chan struct{}, stop func()) {
 	r, stopRouter := inBubble()
 	r.opts.Dial = s.owner().dial(r)
@@ -53,8 +53,7 @@ func (s *storing) connect(t *testing.T) (c *rawConn, ended <-chan struct{}, stop
 	}
 }
 
-// TestBacklogIsLimited: the router accepts no more commands while a shard does not
-// store the messages of those before.
+// TestBacklogIsLimited checks that the router stops reading commands while the shard has not stored earlier messages.
 func TestBacklogIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, stop := (&storing{takes: -1}).connect(t)
@@ -78,8 +77,8 @@ func TestBacklogIsLimited(t *testing.T) {
 	})
 }
 
-// TestMessagesBeforeTheEndAreStored: a client sends messages and then quits, hangs up
-// or leaves the room. All messages are stored, since the shard makes progress.
+// TestMessagesBeforeTheEndAreStored sends messages and then quits, disconnects or leaves the room. All are stored,
+// because the shard keeps making progress.
 func TestMessagesBeforeTheEndAreStored(t *testing.T) {
 	const said = 200
 	for name, how := range map[string]struct {
@@ -118,8 +117,8 @@ func TestMessagesBeforeTheEndAreStored(t *testing.T) {
 	}
 }
 
-// TestClientHangsUpBeforeAShardAnswers: the router does not wait for the shard for
-// long, so that the client does not join the room long after it hung up.
+// TestClientHangsUpBeforeAShardAnswers checks that the router soon stops waiting for the shard, so that the user does
+// not join the room long after disconnecting.
 func TestClientHangsUpBeforeAShardAnswers(t *testing.T) {
 	for name, shard := range map[string]*storing{
 		"to its join":     {deaf: true},
@@ -145,8 +144,8 @@ func TestClientHangsUpBeforeAShardAnswers(t *testing.T) {
 	}
 }
 
-// TestOlderShardIsNamed: a shard of an earlier version takes nobody from this router. The client
-// hears at once what is wrong, and so does the operator.
+// TestOlderShardIsNamed covers an older shard that rejects relayed clients. The client gets the reason immediately,
+// and the router logs it.
 func TestOlderShardIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()

@@ -9,15 +9,15 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// TestClientsStayWhileTheSecretChanges: they know the cluster by the same name, and get new tickets. Only who has come with
-// the former secret has to come again.
+// TestClientsStayWhileTheSecretChanges checks that the cluster name is unchanged and that clients receive new
+// tickets. Only connections that authenticated with the old secret must reconnect.
 func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
 		defer stop()
 		r.opts.Names = accounts.NewUnloaded()
 		r.wg.Go(func() { r.watchAccounts(r.ctx) })
-		synctest.Wait() // it has noted the secret that will change
+		synctest.Wait() // the watcher has recorded the old secret
 		keys, former, present := r.opts.Keys, make([]byte, 32), []byte("present")
 		name := keys.Cluster()
 		enter := func(hello comms.Hello) (*comms.Conn, comms.Event) {

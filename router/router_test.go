@@ -49,7 +49,7 @@ func (g *fakeGossip) Watch() (<-chan struct{}, func()) {
 	return c, func() {}
 }
 
-// set makes these the members.
+// set replaces the members and notifies watchers.
 func (g *fakeGossip) set(shards ...membership.Member) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -74,7 +74,7 @@ type running struct {
 	addr   string
 	web    string
 
-	judging chan struct{} // gets a value for each call of Options.Gone
+	judging chan struct{} // receives a value when Options.Gone is called
 
 	mu   sync.Mutex // while the test holds it, Options.Gone blocks
 	gone map[string]bool
@@ -222,8 +222,7 @@ func TestLocateGuessesAndTellsOfMoves(t *testing.T) {
 	if got := c.hear(`"located"`); !strings.Contains(got, `"addr":"127.0.0.1:1"`) || !strings.Contains(got, `"epoch":0`) {
 		t.Errorf("with one: %s", got)
 	}
-	// A shard that is not in the table may still serve: the client hears nothing until
-	// it is gone.
+	// A shard that has left the table may still be serving, so the client is not notified until the shard is gone.
 	r.gossip.set(shardAt("s2", "127.0.0.1:2"))
 	c.say(`{"_ct":"ping","n":1}`)
 	if got := c.hear(""); !strings.Contains(got, `"pong"`) {
@@ -237,8 +236,7 @@ func TestLocateGuessesAndTellsOfMoves(t *testing.T) {
 	}
 }
 
-// TestQuestionsDoNotWaitForTheLog: Options.Gone reads the room log, which may not
-// answer for a while. The router goes on answering clients.
+// TestQuestionsDoNotWaitForTheLog matters because Options.Gone reads from storage, which may block for a while.
 func TestQuestionsDoNotWaitForTheLog(t *testing.T) {
 	r := start(t)
 	c := r.dial()
@@ -253,15 +251,14 @@ func TestQuestionsDoNotWaitForTheLog(t *testing.T) {
 	c.hear(`"located"`, `"tea"`)
 }
 
-// TestClientSaysWhereItIsServed: a client that was redirected names its shard to the
-// router, which then watches that shard.
+// TestClientSaysWhereItIsServed covers a redirected client, which tells the router where it is being served.
 func TestClientSaysWhereItIsServed(t *testing.T) {
 	r := start(t)
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"))
 	table := r.gossip.Table()
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"), shardAt("s2", "127.0.0.1:2"))
 	r.gossip.mu.Lock()
-	r.gossip.table = table // s2 holds what the table gives to s1
+	r.gossip.table = table // s2 holds a partition that the table assigns to s1
 	r.gossip.mu.Unlock()
 	c := r.dial()
 	c.say(hello, `{"_ct":"locate","r":"go"}`, `{"_ct":"locate","r":"go","at":"127.0.0.1:2"}`)
@@ -406,8 +403,7 @@ func TestHealthAndStatus(t *testing.T) {
 	readyz("with another shard", http.StatusOK, "ready")
 }
 
-// TestStatusTellsWhatIsNotKnown: the status marks shards that do not answer, and other
-// routers, which are not asked.
+// TestStatusTellsWhatIsNotKnown covers shards that do not respond, and other routers, which are not queried.
 func TestStatusTellsWhatIsNotKnown(t *testing.T) {
 	r := start(t)
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"),

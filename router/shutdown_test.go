@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestClientsHearThatTheRouterEnds: they get a goodbye with the reason before the
-// connection closes.
+// TestClientsHearThatTheRouterEnds checks that the goodbye includes the reason and arrives before the connection
+// closes.
 func TestClientsHearThatTheRouterEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := inBubble()
@@ -17,7 +17,7 @@ func TestClientsHearThatTheRouterEnds(t *testing.T) {
 		defer c.nc.Close()
 		c.say(hello)
 		c.hear(`"welcome"`)
-		deaf, theirs := net.Pipe() // it reads nothing, and must not delay the end
+		deaf, theirs := net.Pipe() // never reads, and must not delay the shutdown
 		defer deaf.Close()
 		r.wg.Go(func() { r.serve(theirs, false) })
 		if _, err := io.WriteString(deaf, hello+"\n"); err != nil {

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// BenchmarkGreeting measures the greeting of a connection when the router knows many
-// rooms. All clients of a dead router connect at once.
+// BenchmarkGreeting measures building the greeting from many rooms. It matters because all clients of a crashed
+// router reconnect at once.
 func BenchmarkGreeting(b *testing.B) {
 	for _, rooms := range []int{1000, 10_000, 100_000} {
 		d := knowing(rooms)
@@ -22,7 +22,7 @@ func BenchmarkGreeting(b *testing.B) {
 	}
 }
 
-// BenchmarkReport measures a partition's report. Each new room causes one.
+// BenchmarkReport measures recording a partition's report, which happens for every new room.
 func BenchmarkReport(b *testing.B) {
 	for _, rooms := range []int{1000, 10_000, 100_000} {
 		d := knowing(rooms)
@@ -35,7 +35,7 @@ func BenchmarkReport(b *testing.B) {
 	}
 }
 
-// knowing makes a directory that knows this number of rooms.
+// knowing returns a directory with the given number of rooms.
 func knowing(rooms int) *Directory {
 	d := New(nil, slog.New(slog.DiscardHandler))
 	lists := map[int][]comms.Room{}

@@ -12,8 +12,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestDirectoryIsWhatWasReportedLast: after random reports, the directory has the rooms
-// of each partition's last report.
+// TestDirectoryIsWhatWasReportedLast records random reports and expects the rooms of each partition's latest one.
 func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 	d := New([]comms.Room{{Name: "zoo"}, {Name: "bar"}}, slog.New(slog.DiscardHandler))
 	random := rand.New(rand.NewPCG(1, 2))
@@ -52,8 +51,8 @@ func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 	}
 }
 
-// TestPagesOfTwoShardsAreKeptApart: while a partition moves, two shards report it at
-// the same time, with different rooms. The router does not mix their pages.
+// TestPagesOfTwoShardsAreKeptApart covers a moving partition, which two shards report at the same time with different
+// rooms.
 func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
 	d := New(nil, slog.New(slog.DiscardHandler))
 	page := func(first, more bool, names ...string) (p comms.RoomReport) {
@@ -71,15 +70,14 @@ func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
 		t.Errorf("of one it lists %v", rooms)
 	}
 	b(page(false, false, "rust", "tea"))
-	assemblePages(d.Record)(page(false, false, "tea")) // its first page went to an earlier watch
+	assemblePages(d.Record)(page(false, false, "tea")) // the first page went to an earlier watch
 	if rooms := d.List(comms.ListRooms{}).Rooms; len(rooms) != 4 {
 		t.Errorf("of both it lists %v", rooms)
 	}
 }
 
-// TestOnlyWhatWasReportedOfAPartitionCounts: the router uses its rooms file for a
-// partition only until a shard reports that partition, since the shards' file may
-// differ.
+// TestOnlyWhatWasReportedOfAPartitionCounts checks that the router uses its rooms file for a partition only until a
+// shard reports that partition, because the shards' file may differ.
 func TestOnlyWhatWasReportedOfAPartitionCounts(t *testing.T) {
 	d := New([]comms.Room{{Name: "zoo"}, {Name: "tea"}, {Name: "bar", Description: "of the file"}}, slog.New(slog.DiscardHandler))
 	names := func(rooms []comms.Room) (names string) {

@@ -58,7 +58,7 @@ func (d *datedRoom) read(_ context.Context, q comms.History) (comms.HistoryPage,
 	return answer, nil
 }
 
-// get returns the page at an address below the room's, after redirects.
+// get returns the page at an address relative to the room's URL, following redirects.
 func (d *datedRoom) get(t *testing.T, address string) (p page.Page, err error) {
 	t.Helper()
 	for range 3 {
@@ -131,7 +131,7 @@ func TestEveryMessageLinkLeadsToItsPage(t *testing.T) {
 			grow()
 			room.records = room.records[random.IntN(len(room.records)):] // retention
 			grow()
-			room.records, room.epoch = room.records[:1+random.IntN(len(room.records))], 2 // the store loses its end
+			room.records, room.epoch = room.records[:1+random.IntN(len(room.records))], 2 // the store loses its newest records
 			grow()
 		})
 	}

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestPagesOfOthersReachNothing: a web page has its reader's browser post, or read at a name of its own that leads to
-// the router.
+// TestPagesOfOthersReachNothing covers a foreign web page that makes the browser post to the router, or read from it
+// through DNS rebinding.
 func TestPagesOfOthersReachNothing(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -31,7 +31,7 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 		{"GET /", "chat.example.org:8082", "", false, 405},
 		{"GET /", "evil.example:8082", "", false, 403},
 		{"HEAD /", "evil.example", "", false, 403},
-		{"GET /", "evil.example:8082", "", true, 405}, // its certificate does not fit, and the browser ends it
+		{"GET /", "evil.example:8082", "", true, 405}, // the browser rejects the mismatched certificate
 		{"POST /x", "other.example.org", "", false, 404},
 		{"POST /x", "10.0.0.7:8082", "Origin http://evil.example", false, 403},
 		{"PUT /x", "10.0.0.7:8082", "Sec-Fetch-Site cross-site", false, 403},
@@ -54,7 +54,7 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 	}
 }
 
-// TestSlowReadersLeaveAnswersToOthers: each answer takes memory until it is read.
+// TestSlowReadersLeaveAnswersToOthers matters because each response occupies memory until the client has read it.
 func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

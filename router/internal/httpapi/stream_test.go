@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// letFollow has somebody follow #go over a connection.
+// letFollow streams #go to the given user over nc.
 func (s *Server) letFollow(nc net.Conn, who comms.Person) {
 	s.opts.Limiter.Add()
 	s.opts.Running.Add(1)
@@ -24,7 +24,7 @@ func (s *Server) countReaders() int {
 	return len(s.readers)
 }
 
-// TestReadersHearThatARoomIsSilent every 15 s, and are forgotten once they hang up.
+// TestReadersHearThatARoomIsSilent expects one every 15 s, and checks that a reader is removed when it disconnects.
 func TestReadersHearThatARoomIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, Options{})
@@ -49,7 +49,8 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 	})
 }
 
-// TestReaderHangsUpInSilence while nobody reads from the connection: the system tells of its end.
+// TestReaderHangsUpInSilence covers a connection that no goroutine is reading, so only the idle watcher can detect
+// the close.
 func TestReaderHangsUpInSilence(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, Options{})
@@ -71,17 +72,17 @@ func TestReaderHangsUpInSilence(t *testing.T) {
 	for s.countReaders() != 1 && t.Context().Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
-	time.Sleep(parkAfter + parkAfter/2) // else its reader may still be there, which notices it, too
+	time.Sleep(parkAfter + parkAfter/2) // until the reading goroutine, which would also notice, has exited
 	ours.Close()
 	for s.countReaders() != 0 && t.Context().Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// TestReaderWhoseRightHasJustEnded: it was checked before the reader came into the room.
+// TestReaderWhoseRightHasJustEnded covers access that is revoked between the permission check and the join.
 func TestReaderWhoseRightHasJustEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t, Options{}) // its shard lets nobody read
+		s := newServer(t, Options{}) // its shard rejects all reads
 		ours, theirs := net.Pipe()
 		s.letFollow(theirs, comms.Person{User: "ada", Key: "hook"})
 		ours.SetReadDeadline(time.Now().Add(time.Minute))

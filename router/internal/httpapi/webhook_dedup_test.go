@@ -16,7 +16,7 @@ type fakeRoom struct {
 	read    int
 }
 
-// add appends n records of an age, and returns the sequence of the last. Unless n is 1, their ids are numbered.
+// add appends n records of the given age and returns the last sequence number. If n > 1, their IDs are numbered.
 func (f *fakeRoom) add(n int, user, id string, age time.Duration) uint64 {
 	for i := range n {
 		r := comms.Record{Seq: uint64(len(f.records) + 1), Epoch: f.epoch, User: user, ID: id, Time: time.Now().Add(-age).UnixMilli()}

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// FuzzPage: whatever people say, their words are text, and nothing on the page can run, load anything or lead to
-// another place than the web.
+// FuzzPage checks that user input is always rendered as text: nothing on the page can run a script, load a resource
+// or link to a scheme other than HTTP(S).
 func FuzzPage(f *testing.F) {
 	for _, text := range []string{
 		"</title><script>alert(1)</script>", "<img src=x onerror=alert(1)>", `" onmouseover="alert(1)`, "</style><svg onload=alert(1)>",
@@ -50,7 +50,7 @@ func FuzzPage(f *testing.F) {
 	})
 }
 
-// checkElement checks that an element is one that pages have, with the attributes that they give it.
+// checkElement checks an element and its attributes against an allowlist.
 func checkElement(t *testing.T, n *html.Node) {
 	elements := strings.Fields("html head meta title link body header h1 h2 p nav main article a time b bdi div span code pre details summary i ul li footer")
 	if !slices.Contains(elements, n.Data) {
@@ -70,7 +70,7 @@ func checkElement(t *testing.T, n *html.Node) {
 	}
 }
 
-// TestPageHasWhatPeopleSaid, in their order, without what was deleted and what is not everybody's business.
+// TestPageHasWhatPeopleSaid expects messages in order, without deleted messages and moderation records.
 func TestPageHasWhatPeopleSaid(t *testing.T) {
 	answer := comms.Answer{User: "ada", Seq: 1}
 	reacted, _ := comms.Record{Kind: comms.KindMessage, Seq: 1, User: "ada", Content: "Is *s2* up?"}.WithReaction(comms.Reaction{Seq: 1, Emoji: "👀"}, "bob", true, 9)

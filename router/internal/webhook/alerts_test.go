@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/router/internal/webhook/payload"
 )
 
-// alertRoom is a room that never forgets an ID, and whose followers hear of a record with a delay.
+// alertRoom is a room that deduplicates IDs forever and delivers records to followers after a delay.
 type alertRoom struct {
 	Rooms
 	delay time.Duration

@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// oneDown are rooms of which #down stores nothing.
+// oneDown is a Rooms in which posts to #down block until they are cancelled.
 type oneDown struct{ Rooms }
 
 func (oneDown) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool) error {
@@ -28,7 +28,7 @@ func (oneDown) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool
 	return ctx.Err()
 }
 
-// TestNoToolKeepsOthersFromPosting, whether its requests never end, or its room stores nothing.
+// TestNoToolKeepsOthersFromPosting covers a webhook whose requests never end and whose room stores nothing.
 func TestNoToolKeepsOthersFromPosting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		names, secrets := accounts.New(), map[string]string{"noisy": comms.NewHookSecret(), "alerts": comms.NewHookSecret()}

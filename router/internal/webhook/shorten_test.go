@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/client/parts"
 )
 
-// buildLog returns a log of about size bytes, whose lines have a format with one number.
+// buildLog returns a log of about size bytes. format is the format of a line, and takes the line number.
 func buildLog(format string, size int) string {
 	var log strings.Builder
 	log.WriteString("make all\n")

@@ -32,7 +32,7 @@ type recorder struct {
 	Rooms
 	handler *Handler
 	token   string
-	stalled chan struct{} // if not nil, nothing is stored before it is closed
+	stalled chan struct{} // if not nil, Say blocks until it is closed
 
 	mu    sync.Mutex
 	texts []string

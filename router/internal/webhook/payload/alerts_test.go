@@ -47,7 +47,7 @@ func TestAlertText(t *testing.T) {
 	}
 }
 
-// alertRoom stores the messages of one group, as a board does.
+// alertRoom stores the messages of one alert group, as the webhook package's alertTracker does.
 type alertRoom []AlertMessage
 
 // notify applies a notification. Each word is an alert: "db1" fires since 08:00:00, "db1@05.5" since 08:00:05.5, and

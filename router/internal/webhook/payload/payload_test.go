@@ -14,7 +14,7 @@ import (
 
 const secret = "abcdefghijklmnopqrstuvwx12"
 
-// post makes a request. Its head has the path and then headers, each on a line of its own.
+// post builds a request. The first line of head is the path, and each further line is a header.
 func post(head string) *http.Request {
 	path, headers, _ := strings.Cut(head, "\n")
 	req := httptest.NewRequest("POST", path, nil)
@@ -37,7 +37,7 @@ func read(tb testing.TB, req *http.Request, body []byte) Notice {
 
 const form = "\nContent-Type: application/x-www-form-urlencoded"
 
-// samples has a row for each tool: what it sends, and what people see.
+// samples returns, for each integration, a request and the message that users should see.
 func samples() []struct{ tool, head, body, want string } {
 	return []struct{ tool, head, body, want string }{
 		{"curl -d", "/hook/S" + form, "backup done", "backup done"},
@@ -132,7 +132,7 @@ func TestLongTextIsWhole(t *testing.T) {
 	}
 }
 
-// FuzzRead: whatever comes, there is nothing to show, or a text that a room takes. It has no secret.
+// FuzzRead checks that any request yields either no message or valid text that does not contain the webhook secret.
 func FuzzRead(f *testing.F) {
 	for _, test := range samples() {
 		_, headers, _ := strings.Cut(test.head, "\n")
@@ -160,7 +160,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// BenchmarkRead takes the largest body that tools may send.
+// BenchmarkRead parses bodies of the maximum size.
 func BenchmarkRead(b *testing.B) {
 	const size = 1 << 20
 	for name, unit := range map[string][3]string{

@@ -23,7 +23,7 @@ func (g *generator) show(text string) string {
 	return strings.ReplaceAll(strconv.Quote(text), "ü", `\u00fc`)
 }
 
-// A field generates a JSON value when it is chosen.
+// A field generates a JSON value on demand.
 type field = func() string
 
 func (g *generator) word() string {
@@ -36,19 +36,19 @@ func (g *generator) url() string {
 	return g.show(fmt.Sprintf("https://example.com/%d?a=b&title=c_d", g.next))
 }
 
-// text is prose, often with code that looks like markup.
+// text generates prose, often with code that looks like markup.
 func (g *generator) text() string {
 	g.next++
 	code := g.pick("x**2 + y**2", "f(**a, **b)", "**kwargs**", "[i](https://a.example)", "a :fire: b", "&lt;b&gt;", "<@U1> <https://a|b>", "<t:1766393000>")
 	return g.show(fmt.Sprintf(g.pick("%d: `%s`", "%d:``%s``.", "```\n%d\n\n\n\n  %s  \n%[2]s\n```", "%d failed: ```%s\nend```", "```py\n%d %s\n```", "line %d\nline%.0s two"), g.next, code))
 }
 
-// cell is a table value: these are often equal.
+// cell generates a table value. Equal values are deliberately common.
 func (g *generator) cell() string { return g.show(g.pick("DOWN", "twelve", "✅", "❌")) }
 
 func literal(raw string) field { return func() string { return raw } }
 
-// object has the members in a random order. Those whose name ends in "?" are optional.
+// object generates the members in random order. Members whose name ends in "?" are optional.
 func (g *generator) object(members ...member) field {
 	return func() string {
 		var chosen []string
@@ -66,7 +66,7 @@ type member struct {
 	value field
 }
 
-// list has one to three elements, each of one of the kinds.
+// list generates one to three elements, each of a random kind.
 func (g *generator) list(kinds ...field) field {
 	return func() string {
 		elements := make([]string, 1+g.IntN(3))
@@ -122,7 +122,7 @@ func (g *generator) gotify() field {
 	return g.object(member{"title?", g.word}, member{"message", g.text}, member{"extras?", g.object(member{"client::notification?", notification}, member{"app::x?", g.unknown(1)})})
 }
 
-// unknown is JSON of no known format, which may use the names of known fields for other types.
+// unknown generates JSON in no known format, which may reuse known field names with other types.
 func (g *generator) unknown(depth int) field {
 	return func() string {
 		kinds := []field{g.word, g.url, g.text}
