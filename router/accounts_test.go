@@ -18,11 +18,11 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// TestDeviceCodesAndPhonesAreLimited checks both quotas. Each change is a permanent record that every node reads, and
+// TestDeviceCodesAndPushEndpointsAreRateLimited checks both quotas. Each change is a permanent record that every node reads, and
 // a new push endpoint also receives a request.
-func TestDeviceCodesAndPhonesAreLimited(t *testing.T) {
+func TestDeviceCodesAndPushEndpointsAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		c := &conn{router: r, ctx: r.ctx, userAddr: &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7)}, user: "ada", key: "K"}
 		for do, made := range map[string]limits.Quota{comms.AddCode: limits.DeviceCodeQuota, comms.SetPhone: limits.PushQuota} {
@@ -35,15 +35,15 @@ func TestDeviceCodesAndPhonesAreLimited(t *testing.T) {
 	})
 }
 
-// TestAClaimThatNobodyAnswers covers a registration that takes effect although its response is lost. The client must
+// TestRegistrationSucceedsWithoutShardResponse covers a registration that takes effect although its response is lost. The client must
 // not be told that the name is taken, or it would discard its key.
-func TestAClaimThatNobodyAnswers(t *testing.T) {
+func TestRegistrationSucceedsWithoutShardResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		r.opts.Peers = peer.NewPool(r.opts.Keys, "r1", "rb", func(context.Context, string) (net.Conn, error) { return nil, errors.New("no answer") })
 		defer r.opts.Peers.Close()
-		nc := meet(t, r).nc
+		nc := dialPipe(t, r).nc
 		defer nc.Close()
 		client := comms.NewClientConn(nc)
 		greeting, err := client.ReadAnyEvent()
@@ -52,11 +52,11 @@ func TestAClaimThatNobodyAnswers(t *testing.T) {
 		}
 		_, key, _ := ed25519.GenerateKey(nil)
 		hello := comms.Hello{Version: comms.Version, User: "ada", Claim: true}.Sign(key, greeting.(comms.LoginSuccessful).Session, nil)
-		carriedOut := time.AfterFunc(time.Second, func() {
+		applied := time.AfterFunc(time.Second, func() {
 			claim, _ := r.opts.Names.Change(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: hello.Key}, time.Now())
 			r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, claim, true)
 		})
-		defer carriedOut.Stop()
+		defer applied.Stop()
 		if err := client.WriteCommand(hello); err != nil {
 			t.Fatal(err)
 		}
@@ -67,9 +67,9 @@ func TestAClaimThatNobodyAnswers(t *testing.T) {
 	})
 }
 
-// TestKeyNeedsABoundConnection checks that key authentication is rejected on a TLS connection without channel
+// TestKeyLoginRequiresChannelBinding checks that key authentication is rejected on a TLS connection without channel
 // binding, even if the login was signed without one. Guests are accepted, and so are keys behind a proxy.
-func TestKeyNeedsABoundConnection(t *testing.T) {
+func TestKeyLoginRequiresChannelBinding(t *testing.T) {
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -93,12 +93,12 @@ func TestKeyNeedsABoundConnection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r, stop := inBubble()
+				r, stop := newPipeRouter()
 				defer stop()
 				r.opts.BehindProxy = c.behindProxy
 				// With renegotiation enabled, Go exports no channel binding, just as without Extended Master Secret.
 				r.opts.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}, Renegotiation: tls.RenegotiateOnceAsClient}
-				nc := tls.Client(meet(t, r).nc, &tls.Config{InsecureSkipVerify: true})
+				nc := tls.Client(dialPipe(t, r).nc, &tls.Config{InsecureSkipVerify: true})
 				defer nc.Close()
 				conn := comms.NewClientConn(nc)
 				greeting, err := conn.ReadAnyEvent()
@@ -121,18 +121,18 @@ func TestKeyNeedsABoundConnection(t *testing.T) {
 	}
 }
 
-// TestNamesThatNobodyCanOwnAreGuests covers clusters from the first release, whose users may have names that cannot
+// TestUnregistrableNamesAreGuestsUntilAccountsAreEnabled covers clusters from the first release, whose users may have names that cannot
 // be registered. They log in as guests, even if the client asks to register. Once accounts are enabled, they are
 // rejected.
-func TestNamesThatNobodyCanOwnAreGuests(t *testing.T) {
+func TestUnregistrableNamesAreGuestsUntilAccountsAreEnabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		r.opts.Names = accounts.NewUnloaded()
 		r.opts.Names.MarkLoaded()
 		_, key, _ := ed25519.GenerateKey(nil)
 		login := func(user string) comms.Event {
-			nc := meet(t, r).nc
+			nc := dialPipe(t, r).nc
 			defer nc.Close()
 			client := comms.NewClientConn(nc)
 			greeting, err := client.ReadAnyEvent()

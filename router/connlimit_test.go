@@ -8,16 +8,16 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
-// TestFullRouterRefusesNewcomers covers both protocols. Clients that are already logged in stay connected.
-func TestFullRouterRefusesNewcomers(t *testing.T) {
+// TestFullRouterRejectsNewLogins covers both protocols. Clients that are already logged in stay connected.
+func TestFullRouterRejectsNewLogins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		r.limiter = limits.NewConnLimiter(1 << 30)
-		ada := meet(t, r)
+		ada := dialPipe(t, r)
 		defer ada.nc.Close()
-		ada.say(hello)
-		ada.hear(`"welcome"`)
+		ada.send(hello)
+		ada.expect(`"welcome"`)
 		for !r.limiter.FullForLogins() {
 			r.limiter.Add()
 		}
@@ -25,11 +25,11 @@ func TestFullRouterRefusesNewcomers(t *testing.T) {
 			hello:                          {`"code":"too_many"`, `{"_et":"goodbye","reason":"too_many"}`},
 			`{"_ct":"join_room","r":"go"}`: {`"code":"too_many"`},
 		} {
-			c := meet(t, r)
-			c.hear(`"login_successful"`)
-			c.say(command)
+			c := dialPipe(t, r)
+			c.expect(`"login_successful"`)
+			c.send(command)
 			for _, line := range want {
-				c.hear(line)
+				c.expect(line)
 			}
 			if line, err := c.in.ReadString('\n'); err == nil {
 				t.Errorf("after %s and its refusal: %s", command, strings.TrimSpace(line))
@@ -38,7 +38,7 @@ func TestFullRouterRefusesNewcomers(t *testing.T) {
 		if n := r.lobby.Rejected(); n != 2 {
 			t.Errorf("%d were counted", n)
 		}
-		ada.say(`{"_ct":"ping","n":7}`)
-		ada.hear(`"pong"`)
+		ada.send(`{"_ct":"ping","n":7}`)
+		ada.expect(`"pong"`)
 	})
 }

@@ -9,11 +9,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAGatewayLetsPeopleIn checks that a gateway with the cluster secret can list an account's keys and vouch for
+// TestGatewayVouchesForUsers checks that a gateway with the cluster secret can list an account's keys and vouch for
 // them. Limits and recent logins then use the user's address, not the gateway's.
-func TestAGatewayLetsPeopleIn(t *testing.T) {
+func TestGatewayVouchesForUsers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		keys, key := r.opts.Keys, comms.PublicKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
 		claim, err := r.opts.Names.Change(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: key}, time.Now())
@@ -24,7 +24,7 @@ func TestAGatewayLetsPeopleIn(t *testing.T) {
 		// ask sends hello and any further commands, and returns the last response.
 		ask := func(hello func(session string) comms.Hello, more ...comms.Command) comms.Event {
 			t.Helper()
-			nc := meet(t, r).nc
+			nc := dialPipe(t, r).nc
 			defer nc.Close()
 			conn := comms.NewClientConn(nc)
 			greeting, err := conn.ReadAnyEvent()
@@ -63,19 +63,19 @@ func TestAGatewayLetsPeopleIn(t *testing.T) {
 		if refused, _ := ask(person(comms.NewKeys([]byte("other")))).(comms.Error); refused.Code != comms.CodeBadKey {
 			t.Errorf("another cluster's gateway gets %+v", refused)
 		}
-		if came := r.logins.list(comms.ListArrivals{Limit: 9}); len(came) != 1 || came[0].From != "192.0.2.7" || !came[0].Own {
-			t.Errorf("arrivals: %+v", came)
+		if logins := r.logins.list(comms.ListArrivals{Limit: 9}); len(logins) != 1 || logins[0].From != "192.0.2.7" || !logins[0].Own {
+			t.Errorf("arrivals: %+v", logins)
 		}
 		r.opts.Public = publicAddr
-		pretends := func(string) comms.Hello {
+		fakeGateway := func(string) comms.Hello {
 			return comms.Hello{Version: comms.Version, User: "eve", Ticket: keys.IssueClient("eve", time.Now()).Ticket, From: "192.0.2.8", Sig: "x"}
 		}
-		if _, in := ask(pretends, comms.Hello{Version: comms.Version, User: "eve"}).(comms.Welcome); !in {
+		if _, in := ask(fakeGateway, comms.Hello{Version: comms.Version, User: "eve"}).(comms.Welcome); !in {
 			t.Error("eve is not let in after she has pretended to be a gateway")
 		}
-		for _, came := range r.logins.list(comms.ListArrivals{Limit: 9}) {
-			if came.From == "192.0.2.8" {
-				t.Errorf("eve is believed where she is: %+v", came)
+		for _, logins := range r.logins.list(comms.ListArrivals{Limit: 9}) {
+			if logins.From == "192.0.2.8" {
+				t.Errorf("eve is believed where she is: %+v", logins)
 			}
 		}
 	})

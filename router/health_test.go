@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/comms/server/health"
 )
 
-// TestCertificatesThatKeepEverybodyOut checks that one shard with a valid certificate is enough, provided that the
+// TestExpiredCertificatesMakeRouterUnready checks that one shard with a valid certificate is enough, provided that the
 // router's own is valid.
-func TestCertificatesThatKeepEverybodyOut(t *testing.T) {
+func TestExpiredCertificatesMakeRouterUnready(t *testing.T) {
 	past, soon := time.Now().Add(-time.Minute), time.Now().Add(time.Hour)
 	for name, c := range map[string]struct {
 		router, s1, s2 time.Time // certificate expiry times

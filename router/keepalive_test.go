@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// TestSilentClientHasNoReader also checks that the router still responds to an idle client and detects its
+// TestIdleClientHasNoReaderGoroutine also checks that the router still responds to an idle client and detects its
 // disconnect.
-func TestSilentClientHasNoReader(t *testing.T) {
+func TestIdleClientHasNoReaderGoroutine(t *testing.T) {
 	r := start(t)
 	silent := func() bool {
 		var b bytes.Buffer
@@ -23,15 +23,15 @@ func TestSilentClientHasNoReader(t *testing.T) {
 	var clients []*rawConn
 	for range 20 {
 		c := r.dial()
-		c.say(hello)
-		c.hear(`"welcome"`)
+		c.send(hello)
+		c.expect(`"welcome"`)
 		clients = append(clients, c)
 	}
 	for range 2 {
 		membershiptest.Within(t, "all are silent and have no reader", time.Minute, silent)
 		for _, c := range clients {
-			c.say(`{"_ct":"ping","n":7}`)
-			c.hear(`"pong"`)
+			c.send(`{"_ct":"ping","n":7}`)
+			c.expect(`"pong"`)
 		}
 	}
 	membershiptest.Within(t, "all are silent again", time.Minute, silent)

@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestARaidIsKnown simulates a raid with many names. The router drops the oldest logins, and lists a returning user
+// TestRecentLoginsAreBounded simulates a raid with many names. The router drops the oldest logins, and lists a returning user
 // once.
-func TestARaidIsKnown(t *testing.T) {
+func TestRecentLoginsAreBounded(t *testing.T) {
 	t.Parallel()
 	var a recentLogins
 	now := time.Now()
@@ -29,7 +29,7 @@ func TestARaidIsKnown(t *testing.T) {
 	}
 }
 
-func TestArrivalsOfADay(t *testing.T) {
+func TestRecentLoginsExpireAfterOneDay(t *testing.T) {
 	t.Parallel()
 	var a recentLogins
 	now := time.Now()

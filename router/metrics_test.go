@@ -113,10 +113,10 @@ px_store_seconds_count{name="s\"1\\",role="shard",boot="b"} 4
 	}
 }
 
-// TestStatusHasAllNumbersOfAShard matters because the metrics are derived from the status.
-func TestStatusHasAllNumbersOfAShard(t *testing.T) {
+// TestStatusIncludesAllShardCounters matters because the metrics are derived from the status.
+func TestStatusIncludesAllShardCounters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		want := comms.MemberStatus{Name: "s1", Role: "shard", State: "active", Client: "s1", Boot: "s1-boot", Owned: 1, Rooms: 2, Sessions: 3, Stored: 4}
 		r.opts.Peers = peer.NewPool(r.opts.Keys, "r1", "rb", func(context.Context, string) (net.Conn, error) {

@@ -10,26 +10,26 @@ import (
 	"positivity-exchange/comms"
 )
 
-// owner is a shard that owns all rooms, as seen by the router's relay. Its fields configure its behaviour.
-type owner struct {
-	idle    time.Duration                   // read timeout, after which onIdle is called
-	silent  func(o *ownerConn)              // nil: close the connection
-	joined  func(room string) []comms.Event // reply to the relay's own join, then events sent after the next seat; nil: bob is in the room
-	seats   time.Duration                   // delay before a seat is granted
-	leaves  time.Duration                   // delay before a leave is confirmed
-	says    func(o *ownerConn, m comms.SendMessage, user string)
-	history func(o *ownerConn, q comms.History) []comms.Record    // records of a page; nil: rooms do not exist until joined
-	first   uint64                                                // oldest retained sequence number; 0: nothing has expired
-	search  func(o *ownerConn, c comms.SearchRoom) []comms.Record // search results
-	older   bool                                                  // act as an old version that rejects routers
-	deaf    bool                                                  // never respond to hello
-	hangsUp bool                                                  // close a connection after its first user joins
-	refuses bool                                                  // reject every user's join
-	left    func(room string)                                     // optional; called when the relay leaves a room
+// fakeShard is a shard that owns all rooms, as seen by the router's relay. Its fields configure its behaviour.
+type fakeShard struct {
+	idleTimeout    time.Duration                   // read timeout, after which onIdle is called
+	onIdle         func(o *fakeShardConn)          // nil: close the connection
+	onJoin         func(room string) []comms.Event // reply to the relay's own join, then events sent after the next seat; nil: bob is in the room
+	joinDelay      time.Duration                   // delay before a seat is granted
+	leaveDelay     time.Duration                   // delay before a leave is confirmed
+	onMessage      func(o *fakeShardConn, m comms.SendMessage, user string)
+	history        func(o *fakeShardConn, q comms.History) []comms.Record    // records of a page; nil: rooms do not exist until joined
+	first          uint64                                                    // oldest retained sequence number; 0: nothing has expired
+	search         func(o *fakeShardConn, c comms.SearchRoom) []comms.Record // search results
+	outdated       bool                                                      // act as an old version that rejects routers
+	ignoreHello    bool                                                      // never respond to hello
+	closeAfterJoin bool                                                      // close a connection after its first user joins
+	rejectJoins    bool                                                      // reject every user's join
+	onLeave        func(room string)                                         // optional; called when the relay leaves a room
 }
 
-// ownerConn is one connection to a fakeShard.
-type ownerConn struct {
+// fakeShardConn is one connection to a fakeShard.
+type fakeShardConn struct {
 	nc    net.Conn
 	room  string            // most recently joined room
 	seq   uint64            // latest sequence number
@@ -37,7 +37,7 @@ type ownerConn struct {
 	later []comms.Event     // events to send after the next seat is granted
 }
 
-func (o *ownerConn) send(events ...comms.Event) {
+func (o *fakeShardConn) send(events ...comms.Event) {
 	var lines []byte
 	for _, e := range events {
 		lines = comms.AppendEvent(lines, e)
@@ -46,7 +46,7 @@ func (o *ownerConn) send(events ...comms.Event) {
 }
 
 // dial returns a dial function that connects r to the fake shard.
-func (w owner) dial(r *Router) func(context.Context, string) (net.Conn, error) {
+func (w fakeShard) dial(r *Router) func(context.Context, string) (net.Conn, error) {
 	return func(context.Context, string) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		r.wg.Go(func() { w.serve(r.ctx, theirs) })
@@ -54,15 +54,15 @@ func (w owner) dial(r *Router) func(context.Context, string) (net.Conn, error) {
 	}
 }
 
-func (w owner) serve(ctx context.Context, nc net.Conn) {
+func (w fakeShard) serve(ctx context.Context, nc net.Conn) {
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
 	defer nc.Close()
-	o := &ownerConn{nc: nc, seats: map[uint64]string{}}
-	reader := comms.NewReader(nc, comms.MaxCommandFrame, w.idle)
+	o := &fakeShardConn{nc: nc, seats: map[uint64]string{}}
+	reader := comms.NewReader(nc, comms.MaxCommandFrame, w.idleTimeout)
 	for {
 		line, err := reader.Next()
-		if errors.Is(err, os.ErrDeadlineExceeded) && w.silent != nil && ctx.Err() == nil {
-			w.silent(o)
+		if errors.Is(err, os.ErrDeadlineExceeded) && w.onIdle != nil && ctx.Err() == nil {
+			w.onIdle(o)
 			continue
 		}
 		if err != nil {
@@ -74,34 +74,34 @@ func (w owner) serve(ctx context.Context, nc net.Conn) {
 		}
 		switch command := command.(type) {
 		case comms.Hello:
-			if w.older {
+			if w.outdated {
 				o.send(comms.Error{Code: comms.CodeBadField, Message: "field \"as\" must be \"client\", \"member\" or \"operator\""}, comms.Goodbye{Reason: comms.CodeBadField})
 				return
 			}
-			if !w.deaf {
+			if !w.ignoreHello {
 				o.send(comms.Welcome{Version: 1, Session: "s", User: command.User, Role: "shard", Name: "s1", Boot: "s1-boot"})
 			}
 		case comms.JoinRoom:
 			o.room = command.Room
 			switch {
-			case who.User != "" && w.refuses:
+			case who.User != "" && w.rejectJoins:
 				refusal := comms.NoRoom(o.room)
 				refusal.Room, refusal.Tag = o.room, tag
 				o.send(*refusal)
 			case who.User != "":
-				<-time.After(w.seats)
+				<-time.After(w.joinDelay)
 				number := uint64(len(o.seats) + 1)
 				o.seats[number] = who.User
 				o.send(append([]comms.Event{comms.UserJoinedRoom{Room: o.room, Epoch: 1, Seat: number}}, o.later...)...)
 				o.later = nil
-			case w.joined != nil:
-				events := w.joined(o.room)
+			case w.onJoin != nil:
+				events := w.onJoin(o.room)
 				o.later = events[1:]
 				o.send(events[0])
 			default:
 				o.send(comms.UserJoinedRoom{Room: o.room, Users: []string{"bob"}, Count: 1, Epoch: 1})
 			}
-			if w.hangsUp && who.User != "" {
+			if w.closeAfterJoin && who.User != "" {
 				return
 			}
 		case comms.History:
@@ -115,12 +115,12 @@ func (w owner) serve(ctx context.Context, nc net.Conn) {
 		case comms.SearchRoom:
 			o.send(comms.SearchPage{Room: command.Room, Tag: command.Tag, Records: w.search(o, command)})
 		case comms.SendMessage:
-			w.says(o, command, o.seats[who.Seat])
+			w.onMessage(o, command, o.seats[who.Seat])
 		case comms.LeaveRoom:
-			<-time.After(w.leaves)
+			<-time.After(w.leaveDelay)
 			o.send(comms.RoomLeft{Room: command.Room})
-			if w.left != nil && who.Seat == 0 {
-				w.left(command.Room)
+			if w.onLeave != nil && who.Seat == 0 {
+				w.onLeave(command.Room)
 			}
 		case comms.Quit:
 			return

@@ -15,12 +15,12 @@ import (
 	"positivity-exchange/comms/server/limits"
 )
 
-// TestWebPageSaysNothing covers a web page that makes the browser send an HTTP request, with commands in its body, to
+// TestCommandsInHTTPRequestAreNotExecuted covers a web page that makes the browser send an HTTP request, with commands in its body, to
 // a router on the same machine.
-func TestWebPageSaysNothing(t *testing.T) {
+func TestCommandsInHTTPRequestAreNotExecuted(t *testing.T) {
 	r := start(t)
 	c := r.dial()
-	c.say(
+	c.send(
 		"POST / HTTP/1.1\r", "Host: 127.0.0.1:8080\r", "Content-Type: text/plain\r", "\r",
 		`{"_ct":"hello","v":1,"u":"eve"}`, `{"_ct":"ping","n":7}`,
 	)
@@ -33,25 +33,25 @@ func TestWebPageSaysNothing(t *testing.T) {
 	}
 }
 
-// TestSlipOfTheTongueIsForgiven applies to connections that have sent hello or joined a room.
-func TestSlipOfTheTongueIsForgiven(t *testing.T) {
+// TestInvalidLineKeepsConnectionOpen applies to connections that have sent hello or joined a room.
+func TestInvalidLineKeepsConnectionOpen(t *testing.T) {
 	r := start(t)
 	for _, said := range []string{hello, `{"_ct":"join_room","r":"go"}`} {
 		c := r.dial()
-		c.say(said, "hello?", `{"_ct":"ping","n":7}`)
-		c.hear(`"not_json"`)
-		c.hear(`"pong"`)
+		c.send(said, "hello?", `{"_ct":"ping","n":7}`)
+		c.expect(`"not_json"`)
+		c.expect(`"pong"`)
 	}
 }
 
-// TestStrangersDoNotFillTheRouter checks that the router closes the oldest unidentified connection when there are too
+// TestPreLoginConnectionsAreLimited checks that the router closes the oldest unidentified connection when there are too
 // many, and keeps the others.
-func TestStrangersDoNotFillTheRouter(t *testing.T) {
+func TestPreLoginConnectionsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		r.lobby = limits.NewPreLogin(3)
-		come := func() (*rawConn, <-chan struct{}) {
+		connect := func() (*rawConn, <-chan struct{}) {
 			ours, theirs := net.Pipe()
 			ended := make(chan struct{})
 			r.wg.Go(func() {
@@ -59,34 +59,34 @@ func TestStrangersDoNotFillTheRouter(t *testing.T) {
 				r.serve(theirs, false)
 			})
 			c := &rawConn{t, ours, bufio.NewReader(ours)}
-			c.hear(`"login_successful"`)
+			c.expect(`"login_successful"`)
 			return c, ended
 		}
-		helloDone, _ := come()
-		helloDone.say(hello)
-		helloDone.hear(`"welcome"`)
-		original, _ := come()
-		original.say(`{"_ct":"join_room","r":"go"}`)
-		original.hear(`"user_joined_room"`)
-		first, ended := come()
+		helloDone, _ := connect()
+		helloDone.send(hello)
+		helloDone.expect(`"welcome"`)
+		legacy, _ := connect()
+		legacy.send(`{"_ct":"join_room","r":"go"}`)
+		legacy.expect(`"user_joined_room"`)
+		first, ended := connect()
 		defer first.nc.Close()
 		for range 3 {
-			c, _ := come()
+			c, _ := connect()
 			defer c.nc.Close()
 		}
 		<-ended
-		for _, c := range []*rawConn{helloDone, original} {
-			c.say(`{"_ct":"ping","n":7}`)
-			c.hear(`"pong"`)
+		for _, c := range []*rawConn{helloDone, legacy} {
+			c.send(`{"_ct":"ping","n":7}`)
+			c.expect(`"pong"`)
 			c.nc.Close()
 		}
 	})
 }
 
-// TestStrangerThatTalksIsDisconnected checks that commands other than hello do not extend the login timeout.
-func TestStrangerThatTalksIsDisconnected(t *testing.T) {
+// TestActivePreLoginConnectionTimesOut checks that commands other than hello do not extend the login timeout.
+func TestActivePreLoginConnectionTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		ours, theirs := net.Pipe()
 		defer ours.Close()

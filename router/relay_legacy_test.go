@@ -15,36 +15,36 @@ import (
 	"positivity-exchange/membership"
 )
 
-// inBubble returns a router with one shard for use in a testing/synctest bubble. Run is not called: tests connect
+// newPipeRouter returns a router with one shard for use in a testing/synctest bubble. Run is not called: tests connect
 // over pipes. stop shuts the router down.
-func inBubble(rooms ...comms.Room) (r *Router, stop func()) {
+func newPipeRouter(rooms ...comms.Room) (r *Router, stop func()) {
 	gossip := &fakeGossip{}
 	gossip.set(shardAt("s1", "s1"))
 	r = New(Options{Name: "r1", Boot: "rb", Cluster: "px", Gossip: gossip, Keys: comms.NewKeys(make([]byte, 32)), Rooms: rooms})
-	r.opts.Dial = talkative.dial(r)
+	r.opts.Dial = chattyShard.dial(r)
 	stopPool := r.runPool()
 	return r, func() { r.cancel(); r.wg.Wait(); stopPool() }
 }
 
-// meet connects a client to the router over a pipe.
-func meet(t *testing.T, r *Router) *rawConn {
+// dialPipe connects a client to the router over a pipe.
+func dialPipe(t *testing.T, r *Router) *rawConn {
 	ours, theirs := net.Pipe()
 	r.limiter.Add()
 	r.wg.Go(func() { r.serve(theirs, false) })
 	return &rawConn{t, ours, bufio.NewReader(ours)}
 }
 
-// talkative is a shard with rooms in which bob sends a message every minute.
-var talkative = owner{idle: time.Minute, leaves: time.Second, silent: func(o *ownerConn) {
+// chattyShard is a shard with rooms in which bob sends a message every minute.
+var chattyShard = fakeShard{idleTimeout: time.Minute, leaveDelay: time.Second, onIdle: func(o *fakeShardConn) {
 	o.seq++
 	o.send(comms.UserMessage{Room: o.room, User: "bob", Content: fmt.Sprint("minute ", o.seq), ID: fmt.Sprint("b", o.seq), Seq: o.seq, Epoch: 1, Time: 1})
 }}
 
-// TestOriginalClientMayListenInSilence checks that a legacy client need not send anything once it has joined a room.
+// TestLegacyClientMayStayIdleInRoom checks that a legacy client need not send anything once it has joined a room.
 // One that never joins is disconnected.
-func TestOriginalClientMayListenInSilence(t *testing.T) {
+func TestLegacyClientMayStayIdleInRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		ours, theirs := net.Pipe()
 		defer ours.Close()
@@ -59,12 +59,12 @@ func TestOriginalClientMayListenInSilence(t *testing.T) {
 			}
 		})
 		c := &rawConn{t, ours, bufio.NewReader(ours)}
-		c.hear(`"login_successful"`)
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"user_joined_room"`)
+		c.expect(`"login_successful"`)
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"user_joined_room"`)
 		minutes := int(3 * comms.LobbyTimeout / time.Minute)
 		for i := range minutes {
-			c.hear(fmt.Sprintf(`"minute %d"`, i+1))
+			c.expect(fmt.Sprintf(`"minute %d"`, i+1))
 		}
 		if took := time.Since(begun); took < 2*comms.LobbyTimeout {
 			t.Errorf("bob said all within %s", took)
@@ -72,36 +72,36 @@ func TestOriginalClientMayListenInSilence(t *testing.T) {
 	})
 }
 
-// TestOriginalClientLeavesAndComesBackAtOnce covers a client that does not wait for a response to leave_room, because
+// TestLegacyClientRejoinsImmediately covers a client that does not wait for a response to leave_room, because
 // the original server sent none.
-func TestOriginalClientLeavesAndComesBackAtOnce(t *testing.T) {
+func TestLegacyClientRejoinsImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
-		c := meet(t, r)
+		c := dialPipe(t, r)
 		defer c.nc.Close()
-		c.hear(`"login_successful"`)
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"user_joined_room"`)
-		c.say(`{"_ct":"leave_room","r":"go"}`, `{"_ct":"join_room","r":"go"}`)
+		c.expect(`"login_successful"`)
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"user_joined_room"`)
+		c.send(`{"_ct":"leave_room","r":"go"}`, `{"_ct":"join_room","r":"go"}`)
 		for line := ""; !strings.Contains(line, `"user_joined_room"`); {
-			if line = c.hear(`"r":"go"`); strings.Contains(line, `"error"`) {
+			if line = c.expect(`"r":"go"`); strings.Contains(line, `"error"`) {
 				t.Fatalf("it is told %s", line)
 			}
 		}
 	})
 }
 
-// TestOriginalClientIsOneSession checks that the status excludes the connection from the relay's session to its own
+// TestLegacyClientCountsAsOneSession checks that the status excludes the connection from the relay's session to its own
 // router.
-func TestOriginalClientIsOneSession(t *testing.T) {
+func TestLegacyClientCountsAsOneSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
-		c := meet(t, r)
+		c := dialPipe(t, r)
 		defer c.nc.Close()
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"user_joined_room"`)
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"user_joined_room"`)
 		r.opts.Gossip.(*fakeGossip).set(membership.Member{Name: "r1", Boot: r.opts.Boot, Role: membership.RoleRouter})
 		if m := r.Status(t.Context()).Members[0]; m.Sessions != 1 {
 			t.Errorf("status %+v", m)
@@ -109,9 +109,9 @@ func TestOriginalClientIsOneSession(t *testing.T) {
 	})
 }
 
-// TestOriginalClientKnowsAllUsers matters because a legacy client receives a room's user list only once. The relay
+// TestLegacyClientUserListStaysCurrent matters because a legacy client receives a room's user list only once. The relay
 // must report later differences as joins and leaves, and announce a message's author as joined.
-func TestOriginalClientKnowsAllUsers(t *testing.T) {
+func TestLegacyClientUserListStaysCurrent(t *testing.T) {
 	var crowd []string
 	for i := range comms.MaxUsersListed {
 		crowd = append(crowd, fmt.Sprintf("a%05d", i))
@@ -147,24 +147,24 @@ func TestOriginalClientKnowsAllUsers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r, stop := inBubble()
+				r, stop := newPipeRouter()
 				defer stop()
 				joins := 0
-				shard := owner{joined: func(string) []comms.Event {
+				shard := fakeShard{onJoin: func(string) []comms.Event {
 					joins++
 					return c.answers[min(joins, len(c.answers))-1]
 				}}
 				r.opts.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-					shard.hangsUp = joins < len(c.answers)-1
+					shard.closeAfterJoin = joins < len(c.answers)-1
 					return shard.dial(r)(ctx, addr)
 				}
-				old := meet(t, r)
+				old := dialPipe(t, r)
 				defer old.nc.Close()
-				old.say(`{"_ct":"join_room","r":"go"}`)
-				old.hear(`"user_joined_room"`)
-				old.hear(`"room_participation"`) // the client's own join
+				old.send(`{"_ct":"join_room","r":"go"}`)
+				old.expect(`"user_joined_room"`)
+				old.expect(`"room_participation"`) // the client's own join
 				for _, want := range c.want {
-					if line := old.hear(`"r":"go"`); !strings.Contains(line, want) {
+					if line := old.expect(`"r":"go"`); !strings.Contains(line, want) {
 						t.Errorf("got %s, want %s", line, want)
 					}
 				}
@@ -173,38 +173,38 @@ func TestOriginalClientKnowsAllUsers(t *testing.T) {
 	}
 }
 
-// TestOriginalClientHearsWhy matters because legacy clients ignore error events. They get at most one such message
+// TestLegacyClientReceivesErrorsAsMessages matters because legacy clients ignore error events. They get at most one such message
 // per second. A client that is removed from a room is told that it has left, and can rejoin.
-func TestOriginalClientHearsWhy(t *testing.T) {
+func TestLegacyClientReceivesErrorsAsMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
-		r.opts.Dial = owner{says: func(o *ownerConn, m comms.SendMessage, _ string) {
+		r.opts.Dial = fakeShard{onMessage: func(o *fakeShardConn, m comms.SendMessage, _ string) {
 			refusal := comms.Error{Code: comms.CodeNotAllowed, Message: "guests only read", Room: m.Room, ID: m.ID, Seat: uint64(len(o.seats))}
 			if m.Content == "ban me" {
 				refusal.Code, refusal.Message, refusal.ID = comms.CodeReplaced, "you may not be in this room", ""
 			}
 			o.send(refusal)
 		}}.dial(r)
-		c := meet(t, r)
+		c := dialPipe(t, r)
 		defer c.nc.Close()
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"user_joined_room"`)
-		c.hear(`"joined"`)
-		hears := func(text string, want ...string) {
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"user_joined_room"`)
+		c.expect(`"joined"`)
+		sendAndExpect := func(text string, want ...string) {
 			t.Helper()
-			c.say(`{"_ct":"send_message","r":"go","c":"` + text + `"}`)
+			c.send(`{"_ct":"send_message","r":"go","c":"` + text + `"}`)
 			for _, want := range want {
-				if line := c.hear(`"r":"go"`); !strings.Contains(line, want) {
+				if line := c.expect(`"r":"go"`); !strings.Contains(line, want) {
 					t.Errorf("after %q it hears %s, want %s", text, line, want)
 				}
 			}
 		}
-		hears("hello", `"error"`, `"u":"px","c":"guests only read"`)
-		hears("hello?", `"error"`)
+		sendAndExpect("hello", `"error"`, `"u":"px","c":"guests only read"`)
+		sendAndExpect("hello?", `"error"`)
 		time.Sleep(time.Second) // the minimum time between error notices
-		hears("ban me", `"error"`, `"u":"px","c":"you may not be in this room"`, `"s":"left"`)
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"user_joined_room"`)
+		sendAndExpect("ban me", `"error"`, `"u":"px","c":"you may not be in this room"`, `"s":"left"`)
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"user_joined_room"`)
 	})
 }

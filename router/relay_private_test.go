@@ -8,39 +8,39 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRoomsOfOthersAreNotAskedFor matters because the shard trusts the router and would create the rooms.
-func TestRoomsOfOthersAreNotAskedFor(t *testing.T) {
+// TestRelayDoesNotJoinOtherUsersPrivateRooms matters because the shard trusts the router and would create the rooms.
+func TestRelayDoesNotJoinOtherUsersPrivateRooms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
-		r.opts.Dial = owner{joined: func(room string) []comms.Event {
+		r.opts.Dial = fakeShard{onJoin: func(room string) []comms.Event {
 			t.Errorf("%s is asked for", room)
 			return []comms.Event{*comms.NoRoom(room)}
 		}}.dial(r)
-		eve := welcomed(t, r, "ada") // a guest who uses the name ada
+		eve := dialRelayed(t, r, "ada") // a guest who uses the name ada
 		defer eve.nc.Close()
-		original := meet(t, r)
-		defer original.nc.Close()
-		for _, c := range []*rawConn{eve, original} {
+		legacy := dialPipe(t, r)
+		defer legacy.nc.Close()
+		for _, c := range []*rawConn{eve, legacy} {
 			for _, room := range []string{"@ada", "ada+bob"} {
-				c.say(`{"_ct":"join_room","r":"` + room + `"}`)
-				c.hear(`"code":"no_room"`, `"m":"there is no room #`+room+`; create it first"`)
+				c.send(`{"_ct":"join_room","r":"` + room + `"}`)
+				c.expect(`"code":"no_room"`, `"m":"there is no room #`+room+`; create it first"`)
 			}
 		}
 	})
 }
 
-// TestTheRouterIsInNoRoomWithoutItsPeople checks that the relay does not stay in a room in which it has no users.
-func TestTheRouterIsInNoRoomWithoutItsPeople(t *testing.T) {
+// TestRelayLeavesRoomAfterRejectedJoin checks that the relay does not stay in a room in which it has no users.
+func TestRelayLeavesRoomAfterRejectedJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		left := make(chan string, 1)
-		r.opts.Dial = owner{refuses: true, left: func(room string) { left <- room }}.dial(r)
-		eve := welcomed(t, r, "eve")
+		r.opts.Dial = fakeShard{rejectJoins: true, onLeave: func(room string) { left <- room }}.dial(r)
+		eve := dialRelayed(t, r, "eve")
 		defer eve.nc.Close()
-		eve.say(`{"_ct":"join_room","r":"board~k3f9q2x7"}`)
-		eve.hear(`"code":"no_room"`)
+		eve.send(`{"_ct":"join_room","r":"board~k3f9q2x7"}`)
+		eve.expect(`"code":"no_room"`)
 		select {
 		case room := <-left:
 			if room != "board~k3f9q2x7" {

@@ -14,11 +14,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestClientReadsLate lists all rooms 100 times before it reads. The router buffers only a few responses, and the
+// TestSlowReaderGetsBackpressure lists all rooms 100 times before it reads. The router buffers only a few responses, and the
 // client eventually receives all of them.
-func TestClientReadsLate(t *testing.T) {
+func TestSlowReaderGetsBackpressure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, ours, leave := stranger()
+		_, ours, leave := dialLargeRouter()
 		defer leave()
 		const asked = 100
 		var taken atomic.Int32
@@ -34,14 +34,14 @@ func TestClientReadsLate(t *testing.T) {
 		}
 		c := &rawConn{t, ours, bufio.NewReader(ours)}
 		for range asked {
-			c.hear(`"room_list"`)
+			c.expect(`"room_list"`)
 		}
 	})
 }
 
-func TestClientNeverReads(t *testing.T) {
+func TestClientThatNeverReadsIsDisconnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, ours, leave := stranger()
+		_, ours, leave := dialLargeRouter()
 		defer leave()
 		begun := time.Now()
 		var err error
@@ -54,31 +54,31 @@ func TestClientNeverReads(t *testing.T) {
 	})
 }
 
-// TestOriginalClientGetsAllOfABurst sends far more events at once than a connection's queue holds.
-func TestOriginalClientGetsAllOfABurst(t *testing.T) {
-	const people, messages = 800, 1000
+// TestLegacyClientReceivesWholeBurst sends far more events at once than a connection's queue holds.
+func TestLegacyClientReceivesWholeBurst(t *testing.T) {
+	const users, messages = 800, 1000
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
-		r.opts.Dial = owner{joined: func(room string) []comms.Event { return burst(room, people, messages) }}.dial(r)
-		c := meet(t, r)
+		r.opts.Dial = fakeShard{onJoin: func(room string) []comms.Event { return burst(room, users, messages) }}.dial(r)
+		c := dialPipe(t, r)
 		defer c.nc.Close()
-		c.hear(`"login_successful"`)
-		c.say(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"login_successful"`)
+		c.send(`{"_ct":"join_room","r":"go"}`)
 		synctest.Wait() // the client has not read anything yet
-		for i := range people {
-			c.hear(fmt.Sprintf(`"u":"user-%d"`, i))
+		for i := range users {
+			c.expect(fmt.Sprintf(`"u":"user-%d"`, i))
 		}
 		for i := range messages {
-			c.hear(fmt.Sprintf(`"message %d"`, i+1))
+			c.expect(fmt.Sprintf(`"message %d"`, i+1))
 		}
 	})
 }
 
 // burst returns a shard's response to the relay's join, followed by many users and messages.
-func burst(room string, people, messages int) []comms.Event {
-	joined := comms.Presence{Room: room, Count: people}
-	for i := range people {
+func burst(room string, users, messages int) []comms.Event {
+	joined := comms.Presence{Room: room, Count: users}
+	for i := range users {
 		joined.Joined = append(joined.Joined, fmt.Sprint("user-", i))
 	}
 	events := []comms.Event{comms.UserJoinedRoom{Room: room, Users: []string{"bob"}, Count: 1, Epoch: 1}, joined}
@@ -88,13 +88,13 @@ func burst(room string, people, messages int) []comms.Event {
 	return events
 }
 
-// stranger connects a client, without logging in, to a router with many rooms. leave stops both.
-func stranger() (r *Router, ours net.Conn, leave func()) {
+// dialLargeRouter connects a client, without logging in, to a router with many rooms. leave stops both.
+func dialLargeRouter() (r *Router, ours net.Conn, leave func()) {
 	var rooms []comms.Room
 	for i := range 600 {
 		rooms = append(rooms, comms.Room{Name: fmt.Sprintf("room-%03d", i), Description: strings.Repeat("x", comms.MaxDescription)})
 	}
-	r, stop := inBubble(rooms...)
+	r, stop := newPipeRouter(rooms...)
 	ours, theirs := net.Pipe()
 	r.wg.Go(func() { r.serve(theirs, false) })
 	return r, ours, func() {

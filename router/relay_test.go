@@ -15,19 +15,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// storing is a shard that stores one message at a time.
-type storing struct {
-	takes  time.Duration // per message; negative: never store
-	deaf   bool          // do not respond to hello either
-	stored atomic.Int32
+// slowShard is a shard that stores one message at a time.
+type slowShard struct {
+	delay       time.Duration // per message; negative: never store
+	ignoreHello bool          // do not respond to hello either
+	stored      atomic.Int32
 }
 
-func (s *storing) owner() owner {
-	return owner{deaf: s.deaf, says: func(o *ownerConn, m comms.SendMessage, user string) {
-		if s.takes < 0 {
+func (s *slowShard) shard() fakeShard {
+	return fakeShard{ignoreHello: s.ignoreHello, onMessage: func(o *fakeShardConn, m comms.SendMessage, user string) {
+		if s.delay < 0 {
 			return
 		}
-		<-time.After(s.takes)
+		<-time.After(s.delay)
 		s.stored.Add(1)
 		o.seq++
 		o.send(comms.UserMessage{Room: m.Room, User: user, Content: m.Content, ID: m.ID, Seq: o.seq, Epoch: 1, Time: 1})
@@ -36,9 +36,9 @@ func (s *storing) owner() owner {
 
 // connect connects a legacy client to a router that uses this shard. ended is closed once the router has closed the
 // connection.
-func (s *storing) connect(t *testing.T) (c *rawConn, ended <-chan struct{}, stop func()) {
-	r, stopRouter := inBubble()
-	r.opts.Dial = s.owner().dial(r)
+func (s *slowShard) connect(t *testing.T) (c *rawConn, ended <-chan struct{}, stop func()) {
+	r, stopRouter := newPipeRouter()
+	r.opts.Dial = s.shard().dial(r)
 	ours, theirs := net.Pipe()
 	done := make(chan struct{})
 	r.wg.Go(func() {
@@ -46,7 +46,7 @@ func (s *storing) connect(t *testing.T) (c *rawConn, ended <-chan struct{}, stop
 		r.serve(theirs, false)
 	})
 	c = &rawConn{t, ours, bufio.NewReader(ours)}
-	c.hear(`"login_successful"`)
+	c.expect(`"login_successful"`)
 	return c, done, func() {
 		ours.Close()
 		stopRouter()
@@ -56,10 +56,10 @@ func (s *storing) connect(t *testing.T) (c *rawConn, ended <-chan struct{}, stop
 // TestBacklogIsLimited checks that the router stops reading commands while the shard has not stored earlier messages.
 func TestBacklogIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, _, stop := (&storing{takes: -1}).connect(t)
+		c, _, stop := (&slowShard{delay: -1}).connect(t)
 		defer stop()
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"user_joined_room"`)
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"user_joined_room"`)
 		var taken atomic.Int32
 		go func() {
 			line := `{"_ct":"send_message","r":"go","c":"` + strings.Repeat("x", comms.MaxContent) + `"}` + "\n"
@@ -77,9 +77,9 @@ func TestBacklogIsLimited(t *testing.T) {
 	})
 }
 
-// TestMessagesBeforeTheEndAreStored sends messages and then quits, disconnects or leaves the room. All are stored,
+// TestMessagesSentBeforeDisconnectAreStored sends messages and then quits, disconnects or leaves the room. All are stored,
 // because the shard keeps making progress.
-func TestMessagesBeforeTheEndAreStored(t *testing.T) {
+func TestMessagesSentBeforeDisconnectAreStored(t *testing.T) {
 	const said = 200
 	for name, how := range map[string]struct {
 		last  string
@@ -91,16 +91,16 @@ func TestMessagesBeforeTheEndAreStored(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				shard := &storing{takes: 100 * time.Millisecond}
+				shard := &slowShard{delay: 100 * time.Millisecond}
 				c, ended, stop := shard.connect(t)
 				defer stop()
 				go io.Copy(io.Discard, c.nc)
-				c.say(`{"_ct":"join_room","r":"go"}`)
+				c.send(`{"_ct":"join_room","r":"go"}`)
 				for i := range said {
-					c.say(fmt.Sprintf(`{"_ct":"send_message","r":"go","c":"message %d"}`, i))
+					c.send(fmt.Sprintf(`{"_ct":"send_message","r":"go","c":"message %d"}`, i))
 				}
 				if how.last != "" {
-					c.say(how.last)
+					c.send(how.last)
 				}
 				if how.close {
 					c.nc.Close()
@@ -117,18 +117,18 @@ func TestMessagesBeforeTheEndAreStored(t *testing.T) {
 	}
 }
 
-// TestClientHangsUpBeforeAShardAnswers checks that the router soon stops waiting for the shard, so that the user does
+// TestClientDisconnectsBeforeShardResponds checks that the router soon stops waiting for the shard, so that the user does
 // not join the room long after disconnecting.
-func TestClientHangsUpBeforeAShardAnswers(t *testing.T) {
-	for name, shard := range map[string]*storing{
-		"to its join":     {deaf: true},
-		"to its messages": {takes: -1},
+func TestClientDisconnectsBeforeShardResponds(t *testing.T) {
+	for name, shard := range map[string]*slowShard{
+		"to its join":     {ignoreHello: true},
+		"to its messages": {delay: -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, ended, stop := shard.connect(t)
 				defer stop()
-				c.say(`{"_ct":"join_room","r":"go"}`, `{"_ct":"send_message","r":"go","c":"hello"}`)
+				c.send(`{"_ct":"join_room","r":"go"}`, `{"_ct":"send_message","r":"go","c":"hello"}`)
 				synctest.Wait()
 				gone := time.Now()
 				c.nc.Close()
@@ -144,19 +144,19 @@ func TestClientHangsUpBeforeAShardAnswers(t *testing.T) {
 	}
 }
 
-// TestOlderShardIsNamed covers an older shard that rejects relayed clients. The client gets the reason immediately,
+// TestOutdatedShardIsReported covers an older shard that rejects relayed clients. The client gets the reason immediately,
 // and the router logs it.
-func TestOlderShardIsNamed(t *testing.T) {
+func TestOutdatedShardIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		var log strings.Builder
 		r.logger = slog.New(slog.NewTextHandler(&log, nil))
-		r.opts.Dial = owner{older: true}.dial(r)
-		c := meet(t, r)
+		r.opts.Dial = fakeShard{outdated: true}.dial(r)
+		c := dialPipe(t, r)
 		defer c.nc.Close()
-		c.say(`{"_ct":"join_room","r":"go"}`)
-		c.hear(`"error"`, `"r":"go"`, "upgrade the shards first")
+		c.send(`{"_ct":"join_room","r":"go"}`)
+		c.expect(`"error"`, `"r":"go"`, "upgrade the shards first")
 		if said := log.String(); !strings.Contains(said, "upgrade the shards first") || !strings.Contains(said, "addr=s1") {
 			t.Errorf("the log says %q", said)
 		}

@@ -9,20 +9,20 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// TestClientsStayWhileTheSecretChanges checks that the cluster name is unchanged and that clients receive new
+// TestClientsStayConnectedDuringSecretRotation checks that the cluster name is unchanged and that clients receive new
 // tickets. Only connections that authenticated with the old secret must reconnect.
-func TestClientsStayWhileTheSecretChanges(t *testing.T) {
+func TestClientsStayConnectedDuringSecretRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
+		r, stop := newPipeRouter()
 		defer stop()
 		r.opts.Names = accounts.NewUnloaded()
 		r.wg.Go(func() { r.watchAccounts(r.ctx) })
 		synctest.Wait() // the watcher has recorded the old secret
-		keys, former, present := r.opts.Keys, make([]byte, 32), []byte("present")
+		keys, oldSecret, newSecret := r.opts.Keys, make([]byte, 32), []byte("present")
 		name := keys.Cluster()
 		enter := func(hello comms.Hello) (*comms.Conn, comms.Event) {
 			t.Helper()
-			conn := comms.NewClientConn(meet(t, r).nc)
+			conn := comms.NewClientConn(dialPipe(t, r).nc)
 			greeting, err := conn.ReadAnyEvent()
 			if err != nil {
 				t.Fatal(err)
@@ -51,20 +51,20 @@ func TestClientsStayWhileTheSecretChanges(t *testing.T) {
 		overSSH, _ := enter(comms.Hello{Version: comms.Version, User: "bob", From: "192.0.2.7"})
 		defer overSSH.Close()
 
-		change, err := r.opts.Names.Change(comms.ChangeName{User: comms.OperatorUser, Do: comms.ChangeSecret, Code: name, Value: comms.SecretUse + " " + comms.NewKeys(present).Secrets() + " " + keys.Secrets()}, time.Now())
+		change, err := r.opts.Names.Change(comms.ChangeName{User: comms.OperatorUser, Do: comms.ChangeSecret, Code: name, Value: comms.SecretUse + " " + comms.NewKeys(newSecret).Secrets() + " " + keys.Secrets()}, time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, change, true)
-		keys.Replace(present, former)
+		keys.Replace(newSecret, oldSecret)
 		signerOf := func(t comms.Ticket) comms.Signer { return keys.SignerOf(comms.Hello{Ticket: t.Ticket}, "") }
 		for who, conn := range map[string]*comms.Conn{"ada": ada, "bob over ssh": overSSH} {
 			e, err := conn.ReadEvent()
-			if ticket, _ := e.(comms.Ticket); err != nil || signerOf(ticket) != signerOf(comms.NewKeys(present).IssueClient("x", time.Now())) {
+			if ticket, _ := e.(comms.Ticket); err != nil || signerOf(ticket) != signerOf(comms.NewKeys(newSecret).IssueClient("x", time.Now())) {
 				t.Errorf("%s gets %+v, %v", who, e, err)
 			}
 		}
-		keys.Replace(present)
+		keys.Replace(newSecret)
 		if e, err := ada.ReadEvent(); err != nil || e.EventType() != "ticket" {
 			t.Errorf("in the end ada gets %+v, %v", e, err)
 		}

@@ -66,21 +66,21 @@ func shardAt(name, addr string) membership.Member {
 	return membership.Member{Name: name, Boot: name + "-boot", Role: membership.RoleShard, State: membership.StateActive, Client: addr}
 }
 
-// running is a router under test.
-type running struct {
+// testRouter is a router under test.
+type testRouter struct {
 	*Router
 	t      *testing.T
 	gossip *fakeGossip
 	addr   string
 	web    string
 
-	judging chan struct{} // receives a value when Options.Gone is called
+	goneCalled chan struct{} // receives a value when Options.Gone is called
 
 	mu   sync.Mutex // while the test holds it, Options.Gone blocks
 	gone map[string]bool
 }
 
-func start(t *testing.T, rooms ...comms.Room) *running {
+func start(t *testing.T, rooms ...comms.Room) *testRouter {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -90,13 +90,13 @@ func start(t *testing.T, rooms ...comms.Room) *running {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{t: t, gossip: &fakeGossip{table: membership.NewTable(nil)}, addr: ln.Addr().String(), web: "http://" + web.Addr().String(), judging: make(chan struct{}, 1), gone: map[string]bool{}}
+	r := &testRouter{t: t, gossip: &fakeGossip{table: membership.NewTable(nil)}, addr: ln.Addr().String(), web: "http://" + web.Addr().String(), goneCalled: make(chan struct{}, 1), gone: map[string]bool{}}
 	keys := comms.NewKeys(make([]byte, 32))
 	peers := peer.NewPool(keys, "r1", "rb", nil)
 	r.Router = New(Options{Name: "r1", Boot: "rb", Cluster: "px", Listener: ln, HTTP: web, Gossip: r.gossip, Peers: peers, Keys: keys, Rooms: rooms,
 		Gone: func(boot string) bool {
 			select {
-			case r.judging <- struct{}{}:
+			case r.goneCalled <- struct{}{}:
 			default:
 			}
 			r.mu.Lock()
@@ -122,7 +122,7 @@ type rawConn struct {
 	in *bufio.Reader
 }
 
-func (r *running) dial() *rawConn {
+func (r *testRouter) dial() *rawConn {
 	r.t.Helper()
 	nc, err := net.Dial("tcp", r.addr)
 	if err != nil {
@@ -135,15 +135,15 @@ func (r *running) dial() *rawConn {
 	return &rawConn{r.t, nc, bufio.NewReaderSize(nc, 1<<20)}
 }
 
-func (c *rawConn) say(lines ...string) {
+func (c *rawConn) send(lines ...string) {
 	c.t.Helper()
 	if _, err := io.WriteString(c.nc, strings.Join(lines, "\n")+"\n"); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-// hear reads lines until one contains all of the words, and returns it.
-func (c *rawConn) hear(words ...string) string {
+// expect reads lines until one contains all of the words, and returns it.
+func (c *rawConn) expect(words ...string) string {
 	c.t.Helper()
 	for {
 		line, err := c.in.ReadString('\n')
@@ -158,7 +158,7 @@ func (c *rawConn) hear(words ...string) string {
 
 const hello = `{"_ct":"hello","v":1,"u":"ada"}`
 
-func TestGreetingListsTheFileFirst(t *testing.T) {
+func TestGreetingListsConfiguredRoomsFirst(t *testing.T) {
 	r := start(t, comms.Room{Name: "zoo", Description: "d"}, comms.Room{Name: "bar"})
 	var many []comms.Room
 	for i := range 600 {
@@ -168,7 +168,7 @@ func TestGreetingListsTheFileFirst(t *testing.T) {
 	var greeting struct {
 		Rooms []comms.Room `json:"rs"`
 	}
-	if err := json.Unmarshal([]byte(r.dial().hear(`"login_successful"`)), &greeting); err != nil {
+	if err := json.Unmarshal([]byte(r.dial().expect(`"login_successful"`)), &greeting); err != nil {
 		t.Fatal(err)
 	}
 	if n := len(greeting.Rooms); n != comms.GreetingRooms || greeting.Rooms[0].Name != "zoo" || greeting.Rooms[1].Name != "bar" || greeting.Rooms[2].Name != "a000" {
@@ -184,12 +184,12 @@ func TestRoomsAreListedInPages(t *testing.T) {
 	}
 	r.directory.Record(comms.RoomReport{Partition: 1, Rooms: append(rooms, comms.Room{Name: "rust"}), First: true})
 	c := r.dial()
-	c.say(hello)
+	c.send(hello)
 	var names []string
 	for after := ""; ; {
-		c.say(fmt.Sprintf(`{"_ct":"list_rooms","prefix":"go","n":10,"after":%q,"tag":"t"}`, after))
+		c.send(fmt.Sprintf(`{"_ct":"list_rooms","prefix":"go","n":10,"after":%q,"tag":"t"}`, after))
 		var page comms.RoomList
-		if err := json.Unmarshal([]byte(c.hear(`"room_list"`, `"tag":"t"`)), &page); err != nil {
+		if err := json.Unmarshal([]byte(c.expect(`"room_list"`, `"tag":"t"`)), &page); err != nil {
 			t.Fatal(err)
 		}
 		for _, room := range page.Rooms {
@@ -204,55 +204,55 @@ func TestRoomsAreListedInPages(t *testing.T) {
 	}
 	// A new report replaces the partition's rooms.
 	r.directory.Record(comms.RoomReport{Partition: 1, Rooms: rooms[:1], First: true})
-	c.say(`{"_ct":"list_rooms","n":10}`)
-	if got := c.hear(`"room_list"`); strings.Contains(got, "rust") || !strings.Contains(got, "go-00") {
+	c.send(`{"_ct":"list_rooms","n":10}`)
+	if got := c.expect(`"room_list"`); strings.Contains(got, "rust") || !strings.Contains(got, "go-00") {
 		t.Errorf("after another report: %s", got)
 	}
 }
 
-func TestLocateGuessesAndTellsOfMoves(t *testing.T) {
+func TestLocateUsesTableAndReportsMoves(t *testing.T) {
 	r := start(t)
 	c := r.dial()
-	c.say(hello, `{"_ct":"locate","r":"go"}`)
-	if got := c.hear(`"_et":"error"`); !strings.Contains(got, `"no_shard"`) || !strings.Contains(got, `"retry":500`) {
+	c.send(hello, `{"_ct":"locate","r":"go"}`)
+	if got := c.expect(`"_et":"error"`); !strings.Contains(got, `"no_shard"`) || !strings.Contains(got, `"retry":500`) {
 		t.Errorf("without shards: %s", got)
 	}
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"))
-	c.say(`{"_ct":"locate","r":"go"}`)
-	if got := c.hear(`"located"`); !strings.Contains(got, `"addr":"127.0.0.1:1"`) || !strings.Contains(got, `"epoch":0`) {
+	c.send(`{"_ct":"locate","r":"go"}`)
+	if got := c.expect(`"located"`); !strings.Contains(got, `"addr":"127.0.0.1:1"`) || !strings.Contains(got, `"epoch":0`) {
 		t.Errorf("with one: %s", got)
 	}
 	// A shard that has left the table may still be serving, so the client is not notified until the shard is gone.
 	r.gossip.set(shardAt("s2", "127.0.0.1:2"))
-	c.say(`{"_ct":"ping","n":1}`)
-	if got := c.hear(""); !strings.Contains(got, `"pong"`) {
+	c.send(`{"_ct":"ping","n":1}`)
+	if got := c.expect(""); !strings.Contains(got, `"pong"`) {
 		t.Errorf("before it was gone: %s", got)
 	}
 	r.mu.Lock()
 	r.gone["s1-boot"] = true
 	r.mu.Unlock()
-	if got := c.hear(`"room_moved"`); !strings.Contains(got, `"rs":["go"]`) || !strings.Contains(got, `"addr":"127.0.0.1:2"`) || !strings.Contains(got, `"ticket":"`) {
+	if got := c.expect(`"room_moved"`); !strings.Contains(got, `"rs":["go"]`) || !strings.Contains(got, `"addr":"127.0.0.1:2"`) || !strings.Contains(got, `"ticket":"`) {
 		t.Errorf("after it: %s", got)
 	}
 }
 
-// TestQuestionsDoNotWaitForTheLog matters because Options.Gone reads from storage, which may block for a while.
-func TestQuestionsDoNotWaitForTheLog(t *testing.T) {
+// TestLocateDoesNotWaitForStorage matters because Options.Gone reads from storage, which may block for a while.
+func TestLocateDoesNotWaitForStorage(t *testing.T) {
 	r := start(t)
 	c := r.dial()
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"))
-	c.say(hello, `{"_ct":"locate","r":"go"}`)
-	c.hear(`"located"`, `"127.0.0.1:1"`)
+	c.send(hello, `{"_ct":"locate","r":"go"}`)
+	c.expect(`"located"`, `"127.0.0.1:1"`)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.gossip.set(shardAt("s2", "127.0.0.1:2"))
-	<-r.judging
-	c.say(`{"_ct":"locate","r":"tea"}`)
-	c.hear(`"located"`, `"tea"`)
+	<-r.goneCalled
+	c.send(`{"_ct":"locate","r":"tea"}`)
+	c.expect(`"located"`, `"tea"`)
 }
 
-// TestClientSaysWhereItIsServed covers a redirected client, which tells the router where it is being served.
-func TestClientSaysWhereItIsServed(t *testing.T) {
+// TestRouterWatchesShardNamedByClient covers a redirected client, which tells the router where it is being served.
+func TestRouterWatchesShardNamedByClient(t *testing.T) {
 	r := start(t)
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"))
 	table := r.gossip.Table()
@@ -261,16 +261,16 @@ func TestClientSaysWhereItIsServed(t *testing.T) {
 	r.gossip.table = table // s2 holds a partition that the table assigns to s1
 	r.gossip.mu.Unlock()
 	c := r.dial()
-	c.say(hello, `{"_ct":"locate","r":"go"}`, `{"_ct":"locate","r":"go","at":"127.0.0.1:2"}`)
-	c.hear(`"located"`)
-	c.hear(`"located"`, `"127.0.0.1:1"`)
+	c.send(hello, `{"_ct":"locate","r":"go"}`, `{"_ct":"locate","r":"go","at":"127.0.0.1:2"}`)
+	c.expect(`"located"`)
+	c.expect(`"located"`, `"127.0.0.1:1"`)
 	r.mu.Lock()
 	r.gone["s2-boot"] = true
 	r.mu.Unlock()
-	c.hear(`"room_moved"`, `"127.0.0.1:1"`)
+	c.expect(`"room_moved"`, `"127.0.0.1:1"`)
 }
 
-func TestAnswersRepeatTheTag(t *testing.T) {
+func TestResponsesEchoRequestTag(t *testing.T) {
 	r := start(t)
 	c := r.dial()
 	for _, q := range []struct{ command, answer string }{
@@ -287,23 +287,23 @@ func TestAnswersRepeatTheTag(t *testing.T) {
 		{`"_ct":"quit"`, `"goodbye"`},
 	} {
 		tag := `"tag":"` + comms.NewSessionID() + `"`
-		c.say("{" + q.command + "," + tag + "}")
-		if got := c.hear(q.answer, tag); strings.Count(got, `"tag"`) != 1 {
+		c.send("{" + q.command + "," + tag + "}")
+		if got := c.expect(q.answer, tag); strings.Count(got, `"tag"`) != 1 {
 			t.Errorf("%s is answered by %s", q.command, got)
 		}
 	}
 }
 
-func TestTicketsAreForWhoSaidHello(t *testing.T) {
+func TestTicketRenewalRequiresHello(t *testing.T) {
 	r := start(t)
 	c := r.dial()
-	c.say(`{"_ct":"renew"}`)
-	c.hear(`"hello_first"`)
-	c.say(hello)
-	c.hear(`"welcome"`, `"u":"ada"`)
-	c.say(`{"_ct":"renew"}`)
+	c.send(`{"_ct":"renew"}`)
+	c.expect(`"hello_first"`)
+	c.send(hello)
+	c.expect(`"welcome"`, `"u":"ada"`)
+	c.send(`{"_ct":"renew"}`)
 	var ticket comms.Ticket
-	if err := json.Unmarshal([]byte(c.hear(`"_et":"ticket"`)), &ticket); err != nil {
+	if err := json.Unmarshal([]byte(c.expect(`"_et":"ticket"`)), &ticket); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.opts.Keys.Check(ticket.Ticket, comms.AsClient, "ada", time.Now()); err != nil {
@@ -314,11 +314,11 @@ func TestTicketsAreForWhoSaidHello(t *testing.T) {
 	}
 }
 
-func TestBadInputIsAnsweredAndHarmsNobody(t *testing.T) {
+func TestBadInputGetsErrorAndSparesOtherClients(t *testing.T) {
 	r := start(t)
 	other := r.dial()
-	other.say(hello)
-	other.hear(`"welcome"`)
+	other.send(hello)
+	other.expect(`"welcome"`)
 	for name, c := range map[string]struct{ lines, want string }{
 		"not JSON":           {"hello", `"not_json"`},
 		"unknown type":       {`{"_ct":"fly"}`, `"unknown_type"`},
@@ -332,13 +332,13 @@ func TestBadInputIsAnsweredAndHarmsNobody(t *testing.T) {
 		"a frame too long":   {strings.Repeat("x", comms.MaxCommandFrame+1), `"frame_too_long"`},
 	} {
 		conn := r.dial()
-		conn.say(strings.Split(c.lines, "\n")...)
-		if got := conn.hear(c.want); !strings.Contains(got, `"m":"`) {
+		conn.send(strings.Split(c.lines, "\n")...)
+		if got := conn.expect(c.want); !strings.Contains(got, `"m":"`) {
 			t.Errorf("%s: no word for people in %s", name, got)
 		}
 	}
-	other.say(`{"_ct":"ping","n":3}`)
-	other.hear(`"pong"`, `"n":3`)
+	other.send(`{"_ct":"ping","n":3}`)
+	other.expect(`"pong"`, `"n":3`)
 }
 
 func TestHealthAndStatus(t *testing.T) {
@@ -403,16 +403,16 @@ func TestHealthAndStatus(t *testing.T) {
 	readyz("with another shard", http.StatusOK, "ready")
 }
 
-// TestStatusTellsWhatIsNotKnown covers shards that do not respond, and other routers, which are not queried.
-func TestStatusTellsWhatIsNotKnown(t *testing.T) {
+// TestStatusMarksUnknownNodes covers shards that do not respond, and other routers, which are not queried.
+func TestStatusMarksUnknownNodes(t *testing.T) {
 	r := start(t)
 	r.gossip.set(shardAt("s1", "127.0.0.1:1"),
 		membership.Member{Name: "r1", Boot: "rb", Role: membership.RoleRouter, State: membership.StateActive},
 		membership.Member{Name: "r2", Boot: "other", Role: membership.RoleRouter, State: membership.StateActive})
 	c := r.dial()
-	c.say(hello, `{"_ct":"status"}`)
+	c.send(hello, `{"_ct":"status"}`)
 	var report comms.StatusReport
-	if err := json.Unmarshal([]byte(c.hear(`"status_report"`)), &report); err != nil {
+	if err := json.Unmarshal([]byte(c.expect(`"status_report"`)), &report); err != nil {
 		t.Fatal(err)
 	}
 	for i, unknown := range []bool{true, false, true} {

@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// TestClientsHearThatTheRouterEnds checks that the goodbye includes the reason and arrives before the connection
+// TestShutdownSendsGoodbye checks that the goodbye includes the reason and arrives before the connection
 // closes.
-func TestClientsHearThatTheRouterEnds(t *testing.T) {
+func TestShutdownSendsGoodbye(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, stop := inBubble()
-		c := meet(t, r)
+		r, stop := newPipeRouter()
+		c := dialPipe(t, r)
 		defer c.nc.Close()
-		c.say(hello)
-		c.hear(`"welcome"`)
+		c.send(hello)
+		c.expect(`"welcome"`)
 		deaf, theirs := net.Pipe() // never reads, and must not delay the shutdown
 		defer deaf.Close()
 		r.wg.Go(func() { r.serve(theirs, false) })
@@ -25,7 +25,7 @@ func TestClientsHearThatTheRouterEnds(t *testing.T) {
 		}
 		begun := time.Now()
 		go stop()
-		c.hear(`"goodbye"`, `"shutdown"`)
+		c.expect(`"goodbye"`, `"shutdown"`)
 		r.wg.Wait()
 		if took := time.Since(begun); took > 2*goodbyeTimeout {
 			t.Errorf("the router took %s to end", took)

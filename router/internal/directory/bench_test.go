@@ -13,7 +13,7 @@ import (
 // router reconnect at once.
 func BenchmarkGreeting(b *testing.B) {
 	for _, rooms := range []int{1000, 10_000, 100_000} {
-		d := knowing(rooms)
+		d := directoryWithRooms(rooms)
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
 			for b.Loop() {
 				d.Greeting()
@@ -25,7 +25,7 @@ func BenchmarkGreeting(b *testing.B) {
 // BenchmarkReport measures recording a partition's report, which happens for every new room.
 func BenchmarkReport(b *testing.B) {
 	for _, rooms := range []int{1000, 10_000, 100_000} {
-		d := knowing(rooms)
+		d := directoryWithRooms(rooms)
 		report := comms.RoomReport{Partition: 7, Rooms: d.reported[7], First: true}
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
 			for b.Loop() {
@@ -35,8 +35,8 @@ func BenchmarkReport(b *testing.B) {
 	}
 }
 
-// knowing returns a directory with the given number of rooms.
-func knowing(rooms int) *Directory {
+// directoryWithRooms returns a directory with the given number of rooms.
+func directoryWithRooms(rooms int) *Directory {
 	d := New(nil, slog.New(slog.DiscardHandler))
 	lists := map[int][]comms.Room{}
 	for i := range rooms {

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestDirectoryIsWhatWasReportedLast records random reports and expects the rooms of each partition's latest one.
-func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
+// TestDirectoryMatchesLatestReports records random reports and expects the rooms of each partition's latest one.
+func TestDirectoryMatchesLatestReports(t *testing.T) {
 	d := New([]comms.Room{{Name: "zoo"}, {Name: "bar"}}, slog.New(slog.DiscardHandler))
 	random := rand.New(rand.NewPCG(1, 2))
 	report := assemblePages(d.Record)
@@ -51,9 +51,9 @@ func TestDirectoryIsWhatWasReportedLast(t *testing.T) {
 	}
 }
 
-// TestPagesOfTwoShardsAreKeptApart covers a moving partition, which two shards report at the same time with different
+// TestReportPagesFromTwoShardsAreNotMixed covers a moving partition, which two shards report at the same time with different
 // rooms.
-func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
+func TestReportPagesFromTwoShardsAreNotMixed(t *testing.T) {
 	d := New(nil, slog.New(slog.DiscardHandler))
 	page := func(first, more bool, names ...string) (p comms.RoomReport) {
 		for _, name := range names {
@@ -76,9 +76,9 @@ func TestPagesOfTwoShardsAreKeptApart(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatWasReportedOfAPartitionCounts checks that the router uses its rooms file for a partition only until a
+// TestReportOverridesRoomsFile checks that the router uses its rooms file for a partition only until a
 // shard reports that partition, because the shards' file may differ.
-func TestOnlyWhatWasReportedOfAPartitionCounts(t *testing.T) {
+func TestReportOverridesRoomsFile(t *testing.T) {
 	d := New([]comms.Room{{Name: "zoo"}, {Name: "tea"}, {Name: "bar", Description: "of the file"}}, slog.New(slog.DiscardHandler))
 	names := func(rooms []comms.Room) (names string) {
 		for _, room := range rooms {

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// TestPagesOfOthersReachNothing covers a foreign web page that makes the browser post to the router, or read from it
+// TestCrossSiteRequestsAreRejected covers a foreign web page that makes the browser post to the router, or read from it
 // through DNS rebinding.
-func TestPagesOfOthersReachNothing(t *testing.T) {
+func TestCrossSiteRequestsAreRejected(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -54,8 +54,8 @@ func TestPagesOfOthersReachNothing(t *testing.T) {
 	}
 }
 
-// TestSlowReadersLeaveAnswersToOthers matters because each response occupies memory until the client has read it.
-func TestSlowReadersLeaveAnswersToOthers(t *testing.T) {
+// TestConcurrentResponsesAreLimitedPerAddress matters because each response occupies memory until the client has read it.
+func TestConcurrentResponsesAreLimitedPerAddress(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

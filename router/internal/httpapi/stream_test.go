@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// letFollow streams #go to the given user over nc.
-func (s *Server) letFollow(nc net.Conn, who comms.Person) {
+// startStream streams #go to the given user over nc.
+func (s *Server) startStream(nc net.Conn, who comms.Person) {
 	s.opts.Limiter.Add()
 	s.opts.Running.Add(1)
 	go (&streamReader{server: s, historyReader: historyReader{s.opts.Relay().Session(), "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
@@ -24,22 +24,22 @@ func (s *Server) countReaders() int {
 	return len(s.readers)
 }
 
-// TestReadersHearThatARoomIsSilent expects one every 15 s, and checks that a reader is removed when it disconnects.
-func TestReadersHearThatARoomIsSilent(t *testing.T) {
+// TestIdleStreamSendsKeepAlives expects one every 15 s, and checks that a reader is removed when it disconnects.
+func TestIdleStreamSendsKeepAlives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, Options{})
 		ours, theirs := net.Pipe()
-		s.letFollow(theirs, comms.Person{})
+		s.startStream(theirs, comms.Person{})
 		lines := bufio.NewScanner(ours)
-		onRecord := time.Now()
+		lastLine := time.Now()
 		for _, want := range []string{":", "", ":", "", ":", ""} {
 			if !lines.Scan() || lines.Text() != want {
 				t.Fatalf("got %q, %v, want %q", lines.Text(), lines.Err(), want)
 			}
-			if silent := time.Since(onRecord); silent > 15*time.Second {
+			if silent := time.Since(lastLine); silent > 15*time.Second {
 				t.Errorf("nothing came for %s", silent)
 			}
-			onRecord = time.Now()
+			lastLine = time.Now()
 		}
 		ours.Close()
 		synctest.Wait()
@@ -49,9 +49,9 @@ func TestReadersHearThatARoomIsSilent(t *testing.T) {
 	})
 }
 
-// TestReaderHangsUpInSilence covers a connection that no goroutine is reading, so only the idle watcher can detect
+// TestIdleStreamDetectsDisconnect covers a connection that no goroutine is reading, so only the idle watcher can detect
 // the close.
-func TestReaderHangsUpInSilence(t *testing.T) {
+func TestIdleStreamDetectsDisconnect(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, Options{})
 	s.opts.Running.Go(func() { s.opts.IdleWatcher.Run(s.ctx) })
@@ -68,7 +68,7 @@ func TestReaderHangsUpInSilence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.letFollow(theirs, comms.Person{})
+	s.startStream(theirs, comms.Person{})
 	for s.countReaders() != 1 && t.Context().Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
@@ -79,12 +79,12 @@ func TestReaderHangsUpInSilence(t *testing.T) {
 	}
 }
 
-// TestReaderWhoseRightHasJustEnded covers access that is revoked between the permission check and the join.
-func TestReaderWhoseRightHasJustEnded(t *testing.T) {
+// TestStreamEndsIfAccessWasJustRevoked covers access that is revoked between the permission check and the join.
+func TestStreamEndsIfAccessWasJustRevoked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newServer(t, Options{}) // its shard rejects all reads
 		ours, theirs := net.Pipe()
-		s.letFollow(theirs, comms.Person{User: "ada", Key: "hook"})
+		s.startStream(theirs, comms.Person{User: "ada", Key: "hook"})
 		ours.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := io.ReadAll(ours); err != nil {
 			t.Errorf("it goes on: %v", err)

@@ -70,8 +70,8 @@ func checkElement(t *testing.T, n *html.Node) {
 	}
 }
 
-// TestPageHasWhatPeopleSaid expects messages in order, without deleted messages and moderation records.
-func TestPageHasWhatPeopleSaid(t *testing.T) {
+// TestPageRendersMessages expects messages in order, without deleted messages and moderation records.
+func TestPageRendersMessages(t *testing.T) {
 	answer := comms.Answer{User: "ada", Seq: 1}
 	reacted, _ := comms.Record{Kind: comms.KindMessage, Seq: 1, User: "ada", Content: "Is *s2* up?"}.WithReaction(comms.Reaction{Seq: 1, Emoji: "👀"}, "bob", true, 9)
 	p := Page{Room: "ops", Lines: Lines("ops", []comms.Record{

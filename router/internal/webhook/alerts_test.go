@@ -158,7 +158,7 @@ func TestRestartedRouterLooksBackByMessages(t *testing.T) {
 	}
 }
 
-func TestBoardMemoryIsBounded(t *testing.T) {
+func TestAlertTrackerMemoryIsBounded(t *testing.T) {
 	for _, mark := range []string{"✅", "🔥"} {
 		b := &alertTracker{from: &caller{Webhook: accounts.Webhook{User: "alerts"}}}
 		b.apply(comms.Record{Seq: 1, User: "alerts", ID: alertIDPrefix + "old.x", Content: "🔥 a disk"})

@@ -17,10 +17,10 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// oneDown is a Rooms in which posts to #down block until they are cancelled.
-type oneDown struct{ Rooms }
+// stalledRoom is a Rooms in which posts to #down block until they are cancelled.
+type stalledRoom struct{ Rooms }
 
-func (oneDown) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool) error {
+func (stalledRoom) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool) error {
 	if p.Room != "down" {
 		return nil
 	}
@@ -28,8 +28,8 @@ func (oneDown) Say(ctx context.Context, _ comms.Person, p client.Pending, _ bool
 	return ctx.Err()
 }
 
-// TestNoToolKeepsOthersFromPosting covers a webhook whose requests never end and whose room stores nothing.
-func TestNoToolKeepsOthersFromPosting(t *testing.T) {
+// TestStalledWebhookDoesNotBlockOthers covers a webhook whose requests never end and whose room stores nothing.
+func TestStalledWebhookDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		names, secrets := accounts.New(), map[string]string{"noisy": comms.NewHookSecret(), "alerts": comms.NewHookSecret()}
 		for name, room := range map[string]string{"noisy": "down", "alerts": "ops"} {
@@ -44,7 +44,7 @@ func TestNoToolKeepsOthersFromPosting(t *testing.T) {
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer stop()
-		h := New(ctx, Options{Names: names, ReadNames: func(context.Context) {}, Rooms: oneDown{}, Go: running.Go, Logger: slog.New(slog.DiscardHandler)})
+		h := New(ctx, Options{Names: names, ReadNames: func(context.Context) {}, Rooms: stalledRoom{}, Go: running.Go, Logger: slog.New(slog.DiscardHandler)})
 		postTo := func(ctx context.Context, path string, body io.Reader) int {
 			answer := httptest.NewRecorder()
 			h.ServeHTTP(answer, httptest.NewRequestWithContext(ctx, "POST", path, body))

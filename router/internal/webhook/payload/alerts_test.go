@@ -175,7 +175,7 @@ func TestLargeGroupsNameEveryHost(t *testing.T) {
 	}
 }
 
-func TestLongAnnotationsSpareTheLinks(t *testing.T) {
+func TestTruncatingAnnotationsKeepsLinks(t *testing.T) {
 	long := strings.Repeat("ü", comms.MaxContent)
 	n := read(t, post("/hook/S"), []byte(`{"groupKey":"g","alerts":[{"labels":{"host":"db1"},"annotations":{"description":"`+long+`","runbook_url":"http://wiki"}}]}`))
 	text := ClaimedBy(n.Text, "ada")

@@ -90,7 +90,7 @@ func samples() []struct{ tool, head, body, want string } {
 	}
 }
 
-func TestWhatPeopleSee(t *testing.T) {
+func TestIntegrationSamples(t *testing.T) {
 	for _, test := range samples() {
 		t.Run(test.tool, func(t *testing.T) {
 			if n := read(t, post(test.head), []byte(test.body)); n.Text != test.want {
@@ -100,7 +100,7 @@ func TestWhatPeopleSee(t *testing.T) {
 	}
 }
 
-func TestSecretsStandWhereToolsPutThem(t *testing.T) {
+func TestSecretsAreFoundInPathQueryAndHeaders(t *testing.T) {
 	for _, head := range []string{"/hook/S", "/services/T/B/S", "/api/webhooks/1/S/slack", "/S", "/message?token=S", "/\nAuthorization: Bearer S",
 		"/message\nX-Gotify-Key: S", "/\nAuthorization: Basic " + base64.StdEncoding.EncodeToString([]byte("px:"+secret))} {
 		if got := Secrets(post(strings.Replace(head, "S", secret, 1)), ""); !slices.Equal(got, []string{secret}) {
@@ -112,7 +112,7 @@ func TestSecretsStandWhereToolsPutThem(t *testing.T) {
 	}
 }
 
-func TestDeliveriesHaveNames(t *testing.T) {
+func TestDeliveryIDComesFromHeaders(t *testing.T) {
 	const body = `{"text":"x"}`
 	first, again := read(t, post("/hook/S\nX-GitHub-Delivery: 1"), []byte(body)), read(t, post("/hook/S\nX-GitHub-Delivery: 1\nX-Request-ID: 7"), []byte(body))
 	if first.Delivery != again.Delivery || comms.CheckID(first.Delivery) != nil || first.Repeats {
@@ -123,7 +123,7 @@ func TestDeliveriesHaveNames(t *testing.T) {
 	}
 }
 
-func TestLongTextIsWhole(t *testing.T) {
+func TestLongTextIsNotTruncated(t *testing.T) {
 	long := strings.Repeat("ü", 10*comms.MaxContent)
 	for _, body := range []string{long, `{"text":"` + long + `"}`} {
 		if n := read(t, post("/"+secret), []byte(body)); n.Text != long || !n.AsJSON {
