@@ -15,31 +15,6 @@ import (
 	"positivity-exchange/membership"
 )
 
-// newPipeRouter returns a router with one shard for use in a testing/synctest bubble. Run is not called: tests connect
-// over pipes. stop shuts the router down.
-func newPipeRouter(rooms ...comms.Room) (r *Router, stop func()) {
-	gossip := &fakeGossip{}
-	gossip.set(shardAt("s1", "s1"))
-	r = New(Options{Name: "r1", Boot: "rb", Cluster: "px", Gossip: gossip, Keys: comms.NewKeys(make([]byte, 32)), Rooms: rooms})
-	r.opts.Dial = chattyShard.dial(r)
-	stopPool := r.runPool()
-	return r, func() { r.cancel(); r.wg.Wait(); stopPool() }
-}
-
-// dialPipe connects a client to the router over a pipe.
-func dialPipe(t *testing.T, r *Router) *rawConn {
-	ours, theirs := net.Pipe()
-	r.limiter.Add()
-	r.wg.Go(func() { r.serve(theirs, false) })
-	return &rawConn{t, ours, bufio.NewReader(ours)}
-}
-
-// chattyShard is a shard with rooms in which bob sends a message every minute.
-var chattyShard = fakeShard{idleTimeout: time.Minute, leaveDelay: time.Second, onIdle: func(o *fakeShardConn) {
-	o.seq++
-	o.send(comms.UserMessage{Room: o.room, User: "bob", Content: fmt.Sprint("minute ", o.seq), ID: fmt.Sprint("b", o.seq), Seq: o.seq, Epoch: 1, Time: 1})
-}}
-
 // TestLegacyClientMayStayIdleInRoom checks that a legacy client need not send anything once it has joined a room.
 // One that never joins is disconnected.
 func TestLegacyClientMayStayIdleInRoom(t *testing.T) {

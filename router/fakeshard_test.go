@@ -3,6 +3,7 @@ package router
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"time"
@@ -127,3 +128,9 @@ func (w fakeShard) serve(ctx context.Context, nc net.Conn) {
 		}
 	}
 }
+
+// chattyShard is a shard with rooms in which bob sends a message every minute.
+var chattyShard = fakeShard{idleTimeout: time.Minute, leaveDelay: time.Second, onIdle: func(o *fakeShardConn) {
+	o.seq++
+	o.send(comms.UserMessage{Room: o.room, User: "bob", Content: fmt.Sprint("minute ", o.seq), ID: fmt.Sprint("b", o.seq), Seq: o.seq, Epoch: 1, Time: 1})
+}}

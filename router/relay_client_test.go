@@ -1,9 +1,7 @@
 package router
 
 import (
-	"bufio"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -14,20 +12,6 @@ import (
 	"positivity-exchange/comms/server/health"
 	"positivity-exchange/comms/server/limits"
 )
-
-const publicAddr = "chat.example.org:8080"
-
-// dialRelayed connects and logs in a relayed client.
-func dialRelayed(t *testing.T, r *Router, user string) *rawConn {
-	t.Helper()
-	if r.opts.Public == "" { // write only once: earlier connections read the field
-		r.opts.Public = publicAddr
-	}
-	c := dialPipe(t, r)
-	c.send(fmt.Sprintf(`{"_ct":"hello","v":1,"u":%q,"ticket":%q,"client":"c"}`, user, r.opts.Keys.IssueClient(user, time.Now()).Ticket))
-	c.expect(`"welcome"`)
-	return c
-}
 
 // TestRelayedClientRejoinsBeforeResending checks that the router tells the client to rejoin when the connection to the
 // shard is lost, and forwards none of its messages until it has.
@@ -286,28 +270,6 @@ func TestRelayedClientsAreSpreadAcrossRouters(t *testing.T) {
 			t.Errorf("people are at %v", at)
 		}
 	})
-}
-
-// remoteConn is an in-memory connection that reports a non-loopback remote address.
-type remoteConn struct{ net.Conn }
-
-func (remoteConn) RemoteAddr() net.Addr {
-	return &net.TCPAddr{IP: net.IPv4(203, 0, 113, 7), Port: 4242}
-}
-
-// dialRemote connects the registered user ada over a remoteConn.
-func dialRemote(t *testing.T, r *Router) *rawConn {
-	t.Helper()
-	r.opts.Public = publicAddr
-	ours, theirs := net.Pipe()
-	if !r.limiter.Accept(remoteConn{theirs}, r.lobby, false, r.logger) {
-		t.Fatal("ada is refused")
-	}
-	r.wg.Go(func() { r.serve(remoteConn{theirs}, false) })
-	ada := &rawConn{t, ours, bufio.NewReader(ours)}
-	ada.send(fmt.Sprintf(`{"_ct":"hello","v":1,"u":"ada","ticket":%q,"client":"c"}`, r.opts.Keys.IssueOwner("ada", "key", time.Now()).Ticket))
-	ada.expect(`"welcome"`)
-	return ada
 }
 
 // drainRoomQuota uses up the room quota of remoteConn's address and returns how much was left.
