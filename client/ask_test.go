@@ -12,12 +12,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAPageNeedsNoRouter if its room is joined: it is asked for where the room has
-// gone meanwhile.
+// A history request for a joined room follows the room to its new shard.
 func TestAPageNeedsNoRouter(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.guess = "s2" })
-		if err := s.Join(t.Context(), "tea", nil); err != nil { // whereby s2 is known
+		if err := s.Join(t.Context(), "tea", nil); err != nil { // so that the session learns of s2
 			t.Fatal(err)
 		}
 		asked := make(chan struct{}, 100)
@@ -59,7 +58,7 @@ func TestAPageNeedsNoRouter(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestFirstQuestionToAShardGoesOutAtOnce: with the connection that it needs.
+// The request is sent as soon as the connection that it needs is open.
 func TestFirstQuestionToAShardGoesOutAtOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.owner["go"] = "s2"
@@ -73,7 +72,7 @@ func TestFirstQuestionToAShardGoesOutAtOnce(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestQuestionGivenUpIsNotAskedLater: a room that nobody waits for any more is not made.
+// A room is not created after the caller has stopped waiting for it.
 func TestQuestionGivenUpIsNotAskedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dial := piped("s1")

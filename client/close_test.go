@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// watched is a connection that tells which end closed it first.
+// closeOrderConn records which end closed the connection first.
 type watched struct {
 	net.Conn
 	theirs, ours atomic.Bool
@@ -32,9 +32,8 @@ func (w *watched) Close() error {
 	return w.Conn.Close()
 }
 
-// TestCloseListensUntilTheShardHangsUp: if the client hung up first, the shard would find that it
-// cannot deliver its answers, and lose the messages that it has not read yet. That the shard hangs
-// up is no reason to connect again.
+// If the client disconnected first, the shard would fail to write its responses and drop the messages that it has not
+// read yet. The shard's disconnect must not trigger a reconnect.
 func TestCloseListensUntilTheShardHangsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dial := piped("s1")
@@ -56,7 +55,7 @@ func TestCloseListensUntilTheShardHangsUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.set(func() { c.lag = 10 * time.Millisecond })
-		ids := post(t, s, 10) // and nobody reads what comes of them
+		ids := post(t, s, 10) // the resulting events are not read
 		synctest.Wait()
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
@@ -73,8 +72,8 @@ func TestCloseListensUntilTheShardHangsUp(t *testing.T) {
 	})
 }
 
-// TestCloseLosesNoFate: each message is acknowledged, has failed, or is listed as unacknowledged,
-// even if the program reads no events before Close.
+// Each message is acknowledged, reported as failed or listed as unacknowledged, even if the program reads no events
+// before Close.
 func TestCloseLosesNoFate(t *testing.T) {
 	refuse := func(command comms.Command) comms.Event {
 		if m, ok := command.(comms.SendMessage); ok {
@@ -141,8 +140,7 @@ func TestClosedSessionSaysSo(t *testing.T) {
 	}
 }
 
-// TestClosedSessionTellsWhatItKnew: after Close, a program can still ask for the user's name and
-// for the messages that another session has to post again.
+// After Close, a program can still get the user name and the messages that another session must repost.
 func TestClosedSessionTellsWhatItKnew(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
@@ -164,12 +162,11 @@ func TestClosedSessionTellsWhatItKnew(t *testing.T) {
 	}
 }
 
-// TestWhatWasNeverSentIsNotSearchedFor: another session tells the shard that it can only be at the end
-// of the room, which may be long.
+// Seen lets a later session tell the shard to look for duplicates only at the end of the room, which may be long.
 func TestWhatWasNeverSentIsNotSearchedFor(t *testing.T) {
 	c, s := connected(t, "s1")
 	go func() {
-		for range s.Events() { // else there would be no answer
+		for range s.Events() { // Send blocks if events are not read
 		}
 	}()
 	head, err := s.Send(t.Context(), "go", "hello")
@@ -177,7 +174,7 @@ func TestWhatWasNeverSentIsNotSearchedFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.set(func() { c.silent = "s1" })
-	post(t, s, 100) // more than are sent at a time
+	post(t, s, 100) // more than the send window
 	for i, p := range s.Unacknowledged() {
 		if p.Seen != head.Seq {
 			t.Fatalf("the room was known up to %d when message %d was written, not %d", head.Seq, i, p.Seen)
@@ -185,7 +182,7 @@ func TestWhatWasNeverSentIsNotSearchedFor(t *testing.T) {
 	}
 }
 
-// TestUnacknowledgedTellsTopicsFromMessages: otherwise a topic could be posted again as a message.
+// Otherwise a topic could be reposted as a message.
 func TestUnacknowledgedTellsTopicsFromMessages(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() { c.silent = "s1" })
@@ -198,8 +195,7 @@ func TestUnacknowledgedTellsTopicsFromMessages(t *testing.T) {
 	}
 }
 
-// TestCloseSaysSo: others see at once that the user has left. After a lost connection they would
-// not, since the user may return.
+// Quit shows other users immediately that the user has left. A lost connection does not, because the user may return.
 func TestCloseSaysSo(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if err := s.Close(); err != nil {

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// named has the router say that it belongs to the cluster of that name.
+// setClusterID makes the router report name as its cluster.
 func (c *fakeCluster) named(name string) {
 	c.set(func() {
 		c.refuse = func(server string, command comms.Command) comms.Event {
@@ -25,21 +25,21 @@ func (c *fakeCluster) named(name string) {
 	})
 }
 
-// twoClusters are two clusters, of which a client finds one at the address of its router.
+// twoClusters holds two clusters that take turns at one router address.
 type twoClusters struct {
 	first, then *fakeCluster
-	session     *client.Session // in #go of the first
-	isReplaced  atomic.Bool     // the client finds the other one
+	session     *client.Session // joined to #go in the first cluster
+	isReplaced  atomic.Bool     // the router address leads to the second cluster
 }
 
-// replace ends the first cluster, and the other one takes its address.
+// replace kills the first cluster and gives its address to the second.
 func (c *twoClusters) replace() {
 	c.first.router.kill()
 	c.first.shards["s1"].kill()
 	c.isReplaced.Store(true)
 }
 
-// bringBack undoes replace.
+// restore undoes replace.
 func (c *twoClusters) bringBack() {
 	c.then.router.kill()
 	c.isReplaced.Store(false)
@@ -47,7 +47,7 @@ func (c *twoClusters) bringBack() {
 	c.first.shards["s1"].revive()
 }
 
-// inTheFirst runs f in a bubble, with clusters of these names.
+// withTwoClusters runs f in a synctest bubble with two clusters of the given names and a session in the first.
 func inTheFirst(t *testing.T, first, then string, opts client.Options, f func(t *testing.T, c *twoClusters)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -78,9 +78,8 @@ func inTheFirst(t *testing.T, first, then string, opts client.Options, f func(t 
 	})
 }
 
-// TestSessionStaysWithItsCluster: another one at the address of its router gets
-// neither its rooms nor what waits to be sent, and is said to be there. The first
-// gets it all, once it is back.
+// A different cluster at the router's address is reported, and receives neither joins nor pending messages. The
+// original cluster receives them when it returns.
 func TestSessionStaysWithItsCluster(t *testing.T) {
 	for name, names := range map[string]struct{ first, then string }{
 		"another":                              {"A", "B"},
@@ -119,7 +118,6 @@ func TestSessionStaysWithItsCluster(t *testing.T) {
 	}
 }
 
-// TestWhoWantsNoEventsHearsOfAnotherCluster from the calls that wait for the first.
 func TestWhoWantsNoEventsHearsOfAnotherCluster(t *testing.T) {
 	inTheFirst(t, "A", "B", client.Options{EventBuffer: -1}, func(t *testing.T, c *twoClusters) {
 		c.replace()

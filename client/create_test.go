@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRoomIsMadeOnce: a program that creates a room gets no error if an answer is lost and the
-// room exists at the second try. If another program was faster, it does.
+// Create succeeds if a response is lost and the retry finds that the room exists. It fails if another program created
+// the room first.
 func TestRoomIsMadeOnce(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare func(c *fakeCluster)
-		first   func(c *fakeCluster) comms.Event // what comes of the first command, if not the usual
+		first   func(c *fakeCluster) comms.Event // overrides the response to the first command
 		sent    int
-		code    string // of the refusal
+		code    string // expected error code
 	}{
 		"the log is slow": {nil, func(c *fakeCluster) comms.Event { c.lag = 5 * time.Second; return nil }, 1, ""},
 		"the answer goes astray": {nil, func(c *fakeCluster) comms.Event {
@@ -70,8 +70,8 @@ func TestRoomIsMadeOnce(t *testing.T) {
 	}
 }
 
-// TestRoomIsMadeWhileItIsLeft: a shard answers the two commands in their order. Each call gets its
-// own answer, also if that is a refusal that does not say what it refuses.
+// A shard responds to the two commands in order. Each call gets its own response, even an error that does not name
+// the command.
 func TestRoomIsMadeWhileItIsLeft(t *testing.T) {
 	later := comms.Error{Code: comms.CodeStorage, Room: "go", Retry: 200}
 	for name, answers := range map[string]struct{ create, leave comms.Event }{
@@ -92,7 +92,7 @@ func TestRoomIsMadeWhileItIsLeft(t *testing.T) {
 						delete(said, command.CommandType())
 						if _, ok := command.(comms.CreateRoom); ok && e != nil {
 							c.mu.Unlock()
-							<-time.After(time.Second) // or it is answered before the leave is said
+							<-time.After(time.Second) // respond only after the leave has been sent
 							c.mu.Lock()
 						}
 						return e

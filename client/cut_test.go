@@ -21,8 +21,8 @@ func TestHistoryCutIsTold(t *testing.T) {
 	}, "s1")
 }
 
-// TestSecondCutIsTold: after a cut, too, the client joins the room again with an epoch. The shard
-// refuses a position without one if the store has lost it, and the room would be left.
+// If storage has lost a position that has no epoch, the shard rejects the join, and the client would leave the room
+// instead of reporting a second cut.
 func TestSecondCutIsTold(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		acknowledged(t, s, 1, post(t, s, 3))
@@ -46,8 +46,8 @@ func TestSecondCutIsTold(t *testing.T) {
 	}, "s1")
 }
 
-// TestRepeatBehindACut: a message from before the cut may be stored under a sequence that the
-// store had lost. The shard has to look for it from the cut on.
+// A message sent before the cut may be stored under a reused sequence number, so the shard must look for a duplicate
+// from the cut onwards.
 func TestRepeatBehindACut(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		acknowledged(t, s, 1, post(t, s, 3))

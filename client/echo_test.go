@@ -12,12 +12,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestEcho: bots are made from that one.
+// The echo example is tested because users copy it to write bots.
 func TestEcho(t *testing.T) {
 	for name, test := range map[string]struct {
 		from   *comms.Position
-		said   []string // by ada; one that begins with "echo." is the id of an answer, which stands there in other words
-		refuse string   // an answer that the shard has, in other words, and the bot has not read
+		said   []string // ada's messages; "echo.…" stands for an earlier echo with that ID
+		refuse string   // ID of a stored echo with different text that the bot has not read
 		want   []string
 	}{
 		"the first life leaves alone what was said before": {said: []string{"1", "2"}, want: []string{"new"}},

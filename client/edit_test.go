@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnEditWithoutATextDeletesNothing, as when a bot has nothing to say.
+// A bot that produces empty text must not delete the message by accident.
 func TestAnEditWithoutATextDeletesNothing(t *testing.T) {
 	c := newCluster("s1")
 	defer c.close()

@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestUnreachableSaysWhyInOneLine: the reason is said once, however many errors wrap it.
+// The cause appears once, however many errors wrap it.
 func TestUnreachableSaysWhyInOneLine(t *testing.T) {
 	dial := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{}, Err: err} }
 	for want, dialled := range map[string]error{
@@ -45,8 +45,8 @@ func TestUnreachableSaysWhyInOneLine(t *testing.T) {
 	}
 }
 
-// TestWhatIsNoRouter: the error tells a router from a shard, whose address is often similar, and
-// from other servers, such as the one with the pages for operators.
+// The error distinguishes a shard, whose address often resembles the router's, from other servers such as the admin
+// HTTP server.
 func TestWhatIsNoRouter(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
@@ -63,7 +63,7 @@ func TestWhatIsNoRouter(t *testing.T) {
 		shard: shard + " is a shard, not a router",
 		page:  "could not reach " + page + ": what listens there is no router",
 	} {
-		synctest.Test(t, func(t *testing.T) { // where the time stands still while a server is waited for
+		synctest.Test(t, func(t *testing.T) { // virtual time stops during network I/O
 			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 			defer cancel()
 			if _, err := client.Connect(ctx, client.Options{Routers: []string{addr}}); err == nil || err.Error() != want {
@@ -73,7 +73,7 @@ func TestWhatIsNoRouter(t *testing.T) {
 	}
 }
 
-// TestRefusalsHaveErrors: errors.Is tells the usual refusals apart, also within other errors.
+// errors.Is identifies the common rejections, even when they are wrapped.
 func TestRefusalsHaveErrors(t *testing.T) {
 	all := []error{client.ErrNoRoom, client.ErrRoomExists, client.ErrBadName, client.ErrNotAllowed}
 	for code, want := range map[string]error{
@@ -94,8 +94,7 @@ func TestRefusalsHaveErrors(t *testing.T) {
 	}
 }
 
-// TestCallsReturnRefusals: the errors are found in what calls return, whether a server refuses
-// something or the session itself does.
+// Sentinels match whether a server or the session itself rejects the call.
 func TestCallsReturnRefusals(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestNobodyReadsEvents: a program that only sends gets no answers once enough events wait to be
-// read. The error says why. If the program wants no events, it gets the answers.
+// A program that never reads events gets no responses once the queue is full, and the error explains why. With events
+// disabled, the calls succeed.
 func TestNobodyReadsEvents(t *testing.T) {
 	for name, test := range map[string]struct {
 		buffer int
@@ -44,7 +44,7 @@ func TestNobodyReadsEvents(t *testing.T) {
 					"rooms": func(ctx context.Context) error { _, err := s.Rooms(ctx, comms.ListRooms{}); return err },
 				} {
 					if test.want == nil && what == "rooms" {
-						continue // the router here has none
+						continue // the fake router does not list rooms
 					}
 					ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 					if err := call(ctx); !errors.Is(err, test.want) || err != nil && !errors.Is(err, context.DeadlineExceeded) {

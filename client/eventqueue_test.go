@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// longRoom gives #go more records than events may wait.
+// longRoom gives #go more records than the event queue holds.
 func longRoom(c *fakeCluster) (records int) {
 	records = 2000
 	c.set(func() {
@@ -40,8 +40,7 @@ func serverCalls(s *client.Session) map[string]func(context.Context) error {
 	}
 }
 
-// TestCallWhereEventsAreRead: a call in the loop that reads events gets its answer, however many
-// events come before it. None of them is lost.
+// A call made inside the event loop gets its response however many events precede it, and no event is lost.
 func TestCallWhereEventsAreRead(t *testing.T) {
 	for name := range serverCalls(nil) {
 		t.Run(name, func(t *testing.T) {
@@ -59,7 +58,7 @@ func TestCallWhereEventsAreRead(t *testing.T) {
 					if seq > 1 {
 						continue
 					}
-					for range 900 { // more than may wait, and no more than the pipe takes
+					for range 900 { // more than the queue holds, but within the pipe's buffer
 						c.shards["s1"].tell(comms.Presence{Room: "go", Count: 1})
 					}
 					if err := serverCalls(s)[name](ctx); err != nil {
@@ -71,8 +70,7 @@ func TestCallWhereEventsAreRead(t *testing.T) {
 	}
 }
 
-// TestCallsBeforeEventsAreRead: a program may join rooms and ask for all their records before it
-// begins to read.
+// A program may join rooms and request all their records before it starts reading events.
 func TestCallsBeforeEventsAreRead(t *testing.T) {
 	for name := range serverCalls(nil) {
 		t.Run(name, func(t *testing.T) {
@@ -91,8 +89,7 @@ func TestCallsBeforeEventsAreRead(t *testing.T) {
 	}
 }
 
-// TestLimitBetweenCalls: once a call has its answer, a program that does not read events gets no
-// more of them than its buffer takes.
+// Once a call has returned, the session again queues no more events than its buffer holds.
 func TestLimitBetweenCalls(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		next[client.Joined](t, s)
@@ -111,8 +108,8 @@ func TestLimitBetweenCalls(t *testing.T) {
 	}, "s1")
 }
 
-// TestFromStart: a room is joined with all its records. The program may reuse the position that it
-// gives to Join at once.
+// FromStart delivers all of a room's records. The caller may reuse the position passed to Join as soon as Join
+// returns.
 func TestFromStart(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		longRoom(c)

@@ -10,12 +10,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRouterIsToldOfWhoDoesNotAnswer: a redirect leads to a shard that does not answer the join.
-// The client has reported that shard, so that the router watches it and can say that it is gone.
+// A redirect leads to a shard that does not respond to the join. The client reports that shard, so that the router
+// watches it and can announce its failure.
 func TestRouterIsToldOfWhoDoesNotAnswer(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		told := make(chan struct{})
-		tell := sync.OnceFunc(func() { close(told) }) // it may ask more than once
+		tell := sync.OnceFunc(func() { close(told) }) // the client may ask more than once
 		c.set(func() {
 			c.owner["go"] = "s2" // the router's guess is s1
 			c.refuse = func(shard string, command comms.Command) comms.Event {
@@ -55,8 +55,8 @@ func TestRouterIsToldOfWhoDoesNotAnswer(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestRouterWithoutShardsIsNotWaitedFor: the router refused a report since it knew of no shard.
-// The client does not take its next answer for the answer to that report.
+// The router rejects a location report because it has no shards. The client must not mistake the router's next
+// response for the response to that report.
 func TestRouterWithoutShardsIsNotWaitedFor(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		refused := make(chan struct{})
@@ -70,7 +70,7 @@ func TestRouterWithoutShardsIsNotWaitedFor(t *testing.T) {
 				return nil
 			}
 		})
-		c.router.reset() // the client reports it over the next connection
+		c.router.reset() // the client reports the room on the next connection
 		<-refused
 		c.set(func() { c.guess, c.owner["go"] = "s2", "s2" })
 		start := time.Now()
@@ -84,8 +84,8 @@ func TestRouterWithoutShardsIsNotWaitedFor(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestRouterIsToldWhereARoomIs: after a redirect the client reports the room's shard, since the
-// router would watch the one that it named.
+// After a redirect the client reports the room's shard. Otherwise the router would keep watching the shard that it
+// named.
 func TestRouterIsToldWhereARoomIs(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.owner["go"] = "s2" }) // the router's guess is s1
@@ -97,8 +97,8 @@ func TestRouterIsToldWhereARoomIs(t *testing.T) {
 			time.Sleep(time.Second) // the report may come a little later
 			return commands[comms.Locate](c)
 		}
-		// When it turns there, and once more when it was joined if the router had named
-		// s1 in its answer by then: it may not have known s2 yet.
+		// The client reports s2 when it is redirected, and again after the join if the router has responded with s1
+		// by then: the router may not have known of s2 yet.
 		locates := told()
 		if len(locates) < 2 {
 			t.Fatalf("asked %+v", locates)

@@ -15,28 +15,28 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// fakeCluster speaks the servers' side of the protocol over real TCP: one
-// router and some shards over one list of records per room. A test decides which
-// shard owns which room, and when a server ends, refuses a command or says what is wrong.
+// fakeCluster implements the server side of the protocol over TCP: one router and several shards that share one list
+// of records per room. The test controls which shard owns each room, and when a server dies, rejects a command or
+// sends wrong information.
 type fakeCluster struct {
 	router *fakeServer
 	shards map[string]*fakeServer
 	wg     sync.WaitGroup
 
 	mu      sync.Mutex
-	owner   map[string]string // room -> shard; a missing room is served by the first shard that is asked
+	owner   map[string]string // room -> shard; an unlisted room goes to the first shard that is asked
 	guess   string            // shard the router names, right or wrong
 	epoch   uint64
 	records map[string][]comms.Record
 	rooms   []comms.Room                                    // in the router's greeting
-	made    []string                                        // by create_room
-	refuse  func(shard string, c comms.Command) comms.Event // answered instead, if not nil
-	silent  string                                          // server that hears all and answers nothing; its connections of that time never do
-	lag     time.Duration                                   // of every answer of a shard
+	made    []string                                        // rooms created by create_room
+	refuse  func(shard string, c comms.Command) comms.Event // a non-nil result replaces the normal response
+	silent  string                                          // server that reads but never responds; affected connections stay silent
+	lag     time.Duration                                   // delay before each shard response
 	heard   []heard
 }
 
-// heard is a command as a server heard it.
+// receivedCommand is a command and the server that received it.
 type heard struct {
 	server  string
 	command comms.Command
@@ -48,7 +48,7 @@ type fakeServer struct {
 	ln      net.Listener
 
 	mu    sync.Mutex
-	conns map[*comms.Conn]map[string]bool // and the rooms each has joined
+	conns map[*comms.Conn]map[string]bool // open connections and the rooms that each has joined
 }
 
 // newCluster starts a router and the named shards; the first one is the router's guess.
@@ -63,7 +63,7 @@ func newCluster(shards ...string) *fakeCluster {
 	return c
 }
 
-// set changes what the test decides.
+// set runs f with the cluster locked.
 func (c *fakeCluster) set(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +96,7 @@ func (s *fakeServer) kill() {
 	s.reset()
 }
 
-// reset breaks all connections; new ones are taken.
+// reset closes all connections. The server still accepts new ones.
 func (s *fakeServer) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +113,7 @@ func (c *fakeCluster) close() {
 	c.wg.Wait()
 }
 
-// heardAll waits until every client has gone and all they said was heard.
+// waitForDisconnects waits until all clients have disconnected and all their commands have been read.
 func (c *fakeCluster) heardAll() {
 	c.router.ln.Close()
 	for _, s := range c.shards {
@@ -122,7 +122,7 @@ func (c *fakeCluster) heardAll() {
 	c.wg.Wait()
 }
 
-// move gives a room to another shard; tell says so to those in it.
+// move assigns a room to another shard. If tell is true, it notifies the clients in the room.
 func (c *fakeCluster) move(room, to string, tell bool) {
 	c.mu.Lock()
 	from := c.owner[room]
@@ -143,7 +143,7 @@ func (c *fakeCluster) move(room, to string, tell bool) {
 	}
 }
 
-// tell sends events to all connections of a shard, in one piece: no answer of the shard comes between them.
+// broadcast sends events to all of the server's connections in one write, so that no response comes between them.
 func (s *fakeServer) tell(events ...comms.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,7 +152,7 @@ func (s *fakeServer) tell(events ...comms.Event) {
 	}
 }
 
-// commands lists what was heard, of one type.
+// commands returns the received commands of type C.
 func commands[C comms.Command](c *fakeCluster) []C {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -179,7 +179,7 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 		s.cluster.mu.Lock()
 		rooms := append([]comms.Room{{Name: "general"}}, s.cluster.rooms...)
 		s.cluster.mu.Unlock()
-		s.cluster.wg.Go(func() { // a pipe holds nothing, and the client speaks first
+		s.cluster.wg.Go(func() { // a pipe is unbuffered, and the client writes first
 			conn.WriteEvent(comms.LoginSuccessful{Session: "s", User: "guest", Rooms: rooms})
 		})
 	}
@@ -230,7 +230,7 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 	}
 }
 
-// answer is a shard's answer. The cluster is locked by the caller.
+// respond returns a shard's response to command. The caller holds the cluster's lock.
 func (s *fakeServer) answer(conn *comms.Conn, user string, command comms.Command) []comms.Event {
 	c := s.cluster
 	elsewhere := func(room, id string) []comms.Event {
@@ -276,7 +276,7 @@ func (s *fakeServer) answer(conn *comms.Conn, user string, command comms.Command
 			return away
 		}
 		return []comms.Event{comms.HistoryPage{Room: command.Room, Tag: command.Tag, Head: uint64(len(c.records[command.Room]))}}
-	case comms.SearchRoom: // it looks at two records a page
+	case comms.SearchRoom: // scans two records per page
 		if away := elsewhere(command.Room, ""); away != nil {
 			return away
 		}
@@ -306,7 +306,7 @@ func (s *fakeServer) answer(conn *comms.Conn, user string, command comms.Command
 	return nil
 }
 
-// publish sends a record to all but the connection that it came from.
+// publish sends a record to every connection in the room except from.
 func (s *fakeServer) publish(from *comms.Conn, room string, r comms.Record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestHoleThatNeverFills: a shard has lost a record and sends those after it. The client
-// asks for it ever more slowly, and what else it does with that shard goes on.
+// A shard has lost a record and sends the later ones. The client requests the record with increasing delays, and its
+// other rooms on that shard keep working.
 func TestHoleThatNeverFills(t *testing.T) {
 	for name, author := range map[string]string{"before another user's message": "bob", "before our own message": "ada"} {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestHoleThatNeverFills(t *testing.T) {
 	}
 }
 
-// TestRecordThatComesLateEndsTheWaiting: the next hole is filled at once again.
+// After a missing record arrives late, the next gap is filled without delay.
 func TestRecordThatComesLateEndsTheWaiting(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		record := func(seq uint64) comms.Record {
@@ -121,8 +121,8 @@ func TestRecordThatComesLateEndsTheWaiting(t *testing.T) {
 	}, "s1")
 }
 
-// TestRecordsOfNewKinds: one in words is a message with its fields; one of an event that
-// is not known counts, and shows nothing.
+// A record of an unknown kind that has text is delivered as a message with its fields. An unknown event advances the
+// sequence and is not delivered.
 func TestRecordsOfNewKinds(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		shard := c.shards["s1"]

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// full makes the shards refuse all commands of type C for now, as a full disk does, as long as
-// while returns true.
+// simulateFullDisk makes the servers reject commands of type C with a retryable storage error as long as while
+// returns true.
 func full[C comms.Command](c *fakeCluster, room string, while func() bool) {
 	c.set(func() {
 		c.refuse = func(_ string, command comms.Command) comms.Event {
@@ -27,8 +27,7 @@ func full[C comms.Command](c *fakeCluster, room string, while func() bool) {
 	})
 }
 
-// TestWhatHoldsMessagesIsTold: a person who waits for the messages may be able to make room on the
-// disk.
+// The user who is waiting for the messages may be able to free disk space.
 func TestWhatHoldsMessagesIsTold(t *testing.T) {
 	for name, test := range map[string]struct {
 		lasts time.Duration
@@ -69,8 +68,6 @@ func TestWhatHoldsMessagesIsTold(t *testing.T) {
 	}
 }
 
-// TestWhoGivesUpHearsWhy: the error says what was refused all the while, and not only that the
-// time is over.
 func TestWhoGivesUpHearsWhy(t *testing.T) {
 	always := func() bool { return true }
 	for name, test := range map[string]struct {
@@ -111,8 +108,8 @@ func TestWhoGivesUpHearsWhy(t *testing.T) {
 	}
 }
 
-// TestSendThatIsGivenUp: a message that was not sent is dropped. One that may be stored is listed
-// as unacknowledged, with its id, so that a bot that tries again does not say it twice.
+// An unsent message is dropped. A message that may have been stored is listed as unacknowledged with its ID, so that
+// a bot can retry without posting a duplicate.
 func TestSendThatIsGivenUp(t *testing.T) {
 	for name, sent := range map[string]bool{"before it was sent": false, "without an answer": true} {
 		t.Run(name, func(t *testing.T) {

@@ -10,10 +10,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestJoinGivenUpBehindAnotherQuestion: a shard is slow to answer a Create and then a Join, whose
-// context ends meanwhile. The refusal of Create does not answer the join: when that succeeds
-// later, the client leaves the room. Otherwise the user would be shown in it as long as the
-// session lasts.
+// A shard is slow to respond to a Create and then to a Join, which is cancelled meanwhile. The rejection of Create is
+// not the response to the join, so the client leaves the room when the join later succeeds. Otherwise the user would
+// be listed in the room until the session ends.
 func TestJoinGivenUpBehindAnotherQuestion(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		asked := make(chan struct{}, 100)
@@ -22,7 +21,7 @@ func TestJoinGivenUpBehindAnotherQuestion(t *testing.T) {
 				switch command := command.(type) {
 				case comms.CreateRoom:
 					asked <- struct{}{}
-					return comms.PongEvent{N: 1} // no answer yet
+					return comms.PongEvent{N: 1} // no response yet
 				case comms.JoinRoom:
 					if command.Room == "tea" {
 						asked <- struct{}{}
@@ -45,7 +44,7 @@ func TestJoinGivenUpBehindAnotherQuestion(t *testing.T) {
 		c.shards["s1"].tell(comms.Error{Code: comms.CodeRoomExists, Message: "it exists", Room: "tea"})
 		c.shards["s1"].tell(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
 		c.shards["s1"].tell(message("go", comms.Record{Seq: 1, Epoch: 1, User: "bob", ID: "x", Content: "x"}))
-		next[client.Message](t, s) // all that was said before is heard
+		next[client.Message](t, s) // all earlier events have been processed
 		c.set(func() { c.records["go"] = []comms.Record{{Seq: 1, Epoch: 1, User: "bob", ID: "x"}} })
 		acknowledged(t, s, 2, post(t, s, 1))
 		if left := commands[comms.LeaveRoom](c); !slices.Contains(left, comms.LeaveRoom{Room: "tea"}) {

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestJoinFailsForGood: these refusals do not change if the client asks again.
+// Retrying would not change these rejections.
 func TestJoinFailsForGood(t *testing.T) {
 	for _, code := range []string{comms.CodeNoRoom, comms.CodeTooMany} {
 		t.Run(code, func(t *testing.T) {
@@ -44,8 +44,8 @@ func TestJoinFailsForGood(t *testing.T) {
 	}
 }
 
-// TestTicketThatExpiresAtOnce: a shard whose clock is far ahead of the router's refuses every
-// ticket. Join returns its message, which says what to do.
+// A shard whose clock is far ahead of the router's rejects every ticket. Join returns the shard's message, which
+// names the fix.
 func TestTicketThatExpiresAtOnce(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
@@ -69,8 +69,7 @@ func TestTicketThatExpiresAtOnce(t *testing.T) {
 	}
 }
 
-// TestTicketOfAShardThatExpires: one shard's clock may be slow, so that the next one refuses its
-// tickets. A router's ticket is accepted there.
+// If one shard's clock is slow, the next shard rejects its tickets but accepts a router's.
 func TestTicketOfAShardThatExpires(t *testing.T) {
 	c := newCluster("s1", "s2")
 	t.Cleanup(c.close)
@@ -83,7 +82,7 @@ func TestTicketOfAShardThatExpires(t *testing.T) {
 		c.refuse = func(server string, command comms.Command) comms.Event {
 			switch command := command.(type) {
 			case comms.Renew:
-				go c.shards["s2"].reset() // as a shard does after a hello that it refused
+				go c.shards["s2"].reset() // a shard disconnects after rejecting a hello
 				return comms.Ticket{Ticket: "a router's"}
 			case comms.Hello:
 				if server == "s2" && command.Ticket != "a router's" {
@@ -100,7 +99,8 @@ func TestTicketOfAShardThatExpires(t *testing.T) {
 	}
 }
 
-// TestTwoShardsRefuseOneTicket, the second one when a router has issued another: that one is accepted there.
+// Two shards reject the same ticket, the second after a router has already issued a new one. The second shard accepts
+// the new ticket.
 func TestTwoShardsRefuseOneTicket(t *testing.T) {
 	c := newCluster("s1", "s2", "s3")
 	t.Cleanup(c.close)
@@ -116,7 +116,7 @@ func TestTwoShardsRefuseOneTicket(t *testing.T) {
 		c.refuse = func(server string, command comms.Command) comms.Event {
 			switch command := command.(type) {
 			case comms.Renew:
-				go c.shards["s2"].reset() // as a shard does after a hello that it refused
+				go c.shards["s2"].reset() // a shard disconnects after rejecting a hello
 				return comms.Ticket{Ticket: "a router's"}
 			case comms.Hello:
 				switch {
@@ -149,12 +149,11 @@ func TestTwoShardsRefuseOneTicket(t *testing.T) {
 	}
 }
 
-// TestLeaveBeforeTheRoomIsJoined: the join ends with an error.
 func TestLeaveBeforeTheRoomIsJoined(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	asked := make(chan struct{})
-	ask := sync.OnceFunc(func() { close(asked) }) // it may be more than once
+	ask := sync.OnceFunc(func() { close(asked) }) // the join may be sent more than once
 	c.set(func() {
 		c.refuse = func(shard string, command comms.Command) comms.Event {
 			if _, joins := command.(comms.JoinRoom); joins {
@@ -176,12 +175,12 @@ func TestLeaveBeforeTheRoomIsJoined(t *testing.T) {
 	}
 }
 
-// TestJoinGivenUpOnTheWay: the shard may complete a join that the program has given up. The client
-// leaves the room then: otherwise the shard would send its records, and refuse the next join.
+// The shard may complete a join that the program has abandoned. The client then leaves the room; otherwise the shard
+// would send its records and reject the next join.
 func TestJoinGivenUpOnTheWay(t *testing.T) {
 	here := comms.UserJoinedRoom{Room: "go", Users: []string{"ada"}, Count: 1, Epoch: 1}
 	for name, c := range map[string]struct {
-		leave  bool // instead of the context's end
+		leave  bool // call Leave instead of cancelling the context
 		answer comms.Event
 		want   []comms.Command
 	}{
@@ -210,9 +209,9 @@ func TestJoinGivenUpOnTheWay(t *testing.T) {
 						default:
 							close(asked)
 							_, there = c.answer.(comms.UserJoinedRoom)
-							return comms.PingEvent{} // the answer comes below
+							return comms.PingEvent{} // the response is sent below
 						}
-					case comms.LeaveRoom, comms.Hello: // one of another connection
+					case comms.LeaveRoom, comms.Hello: // a hello starts a new connection
 						there = false
 					}
 					return nil
@@ -240,7 +239,7 @@ func TestJoinGivenUpOnTheWay(t *testing.T) {
 					t.Errorf("failed: %+v, want %s", failed, ids[0])
 				}
 				go func() { joined <- s.Join(t.Context(), "go", nil) }()
-				synctest.Wait() // the leave then says that the user joins again
+				synctest.Wait() // so that the leave announces the rejoin
 				cluster.shards["s1"].tell(c.answer)
 				if err := <-joined; err != nil {
 					t.Errorf("joined again: %v", err)
@@ -263,8 +262,8 @@ func TestJoinGivenUpOnTheWay(t *testing.T) {
 	}
 }
 
-// TestAShardWithoutTLSForAMoment: a router may name one that serves no rooms until the cluster has noticed. If it
-// goes on, the calls say what is wrong.
+// A router may name a shard with the wrong TLS setting until the cluster notices. If that persists, calls return the
+// cause.
 func TestAShardWithoutTLSForAMoment(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

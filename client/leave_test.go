@@ -11,8 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRefusedLeave: the room is left in the end. Otherwise the others would see the user in it as
-// long as the connection exists.
+// Otherwise other users would see the user in the room until the connection closes.
 func TestRefusedLeave(t *testing.T) {
 	for name, answer := range map[string]comms.Event{
 		"the shard is not ready": comms.Error{Code: comms.CodeNotReady, Message: "later", Room: "go", Retry: 20},
@@ -49,8 +48,7 @@ func TestRefusedLeave(t *testing.T) {
 	}
 }
 
-// TestLeaveEndsTheSending: after the leave the client sends no messages: the shard would refuse
-// them as if the connection had lost its place in the room.
+// The shard would reject messages sent after the leave as if the connection had lost its membership.
 func TestLeaveEndsTheSending(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		sent, full := map[string]bool{}, make(chan struct{})
@@ -63,7 +61,7 @@ func TestLeaveEndsTheSending(t *testing.T) {
 				} else if _, ok := command.(comms.LeaveRoom); !ok {
 					return nil
 				}
-				return comms.PingEvent{} // and no answer
+				return comms.PingEvent{} // no response
 			}
 		})
 		ids := post(t, s, 40)
@@ -90,7 +88,7 @@ func TestLeaveEndsTheSending(t *testing.T) {
 	}, "s1")
 }
 
-// TestJoinRightAfterLeave: the join waits until the shard has agreed to the leave.
+// The join waits until the shard has confirmed the leave.
 func TestJoinRightAfterLeave(t *testing.T) {
 	_, s := connected(t, "s1")
 	if err := s.Leave(t.Context(), "go"); err != nil {
@@ -104,8 +102,7 @@ func TestJoinRightAfterLeave(t *testing.T) {
 	acknowledged(t, s, 1, post(t, s, 1))
 }
 
-// TestJoinBehindALeaveIsGivenUp: a join that waits for the end of a leave can be cancelled, or
-// left in turn. The leave goes on.
+// A join that is waiting for a leave to finish can be cancelled or left. The first leave continues.
 func TestJoinBehindALeaveIsGivenUp(t *testing.T) {
 	for name, giveUp := range map[string]struct {
 		do   func(s *client.Session, cancel func()) error
@@ -121,7 +118,7 @@ func TestJoinBehindALeaveIsGivenUp(t *testing.T) {
 					c.refuse = func(_ string, command comms.Command) comms.Event {
 						if _, ok := command.(comms.LeaveRoom); ok {
 							close(leaving)
-							return comms.PingEvent{} // and no more for now
+							return comms.PingEvent{} // no response yet
 						}
 						return nil
 					}
@@ -161,8 +158,8 @@ func TestJoinBehindALeaveIsGivenUp(t *testing.T) {
 	}
 }
 
-// TestJoinBehindALeaveWithoutAnswer: the join takes no longer than one without a leave before it:
-// the shard may have stopped, and the router may name another one.
+// The join takes no longer than it would without the leave: the shard may have stopped, and the router may name
+// another.
 func TestJoinBehindALeaveWithoutAnswer(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.silent, c.guess, c.owner["go"] = "s1", "s2", "s2" })
@@ -179,8 +176,7 @@ func TestJoinBehindALeaveWithoutAnswer(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestRoomThatIsRefusedAgain: Left says why the room is left, since the program did not ask for
-// that.
+// Left carries the reason because the program did not ask to leave.
 func TestRoomThatIsRefusedAgain(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
@@ -198,13 +194,12 @@ func TestRoomThatIsRefusedAgain(t *testing.T) {
 	}
 }
 
-// TestLeaveWithAContextThatHasEnded: Leave waits for no server, and a program that cleans up often
-// has no other context.
+// Leave does not wait for a server, and cleanup code often has only a cancelled context.
 func TestLeaveWithAContextThatHasEnded(t *testing.T) {
 	_, s := connected(t, "s1")
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	for range 10 { // or it might be by chance
+	for range 10 { // one success could be chance
 		if err := s.Leave(ended, "go"); err != nil {
 			t.Fatal(err)
 		}
@@ -229,7 +224,6 @@ func TestLeaveAndComeBack(t *testing.T) {
 	}
 }
 
-// TestLeaveWhileNobodyServes: a room without a shard can be left, too.
 func TestLeaveWhileNobodyServes(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.shards["s1"].kill()

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// refuseLogins has the router refuse each hello from now on, and ends the connections to it.
+// refuseLogins makes the router reject every hello from now on, and closes its connections.
 func (c *fakeCluster) refuseLogins(e comms.Error) {
 	c.set(func() {
 		c.refuse = func(server string, command comms.Command) comms.Event {
@@ -24,7 +24,7 @@ func (c *fakeCluster) refuseLogins(e comms.Error) {
 	c.router.reset()
 }
 
-// TestWhoIsLetInNoMoreIsTold: the session ends its stay, and does not try for ever.
+// The session leaves its rooms and stops retrying.
 func TestWhoIsLetInNoMoreIsTold(t *testing.T) {
 	for _, code := range []string{comms.CodeNameBlocked, comms.CodeNameTaken, comms.CodeVersion, comms.CodeBadKey} {
 		inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
@@ -75,8 +75,8 @@ func TestWhoIsLetInNoMoreIsTold(t *testing.T) {
 	}
 }
 
-// TestOthersCannotShutOneOut: neither another cluster at the router's address, nor a server that is
-// no router. The session waits for its own cluster.
+// Neither a different cluster at the router's address nor a retryable rejection ends the session. It waits for its
+// own cluster.
 func TestOthersCannotShutOneOut(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		for _, refusal := range []comms.Error{
@@ -99,7 +99,7 @@ func TestOthersCannotShutOneOut(t *testing.T) {
 	}, "s1")
 }
 
-// TestAShardDecidesAboutNoName: it may have to learn yet what a router knows.
+// The shard may not yet have the account information that the router has.
 func TestAShardDecidesAboutNoName(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		times := 0

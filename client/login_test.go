@@ -20,7 +20,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestConnectSaysWhereItTried: the error and the log name each router with its own reason.
+// The error and the log name each router with its own cause.
 func TestConnectSaysWhereItTried(t *testing.T) {
 	for name, test := range map[string]struct {
 		routers string
@@ -55,7 +55,7 @@ func TestConnectSaysWhereItTried(t *testing.T) {
 				}
 				ctx, cancel := context.WithTimeout(t.Context(), test.limit)
 				defer cancel()
-				var log bytes.Buffer // only the session's loop writes to it, which has ended when it is read
+				var log bytes.Buffer // written only by the session's loop, and read after it exits
 				_, err := client.Connect(ctx, client.Options{Routers: strings.Split(test.routers, ","), Dial: dial, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 				if err == nil || err.Error() != test.want {
 					t.Errorf("got %q, want %q", err, test.want)
@@ -73,7 +73,7 @@ func TestConnectSaysWhereItTried(t *testing.T) {
 	}
 }
 
-// TestConnectNamesTheRouterThatRefused: the refusal alone does not say which one it was.
+// The rejection itself does not identify the router.
 func TestConnectNamesTheRouterThatRefused(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
@@ -92,7 +92,7 @@ func TestConnectNamesTheRouterThatRefused(t *testing.T) {
 	}
 }
 
-// TestADeviceCodeIsShownOnce: at the next login it would be refused, whatever is wrong.
+// A used code would make every later login fail.
 func TestADeviceCodeIsShownOnce(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)

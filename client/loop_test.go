@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// served returns a session in so many rooms, in which nothing happens.
+// sessionWithIdleRooms returns a session that has joined the given number of idle rooms.
 func served(rooms int) *Session {
 	s := newSession(Options{Routers: []string{"r"}}.withDefaults())
 	for i := range rooms {
@@ -18,8 +18,7 @@ func served(rooms int) *Session {
 	return s
 }
 
-// TestTheLoopLooksAtRoomsThatWaitForSomething, and now and then at all of them. A room stays dirty
-// for as long as it waits.
+// A room stays dirty for as long as it is waiting for something.
 func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 	s, now := served(1000), time.Now()
 	waits := &room{session: s, name: "waits", locating: locating{retryAt: now.Add(time.Hour)}}
@@ -54,7 +53,7 @@ func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 	}
 }
 
-// BenchmarkEventBesideSilentRooms is what the loop does after each event.
+// This measures the loop's work after each event.
 func BenchmarkEventBesideSilentRooms(b *testing.B) {
 	for _, rooms := range []int{1, 4000} {
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {

@@ -39,8 +39,7 @@ func TestRoomMovesUnderAConversation(t *testing.T) {
 	}
 }
 
-// TestRedirectsInACircleEndAtTheRouter: two shards name each other. The client asks a router
-// again, and waits longer each time.
+// Two shards redirect to each other. The client asks a router again, with increasing delays.
 func TestRedirectsInACircleEndAtTheRouter(t *testing.T) {
 	c := newCluster("s1", "s2")
 	t.Cleanup(c.close)
@@ -62,7 +61,7 @@ func TestRedirectsInACircleEndAtTheRouter(t *testing.T) {
 	}
 	asked := 0
 	for _, locate := range commands[comms.Locate](c) {
-		if locate.At == "" { // else it was told where the client is
+		if locate.At == "" { // otherwise it is a location report
 			asked++
 		}
 	}
@@ -71,8 +70,7 @@ func TestRedirectsInACircleEndAtTheRouter(t *testing.T) {
 	}
 }
 
-// TestOlderWordIsNotFollowed: a redirect with an older epoch than an owner has named is out of
-// date.
+// A redirect is stale if its epoch is older than one that an owner has reported.
 func TestOlderWordIsNotFollowed(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.move("go", "s2", true)
@@ -100,8 +98,8 @@ func TestOlderWordIsNotFollowed(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// toAndFro lets the room change its shard 40 times, in a bubble. It fails if the client takes
-// longer than limit to follow, on average. change makes one change and returns when it did.
+// checkMoveLatency moves the room between two shards 40 times on virtual time, and fails if the client takes longer
+// than limit on average to follow. change performs one move and returns its start time.
 func toAndFro(t *testing.T, limit time.Duration, change func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time) {
 	t.Helper()
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
@@ -125,8 +123,8 @@ func toAndFro(t *testing.T, limit time.Duration, change func(t *testing.T, c *fa
 	}, "s1", "s2")
 }
 
-// TestDeathIsFollowedAtOnce: a router says that a shard is gone, and gives the client some
-// milliseconds to choose its time from. The client does not wait for its next tick instead.
+// A router announces that a shard has failed and allows a few milliseconds of jitter. The client must not wait for
+// its next tick instead.
 func TestDeathIsFollowedAtOnce(t *testing.T) {
 	toAndFro(t, 4*time.Millisecond, func(_ *testing.T, c *fakeCluster, _ *client.Session, _, to string) time.Time {
 		c.move("go", to, false)
@@ -136,8 +134,7 @@ func TestDeathIsFollowedAtOnce(t *testing.T) {
 	})
 }
 
-// TestMoveIsFollowedAtOnce: the client connected to the next shard when the move was announced, so
-// there is nothing left to wait for.
+// The client connects to the new shard when the move is announced, so the move itself takes no time.
 func TestMoveIsFollowedAtOnce(t *testing.T) {
 	toAndFro(t, 0, func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time {
 		c.shards[from].tell(comms.RoomMoving{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr()})
@@ -149,8 +146,7 @@ func TestMoveIsFollowedAtOnce(t *testing.T) {
 	})
 }
 
-// TestRoomMovesToWhereThereAreTooMany: the next shard serves this client as many rooms as it may.
-// The client asks again, since it may leave another room, but it does so rarely.
+// The client is at its room limit on the new shard. It retries, because it may leave another room, but infrequently.
 func TestRoomMovesToWhereThereAreTooMany(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		refused := 0

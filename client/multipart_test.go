@@ -11,7 +11,7 @@ import (
 
 var log = strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 1000) + "that was all"
 
-// roomWith is what a room has once some records were posted. Before each but the first, bob speaks.
+// roomWith returns a room's records after the given posts, with a message from bob between each pair.
 func roomWith(posted []Pending) (records []comms.Record) {
 	for i, p := range posted {
 		if i > 0 {
@@ -26,7 +26,6 @@ func roomWith(posted []Pending) (records []comms.Record) {
 	return records
 }
 
-// TestALongMessageIsReadAsItWasPosted, whether it answers another one or not.
 func TestALongMessageIsReadAsItWasPosted(t *testing.T) {
 	for name, p := range map[string]Pending{
 		"short":               {ID: "x", Content: "hello"},
@@ -58,7 +57,7 @@ func TestALongMessageIsReadAsItWasPosted(t *testing.T) {
 	}
 }
 
-// TestAPartLeadsToTheOthers, in whatever pages they come.
+// The result does not depend on the page size.
 func TestAPartLeadsToTheOthers(t *testing.T) {
 	posted, err := Pending{ID: "x", Content: log}.Parts()
 	if err != nil {
@@ -92,7 +91,7 @@ func TestAPartLeadsToTheOthers(t *testing.T) {
 	}
 }
 
-// TestRewritingTakesFewChanges: each of them is stored by itself.
+// Each change is stored as a separate record.
 func TestRewritingTakesFewChanges(t *testing.T) {
 	posted, err := Pending{ID: "x", Content: log}.Parts()
 	if err != nil {

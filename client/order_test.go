@@ -26,7 +26,7 @@ func TestWhatOthersSaidMeanwhileArrivesOnce(t *testing.T) {
 			t.Fatalf("got %+v, want %d", m, want)
 		}
 	}
-	// What was there before comes again: it is not shown again.
+	// A duplicate of an earlier record is not delivered again.
 	c.shards["s2"].tell(message("go", comms.Record{Seq: 4, Epoch: 1, User: "bob", ID: "4", Content: "x"}))
 	acknowledged(t, s, 11, post(t, s, 1))
 }
@@ -48,8 +48,7 @@ func TestHoleIsFilled(t *testing.T) {
 	}
 }
 
-// TestRefusedMessageComesAgainFirst: if a shard refuses a message for now, later ones do not
-// overtake it.
+// Later messages do not overtake one that the shard rejected temporarily.
 func TestRefusedMessageComesAgainFirst(t *testing.T) {
 	c, s := connected(t, "s1")
 	refusals := 0
@@ -109,7 +108,7 @@ func TestFinalRefusalFailsOneMessage(t *testing.T) {
 	}
 }
 
-// nextOf reads events until a Message or a SendFailed.
+// nextSendResult reads events until a Message or a SendFailed.
 func nextOf(t *testing.T, s *client.Session) client.Event {
 	t.Helper()
 	deadline := time.After(time.Minute)
@@ -136,7 +135,7 @@ func TestUnreadEventsStopTheNetwork(t *testing.T) {
 				c.shards["s1"].tell(message("go", comms.Record{Seq: seq, Epoch: 1, User: "bob", ID: fmt.Sprint(seq), Content: strings.Repeat("x", 1000)}))
 			}
 		}()
-		synctest.Wait() // it has come to a halt
+		synctest.Wait() // until the sender blocks
 		select {
 		case <-done:
 			t.Error("20 MB went into a session that nobody reads")
@@ -151,7 +150,7 @@ func TestUnreadEventsStopTheNetwork(t *testing.T) {
 	}, "s1")
 }
 
-// TestRepostKeepsItsID: an earlier session has left the message to this one.
+// The message was left unacknowledged by an earlier session.
 func TestRepostKeepsItsID(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if err := s.Repost("go", "from yesterday", "old-1", 7); err != nil {

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhyNobodyServesIsToldWhenItIsKnown: that a connection broke says less.
+// The router's "no shard" error is more informative than the broken connection that was reported first.
 func TestWhyNobodyServesIsToldWhenItIsKnown(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		for next[client.RoomLink](t, s).State != client.LinkUp {
@@ -34,7 +34,7 @@ func TestWhyNobodyServesIsToldWhenItIsKnown(t *testing.T) {
 				break
 			}
 		}
-		for range 3 { // the same is no news
+		for range 3 { // repeats of the same error are not reported
 			<-asked
 		}
 		if err := s.Leave(t.Context(), "go"); err != nil {

@@ -2,8 +2,7 @@ package client
 
 import "testing"
 
-// TestOutboxIsEmptiedInPlace: if all records were copied for each acknowledgement, a program
-// that posts a long file would spend its time on that.
+// Copying all records on each acknowledgement would dominate the time needed to post a long file.
 func TestOutboxIsEmptiedInPlace(t *testing.T) {
 	const n = 1000
 	b := outbox{records: make([]*outgoing, n)}

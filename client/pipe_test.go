@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// named is a listener that only has an address, and notes whether it is closed.
+// stubListener has only an address, and records whether it is closed.
 type named struct {
 	net.Listener
 	name  string
@@ -29,8 +29,8 @@ func (n *named) Close() error {
 	return nil
 }
 
-// roomy is a server's end of a pipe that stores what was not read yet, as a socket does. Without
-// that, a server and a client that write at the same time would wait for each other for ever.
+// bufferedConn is the server's end of a pipe, with a write buffer like a socket's. Without the buffer, a server and a
+// client that write at the same time would deadlock.
 type roomy struct {
 	net.Conn
 	unread chan []byte
@@ -46,7 +46,7 @@ func newRoomy(nc net.Conn) *roomy {
 
 func (r *roomy) Write(b []byte) (int, error) {
 	if len(b) == 0 {
-		return 0, nil // a pipe would hand that on
+		return 0, nil // a pipe would deliver the empty write
 	}
 	select {
 	case r.unread <- bytes.Clone(b):
@@ -56,7 +56,7 @@ func (r *roomy) Write(b []byte) (int, error) {
 	}
 }
 
-// pass sends on what was written, until the connection is closed.
+// pass forwards buffered writes until the connection is closed.
 func (r *roomy) pass() {
 	for {
 		select {
@@ -73,8 +73,7 @@ func (r *roomy) Close() error {
 	return r.Conn.Close()
 }
 
-// piped returns a cluster for a bubble, where time passes only if all goroutines wait, and a
-// function that dials its servers.
+// newPipeCluster returns an in-memory cluster for use in a synctest bubble, and a function that dials its servers.
 func piped(shards ...string) (*fakeCluster, func(context.Context, string) (net.Conn, error)) {
 	c := &fakeCluster{shards: map[string]*fakeServer{}, owner: map[string]string{}, guess: shards[0], epoch: 1, records: map[string][]comms.Record{}}
 	servers := map[string]*fakeServer{}
@@ -93,7 +92,7 @@ func piped(shards ...string) (*fakeCluster, func(context.Context, string) (net.C
 	}
 }
 
-// pipe returns the client's end of a connection, and has serve use the server's.
+// pipe runs serve on the server's end of a new connection and returns the client's end.
 func (c *fakeCluster) pipe(serve func(*comms.Conn)) net.Conn {
 	near, pipe := net.Pipe()
 	far := newRoomy(pipe)
@@ -102,10 +101,10 @@ func (c *fakeCluster) pipe(serve func(*comms.Conn)) net.Conn {
 	return near
 }
 
-// revive lets a piped server that was killed take connections again.
+// revive makes a killed in-memory server accept connections again.
 func (s *fakeServer) revive() { s.ln.(*named).ended.Store(false) }
 
-// inBubble runs f in a bubble, with ada's session at a piped cluster.
+// inBubble runs f in a synctest bubble, with ada connected to an in-memory cluster.
 func inBubble(t *testing.T, f func(t *testing.T, c *fakeCluster, s *client.Session), shards ...string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

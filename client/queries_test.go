@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAShardThatCannotSearchIsNamed: an earlier version refuses the command without its room and tag.
+// Older versions reject the command without repeating its room and tag.
 func TestAShardThatCannotSearchIsNamed(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
@@ -30,7 +30,7 @@ func TestAShardThatCannotSearchIsNamed(t *testing.T) {
 	}
 }
 
-// TestAShardWithoutFactsRefusesThem: the calls do not wait for ever.
+// The calls must not wait forever.
 func TestAShardWithoutFactsRefusesThem(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
@@ -51,7 +51,6 @@ func TestAShardWithoutFactsRefusesThem(t *testing.T) {
 	}
 }
 
-// TestASearchGoesOnWhereTheRoomIs, and when the shard has time for it.
 func TestASearchGoesOnWhereTheRoomIs(t *testing.T) {
 	c, s := connected(t, "s1", "s2")
 	busy := 2

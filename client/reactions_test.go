@@ -22,7 +22,7 @@ func TestAReactionIsSentAsOneEmoji(t *testing.T) {
 				return comms.Error{Code: comms.CodeBadField, Message: "names no messages", Tag: set.Tag}
 			}
 		})
-		// What a shard answers that knows no reactions.
+		// The response of a shard that does not support reactions.
 		var refused *client.RefusedError
 		if err := s.React(t.Context(), "go", 7, "👍🏽"); !errors.As(err, &refused) || !strings.Contains(refused.Message, "knows no reactions") {
 			t.Errorf("an older shard refuses: %v", err)

@@ -7,8 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhoIsAloneTellsNoShardWhatWasRead: in a room where everybody reads along, each message would cost a
-// command of each. The session's program hears it as ever.
+// Otherwise each message would cost one command per reader. The program still receives the event.
 func TestWhoIsAloneTellsNoShardWhatWasRead(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
@@ -29,9 +28,9 @@ func TestWhoIsAloneTellsNoShardWhatWasRead(t *testing.T) {
 		heard := 0
 		for i, step := range []struct {
 			about   string
-			clients int // as the shard tells them now; 0: it tells nothing
+			clients int // client count that the shard announces; 0 for no announcement
 			rejoins bool
-			hears   bool // the shard hears what was read
+			hears   bool // the shard receives the read marks
 		}{
 			{"a shard that does not say how many there are", 0, false, true},
 			{"nobody else is there", 1, false, false},

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestEachKindHasItsCommand, whichever of its two names a program gives the kind.
+// A program may select the kind with either Kind or Topic.
 func TestEachKindHasItsCommand(t *testing.T) {
 	for name, test := range map[string]struct {
 		post client.Pending

@@ -12,8 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatNoServerTakesIsRefusedAtOnce: sent on, it would have no answer, or
-// take the connection and every room on it along.
+// If sent, these requests would get no response, or would close the connection and interrupt every room on it.
 func TestWhatNoServerTakesIsRefusedAtOnce(t *testing.T) {
 	c, s := connected(t, "s1")
 	long := strings.Repeat("x", comms.MaxCommandFrame)
@@ -61,7 +60,7 @@ func TestWhatNoServerTakesIsRefusedAtOnce(t *testing.T) {
 	} {
 		t.Run(call.what, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
-			cancel() // it needs nobody's answer
+			cancel() // the rejection needs no server
 			var refused *client.RefusedError
 			if err := call.do(ctx); !errors.As(err, &refused) || refused.Code != call.code {
 				t.Errorf("got %v, want a refusal of %s", err, call.code)
@@ -76,8 +75,7 @@ func TestWhatNoServerTakesIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-// TestRepostOfWhatIsUnderWay is refused: one acknowledgement would settle one of
-// the two only.
+// One acknowledgement would settle only one of the two messages.
 func TestRepostOfWhatIsUnderWay(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() { c.silent = "s1" })
@@ -93,15 +91,14 @@ func TestRepostOfWhatIsUnderWay(t *testing.T) {
 	}
 }
 
-// TestRefusalOfHistoryIsNoneOfTheJoin that waits at the same shard: the room would
-// be joined a second time, which the shard takes for a connection gone astray.
+// Otherwise the client would join a second time, which the shard treats as a connection that is out of sync.
 func TestRefusalOfHistoryIsNoneOfTheJoin(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
 			c.refuse = func(_ string, command comms.Command) comms.Event {
 				switch command := command.(type) {
 				case comms.JoinRoom:
-					return comms.PingEvent{} // and its answer below
+					return comms.PingEvent{} // the response is sent below
 				case comms.History:
 					return comms.Error{Code: comms.CodeStorage, Message: "later", Room: "go", Tag: command.Tag, Retry: 100}
 				}
@@ -131,15 +128,14 @@ func TestRefusalOfHistoryIsNoneOfTheJoin(t *testing.T) {
 	}, "s1")
 }
 
-// TestRefusalOfAJoinIsNoneOfALaterQuestion: a shard answers in order, so the first refusal is
-// the join's, though the room is being made meanwhile.
+// A shard responds in order, so the first rejection belongs to the join even though a Create is pending.
 func TestRefusalOfAJoinIsNoneOfALaterQuestion(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
 			c.refuse = func(_ string, command comms.Command) comms.Event {
 				switch command.(type) {
 				case comms.JoinRoom, comms.CreateRoom:
-					return comms.PingEvent{} // and the answers below
+					return comms.PingEvent{} // the responses are sent below
 				}
 				return nil
 			}

@@ -9,9 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestReplacedWithWordsUnderWay: a late join has put this connection out of one room. The shard
-// then refuses the messages that were under way. That is no reason to close the connection, which
-// other rooms use.
+// A delayed join has removed this connection from one room, so the shard rejects the messages in flight. The client
+// keeps the connection, which other rooms use.
 func TestReplacedWithWordsUnderWay(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if err := s.Join(t.Context(), "tea", nil); err != nil {
@@ -22,7 +21,7 @@ func TestReplacedWithWordsUnderWay(t *testing.T) {
 			c.refuse = func(_ string, command comms.Command) comms.Event {
 				if m, ok := command.(comms.SendMessage); ok && !m.Again {
 					said <- m.ID
-					return comms.PongEvent{N: 1} // no answer yet
+					return comms.PongEvent{N: 1} // no response yet
 				}
 				return nil
 			}
@@ -48,9 +47,9 @@ func TestReplacedWithWordsUnderWay(t *testing.T) {
 	}, "s1")
 }
 
-// TestReplacedWhileAJoinIsUndone: a join was given up and has succeeded, so the client leaves the
-// room. Before the shard reads that, a late join over an earlier connection puts this one out of
-// the room. That error does not answer the leave: a join that was sent now would be refused.
+// An abandoned join has succeeded, so the client leaves the room. Before the shard reads the leave, a delayed join on
+// an earlier connection removes this one from the room. That error is not the response to the leave: a join sent now
+// would be rejected.
 func TestReplacedWhileAJoinIsUndone(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		joins, leaves := make(chan struct{}, 100), make(chan struct{}, 100)
@@ -59,7 +58,7 @@ func TestReplacedWhileAJoinIsUndone(t *testing.T) {
 				switch command := command.(type) {
 				case comms.LeaveRoom:
 					leaves <- struct{}{}
-					return comms.PongEvent{N: 1} // no answer yet
+					return comms.PongEvent{N: 1} // no response yet
 				case comms.JoinRoom:
 					if command.Room == "tea" {
 						joins <- struct{}{}
@@ -86,7 +85,7 @@ func TestReplacedWhileAJoinIsUndone(t *testing.T) {
 		<-leaves
 		shard.tell(comms.Error{Code: comms.CodeReplaced, Message: "replaced", Room: "tea"})
 		second := join(t.Context())
-		acknowledged(t, s, 1, post(t, s, 1)) // the replacement is heard, and the room was located
+		acknowledged(t, s, 1, post(t, s, 1)) // the error has been processed and the room located
 		acknowledged(t, s, 2, post(t, s, 1))
 		shard.tell(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: "tea"})
 		select {

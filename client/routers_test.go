@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRouterThatStandsStillIsLeft: the router accepts connections, as the kernel does for a
-// stopped process, or has accepted the hello, and answers nothing.
+// The router accepts the connection, as the kernel does for a stopped process, or accepts the hello, and then never
+// responds.
 func TestRouterThatStandsStillIsLeft(t *testing.T) {
 	for name, greeting := range map[string][]comms.Event{
 		"before it said anything": nil,
@@ -62,12 +62,12 @@ func TestRouterThatStandsStillIsLeft(t *testing.T) {
 	}
 }
 
-// TestSilentRoutersAreSoonPassedBy: a machine without power does not answer the dial, and a
-// stopped process does not answer the hello. The client does not wait long for them.
+// A powered-off host does not answer the dial, and a stopped process does not answer the hello. The client does not
+// wait long for either.
 func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
 	for name, c := range map[string]struct {
-		live  time.Duration // until the router that lives answers a dial
-		tries time.Duration // until there is a login, at most
+		live  time.Duration // dial latency of the working router
+		tries time.Duration // maximum time to log in
 	}{
 		"the third lives":         {0, 2 * time.Second},
 		"the third lives far off": {2 * time.Second, 4 * time.Second},
@@ -111,7 +111,7 @@ func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
 				if took := time.Since(began); took > c.tries {
 					t.Errorf("the login took %v, want at most %v", took, c.tries)
 				}
-				// That the dark one's dial ends later is no news of the one that lives.
+				// The late failure of the first dial must not be reported as a failure of the working router.
 				for later := time.After(2 * comms.DialTimeout); ; {
 					select {
 					case e := <-s.Events():
@@ -128,8 +128,7 @@ func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
 	}
 }
 
-// TestConnectTriesForLong: Connect may try for an hour, in which the program cannot read events
-// yet.
+// Connect may retry for an hour, during which the program cannot read events.
 func TestConnectTriesForLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var server sync.WaitGroup
@@ -178,7 +177,7 @@ func TestNextRouterIsTaken(t *testing.T) {
 			t.Errorf("after the kill: %+v", link)
 		}
 		link := next[client.RouterLink](t, s)
-		for !link.Up { // the first may be tried again before
+		for !link.Up { // the first router may be retried first
 			link = next[client.RouterLink](t, s)
 		}
 		if link.Addr != "second" {
@@ -188,8 +187,8 @@ func TestNextRouterIsTaken(t *testing.T) {
 }
 
 func TestConnectFailsClearly(t *testing.T) {
-	const addr = "127.0.0.1:1"            // where nobody listens
-	synctest.Test(t, func(t *testing.T) { // where the dial may take as long as it likes
+	const addr = "127.0.0.1:1"            // nothing listens here
+	synctest.Test(t, func(t *testing.T) { // virtual time stops during the dial
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		if _, err := client.Connect(ctx, client.Options{Routers: []string{addr}}); err == nil || !strings.Contains(err.Error(), "refused") {
@@ -202,7 +201,7 @@ func TestConnectFailsClearly(t *testing.T) {
 		"a router with two ports": {Routers: []string{"localhost:1:2"}},
 		"a router of no name":     {Routers: []string{""}},
 	} {
-		// It never comes to a dial, which would go on for as long as the context does.
+		// These fail before dialling, which would retry until the context ends.
 		if _, err := client.Connect(t.Context(), opts); err == nil {
 			t.Errorf("%s: it is connected", what)
 		}
@@ -223,13 +222,12 @@ func TestConnectFailsClearly(t *testing.T) {
 	}
 }
 
-// TestShardsAreAskedWhenNoRouterIsThere: the shard that served the room cannot say where the room
-// is, and there is no router to ask.
+// The shard that served the room cannot locate it, and no router is reachable.
 func TestShardsAreAskedWhenNoRouterIsThere(t *testing.T) {
 	for name, elsewhere := range map[string]bool{"the same shard answers later": false, "another one has the room": true} {
 		t.Run(name, func(t *testing.T) {
 			c, s := connected(t, "s1", "s2")
-			if elsewhere { // the session has met the other one before
+			if elsewhere { // let the session learn of the other shard
 				c.move("go", "s2", true)
 				awaitUp(t, s, "s2")
 				c.move("go", "s1", true)

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/client"
 )
 
-// connected starts a cluster and a session in a room of it.
+// connected starts a cluster and returns it with a session that has joined #go.
 func connected(t *testing.T, shards ...string) (*fakeCluster, *client.Session) {
 	t.Helper()
 	c := newCluster(shards...)
@@ -47,8 +47,8 @@ func post(t *testing.T, s *client.Session, n int) (ids []string) {
 	return ids
 }
 
-// acknowledged reads until all ids are acknowledged, which must happen in
-// order, each sequence once.
+// acknowledged reads events until all ids are acknowledged, and requires consecutive sequence numbers starting at
+// from.
 func acknowledged(t *testing.T, s *client.Session, from uint64, ids []string) {
 	t.Helper()
 	for i, id := range ids {

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestSwallowedConnection: the network has lost the connection to the room's shard without a word
-// to either end. The shard is well, so no router names another one.
+// The network drops the connection to the room's shard without notifying either end. The shard is healthy, so no
+// router names another.
 func TestSwallowedConnection(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.silent = "s1" })
@@ -27,8 +27,7 @@ func TestSwallowedConnection(t *testing.T) {
 	}, "s1")
 }
 
-// TestRefusingShardIsNotLeft: a shard refuses messages as long as its disk is full. It answers all
-// the while, so the client keeps the connection.
+// A shard rejects messages while its disk is full. It keeps responding, so the client keeps the connection.
 func TestRefusingShardIsNotLeft(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		began := time.Now()

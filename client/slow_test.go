@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// slowly brings 20 KB a second.
+// slowConn reads 20 KB per second.
 type slowly struct{ net.Conn }
 
 func (s slowly) Read(b []byte) (int, error) {
@@ -24,8 +24,7 @@ func (s slowly) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// TestSlowNetwork: long answers arrive in the end. If the client hung up or asked again meanwhile,
-// they would begin anew.
+// If the client disconnected or retried during a long response, the transfer would start over.
 func TestSlowNetwork(t *testing.T) {
 	page := func(records int) func(comms.Command) comms.Event {
 		return func(command comms.Command) comms.Event {
@@ -107,8 +106,8 @@ func TestSlowNetwork(t *testing.T) {
 	}
 }
 
-// TestReaderThatIsSlow: while the program reads no events, the client reads nothing from its
-// servers. It does not take them for silent then.
+// While the program reads no events, the client does not read from its servers. It must not treat them as
+// unresponsive.
 func TestReaderThatIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dial := piped("s1")
@@ -122,7 +121,7 @@ func TestReaderThatIsSlow(t *testing.T) {
 			t.Fatal(err)
 		}
 		post(t, s, 10)
-		synctest.Wait() // and nobody reads what comes of them
+		synctest.Wait() // the resulting events are not read
 		joined := make(chan error, 1)
 		go func() { joined <- s.Join(t.Context(), "tea", nil) }()
 		<-time.After(12 * time.Second)

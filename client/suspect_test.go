@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// storedSince sends a message, and returns how long after the time back it was stored. That is
-// when the client was sent back.
+// storedSince sends a message and returns the time from *back, when the client was redirected back, until the message
+// was stored.
 func storedSince(t *testing.T, c *fakeCluster, s *client.Session, back *time.Time) time.Duration {
 	t.Helper()
 	if _, err := s.Send(t.Context(), "go", "after"); err != nil {
@@ -23,8 +23,8 @@ func storedSince(t *testing.T, c *fakeCluster, s *client.Session, back *time.Tim
 	return took
 }
 
-// storedAfterPush lets the router say that the room is at the shard to, and fails if a message
-// that is sent then takes long to be stored.
+// storedAfterPush makes the router announce that the room is on shard to, and fails if the next message is not stored
+// promptly.
 func storedAfterPush(t *testing.T, c *fakeCluster, s *client.Session, to string) {
 	t.Helper()
 	start := time.Now()
@@ -39,9 +39,8 @@ func storedAfterPush(t *testing.T, c *fakeCluster, s *client.Session, to string)
 	}
 }
 
-// TestSentBackIntoABlackHole: the room's shard answers no client any more. The next shard cannot
-// know that, and sends the client back there. The client has just left that shard because of its
-// silence, so it does not wait long this time.
+// The room's shard stops responding to clients. The next shard cannot know that and redirects the client back. The
+// client already suspects the first shard, so it uses a short timeout.
 func TestSentBackIntoABlackHole(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
@@ -53,7 +52,7 @@ func TestSentBackIntoABlackHole(t *testing.T) {
 		c.refuse = func(shard string, command comms.Command) comms.Event {
 			if join, ok := command.(comms.JoinRoom); ok && shard == "s2" && back.IsZero() {
 				back = time.Now()
-				c.owner["go"] = "s2" // s1 lets go of it meanwhile
+				c.owner["go"] = "s2" // s1 releases the room meanwhile
 				return comms.Redirect{Room: join.Room, Shard: "s1", Addr: c.shards["s1"].addr()}
 			}
 			return nil
@@ -62,7 +61,7 @@ func TestSentBackIntoABlackHole(t *testing.T) {
 		if took := storedSince(t, c, s, &back); took > 2*time.Second {
 			t.Error("it waited for a shard from which it had just fled")
 		}
-		// The room goes back there, and the old connection still hangs.
+		// The room moves back to s1 while the old connection still hangs.
 		c.mu.Lock()
 		c.silent, c.guess = "", "s1"
 		c.mu.Unlock()
@@ -77,9 +76,8 @@ func TestSentBackIntoABlackHole(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestSentBackToWhoOnlyGreets: the room's shard is cut off from its log: it accepts a hello, and
-// answers nothing that needs the log. The client does not take the welcome for a sign that the
-// shard serves again.
+// The room's shard has lost its storage: it accepts a hello but responds to nothing that needs storage. The client
+// must not treat the welcome as a sign of recovery.
 func TestSentBackToWhoOnlyGreets(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
@@ -96,10 +94,10 @@ func TestSentBackToWhoOnlyGreets(t *testing.T) {
 			case pong:
 				return comms.PongEvent{}
 			case shard == "s1" && !greets:
-				return comms.PingEvent{} // it is alive
+				return comms.PingEvent{} // the shard is alive
 			case shard == "s2" && joins && back.IsZero():
 				back = time.Now()
-				c.owner["go"] = "s2" // it learns so meanwhile
+				c.owner["go"] = "s2" // s2 takes over meanwhile
 				return comms.Redirect{Room: join.Room, Shard: "s1", Addr: c.shards["s1"].addr()}
 			}
 			return nil
@@ -111,8 +109,8 @@ func TestSentBackToWhoOnlyGreets(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestSentBackToTheDead: a router says that the room's shard is gone. The next shard does not know
-// that yet, and sends the client back.
+// A router announces that the room's shard has failed. The next shard does not know yet and redirects the client
+// back.
 func TestSentBackToTheDead(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
@@ -134,8 +132,8 @@ func TestSentBackToTheDead(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestSentBackToTheSecondDead: the room's shard was killed, and the second one stops while it
-// takes over. The third one sends the client back to the second.
+// The room's shard is killed, and the second shard hangs during the failover. The third redirects the client to the
+// second.
 func TestSentBackToTheSecondDead(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
@@ -167,9 +165,8 @@ func TestSentBackToTheSecondDead(t *testing.T) {
 	}, "s1", "s2", "s3")
 }
 
-// TestRefusedAndThenUnheard: the room's shard is cut off from its log. It refuses a message after
-// a while, and does not answer when that is sent again. The client asks where the room is as early
-// as if there had been no refusal.
+// The room's shard has lost its storage. It rejects a message after a delay and does not respond to the retry. The
+// client locates the room as early as it would without the rejection.
 func TestRefusedAndThenUnheard(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
@@ -181,7 +178,7 @@ func TestRefusedAndThenUnheard(t *testing.T) {
 			if !ok || shard != "s1" || c.silent != "" {
 				return nil
 			}
-			time.AfterFunc(time.Second, func() { // its patience
+			time.AfterFunc(time.Second, func() { // the shard's storage timeout
 				c.shards["s1"].tell(comms.Error{Code: comms.CodeUnknownFate, Message: "the log did not answer", Room: m.Room, ID: m.ID, Retry: 100})
 				c.set(func() { c.silent, c.guess, c.owner["go"] = "s1", "s2", "s2" })
 			})
@@ -200,8 +197,8 @@ func TestRefusedAndThenUnheard(t *testing.T) {
 	}, "s1", "s2")
 }
 
-// TestSlowShardIsJoinedAfterAFlight: the client has left a shard because of its silence. The shard
-// answers again and keeps the room, but is slow: each new try gives it more time.
+// The client has abandoned an unresponsive shard. The shard recovers and keeps the room but is slow, so each retry
+// allows it more time.
 func TestSlowShardIsJoinedAfterAFlight(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
@@ -213,7 +210,7 @@ func TestSlowShardIsJoinedAfterAFlight(t *testing.T) {
 			if _, join := command.(comms.JoinRoom); join && shard == "s2" && c.silent != "" {
 				c.silent, c.lag = "", 600*time.Millisecond
 			}
-			return nil // the room is s1's: a redirect
+			return nil // s1 owns the room, so s2 redirects
 		}
 		c.mu.Unlock()
 		ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second)

@@ -8,16 +8,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRoomThatCannotBeCaughtUp: the shard cannot read the room's next records. The client joins
-// the room again after a while, and the program learns the reason. The connection and the other
-// rooms on it are not disturbed.
+// The shard cannot read the room's next records. The client reports the cause and rejoins after a delay, without
+// disturbing the connection or its other rooms.
 func TestRoomThatCannotBeCaughtUp(t *testing.T) { putOut(t, comms.CodeUnreadable) }
 
-// TestRoomJoinedByALateJoin: a join over an earlier connection has reached the shard late, and has
-// put this connection out of the room.
+// A delayed join on an earlier connection has removed this connection from the room.
 func TestRoomJoinedByALateJoin(t *testing.T) { putOut(t, comms.CodeReplaced) }
 
-// putOut lets a shard put the client out of a room, with an error of that code.
+// checkRejoinAfterError makes a shard remove the client from a room with the given error code, and checks that the
+// client rejoins on the same connection.
 func putOut(t *testing.T, code string) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		for next[client.RoomLink](t, s).State != client.LinkUp {

@@ -14,15 +14,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// reluctant is a shard that stops reading once the client has joined so many rooms, until goOn is
-// closed. heard gets the messages that it reads after that.
+// stalledShard stops reading once the client has joined the given number of rooms, until resume is closed. Messages
+// read after that are sent to received.
 type reluctant struct {
 	rooms int
 	goOn  chan struct{}
 	heard chan comms.SendMessage
 }
 
-// serve lets the user in, and answers no message.
+// serve accepts the login and joins, but acknowledges no messages.
 func (r *reluctant) serve(conn *comms.Conn) {
 	defer conn.Close()
 	joined := 0
@@ -45,8 +45,7 @@ func (r *reluctant) serve(conn *comms.Conn) {
 	}
 }
 
-// TestShardThatReadsNothing: only its own rooms have to wait. When it reads again, their messages
-// arrive in order.
+// When the shard resumes reading, the messages arrive in order.
 func TestShardThatReadsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rooms, each = 10, 32
@@ -120,12 +119,11 @@ func TestShardThatReadsNothing(t *testing.T) {
 	})
 }
 
-// TestConnectionThatTakesNothingIsGivenUp: otherwise the commands that wait for it would fill the
-// memory.
+// Otherwise the queued commands would exhaust memory.
 func TestConnectionThatTakesNothingIsGivenUp(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		next[client.RoomLink](t, s)
-		c.set(func() { c.lag = time.Hour }) // of its next answer, and it reads nothing meanwhile
+		c.set(func() { c.lag = time.Hour }) // the shard stops reading while it delays its next response
 		post(t, s, 1)
 		synctest.Wait()
 		start := time.Now()
