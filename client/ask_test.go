@@ -13,7 +13,7 @@ import (
 )
 
 // A history request for a joined room follows the room to its new shard.
-func TestAPageNeedsNoRouter(t *testing.T) {
+func TestHistoryOfJoinedRoomNeedsNoRouter(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.guess = "s2" })
 		if err := s.Join(t.Context(), "tea", nil); err != nil { // so that the session learns of s2
@@ -59,7 +59,7 @@ func TestAPageNeedsNoRouter(t *testing.T) {
 }
 
 // The request is sent as soon as the connection that it needs is open.
-func TestFirstQuestionToAShardGoesOutAtOnce(t *testing.T) {
+func TestFirstRequestToShardIsNotDelayed(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.owner["go"] = "s2"
 		start := time.Now()
@@ -73,7 +73,7 @@ func TestFirstQuestionToAShardGoesOutAtOnce(t *testing.T) {
 }
 
 // A room is not created after the caller has stopped waiting for it.
-func TestQuestionGivenUpIsNotAskedLater(t *testing.T) {
+func TestCancelledRequestIsNotSentLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dial := piped("s1")
 		defer c.wg.Wait()

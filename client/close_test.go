@@ -34,7 +34,7 @@ func (w *watched) Close() error {
 
 // If the client disconnected first, the shard would fail to write its responses and drop the messages that it has not
 // read yet. The shard's disconnect must not trigger a reconnect.
-func TestCloseListensUntilTheShardHangsUp(t *testing.T) {
+func TestCloseReadsUntilShardDisconnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dial := piped("s1")
 		defer c.wg.Wait()
@@ -74,7 +74,7 @@ func TestCloseListensUntilTheShardHangsUp(t *testing.T) {
 
 // Each message is acknowledged, reported as failed or listed as unacknowledged, even if the program reads no events
 // before Close.
-func TestCloseLosesNoFate(t *testing.T) {
+func TestCloseAccountsForEveryMessage(t *testing.T) {
 	refuse := func(command comms.Command) comms.Event {
 		if m, ok := command.(comms.SendMessage); ok {
 			return comms.Error{Code: comms.CodeConflict, Message: "no", Room: m.Room, ID: m.ID}
@@ -125,7 +125,7 @@ func TestCloseLosesNoFate(t *testing.T) {
 	}
 }
 
-func TestClosedSessionSaysSo(t *testing.T) {
+func TestClosedSessionReturnsErrClosed(t *testing.T) {
 	_, s := connected(t, "s1")
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func TestClosedSessionSaysSo(t *testing.T) {
 }
 
 // After Close, a program can still get the user name and the messages that another session must repost.
-func TestClosedSessionTellsWhatItKnew(t *testing.T) {
+func TestClosedSessionKeepsUserAndUnacknowledged(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	s := login(t, "", c.router.addr())
@@ -163,7 +163,7 @@ func TestClosedSessionTellsWhatItKnew(t *testing.T) {
 }
 
 // Seen lets a later session tell the shard to look for duplicates only at the end of the room, which may be long.
-func TestWhatWasNeverSentIsNotSearchedFor(t *testing.T) {
+func TestUnsentMessagesRecordLatestSeenSequence(t *testing.T) {
 	c, s := connected(t, "s1")
 	go func() {
 		for range s.Events() { // Send blocks if events are not read
@@ -183,7 +183,7 @@ func TestWhatWasNeverSentIsNotSearchedFor(t *testing.T) {
 }
 
 // Otherwise a topic could be reposted as a message.
-func TestUnacknowledgedTellsTopicsFromMessages(t *testing.T) {
+func TestUnacknowledgedDistinguishesTopicsFromMessages(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() { c.silent = "s1" })
 	post(t, s, 1)
@@ -196,7 +196,7 @@ func TestUnacknowledgedTellsTopicsFromMessages(t *testing.T) {
 }
 
 // Quit shows other users immediately that the user has left. A lost connection does not, because the user may return.
-func TestCloseSaysSo(t *testing.T) {
+func TestCloseSendsQuit(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

@@ -118,7 +118,7 @@ func TestSessionStaysWithItsCluster(t *testing.T) {
 	}
 }
 
-func TestWhoWantsNoEventsHearsOfAnotherCluster(t *testing.T) {
+func TestCallsReportAnotherClusterWhenEventsAreDisabled(t *testing.T) {
 	inTheFirst(t, "A", "B", client.Options{EventBuffer: -1}, func(t *testing.T, c *twoClusters) {
 		c.replace()
 		var err error

@@ -13,7 +13,7 @@ import (
 
 // Create succeeds if a response is lost and the retry finds that the room exists. It fails if another program created
 // the room first.
-func TestRoomIsMadeOnce(t *testing.T) {
+func TestCreateSurvivesLostResponse(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare func(c *fakeCluster)
 		first   func(c *fakeCluster) comms.Event // overrides the response to the first command
@@ -72,7 +72,7 @@ func TestRoomIsMadeOnce(t *testing.T) {
 
 // A shard responds to the two commands in order. Each call gets its own response, even an error that does not name
 // the command.
-func TestRoomIsMadeWhileItIsLeft(t *testing.T) {
+func TestConcurrentCreateAndLeaveGetOwnResponses(t *testing.T) {
 	later := comms.Error{Code: comms.CodeStorage, Room: "go", Retry: 200}
 	for name, answers := range map[string]struct{ create, leave comms.Event }{
 		"the making is put off":           {later, nil},

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestHistoryCutIsTold(t *testing.T) {
+func TestHistoryCutIsReported(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		acknowledged(t, s, 1, post(t, s, 3))
 		c.shards["s1"].tell(comms.HistoryCut{Room: "go", At: 1})
@@ -23,7 +23,7 @@ func TestHistoryCutIsTold(t *testing.T) {
 
 // If storage has lost a position that has no epoch, the shard rejects the join, and the client would leave the room
 // instead of reporting a second cut.
-func TestSecondCutIsTold(t *testing.T) {
+func TestRejoinAfterCutIncludesEpoch(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		acknowledged(t, s, 1, post(t, s, 3))
 		c.mu.Lock()
@@ -48,7 +48,7 @@ func TestSecondCutIsTold(t *testing.T) {
 
 // A message sent before the cut may be stored under a reused sequence number, so the shard must look for a duplicate
 // from the cut onwards.
-func TestRepeatBehindACut(t *testing.T) {
+func TestResendAfterCutLowersSeen(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		acknowledged(t, s, 1, post(t, s, 3))
 		refused := make(chan struct{}, 100)

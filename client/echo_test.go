@@ -13,7 +13,7 @@ import (
 )
 
 // The echo example is tested because users copy it to write bots.
-func TestEcho(t *testing.T) {
+func TestEchoExampleRepliesExactlyOnce(t *testing.T) {
 	for name, test := range map[string]struct {
 		from   *comms.Position
 		said   []string // ada's messages; "echo.…" stands for an earlier echo with that ID

@@ -9,7 +9,7 @@ import (
 )
 
 // A bot that produces empty text must not delete the message by accident.
-func TestAnEditWithoutATextDeletesNothing(t *testing.T) {
+func TestEmptyEditIsRejected(t *testing.T) {
 	c := newCluster("s1")
 	defer c.close()
 	s, err := client.Connect(t.Context(), client.Options{Routers: []string{c.router.addr()}, User: "ada", EventBuffer: -1})

@@ -20,7 +20,7 @@ import (
 )
 
 // The cause appears once, however many errors wrap it.
-func TestUnreachableSaysWhyInOneLine(t *testing.T) {
+func TestUnreachableErrorStatesCauseOnce(t *testing.T) {
 	dial := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{}, Err: err} }
 	for want, dialled := range map[string]error{
 		"connection refused":       dial(os.NewSyscallError("connect", syscall.ECONNREFUSED)),
@@ -47,7 +47,7 @@ func TestUnreachableSaysWhyInOneLine(t *testing.T) {
 
 // The error distinguishes a shard, whose address often resembles the router's, from other servers such as the admin
 // HTTP server.
-func TestWhatIsNoRouter(t *testing.T) {
+func TestConnectToNonRouterExplainsError(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	c.set(func() {
@@ -74,7 +74,7 @@ func TestWhatIsNoRouter(t *testing.T) {
 }
 
 // errors.Is identifies the common rejections, even when they are wrapped.
-func TestRefusalsHaveErrors(t *testing.T) {
+func TestRefusedErrorMatchesSentinels(t *testing.T) {
 	all := []error{client.ErrNoRoom, client.ErrRoomExists, client.ErrBadName, client.ErrNotAllowed}
 	for code, want := range map[string]error{
 		comms.CodeNoRoom:     client.ErrNoRoom,
@@ -95,7 +95,7 @@ func TestRefusalsHaveErrors(t *testing.T) {
 }
 
 // Sentinels match whether a server or the session itself rejects the call.
-func TestCallsReturnRefusals(t *testing.T) {
+func TestCallsReturnSentinelErrors(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
 			c.made = []string{"go"}

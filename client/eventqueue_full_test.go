@@ -13,7 +13,7 @@ import (
 
 // A program that never reads events gets no responses once the queue is full, and the error explains why. With events
 // disabled, the calls succeed.
-func TestNobodyReadsEvents(t *testing.T) {
+func TestCallsFailWithErrUnreadWhenEventQueueIsFull(t *testing.T) {
 	for name, test := range map[string]struct {
 		buffer int
 		want   error

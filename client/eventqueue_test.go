@@ -41,7 +41,7 @@ func serverCalls(s *client.Session) map[string]func(context.Context) error {
 }
 
 // A call made inside the event loop gets its response however many events precede it, and no event is lost.
-func TestCallWhereEventsAreRead(t *testing.T) {
+func TestCallInsideEventLoopDoesNotDeadlock(t *testing.T) {
 	for name := range serverCalls(nil) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
@@ -71,7 +71,7 @@ func TestCallWhereEventsAreRead(t *testing.T) {
 }
 
 // A program may join rooms and request all their records before it starts reading events.
-func TestCallsBeforeEventsAreRead(t *testing.T) {
+func TestCallsSucceedBeforeEventsAreRead(t *testing.T) {
 	for name := range serverCalls(nil) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
@@ -90,7 +90,7 @@ func TestCallsBeforeEventsAreRead(t *testing.T) {
 }
 
 // Once a call has returned, the session again queues no more events than its buffer holds.
-func TestLimitBetweenCalls(t *testing.T) {
+func TestEventLimitAppliesAgainAfterCall(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		next[client.Joined](t, s)
 		if _, err := s.History(t.Context(), comms.History{Room: "go", Limit: 1}); err != nil {
@@ -110,7 +110,7 @@ func TestLimitBetweenCalls(t *testing.T) {
 
 // FromStart delivers all of a room's records. The caller may reuse the position passed to Join as soon as Join
 // returns.
-func TestFromStart(t *testing.T) {
+func TestJoinFromStartOrPosition(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		longRoom(c)
 		if err := s.Join(t.Context(), "go", client.FromStart); err != nil {

@@ -12,7 +12,7 @@ import (
 
 // A redirect leads to a shard that does not respond to the join. The client reports that shard, so that the router
 // watches it and can announce its failure.
-func TestRouterIsToldOfWhoDoesNotAnswer(t *testing.T) {
+func TestUnresponsiveShardIsReportedToRouter(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		told := make(chan struct{})
 		tell := sync.OnceFunc(func() { close(told) }) // the client may ask more than once
@@ -57,7 +57,7 @@ func TestRouterIsToldOfWhoDoesNotAnswer(t *testing.T) {
 
 // The router rejects a location report because it has no shards. The client must not mistake the router's next
 // response for the response to that report.
-func TestRouterWithoutShardsIsNotWaitedFor(t *testing.T) {
+func TestRejectedReportDoesNotConsumeNextResponse(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		refused := make(chan struct{})
 		c.set(func() {
@@ -86,7 +86,7 @@ func TestRouterWithoutShardsIsNotWaitedFor(t *testing.T) {
 
 // After a redirect the client reports the room's shard. Otherwise the router would keep watching the shard that it
 // named.
-func TestRouterIsToldWhereARoomIs(t *testing.T) {
+func TestRedirectIsReportedToRouter(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.owner["go"] = "s2" }) // the router's guess is s1
 		if err := s.Join(t.Context(), "go", nil); err != nil {

@@ -15,7 +15,7 @@ import (
 
 // A shard has lost a record and sends the later ones. The client requests the record with increasing delays, and its
 // other rooms on that shard keep working.
-func TestHoleThatNeverFills(t *testing.T) {
+func TestPermanentGapIsRetriedWithBackoff(t *testing.T) {
 	for name, author := range map[string]string{"before another user's message": "bob", "before our own message": "ada"} {
 		t.Run(name, func(t *testing.T) {
 			inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
@@ -95,7 +95,7 @@ func TestHoleThatNeverFills(t *testing.T) {
 }
 
 // After a missing record arrives late, the next gap is filled without delay.
-func TestRecordThatComesLateEndsTheWaiting(t *testing.T) {
+func TestFilledGapResetsBackoff(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		record := func(seq uint64) comms.Record {
 			return comms.Record{Kind: comms.KindMessage, Seq: seq, Epoch: 1, User: "bob", ID: "x", Content: "x"}
@@ -123,7 +123,7 @@ func TestRecordThatComesLateEndsTheWaiting(t *testing.T) {
 
 // A record of an unknown kind that has text is delivered as a message with its fields. An unknown event advances the
 // sequence and is not delivered.
-func TestRecordsOfNewKinds(t *testing.T) {
+func TestUnknownRecordKindsLeaveNoGap(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		shard := c.shards["s1"]
 		shard.mu.Lock()

@@ -28,7 +28,7 @@ func full[C comms.Command](c *fakeCluster, room string, while func() bool) {
 }
 
 // The user who is waiting for the messages may be able to free disk space.
-func TestWhatHoldsMessagesIsTold(t *testing.T) {
+func TestHeldEventReportsLastingRejection(t *testing.T) {
 	for name, test := range map[string]struct {
 		lasts time.Duration
 		told  bool
@@ -68,7 +68,7 @@ func TestWhatHoldsMessagesIsTold(t *testing.T) {
 	}
 }
 
-func TestWhoGivesUpHearsWhy(t *testing.T) {
+func TestTimeoutErrorIncludesLastRejection(t *testing.T) {
 	always := func() bool { return true }
 	for name, test := range map[string]struct {
 		refuse func(*fakeCluster)
@@ -110,7 +110,7 @@ func TestWhoGivesUpHearsWhy(t *testing.T) {
 
 // An unsent message is dropped. A message that may have been stored is listed as unacknowledged with its ID, so that
 // a bot can retry without posting a duplicate.
-func TestSendThatIsGivenUp(t *testing.T) {
+func TestCancelledSendIsDroppedOrUnacknowledged(t *testing.T) {
 	for name, sent := range map[string]bool{"before it was sent": false, "without an answer": true} {
 		t.Run(name, func(t *testing.T) {
 			inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {

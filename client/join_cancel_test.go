@@ -13,7 +13,7 @@ import (
 // A shard is slow to respond to a Create and then to a Join, which is cancelled meanwhile. The rejection of Create is
 // not the response to the join, so the client leaves the room when the join later succeeds. Otherwise the user would
 // be listed in the room until the session ends.
-func TestJoinGivenUpBehindAnotherQuestion(t *testing.T) {
+func TestCancelledJoinBehindCreateLeavesRoom(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		asked := make(chan struct{}, 100)
 		c.set(func() {

@@ -14,7 +14,7 @@ import (
 )
 
 // Retrying would not change these rejections.
-func TestJoinFailsForGood(t *testing.T) {
+func TestJoinFailsOnPermanentRejection(t *testing.T) {
 	for _, code := range []string{comms.CodeNoRoom, comms.CodeTooMany} {
 		t.Run(code, func(t *testing.T) {
 			c := newCluster("s1")
@@ -46,7 +46,7 @@ func TestJoinFailsForGood(t *testing.T) {
 
 // A shard whose clock is far ahead of the router's rejects every ticket. Join returns the shard's message, which
 // names the fix.
-func TestTicketThatExpiresAtOnce(t *testing.T) {
+func TestJoinFailsWhenEveryTicketIsExpired(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	s := login(t, "ada", c.router.addr())
@@ -70,7 +70,7 @@ func TestTicketThatExpiresAtOnce(t *testing.T) {
 }
 
 // If one shard's clock is slow, the next shard rejects its tickets but accepts a router's.
-func TestTicketOfAShardThatExpires(t *testing.T) {
+func TestExpiredShardTicketIsRenewedAtRouter(t *testing.T) {
 	c := newCluster("s1", "s2")
 	t.Cleanup(c.close)
 	s := login(t, "ada", c.router.addr())
@@ -101,7 +101,7 @@ func TestTicketOfAShardThatExpires(t *testing.T) {
 
 // Two shards reject the same ticket, the second after a router has already issued a new one. The second shard accepts
 // the new ticket.
-func TestTwoShardsRefuseOneTicket(t *testing.T) {
+func TestLateTicketRejectionUsesRenewedTicket(t *testing.T) {
 	c := newCluster("s1", "s2", "s3")
 	t.Cleanup(c.close)
 	s := login(t, "ada", c.router.addr())
@@ -149,7 +149,7 @@ func TestTwoShardsRefuseOneTicket(t *testing.T) {
 	}
 }
 
-func TestLeaveBeforeTheRoomIsJoined(t *testing.T) {
+func TestLeaveAbortsPendingJoin(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	asked := make(chan struct{})
@@ -177,7 +177,7 @@ func TestLeaveBeforeTheRoomIsJoined(t *testing.T) {
 
 // The shard may complete a join that the program has abandoned. The client then leaves the room; otherwise the shard
 // would send its records and reject the next join.
-func TestJoinGivenUpOnTheWay(t *testing.T) {
+func TestAbandonedJoinIsUndone(t *testing.T) {
 	here := comms.UserJoinedRoom{Room: "go", Users: []string{"ada"}, Count: 1, Epoch: 1}
 	for name, c := range map[string]struct {
 		leave  bool // call Leave instead of cancelling the context
@@ -264,7 +264,7 @@ func TestJoinGivenUpOnTheWay(t *testing.T) {
 
 // A router may name a shard with the wrong TLS setting until the cluster notices. If that persists, calls return the
 // cause.
-func TestAShardWithoutTLSForAMoment(t *testing.T) {
+func TestShardTLSMismatchIsRetriedThenReported(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		refusals int

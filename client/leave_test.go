@@ -12,7 +12,7 @@ import (
 )
 
 // Otherwise other users would see the user in the room until the connection closes.
-func TestRefusedLeave(t *testing.T) {
+func TestRejectedLeaveStillLeavesRoom(t *testing.T) {
 	for name, answer := range map[string]comms.Event{
 		"the shard is not ready": comms.Error{Code: comms.CodeNotReady, Message: "later", Room: "go", Retry: 20},
 		"the log is silent":      comms.Error{Code: comms.CodeStorage, Message: "later", Room: "go"},
@@ -49,7 +49,7 @@ func TestRefusedLeave(t *testing.T) {
 }
 
 // The shard would reject messages sent after the leave as if the connection had lost its membership.
-func TestLeaveEndsTheSending(t *testing.T) {
+func TestLeaveStopsSending(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		sent, full := map[string]bool{}, make(chan struct{})
 		c.set(func() {
@@ -103,7 +103,7 @@ func TestJoinRightAfterLeave(t *testing.T) {
 }
 
 // A join that is waiting for a leave to finish can be cancelled or left. The first leave continues.
-func TestJoinBehindALeaveIsGivenUp(t *testing.T) {
+func TestJoinWaitingForLeaveCanBeAborted(t *testing.T) {
 	for name, giveUp := range map[string]struct {
 		do   func(s *client.Session, cancel func()) error
 		want error
@@ -160,7 +160,7 @@ func TestJoinBehindALeaveIsGivenUp(t *testing.T) {
 
 // The join takes no longer than it would without the leave: the shard may have stopped, and the router may name
 // another.
-func TestJoinBehindALeaveWithoutAnswer(t *testing.T) {
+func TestJoinIsNotDelayedByUnansweredLeave(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.silent, c.guess, c.owner["go"] = "s1", "s2", "s2" })
 		if err := s.Leave(t.Context(), "go"); err != nil {
@@ -177,7 +177,7 @@ func TestJoinBehindALeaveWithoutAnswer(t *testing.T) {
 }
 
 // Left carries the reason because the program did not ask to leave.
-func TestRoomThatIsRefusedAgain(t *testing.T) {
+func TestRejectedRejoinIsReportedInLeftEvent(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
 		c.refuse = func(_ string, command comms.Command) comms.Event {
@@ -195,7 +195,7 @@ func TestRoomThatIsRefusedAgain(t *testing.T) {
 }
 
 // Leave does not wait for a server, and cleanup code often has only a cancelled context.
-func TestLeaveWithAContextThatHasEnded(t *testing.T) {
+func TestLeaveIgnoresCancelledContext(t *testing.T) {
 	_, s := connected(t, "s1")
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -210,7 +210,7 @@ func TestLeaveWithAContextThatHasEnded(t *testing.T) {
 	}
 }
 
-func TestLeaveAndComeBack(t *testing.T) {
+func TestLeaveAndRejoin(t *testing.T) {
 	_, s := connected(t, "s1")
 	if err := s.Leave(t.Context(), "go"); err != nil {
 		t.Fatal(err)
@@ -224,7 +224,7 @@ func TestLeaveAndComeBack(t *testing.T) {
 	}
 }
 
-func TestLeaveWhileNobodyServes(t *testing.T) {
+func TestLeaveRoomWithoutShard(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.shards["s1"].kill()
 	next[client.RoomLink](t, s)

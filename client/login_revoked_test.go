@@ -25,7 +25,7 @@ func (c *fakeCluster) refuseLogins(e comms.Error) {
 }
 
 // The session leaves its rooms and stops retrying.
-func TestWhoIsLetInNoMoreIsTold(t *testing.T) {
+func TestRevokedLoginFailsAllCalls(t *testing.T) {
 	for _, code := range []string{comms.CodeNameBlocked, comms.CodeNameTaken, comms.CodeVersion, comms.CodeBadKey} {
 		inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 			wanted := func(what string, err error) {
@@ -77,7 +77,7 @@ func TestWhoIsLetInNoMoreIsTold(t *testing.T) {
 
 // Neither a different cluster at the router's address nor a retryable rejection ends the session. It waits for its
 // own cluster.
-func TestOthersCannotShutOneOut(t *testing.T) {
+func TestForeignOrTemporaryRejectionDoesNotEndSession(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		for _, refusal := range []comms.Error{
 			{Code: comms.CodeNameTaken, Message: "no", Cluster: "other"},
@@ -100,7 +100,7 @@ func TestOthersCannotShutOneOut(t *testing.T) {
 }
 
 // The shard may not yet have the account information that the router has.
-func TestAShardDecidesAboutNoName(t *testing.T) {
+func TestNameRejectionByShardIsRetried(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		times := 0
 		c.set(func() {

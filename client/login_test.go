@@ -21,7 +21,7 @@ import (
 )
 
 // The error and the log name each router with its own cause.
-func TestConnectSaysWhereItTried(t *testing.T) {
+func TestConnectErrorListsEachRouter(t *testing.T) {
 	for name, test := range map[string]struct {
 		routers string
 		limit   time.Duration
@@ -93,7 +93,7 @@ func TestConnectNamesTheRouterThatRefused(t *testing.T) {
 }
 
 // A used code would make every later login fail.
-func TestADeviceCodeIsShownOnce(t *testing.T) {
+func TestDeviceCodeIsSentOnlyOnce(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	var codes []string

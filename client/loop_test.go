@@ -19,7 +19,7 @@ func served(rooms int) *Session {
 }
 
 // A room stays dirty for as long as it is waiting for something.
-func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
+func TestLoopVisitsOnlyDirtyRoomsBetweenFullScans(t *testing.T) {
 	s, now := served(1000), time.Now()
 	waits := &room{session: s, name: "waits", locating: locating{retryAt: now.Add(time.Hour)}}
 	s.rooms["waits"] = waits
@@ -54,7 +54,7 @@ func TestTheLoopLooksAtRoomsThatWaitForSomething(t *testing.T) {
 }
 
 // This measures the loop's work after each event.
-func BenchmarkEventBesideSilentRooms(b *testing.B) {
+func BenchmarkLoopStepWithIdleRooms(b *testing.B) {
 	for _, rooms := range []int{1, 4000} {
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
 			s := served(rooms)

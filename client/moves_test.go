@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestRoomMovesUnderAConversation(t *testing.T) {
+func TestMessagesSurviveRoomMove(t *testing.T) {
 	for name, move := range map[string]func(c *fakeCluster){
 		"told":          func(c *fakeCluster) { c.move("go", "s2", true) },
 		"by a redirect": func(c *fakeCluster) { c.move("go", "s2", false) },
@@ -40,7 +40,7 @@ func TestRoomMovesUnderAConversation(t *testing.T) {
 }
 
 // Two shards redirect to each other. The client asks a router again, with increasing delays.
-func TestRedirectsInACircleEndAtTheRouter(t *testing.T) {
+func TestRedirectLoopFallsBackToRouter(t *testing.T) {
 	c := newCluster("s1", "s2")
 	t.Cleanup(c.close)
 	s := login(t, "ada", c.router.addr())
@@ -71,7 +71,7 @@ func TestRedirectsInACircleEndAtTheRouter(t *testing.T) {
 }
 
 // A redirect is stale if its epoch is older than one that an owner has reported.
-func TestOlderWordIsNotFollowed(t *testing.T) {
+func TestStaleRedirectIsIgnored(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.move("go", "s2", true)
 		acknowledged(t, s, 1, post(t, s, 1)) // at s2, whose epoch is 2
@@ -125,7 +125,7 @@ func toAndFro(t *testing.T, limit time.Duration, change func(t *testing.T, c *fa
 
 // A router announces that a shard has failed and allows a few milliseconds of jitter. The client must not wait for
 // its next tick instead.
-func TestDeathIsFollowedAtOnce(t *testing.T) {
+func TestFailoverIsFollowedImmediately(t *testing.T) {
 	toAndFro(t, 4*time.Millisecond, func(_ *testing.T, c *fakeCluster, _ *client.Session, _, to string) time.Time {
 		c.move("go", to, false)
 		start := time.Now()
@@ -135,7 +135,7 @@ func TestDeathIsFollowedAtOnce(t *testing.T) {
 }
 
 // The client connects to the new shard when the move is announced, so the move itself takes no time.
-func TestMoveIsFollowedAtOnce(t *testing.T) {
+func TestAnnouncedMoveIsFollowedImmediately(t *testing.T) {
 	toAndFro(t, 0, func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time {
 		c.shards[from].tell(comms.RoomMoving{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr()})
 		for next[client.RoomLink](t, s).State != client.LinkMoving {
@@ -147,7 +147,7 @@ func TestMoveIsFollowedAtOnce(t *testing.T) {
 }
 
 // The client is at its room limit on the new shard. It retries, because it may leave another room, but infrequently.
-func TestRoomMovesToWhereThereAreTooMany(t *testing.T) {
+func TestMoveToShardAtRoomLimitRetriesSlowly(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		refused := 0
 		c.set(func() {

@@ -26,7 +26,7 @@ func roomWith(posted []Pending) (records []comms.Record) {
 	return records
 }
 
-func TestALongMessageIsReadAsItWasPosted(t *testing.T) {
+func TestMultipartMessageRoundTrip(t *testing.T) {
 	for name, p := range map[string]Pending{
 		"short":               {ID: "x", Content: "hello"},
 		"long":                {ID: "x", Content: log},
@@ -58,7 +58,7 @@ func TestALongMessageIsReadAsItWasPosted(t *testing.T) {
 }
 
 // The result does not depend on the page size.
-func TestAPartLeadsToTheOthers(t *testing.T) {
+func TestPartsOfFindsAllParts(t *testing.T) {
 	posted, err := Pending{ID: "x", Content: log}.Parts()
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestAPartLeadsToTheOthers(t *testing.T) {
 }
 
 // Each change is stored as a separate record.
-func TestRewritingTakesFewChanges(t *testing.T) {
+func TestMultipartEditUsesFewestChanges(t *testing.T) {
 	posted, err := Pending{ID: "x", Content: log}.Parts()
 	if err != nil {
 		t.Fatal(err)

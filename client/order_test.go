@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestWhatOthersSaidMeanwhileArrivesOnce(t *testing.T) {
+func TestMessagesMissedDuringMoveArriveOnce(t *testing.T) {
 	c, s := connected(t, "s1", "s2")
 	acknowledged(t, s, 1, post(t, s, 1))
 	c.mu.Lock()
@@ -31,7 +31,7 @@ func TestWhatOthersSaidMeanwhileArrivesOnce(t *testing.T) {
 	acknowledged(t, s, 11, post(t, s, 1))
 }
 
-func TestHoleIsFilled(t *testing.T) {
+func TestGapIsFilled(t *testing.T) {
 	c, s := connected(t, "s1")
 	acknowledged(t, s, 1, post(t, s, 1))
 	c.mu.Lock()
@@ -49,7 +49,7 @@ func TestHoleIsFilled(t *testing.T) {
 }
 
 // Later messages do not overtake one that the shard rejected temporarily.
-func TestRefusedMessageComesAgainFirst(t *testing.T) {
+func TestRetriedMessageKeepsItsOrder(t *testing.T) {
 	c, s := connected(t, "s1")
 	refusals := 0
 	c.mu.Lock()
@@ -82,7 +82,7 @@ func TestRefusedMessageComesAgainFirst(t *testing.T) {
 	}
 }
 
-func TestFinalRefusalFailsOneMessage(t *testing.T) {
+func TestPermanentRejectionFailsOnlyOneMessage(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.mu.Lock()
 	c.refuse = func(_ string, command comms.Command) comms.Event {
@@ -125,7 +125,7 @@ func nextOf(t *testing.T, s *client.Session) client.Event {
 	}
 }
 
-func TestUnreadEventsStopTheNetwork(t *testing.T) {
+func TestUnreadEventsApplyBackpressure(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		const all = 20_000
 		done := make(chan struct{})

@@ -9,7 +9,7 @@ import (
 )
 
 // The router's "no shard" error is more informative than the broken connection that was reported first.
-func TestWhyNobodyServesIsToldWhenItIsKnown(t *testing.T) {
+func TestRoomLinkReportsOutageCauseOnce(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		for next[client.RoomLink](t, s).State != client.LinkUp {
 		}

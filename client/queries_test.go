@@ -10,7 +10,7 @@ import (
 )
 
 // Older versions reject the command without repeating its room and tag.
-func TestAShardThatCannotSearchIsNamed(t *testing.T) {
+func TestSearchOnOldShardExplainsError(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
 		c.refuse = func(server string, command comms.Command) comms.Event {
@@ -31,7 +31,7 @@ func TestAShardThatCannotSearchIsNamed(t *testing.T) {
 }
 
 // The calls must not wait forever.
-func TestAShardWithoutFactsRefusesThem(t *testing.T) {
+func TestFactCallsFailOnOldShard(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
 		c.refuse = func(server string, command comms.Command) comms.Event {
@@ -51,7 +51,7 @@ func TestAShardWithoutFactsRefusesThem(t *testing.T) {
 	}
 }
 
-func TestASearchGoesOnWhereTheRoomIs(t *testing.T) {
+func TestSearchFollowsRedirectAndRetries(t *testing.T) {
 	c, s := connected(t, "s1", "s2")
 	busy := 2
 	c.set(func() {

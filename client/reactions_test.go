@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestAReactionIsSentAsOneEmoji(t *testing.T) {
+func TestReactionIsSentAsOneEmoji(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		sent := make(chan comms.SetFact, 9)
 		c.set(func() {

@@ -8,7 +8,7 @@ import (
 )
 
 // Otherwise each message would cost one command per reader. The program still receives the event.
-func TestWhoIsAloneTellsNoShardWhatWasRead(t *testing.T) {
+func TestOnlyClientDoesNotSendReadMarks(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
 			c.refuse = func(_ string, command comms.Command) comms.Event {

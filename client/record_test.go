@@ -9,7 +9,7 @@ import (
 )
 
 // A program may select the kind with either Kind or Topic.
-func TestEachKindHasItsCommand(t *testing.T) {
+func TestPostRecordSendsCommandForKind(t *testing.T) {
 	for name, test := range map[string]struct {
 		post client.Pending
 		want comms.Command

@@ -13,7 +13,7 @@ import (
 )
 
 // If sent, these requests would get no response, or would close the connection and interrupt every room on it.
-func TestWhatNoServerTakesIsRefusedAtOnce(t *testing.T) {
+func TestInvalidRequestsAreRejectedLocally(t *testing.T) {
 	c, s := connected(t, "s1")
 	long := strings.Repeat("x", comms.MaxCommandFrame)
 	post := func(_ string, err error) error { return err }
@@ -76,7 +76,7 @@ func TestWhatNoServerTakesIsRefusedAtOnce(t *testing.T) {
 }
 
 // One acknowledgement would settle only one of the two messages.
-func TestRepostOfWhatIsUnderWay(t *testing.T) {
+func TestRepostOfPendingIDIsRejected(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() { c.silent = "s1" })
 	if err := s.Repost("go", "x", "old.1", 0); err != nil {
@@ -92,7 +92,7 @@ func TestRepostOfWhatIsUnderWay(t *testing.T) {
 }
 
 // Otherwise the client would join a second time, which the shard treats as a connection that is out of sync.
-func TestRefusalOfHistoryIsNoneOfTheJoin(t *testing.T) {
+func TestHistoryRejectionDoesNotFailPendingJoin(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
 			c.refuse = func(_ string, command comms.Command) comms.Event {
@@ -129,7 +129,7 @@ func TestRefusalOfHistoryIsNoneOfTheJoin(t *testing.T) {
 }
 
 // A shard responds in order, so the first rejection belongs to the join even though a Create is pending.
-func TestRefusalOfAJoinIsNoneOfALaterQuestion(t *testing.T) {
+func TestJoinRejectionDoesNotFailLaterCreate(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
 			c.refuse = func(_ string, command comms.Command) comms.Event {

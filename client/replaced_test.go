@@ -11,7 +11,7 @@ import (
 
 // A delayed join has removed this connection from one room, so the shard rejects the messages in flight. The client
 // keeps the connection, which other rooms use.
-func TestReplacedWithWordsUnderWay(t *testing.T) {
+func TestReplacedWithMessagesInFlightKeepsConnection(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if err := s.Join(t.Context(), "tea", nil); err != nil {
 			t.Fatal(err)
@@ -50,7 +50,7 @@ func TestReplacedWithWordsUnderWay(t *testing.T) {
 // An abandoned join has succeeded, so the client leaves the room. Before the shard reads the leave, a delayed join on
 // an earlier connection removes this one from the room. That error is not the response to the leave: a join sent now
 // would be rejected.
-func TestReplacedWhileAJoinIsUndone(t *testing.T) {
+func TestReplacedErrorIsNotTakenForLeaveResponse(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		joins, leaves := make(chan struct{}, 100), make(chan struct{}, 100)
 		c.set(func() {

@@ -17,7 +17,7 @@ import (
 
 // The router accepts the connection, as the kernel does for a stopped process, or accepts the hello, and then never
 // responds.
-func TestRouterThatStandsStillIsLeft(t *testing.T) {
+func TestHungRouterIsSkipped(t *testing.T) {
 	for name, greeting := range map[string][]comms.Event{
 		"before it said anything": nil,
 		"after the welcome":       {comms.Welcome{Version: comms.Version, Name: "still", User: "ada", Ticket: "x"}},
@@ -64,7 +64,7 @@ func TestRouterThatStandsStillIsLeft(t *testing.T) {
 
 // A powered-off host does not answer the dial, and a stopped process does not answer the hello. The client does not
 // wait long for either.
-func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
+func TestUnresponsiveRoutersAreSkippedQuickly(t *testing.T) {
 	for name, c := range map[string]struct {
 		live  time.Duration // dial latency of the working router
 		tries time.Duration // maximum time to log in
@@ -129,7 +129,7 @@ func TestSilentRoutersAreSoonPassedBy(t *testing.T) {
 }
 
 // Connect may retry for an hour, during which the program cannot read events.
-func TestConnectTriesForLong(t *testing.T) {
+func TestConnectRetriesWithoutFillingEventQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var server sync.WaitGroup
 		defer server.Wait()
@@ -152,7 +152,7 @@ func TestConnectTriesForLong(t *testing.T) {
 	})
 }
 
-func TestNextRouterIsTaken(t *testing.T) {
+func TestFailoverToNextRouter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first, dialFirst := piped("s1")
 		defer first.wg.Wait()
@@ -223,7 +223,7 @@ func TestConnectFailsClearly(t *testing.T) {
 }
 
 // The shard that served the room cannot locate it, and no router is reachable.
-func TestShardsAreAskedWhenNoRouterIsThere(t *testing.T) {
+func TestShardsLocateRoomWhenRoutersAreDown(t *testing.T) {
 	for name, elsewhere := range map[string]bool{"the same shard answers later": false, "another one has the room": true} {
 		t.Run(name, func(t *testing.T) {
 			c, s := connected(t, "s1", "s2")

@@ -12,7 +12,7 @@ import (
 
 // The network drops the connection to the room's shard without notifying either end. The shard is healthy, so no
 // router names another.
-func TestSwallowedConnection(t *testing.T) {
+func TestSilentlyDroppedConnectionIsReplaced(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() { c.silent = "s1" })
 		go func() {
@@ -28,7 +28,7 @@ func TestSwallowedConnection(t *testing.T) {
 }
 
 // A shard rejects messages while its disk is full. It keeps responding, so the client keeps the connection.
-func TestRefusingShardIsNotLeft(t *testing.T) {
+func TestConnectionIsKeptWhileShardRejectsMessages(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		began := time.Now()
 		full[comms.SendMessage](c, "go", func() bool { return time.Since(began) < time.Minute })

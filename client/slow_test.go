@@ -25,7 +25,7 @@ func (s slowly) Read(b []byte) (int, error) {
 }
 
 // If the client disconnected or retried during a long response, the transfer would start over.
-func TestSlowNetwork(t *testing.T) {
+func TestLargeResponsesArriveOverSlowNetwork(t *testing.T) {
 	page := func(records int) func(comms.Command) comms.Event {
 		return func(command comms.Command) comms.Event {
 			q, ok := command.(comms.History)
@@ -108,7 +108,7 @@ func TestSlowNetwork(t *testing.T) {
 
 // While the program reads no events, the client does not read from its servers. It must not treat them as
 // unresponsive.
-func TestReaderThatIsSlow(t *testing.T) {
+func TestSlowEventReaderDoesNotCauseReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dial := piped("s1")
 		defer c.wg.Wait()

@@ -41,7 +41,7 @@ func storedAfterPush(t *testing.T, c *fakeCluster, s *client.Session, to string)
 
 // The room's shard stops responding to clients. The next shard cannot know that and redirects the client back. The
 // client already suspects the first shard, so it uses a short timeout.
-func TestSentBackIntoABlackHole(t *testing.T) {
+func TestRedirectToUnresponsiveShardTimesOutQuickly(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
 			t.Fatal(err)
@@ -78,7 +78,7 @@ func TestSentBackIntoABlackHole(t *testing.T) {
 
 // The room's shard has lost its storage: it accepts a hello but responds to nothing that needs storage. The client
 // must not treat the welcome as a sign of recovery.
-func TestSentBackToWhoOnlyGreets(t *testing.T) {
+func TestWelcomeDoesNotClearSuspectShard(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
 			t.Fatal(err)
@@ -111,7 +111,7 @@ func TestSentBackToWhoOnlyGreets(t *testing.T) {
 
 // A router announces that the room's shard has failed. The next shard does not know yet and redirects the client
 // back.
-func TestSentBackToTheDead(t *testing.T) {
+func TestRedirectToFailedShardDoesNotStall(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
 			t.Fatal(err)
@@ -134,7 +134,7 @@ func TestSentBackToTheDead(t *testing.T) {
 
 // The room's shard is killed, and the second shard hangs during the failover. The third redirects the client to the
 // second.
-func TestSentBackToTheSecondDead(t *testing.T) {
+func TestRedirectToSecondFailedShardDoesNotStall(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
 			t.Fatal(err)
@@ -167,7 +167,7 @@ func TestSentBackToTheSecondDead(t *testing.T) {
 
 // The room's shard has lost its storage. It rejects a message after a delay and does not respond to the retry. The
 // client locates the room as early as it would without the rejection.
-func TestRefusedAndThenUnheard(t *testing.T) {
+func TestRejectionDoesNotDelayFailover(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
 			t.Fatal(err)
@@ -199,7 +199,7 @@ func TestRefusedAndThenUnheard(t *testing.T) {
 
 // The client has abandoned an unresponsive shard. The shard recovers and keeps the room but is slow, so each retry
 // allows it more time.
-func TestSlowShardIsJoinedAfterAFlight(t *testing.T) {
+func TestSlowSuspectShardIsEventuallyJoined(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		if _, err := s.Send(t.Context(), "go", "before"); err != nil {
 			t.Fatal(err)

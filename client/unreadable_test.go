@@ -10,10 +10,10 @@ import (
 
 // The shard cannot read the room's next records. The client reports the cause and rejoins after a delay, without
 // disturbing the connection or its other rooms.
-func TestRoomThatCannotBeCaughtUp(t *testing.T) { putOut(t, comms.CodeUnreadable) }
+func TestRejoinAfterUnreadableRecords(t *testing.T) { putOut(t, comms.CodeUnreadable) }
 
 // A delayed join on an earlier connection has removed this connection from the room.
-func TestRoomJoinedByALateJoin(t *testing.T) { putOut(t, comms.CodeReplaced) }
+func TestRejoinAfterBeingReplaced(t *testing.T) { putOut(t, comms.CodeReplaced) }
 
 // checkRejoinAfterError makes a shard remove the client from a room with the given error code, and checks that the
 // client rejoins on the same connection.

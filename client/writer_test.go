@@ -46,7 +46,7 @@ func (r *reluctant) serve(conn *comms.Conn) {
 }
 
 // When the shard resumes reading, the messages arrive in order.
-func TestShardThatReadsNothing(t *testing.T) {
+func TestStalledShardBlocksOnlyItsOwnRooms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rooms, each = 10, 32
 		c, dial := piped("s1")
@@ -120,7 +120,7 @@ func TestShardThatReadsNothing(t *testing.T) {
 }
 
 // Otherwise the queued commands would exhaust memory.
-func TestConnectionThatTakesNothingIsGivenUp(t *testing.T) {
+func TestStalledConnectionIsClosedWhenQueueFills(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		next[client.RoomLink](t, s)
 		c.set(func() { c.lag = time.Hour }) // the shard stops reading while it delays its next response
