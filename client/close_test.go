@@ -14,12 +14,12 @@ import (
 )
 
 // closeOrderConn records which end closed the connection first.
-type watched struct {
+type closeOrderConn struct {
 	net.Conn
 	theirs, ours atomic.Bool
 }
 
-func (w *watched) Read(b []byte) (int, error) {
+func (w *closeOrderConn) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
 	if err != nil && !w.ours.Load() {
 		w.theirs.Store(true)
@@ -27,7 +27,7 @@ func (w *watched) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (w *watched) Close() error {
+func (w *closeOrderConn) Close() error {
 	w.ours.Store(true)
 	return w.Conn.Close()
 }
@@ -36,9 +36,9 @@ func (w *watched) Close() error {
 // read yet. The shard's disconnect must not trigger a reconnect.
 func TestCloseReadsUntilShardDisconnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, dial := piped("s1")
+		c, dial := newPipeCluster("s1")
 		defer c.wg.Wait()
-		shard := &watched{}
+		shard := &closeOrderConn{}
 		s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", EventBuffer: 1, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			nc, err := dial(ctx, addr)
 			if addr == "s1" {
@@ -87,9 +87,9 @@ func TestCloseAccountsForEveryMessage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, dial := piped("s1")
+				c, dial := newPipeCluster("s1")
 				defer c.wg.Wait()
-				c.set(func() { c.refuse = func(_ string, command comms.Command) comms.Event { return answer(command) } })
+				c.set(func() { c.intercept = func(_ string, command comms.Command) comms.Event { return answer(command) } })
 				s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", EventBuffer: 4, Dial: dial})
 				if err != nil {
 					t.Fatal(err)
@@ -201,7 +201,7 @@ func TestCloseSendsQuit(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		c.heardAll()
+		c.waitForDisconnects()
 		if n := len(commands[comms.Quit](c)); n != 1 {
 			t.Errorf("quit was said %d times", n)
 		}

@@ -14,9 +14,9 @@ import (
 )
 
 // setClusterID makes the router report name as its cluster.
-func (c *fakeCluster) named(name string) {
+func (c *fakeCluster) setClusterID(name string) {
 	c.set(func() {
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			if hello, ok := command.(comms.Hello); ok && server == "router" {
 				return comms.Welcome{Version: comms.Version, Session: "s", User: hello.User, Role: "router", Name: "router", Boot: "b", Ticket: "ticket", Cluster: name}
 			}
@@ -27,9 +27,9 @@ func (c *fakeCluster) named(name string) {
 
 // twoClusters holds two clusters that take turns at one router address.
 type twoClusters struct {
-	first, then *fakeCluster
-	session     *client.Session // joined to #go in the first cluster
-	isReplaced  atomic.Bool     // the router address leads to the second cluster
+	first, second *fakeCluster
+	session       *client.Session // joined to #go in the first cluster
+	isReplaced    atomic.Bool     // the router address leads to the second cluster
 }
 
 // replace kills the first cluster and gives its address to the second.
@@ -40,25 +40,25 @@ func (c *twoClusters) replace() {
 }
 
 // restore undoes replace.
-func (c *twoClusters) bringBack() {
-	c.then.router.kill()
+func (c *twoClusters) restore() {
+	c.second.router.kill()
 	c.isReplaced.Store(false)
 	c.first.router.revive()
 	c.first.shards["s1"].revive()
 }
 
 // withTwoClusters runs f in a synctest bubble with two clusters of the given names and a session in the first.
-func inTheFirst(t *testing.T, first, then string, opts client.Options, f func(t *testing.T, c *twoClusters)) {
+func withTwoClusters(t *testing.T, first, then string, opts client.Options, f func(t *testing.T, c *twoClusters)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &twoClusters{}
 		var dialFirst, dialThen func(context.Context, string) (net.Conn, error)
-		c.first, dialFirst = piped("s1")
+		c.first, dialFirst = newPipeCluster("s1")
 		defer c.first.wg.Wait()
-		c.then, dialThen = piped("s1")
-		defer c.then.wg.Wait()
-		c.first.named(first)
-		c.then.named(then)
+		c.second, dialThen = newPipeCluster("s1")
+		defer c.second.wg.Wait()
+		c.first.setClusterID(first)
+		c.second.setClusterID(then)
 		opts.Routers, opts.User = []string{"router"}, "ada"
 		opts.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			if addr == "router" && c.isReplaced.Load() {
@@ -87,7 +87,7 @@ func TestSessionStaysWithItsCluster(t *testing.T) {
 		"one that has, where the first had no": {"", "B"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inTheFirst(t, names.first, names.then, client.Options{}, func(t *testing.T, c *twoClusters) {
+			withTwoClusters(t, names.first, names.then, client.Options{}, func(t *testing.T, c *twoClusters) {
 				s := c.session
 				next[client.Joined](t, s)
 				c.replace()
@@ -103,10 +103,10 @@ func TestSessionStaysWithItsCluster(t *testing.T) {
 						t.Fatalf("got %+v", link)
 					}
 				}
-				if heard := len(commands[comms.JoinRoom](c.then)) + len(commands[comms.Locate](c.then)) + len(commands[comms.SendMessage](c.then)); heard > 0 {
-					t.Errorf("the other one heard of it: %+v", commands[comms.Command](c.then))
+				if heard := len(commands[comms.JoinRoom](c.second)) + len(commands[comms.Locate](c.second)) + len(commands[comms.SendMessage](c.second)); heard > 0 {
+					t.Errorf("the other one heard of it: %+v", commands[comms.Command](c.second))
 				}
-				c.bringBack()
+				c.restore()
 				if m := next[client.Message](t, s); m.Content != "meant for the first" || !m.Mine {
 					t.Errorf("got %+v", m)
 				}
@@ -119,7 +119,7 @@ func TestSessionStaysWithItsCluster(t *testing.T) {
 }
 
 func TestCallsReportAnotherClusterWhenEventsAreDisabled(t *testing.T) {
-	inTheFirst(t, "A", "B", client.Options{EventBuffer: -1}, func(t *testing.T, c *twoClusters) {
+	withTwoClusters(t, "A", "B", client.Options{EventBuffer: -1}, func(t *testing.T, c *twoClusters) {
 		c.replace()
 		var err error
 		for tries := 0; !errors.Is(err, client.ErrAnotherCluster); tries++ {

@@ -22,21 +22,21 @@ func TestCreateSurvivesLostResponse(t *testing.T) {
 	}{
 		"the log is slow": {nil, func(c *fakeCluster) comms.Event { c.lag = 5 * time.Second; return nil }, 1, ""},
 		"the answer goes astray": {nil, func(c *fakeCluster) comms.Event {
-			c.made = append(c.made, "new")
+			c.created = append(c.created, "new")
 			return comms.PingEvent{}
 		}, 2, ""},
 		"the connection breaks": {nil, func(c *fakeCluster) comms.Event {
-			c.made = append(c.made, "new")
+			c.created = append(c.created, "new")
 			c.shards["s1"].reset()
 			return comms.PingEvent{}
 		}, 2, ""},
 		"the log does not answer": {nil, func(c *fakeCluster) comms.Event {
-			c.made = append(c.made, "new")
+			c.created = append(c.created, "new")
 			return comms.Error{Code: comms.CodeUnknownFate, Room: "new", Retry: 200}
 		}, 2, ""},
-		"somebody is faster": {func(c *fakeCluster) { c.made = append(c.made, "new") }, nil, 1, comms.CodeRoomExists},
+		"somebody is faster": {func(c *fakeCluster) { c.created = append(c.created, "new") }, nil, 1, comms.CodeRoomExists},
 		"somebody is faster while the log is full": {nil, func(c *fakeCluster) comms.Event {
-			c.made = append(c.made, "new")
+			c.created = append(c.created, "new")
 			return comms.Error{Code: comms.CodeStorage, Room: "new", Retry: 200}
 		}, 2, comms.CodeRoomExists},
 	} {
@@ -46,7 +46,7 @@ func TestCreateSurvivesLostResponse(t *testing.T) {
 					if test.prepare != nil {
 						test.prepare(c)
 					}
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						if _, ok := command.(comms.CreateRoom); ok && test.first != nil {
 							first := test.first
 							test.first = nil
@@ -87,7 +87,7 @@ func TestConcurrentCreateAndLeaveGetOwnResponses(t *testing.T) {
 				said := map[string]comms.Event{"create_room": answers.create, "leave_room": answers.leave}
 				c.set(func() {
 					c.lag = time.Second
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						e := said[command.CommandType()]
 						delete(said, command.CommandType())
 						if _, ok := command.(comms.CreateRoom); ok && e != nil {

@@ -30,7 +30,7 @@ func TestEchoExampleRepliesExactlyOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, dial := piped("s1")
+				c, dial := newPipeCluster("s1")
 				defer c.wg.Wait()
 				for i, text := range test.said {
 					r := comms.Record{Kind: comms.KindMessage, Seq: uint64(i + 1), Epoch: 1, User: "ada", ID: fmt.Sprint(i), Content: text}
@@ -39,7 +39,7 @@ func TestEchoExampleRepliesExactlyOnce(t *testing.T) {
 					}
 					c.records["go"] = append(c.records["go"], r)
 				}
-				c.refuse = func(_ string, command comms.Command) comms.Event {
+				c.intercept = func(_ string, command comms.Command) comms.Event {
 					if m, ok := command.(comms.SendMessage); ok && m.ID == test.refuse {
 						return comms.Error{Code: comms.CodeConflict, Room: m.Room, ID: m.ID}
 					}

@@ -51,7 +51,7 @@ func TestConnectToNonRouterExplainsError(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	c.set(func() {
-		c.refuse = func(string, comms.Command) comms.Event {
+		c.intercept = func(string, comms.Command) comms.Event {
 			return comms.Error{Code: comms.CodeBadTicket, Message: "ask a router for one"}
 		}
 	})
@@ -98,8 +98,8 @@ func TestRefusedErrorMatchesSentinels(t *testing.T) {
 func TestCallsReturnSentinelErrors(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
-			c.made = []string{"go"}
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.created = []string{"go"}
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				switch command := command.(type) {
 				case comms.JoinRoom:
 					return comms.Error{Code: comms.CodeNoRoom, Message: "there is no such room", Room: command.Room}

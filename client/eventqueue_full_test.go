@@ -20,7 +20,7 @@ func TestCallsFailWithErrUnreadWhenEventQueueIsFull(t *testing.T) {
 	}{"they pile up": {0, client.ErrUnread}, "they are dropped": {-1, nil}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, dial := piped("s1")
+				c, dial := newPipeCluster("s1")
 				defer c.wg.Wait()
 				s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", EventBuffer: test.buffer, Dial: dial})
 				if err != nil {
@@ -31,7 +31,7 @@ func TestCallsFailWithErrUnreadWhenEventQueueIsFull(t *testing.T) {
 					t.Fatal(err)
 				}
 				for range 600 {
-					c.shards["s1"].tell(comms.Presence{Room: "go", Count: 1})
+					c.shards["s1"].broadcast(comms.Presence{Room: "go", Count: 1})
 				}
 				synctest.Wait()
 				for what, call := range map[string]func(context.Context) error{

@@ -59,7 +59,7 @@ func TestCallInsideEventLoopDoesNotDeadlock(t *testing.T) {
 						continue
 					}
 					for range 900 { // more than the queue holds, but within the pipe's buffer
-						c.shards["s1"].tell(comms.Presence{Room: "go", Count: 1})
+						c.shards["s1"].broadcast(comms.Presence{Room: "go", Count: 1})
 					}
 					if err := serverCalls(s)[name](ctx); err != nil {
 						t.Fatal(err)

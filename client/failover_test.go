@@ -18,7 +18,7 @@ func TestUnresponsiveShardIsReportedToRouter(t *testing.T) {
 		tell := sync.OnceFunc(func() { close(told) }) // the client may ask more than once
 		c.set(func() {
 			c.owner["go"] = "s2" // the router's guess is s1
-			c.refuse = func(shard string, command comms.Command) comms.Event {
+			c.intercept = func(shard string, command comms.Command) comms.Event {
 				switch command := command.(type) {
 				case comms.JoinRoom:
 					if shard == "s2" {
@@ -43,9 +43,9 @@ func TestUnresponsiveShardIsReportedToRouter(t *testing.T) {
 		case err := <-joined:
 			t.Fatalf("it was joined, and the router was not told: %v", err)
 		}
-		c.set(func() { c.owner["go"], c.guess, c.refuse = "s1", "s1", nil })
+		c.set(func() { c.owner["go"], c.guess, c.intercept = "s1", "s1", nil })
 		start := time.Now()
-		c.router.tell(comms.RoomMoved{Rooms: []string{"go"}, Shard: "s1", Addr: c.shards["s1"].addr()})
+		c.router.broadcast(comms.RoomMoved{Rooms: []string{"go"}, Shard: "s1", Addr: c.shards["s1"].addr()})
 		if err := <-joined; err != nil {
 			t.Fatal(err)
 		}
@@ -61,10 +61,10 @@ func TestRejectedReportDoesNotConsumeNextResponse(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		refused := make(chan struct{})
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				if locate, ok := command.(comms.Locate); ok && locate.At != "" {
 					close(refused)
-					c.refuse = nil
+					c.intercept = nil
 					return comms.Error{Code: comms.CodeNoShard, Message: "no shard serves just now", Room: locate.Room}
 				}
 				return nil

@@ -23,21 +23,21 @@ type fakeCluster struct {
 	shards map[string]*fakeServer
 	wg     sync.WaitGroup
 
-	mu      sync.Mutex
-	owner   map[string]string // room -> shard; an unlisted room goes to the first shard that is asked
-	guess   string            // shard the router names, right or wrong
-	epoch   uint64
-	records map[string][]comms.Record
-	rooms   []comms.Room                                    // in the router's greeting
-	made    []string                                        // rooms created by create_room
-	refuse  func(shard string, c comms.Command) comms.Event // a non-nil result replaces the normal response
-	silent  string                                          // server that reads but never responds; affected connections stay silent
-	lag     time.Duration                                   // delay before each shard response
-	heard   []heard
+	mu        sync.Mutex
+	owner     map[string]string // room -> shard; an unlisted room goes to the first shard that is asked
+	guess     string            // shard the router names, right or wrong
+	epoch     uint64
+	records   map[string][]comms.Record
+	rooms     []comms.Room                                    // in the router's greeting
+	created   []string                                        // rooms created by create_room
+	intercept func(shard string, c comms.Command) comms.Event // a non-nil result replaces the normal response
+	silent    string                                          // server that reads but never responds; affected connections stay silent
+	lag       time.Duration                                   // delay before each shard response
+	received  []receivedCommand
 }
 
 // receivedCommand is a command and the server that received it.
-type heard struct {
+type receivedCommand struct {
 	server  string
 	command comms.Command
 }
@@ -114,7 +114,7 @@ func (c *fakeCluster) close() {
 }
 
 // waitForDisconnects waits until all clients have disconnected and all their commands have been read.
-func (c *fakeCluster) heardAll() {
+func (c *fakeCluster) waitForDisconnects() {
 	c.router.ln.Close()
 	for _, s := range c.shards {
 		s.ln.Close()
@@ -144,7 +144,7 @@ func (c *fakeCluster) move(room, to string, tell bool) {
 }
 
 // broadcast sends events to all of the server's connections in one write, so that no response comes between them.
-func (s *fakeServer) tell(events ...comms.Event) {
+func (s *fakeServer) broadcast(events ...comms.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for conn := range s.conns {
@@ -157,7 +157,7 @@ func commands[C comms.Command](c *fakeCluster) []C {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var list []C
-	for _, h := range c.heard {
+	for _, h := range c.received {
 		if command, ok := h.command.(C); ok {
 			list = append(list, command)
 		}
@@ -191,14 +191,14 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 		}
 		c := s.cluster
 		c.mu.Lock()
-		c.heard = append(c.heard, heard{s.name, command})
+		c.received = append(c.received, receivedCommand{s.name, command})
 		if deaf = deaf || c.silent == s.name; deaf {
 			c.mu.Unlock()
 			continue
 		}
 		var answers []comms.Event
-		if c.refuse != nil {
-			if e := c.refuse(s.name, command); e != nil {
+		if c.intercept != nil {
+			if e := c.intercept(s.name, command); e != nil {
 				c.mu.Unlock()
 				conn.WriteEvent(e)
 				continue
@@ -215,7 +215,7 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 				answers = append(answers, comms.Located{Room: locate.Room, Shard: c.guess, Addr: c.shards[c.guess].addr()})
 			}
 		} else {
-			answers = s.answer(conn, user, command)
+			answers = s.respond(conn, user, command)
 		}
 		lag := c.lag
 		c.mu.Unlock()
@@ -231,7 +231,7 @@ func (s *fakeServer) serve(conn *comms.Conn) {
 }
 
 // respond returns a shard's response to command. The caller holds the cluster's lock.
-func (s *fakeServer) answer(conn *comms.Conn, user string, command comms.Command) []comms.Event {
+func (s *fakeServer) respond(conn *comms.Conn, user string, command comms.Command) []comms.Event {
 	c := s.cluster
 	elsewhere := func(room, id string) []comms.Event {
 		if c.owner[room] == "" {
@@ -292,10 +292,10 @@ func (s *fakeServer) answer(conn *comms.Conn, user string, command comms.Command
 		}
 		return []comms.Event{page}
 	case comms.CreateRoom:
-		if slices.Contains(c.made, command.Room) {
+		if slices.Contains(c.created, command.Room) {
 			return []comms.Event{comms.Error{Code: comms.CodeRoomExists, Message: "it exists", Room: command.Room}}
 		}
-		c.made = append(c.made, command.Room)
+		c.created = append(c.created, command.Room)
 		return []comms.Event{comms.RoomCreated{Room: command.Room, Epoch: c.epoch}}
 	case comms.LeaveRoom:
 		s.mu.Lock()

@@ -38,7 +38,7 @@ func TestPermanentGapIsRetriedWithBackoff(t *testing.T) {
 					}
 					return n
 				}
-				c.shards["s1"].tell(message("go", late))
+				c.shards["s1"].broadcast(message("go", late))
 				<-time.After(10 * time.Second)
 				if n := joins(); n < 2 || n > 5 {
 					t.Errorf("joined %d times in 10 s, want 2 to 5", n)
@@ -60,7 +60,7 @@ func TestPermanentGapIsRetriedWithBackoff(t *testing.T) {
 				}
 				c.set(func() {
 					hellos := 0
-					for _, h := range c.heard {
+					for _, h := range c.received {
 						if _, ok := h.command.(comms.Hello); ok && h.server == "s1" {
 							hellos++
 						}
@@ -101,7 +101,7 @@ func TestFilledGapResetsBackoff(t *testing.T) {
 			return comms.Record{Kind: comms.KindMessage, Seq: seq, Epoch: 1, User: "bob", ID: "x", Content: "x"}
 		}
 		c.set(func() { c.records["go"] = []comms.Record{record(2)} })
-		c.shards["s1"].tell(message("go", record(2)))
+		c.shards["s1"].broadcast(message("go", record(2)))
 		<-time.After(10 * time.Second)
 		c.set(func() { c.records["go"] = []comms.Record{record(1), record(2)} })
 		for want := uint64(1); want <= 2; want++ {
@@ -112,7 +112,7 @@ func TestFilledGapResetsBackoff(t *testing.T) {
 		synctest.Wait()
 		start := time.Now()
 		c.set(func() { c.records["go"] = append(c.records["go"], record(3), record(4)) })
-		c.shards["s1"].tell(message("go", record(4)))
+		c.shards["s1"].broadcast(message("go", record(4)))
 		for next[client.Message](t, s).Seq != 4 {
 		}
 		if took := time.Since(start); took > 100*time.Millisecond {

@@ -12,9 +12,9 @@ import (
 
 // simulateFullDisk makes the servers reject commands of type C with a retryable storage error as long as while
 // returns true.
-func full[C comms.Command](c *fakeCluster, room string, while func() bool) {
+func simulateFullDisk[C comms.Command](c *fakeCluster, room string, while func() bool) {
 	c.set(func() {
-		c.refuse = func(_ string, command comms.Command) comms.Event {
+		c.intercept = func(_ string, command comms.Command) comms.Event {
 			if _, ok := command.(C); !ok || !while() {
 				return nil
 			}
@@ -39,7 +39,7 @@ func TestHeldEventReportsLastingRejection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 				began := time.Now()
-				full[comms.SendMessage](c, "go", func() bool { return time.Since(began) < test.lasts })
+				simulateFullDisk[comms.SendMessage](c, "go", func() bool { return time.Since(began) < test.lasts })
 				ids := post(t, s, 40)
 				if test.told {
 					held := next[client.Held](t, s)
@@ -74,21 +74,21 @@ func TestTimeoutErrorIncludesLastRejection(t *testing.T) {
 		refuse func(*fakeCluster)
 		call   func(context.Context, *client.Session) error
 	}{
-		"send": {func(c *fakeCluster) { full[comms.SendMessage](c, "go", always) }, func(ctx context.Context, s *client.Session) error {
+		"send": {func(c *fakeCluster) { simulateFullDisk[comms.SendMessage](c, "go", always) }, func(ctx context.Context, s *client.Session) error {
 			_, err := s.Send(ctx, "go", "x")
 			return err
 		}},
-		"join": {func(c *fakeCluster) { full[comms.JoinRoom](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
+		"join": {func(c *fakeCluster) { simulateFullDisk[comms.JoinRoom](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
 			return s.Join(ctx, "tea", nil)
 		}},
-		"create": {func(c *fakeCluster) { full[comms.CreateRoom](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
+		"create": {func(c *fakeCluster) { simulateFullDisk[comms.CreateRoom](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
 			return s.Create(ctx, "tea", "")
 		}},
-		"history": {func(c *fakeCluster) { full[comms.History](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
+		"history": {func(c *fakeCluster) { simulateFullDisk[comms.History](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
 			_, err := s.History(ctx, comms.History{Room: "tea", Limit: 1})
 			return err
 		}},
-		"where, of the router": {func(c *fakeCluster) { full[comms.Locate](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
+		"where, of the router": {func(c *fakeCluster) { simulateFullDisk[comms.Locate](c, "tea", always) }, func(ctx context.Context, s *client.Session) error {
 			_, err := s.Where(ctx, "tea")
 			return err
 		}},
@@ -115,7 +115,7 @@ func TestCancelledSendIsDroppedOrUnacknowledged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 				c.set(func() {
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						switch command := command.(type) {
 						case comms.SendMessage:
 							return comms.PingEvent{}

@@ -10,11 +10,11 @@ import (
 func TestHistoryCutIsReported(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		acknowledged(t, s, 1, post(t, s, 3))
-		c.shards["s1"].tell(comms.HistoryCut{Room: "go", At: 1})
+		c.shards["s1"].broadcast(comms.HistoryCut{Room: "go", At: 1})
 		if cut := next[client.Cut](t, s); cut.Room != "go" || cut.At != 1 {
 			t.Errorf("got %+v", cut)
 		}
-		c.shards["s1"].tell(message("go", comms.Record{Seq: 2, Epoch: 2, User: "bob", ID: "x", Content: "x"}))
+		c.shards["s1"].broadcast(message("go", comms.Record{Seq: 2, Epoch: 2, User: "bob", ID: "x", Content: "x"}))
 		if m := next[client.Message](t, s); m.Seq != 2 || m.User != "bob" {
 			t.Errorf("after the cut came %+v", m)
 		}
@@ -38,7 +38,7 @@ func TestRejoinAfterCutIncludesEpoch(t *testing.T) {
 			return *joins[len(joins)-1].After
 		}
 		again()
-		c.shards["s1"].tell(comms.HistoryCut{Room: "go", At: 1})
+		c.shards["s1"].broadcast(comms.HistoryCut{Room: "go", At: 1})
 		next[client.Cut](t, s)
 		if got := again(); got != want {
 			t.Errorf("joined again behind %+v, want %+v", got, want)
@@ -53,7 +53,7 @@ func TestResendAfterCutLowersSeen(t *testing.T) {
 		acknowledged(t, s, 1, post(t, s, 3))
 		refused := make(chan struct{}, 100)
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				if m, ok := command.(comms.SendMessage); ok {
 					refused <- struct{}{}
 					return comms.Error{Code: comms.CodeStorage, Message: "no", Room: m.Room, ID: m.ID, Retry: 10}
@@ -63,9 +63,9 @@ func TestResendAfterCutLowersSeen(t *testing.T) {
 		})
 		ids := post(t, s, 1)
 		<-refused
-		c.shards["s1"].tell(comms.HistoryCut{Room: "go", At: 1})
+		c.shards["s1"].broadcast(comms.HistoryCut{Room: "go", At: 1})
 		next[client.Cut](t, s)
-		c.set(func() { c.refuse, c.records["go"] = nil, c.records["go"][:1] })
+		c.set(func() { c.intercept, c.records["go"] = nil, c.records["go"][:1] })
 		acknowledged(t, s, 2, ids)
 		sent := commands[comms.SendMessage](c)
 		if last := sent[len(sent)-1]; !last.Again || last.Seen != 1 {

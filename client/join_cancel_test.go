@@ -17,7 +17,7 @@ func TestCancelledJoinBehindCreateLeavesRoom(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		asked := make(chan struct{}, 100)
 		c.set(func() {
-			c.refuse = func(server string, command comms.Command) comms.Event {
+			c.intercept = func(server string, command comms.Command) comms.Event {
 				switch command := command.(type) {
 				case comms.CreateRoom:
 					asked <- struct{}{}
@@ -41,9 +41,9 @@ func TestCancelledJoinBehindCreateLeavesRoom(t *testing.T) {
 		if err := <-joined; !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
-		c.shards["s1"].tell(comms.Error{Code: comms.CodeRoomExists, Message: "it exists", Room: "tea"})
-		c.shards["s1"].tell(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
-		c.shards["s1"].tell(message("go", comms.Record{Seq: 1, Epoch: 1, User: "bob", ID: "x", Content: "x"}))
+		c.shards["s1"].broadcast(comms.Error{Code: comms.CodeRoomExists, Message: "it exists", Room: "tea"})
+		c.shards["s1"].broadcast(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
+		c.shards["s1"].broadcast(message("go", comms.Record{Seq: 1, Epoch: 1, User: "bob", ID: "x", Content: "x"}))
 		next[client.Message](t, s) // all earlier events have been processed
 		c.set(func() { c.records["go"] = []comms.Record{{Seq: 1, Epoch: 1, User: "bob", ID: "x"}} })
 		acknowledged(t, s, 2, post(t, s, 1))

@@ -21,7 +21,7 @@ func TestJoinFailsOnPermanentRejection(t *testing.T) {
 			t.Cleanup(c.close)
 			s := login(t, "ada", c.router.addr())
 			c.set(func() {
-				c.refuse = func(_ string, command comms.Command) comms.Event {
+				c.intercept = func(_ string, command comms.Command) comms.Event {
 					if join, ok := command.(comms.JoinRoom); ok && join.Room == "nowhere" {
 						return comms.Error{Code: code, Message: "no", Room: join.Room}
 					}
@@ -51,7 +51,7 @@ func TestJoinFailsWhenEveryTicketIsExpired(t *testing.T) {
 	t.Cleanup(c.close)
 	s := login(t, "ada", c.router.addr())
 	c.set(func() {
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			if _, ok := command.(comms.Hello); ok && server == "s1" {
 				return comms.Error{Code: comms.CodeExpired, Message: "set the clocks"}
 			}
@@ -79,7 +79,7 @@ func TestExpiredShardTicketIsRenewedAtRouter(t *testing.T) {
 	}
 	c.set(func() {
 		c.guess = "s2"
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			switch command := command.(type) {
 			case comms.Renew:
 				go c.shards["s2"].reset() // a shard disconnects after rejecting a hello
@@ -113,7 +113,7 @@ func TestLateTicketRejectionUsesRenewedTicket(t *testing.T) {
 	ask := sync.OnceFunc(func() { close(asked) })
 	c.set(func() {
 		c.guess = "s3"
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			switch command := command.(type) {
 			case comms.Renew:
 				go c.shards["s2"].reset() // a shard disconnects after rejecting a hello
@@ -124,7 +124,7 @@ func TestLateTicketRejectionUsesRenewedTicket(t *testing.T) {
 					return expired
 				case server == "s2":
 					go func() {
-						c.shards["s3"].tell(expired)
+						c.shards["s3"].broadcast(expired)
 						c.shards["s3"].reset()
 					}()
 				case server == "s3" && command.Ticket != "a router's":
@@ -155,7 +155,7 @@ func TestLeaveAbortsPendingJoin(t *testing.T) {
 	asked := make(chan struct{})
 	ask := sync.OnceFunc(func() { close(asked) }) // the join may be sent more than once
 	c.set(func() {
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			if _, joins := command.(comms.JoinRoom); joins {
 				ask()
 				return comms.PingEvent{}
@@ -196,9 +196,9 @@ func TestAbandonedJoinIsUndone(t *testing.T) {
 				}
 				next[client.Left](t, s)
 				cluster.mu.Lock()
-				before := len(cluster.heard)
+				before := len(cluster.received)
 				asked, there := make(chan struct{}), false
-				cluster.refuse = func(_ string, command comms.Command) comms.Event {
+				cluster.intercept = func(_ string, command comms.Command) comms.Event {
 					switch command.(type) {
 					case comms.JoinRoom:
 						select {
@@ -240,14 +240,14 @@ func TestAbandonedJoinIsUndone(t *testing.T) {
 				}
 				go func() { joined <- s.Join(t.Context(), "go", nil) }()
 				synctest.Wait() // so that the leave announces the rejoin
-				cluster.shards["s1"].tell(c.answer)
+				cluster.shards["s1"].broadcast(c.answer)
 				if err := <-joined; err != nil {
 					t.Errorf("joined again: %v", err)
 				}
 				acknowledged(t, s, 1, post(t, s, 1))
 				var got []comms.Command
 				cluster.mu.Lock()
-				for _, h := range cluster.heard[before:] {
+				for _, h := range cluster.received[before:] {
 					switch h.command.(type) {
 					case comms.Hello, comms.JoinRoom, comms.LeaveRoom:
 						got = append(got, h.command)
@@ -272,7 +272,7 @@ func TestShardTLSMismatchIsRetriedThenReported(t *testing.T) {
 	}{"for a moment": {3, ""}, "for good": {1 << 30, comms.CodeTLS}} {
 		cluster := newCluster("s1")
 		cluster.set(func() {
-			cluster.refuse = func(server string, command comms.Command) comms.Event {
+			cluster.intercept = func(server string, command comms.Command) comms.Event {
 				if _, ok := command.(comms.Hello); !ok || server == "router" || c.refusals == 0 {
 					return nil
 				}

@@ -26,7 +26,7 @@ func TestRejectedLeaveStillLeavesRoom(t *testing.T) {
 					want = 2
 				}
 				c.set(func() {
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						if _, ok := command.(comms.LeaveRoom); !ok || refusals > 0 {
 							return nil
 						}
@@ -53,7 +53,7 @@ func TestLeaveStopsSending(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		sent, full := map[string]bool{}, make(chan struct{})
 		c.set(func() {
-			c.refuse = func(shard string, command comms.Command) comms.Event {
+			c.intercept = func(shard string, command comms.Command) comms.Event {
 				if m, ok := command.(comms.SendMessage); ok {
 					if sent[m.ID] = true; len(sent) == 32 {
 						close(full)
@@ -115,7 +115,7 @@ func TestJoinWaitingForLeaveCanBeAborted(t *testing.T) {
 			inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 				leaving := make(chan struct{})
 				c.set(func() {
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						if _, ok := command.(comms.LeaveRoom); ok {
 							close(leaving)
 							return comms.PingEvent{} // no response yet
@@ -148,7 +148,7 @@ func TestJoinWaitingForLeaveCanBeAborted(t *testing.T) {
 				if failed := next[client.SendFailed](t, s); failed.Room != "go" {
 					t.Errorf("failed: %+v", failed)
 				}
-				c.shards["s1"].tell(comms.RoomLeft{Room: "go"})
+				c.shards["s1"].broadcast(comms.RoomLeft{Room: "go"})
 				next[client.Left](t, s)
 				if err := s.Leave(t.Context(), "go"); !errors.Is(err, client.ErrNotJoined) {
 					t.Errorf("left, and still there: %v", err)
@@ -180,7 +180,7 @@ func TestJoinIsNotDelayedByUnansweredLeave(t *testing.T) {
 func TestRejectedRejoinIsReportedInLeftEvent(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
-		c.refuse = func(_ string, command comms.Command) comms.Event {
+		c.intercept = func(_ string, command comms.Command) comms.Event {
 			if join, ok := command.(comms.JoinRoom); ok {
 				return comms.Error{Code: comms.CodeNoRoom, Message: "no such room", Room: join.Room}
 			}

@@ -14,7 +14,7 @@ import (
 // refuseLogins makes the router reject every hello from now on, and closes its connections.
 func (c *fakeCluster) refuseLogins(e comms.Error) {
 	c.set(func() {
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			if _, hello := command.(comms.Hello); hello && server == "router" {
 				return e
 			}
@@ -85,7 +85,7 @@ func TestForeignOrTemporaryRejectionDoesNotEndSession(t *testing.T) {
 		} {
 			c.refuseLogins(refusal)
 			time.Sleep(10 * time.Second)
-			c.set(func() { c.refuse = nil })
+			c.set(func() { c.intercept = nil })
 			time.Sleep(10 * time.Second)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			if _, err := s.Send(ctx, "go", "hi"); err != nil {
@@ -104,7 +104,7 @@ func TestNameRejectionByShardIsRetried(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		times := 0
 		c.set(func() {
-			c.refuse = func(server string, command comms.Command) comms.Event {
+			c.intercept = func(server string, command comms.Command) comms.Event {
 				if _, hello := command.(comms.Hello); hello && server == "s1" && times < 3 {
 					times++
 					return comms.Error{Code: comms.CodeNameTaken, Message: "no"}

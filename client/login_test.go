@@ -78,7 +78,7 @@ func TestConnectNamesTheRouterThatRefused(t *testing.T) {
 	c := newCluster("s1")
 	t.Cleanup(c.close)
 	c.set(func() {
-		c.refuse = func(string, comms.Command) comms.Event {
+		c.intercept = func(string, comms.Command) comms.Event {
 			return comms.Error{Code: comms.CodeVersion, Message: "this router speaks protocol version 9"}
 		}
 	})
@@ -98,7 +98,7 @@ func TestDeviceCodeIsSentOnlyOnce(t *testing.T) {
 	t.Cleanup(c.close)
 	var codes []string
 	c.set(func() {
-		c.refuse = func(_ string, command comms.Command) comms.Event {
+		c.intercept = func(_ string, command comms.Command) comms.Event {
 			if hello, ok := command.(comms.Hello); ok {
 				codes = append(codes, hello.Code)
 				return comms.Welcome{Version: 1, Session: "s", User: hello.User, Role: "router", Boot: "b", Ticket: "ticket", Own: true}

@@ -9,7 +9,7 @@ import (
 )
 
 // sessionWithIdleRooms returns a session that has joined the given number of idle rooms.
-func served(rooms int) *Session {
+func sessionWithIdleRooms(rooms int) *Session {
 	s := newSession(Options{Routers: []string{"r"}}.withDefaults())
 	for i := range rooms {
 		name := fmt.Sprintf("r%d", i)
@@ -20,7 +20,7 @@ func served(rooms int) *Session {
 
 // A room stays dirty for as long as it is waiting for something.
 func TestLoopVisitsOnlyDirtyRoomsBetweenFullScans(t *testing.T) {
-	s, now := served(1000), time.Now()
+	s, now := sessionWithIdleRooms(1000), time.Now()
 	waits := &room{session: s, name: "waits", locating: locating{retryAt: now.Add(time.Hour)}}
 	s.rooms["waits"] = waits
 	for i, step := range []struct {
@@ -57,7 +57,7 @@ func TestLoopVisitsOnlyDirtyRoomsBetweenFullScans(t *testing.T) {
 func BenchmarkLoopStepWithIdleRooms(b *testing.B) {
 	for _, rooms := range []int{1, 4000} {
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
-			s := served(rooms)
+			s := sessionWithIdleRooms(rooms)
 			for b.Loop() {
 				now := time.Now()
 				s.room("r0")

@@ -46,7 +46,7 @@ func TestRedirectLoopFallsBackToRouter(t *testing.T) {
 	s := login(t, "ada", c.router.addr())
 	circle := 0
 	c.mu.Lock()
-	c.refuse = func(shard string, command comms.Command) comms.Event {
+	c.intercept = func(shard string, command comms.Command) comms.Event {
 		join, ok := command.(comms.JoinRoom)
 		if !ok || circle >= 10 {
 			return nil
@@ -77,7 +77,7 @@ func TestStaleRedirectIsIgnored(t *testing.T) {
 		acknowledged(t, s, 1, post(t, s, 1)) // at s2, whose epoch is 2
 		stale := true
 		c.mu.Lock()
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			if m, ok := command.(comms.SendMessage); ok && stale {
 				stale = false
 				return comms.Redirect{Room: m.Room, Shard: "s1", Addr: c.shards["s1"].addr(), Epoch: 1, ID: m.ID}
@@ -85,12 +85,12 @@ func TestStaleRedirectIsIgnored(t *testing.T) {
 			return nil
 		}
 		c.guess = "s2"
-		before := len(c.heard)
+		before := len(c.received)
 		c.mu.Unlock()
 		acknowledged(t, s, 2, post(t, s, 1))
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		for _, h := range c.heard[before:] {
+		for _, h := range c.received[before:] {
 			if _, joins := h.command.(comms.JoinRoom); joins && h.server == "s1" {
 				t.Error("it followed an older word to s1")
 			}
@@ -100,7 +100,7 @@ func TestStaleRedirectIsIgnored(t *testing.T) {
 
 // checkMoveLatency moves the room between two shards 40 times on virtual time, and fails if the client takes longer
 // than limit on average to follow. change performs one move and returns its start time.
-func toAndFro(t *testing.T, limit time.Duration, change func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time) {
+func checkMoveLatency(t *testing.T, limit time.Duration, change func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time) {
 	t.Helper()
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		next[client.Joined](t, s)
@@ -126,18 +126,18 @@ func toAndFro(t *testing.T, limit time.Duration, change func(t *testing.T, c *fa
 // A router announces that a shard has failed and allows a few milliseconds of jitter. The client must not wait for
 // its next tick instead.
 func TestFailoverIsFollowedImmediately(t *testing.T) {
-	toAndFro(t, 4*time.Millisecond, func(_ *testing.T, c *fakeCluster, _ *client.Session, _, to string) time.Time {
+	checkMoveLatency(t, 4*time.Millisecond, func(_ *testing.T, c *fakeCluster, _ *client.Session, _, to string) time.Time {
 		c.move("go", to, false)
 		start := time.Now()
-		c.router.tell(comms.RoomMoved{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr(), Spread: 4})
+		c.router.broadcast(comms.RoomMoved{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr(), Spread: 4})
 		return start
 	})
 }
 
 // The client connects to the new shard when the move is announced, so the move itself takes no time.
 func TestAnnouncedMoveIsFollowedImmediately(t *testing.T) {
-	toAndFro(t, 0, func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time {
-		c.shards[from].tell(comms.RoomMoving{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr()})
+	checkMoveLatency(t, 0, func(t *testing.T, c *fakeCluster, s *client.Session, from, to string) time.Time {
+		c.shards[from].broadcast(comms.RoomMoving{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr()})
 		for next[client.RoomLink](t, s).State != client.LinkMoving {
 		}
 		start := time.Now()
@@ -151,7 +151,7 @@ func TestMoveToShardAtRoomLimitRetriesSlowly(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		refused := 0
 		c.set(func() {
-			c.refuse = func(server string, command comms.Command) comms.Event {
+			c.intercept = func(server string, command comms.Command) comms.Event {
 				if join, ok := command.(comms.JoinRoom); ok && server == "s2" {
 					refused++
 					return comms.Error{Code: comms.CodeTooMany, Room: join.Room}
@@ -167,7 +167,7 @@ func TestMoveToShardAtRoomLimitRetriesSlowly(t *testing.T) {
 			if refused < 2 || refused > 15 {
 				t.Errorf("asked %d times in a minute, want 2 to 15", refused)
 			}
-			c.refuse = nil
+			c.intercept = nil
 		})
 		acknowledged(t, s, 1, ids)
 	}, "s1", "s2")

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-var log = strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 1000) + "that was all"
+var longText = strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 1000) + "that was all"
 
 // roomWith returns a room's records after the given posts, with a message from bob between each pair.
 func roomWith(posted []Pending) (records []comms.Record) {
@@ -29,8 +29,8 @@ func roomWith(posted []Pending) (records []comms.Record) {
 func TestMultipartMessageRoundTrip(t *testing.T) {
 	for name, p := range map[string]Pending{
 		"short":               {ID: "x", Content: "hello"},
-		"long":                {ID: "x", Content: log},
-		"a long answer":       {ID: "x", Content: comms.Answer{User: "bob", Seq: 7}.Content(log), Answers: 7},
+		"long":                {ID: "x", Content: longText},
+		"a long answer":       {ID: "x", Content: comms.Answer{User: "bob", Seq: 7}.Content(longText), Answers: 7},
 		"one byte too many":   {ID: "x", Content: strings.Repeat("x", comms.MaxContent+1)},
 		"an answer, the same": {ID: "x", Content: comms.Answer{User: "bob", Seq: 7}.Content(strings.Repeat("x", comms.MaxContent)), Answers: 7},
 	} {
@@ -59,7 +59,7 @@ func TestMultipartMessageRoundTrip(t *testing.T) {
 
 // The result does not depend on the page size.
 func TestPartsOfFindsAllParts(t *testing.T) {
-	posted, err := Pending{ID: "x", Content: log}.Parts()
+	posted, err := Pending{ID: "x", Content: longText}.Parts()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,20 +93,20 @@ func TestPartsOfFindsAllParts(t *testing.T) {
 
 // Each change is stored as a separate record.
 func TestMultipartEditUsesFewestChanges(t *testing.T) {
-	posted, err := Pending{ID: "x", Content: log}.Parts()
+	posted, err := Pending{ID: "x", Content: longText}.Parts()
 	if err != nil {
 		t.Fatal(err)
 	}
 	records := slices.DeleteFunc(roomWith(posted), func(rec comms.Record) bool { return rec.User == "bob" })
 	for text, want := range map[string]string{
-		log:                                "",
-		log + "!":                          "m.5",
-		strings.ToUpper(log[:9]) + log:     "m.1",
-		parts.Cut(log)[0]:                  "m.3,5",
-		"short":                            "m.1 m.3,5",
-		"":                                 "m.1,3,5",
-		strings.Repeat("x", 3*(16<<10)):    "the new text is too long for this message, which has room for 48 KiB: send the rest as another message",
-		strings.Repeat("\n", 20_000) + "x": "nothing of the new text can be seen: delete the message instead",
+		longText:                                 "",
+		longText + "!":                           "m.5",
+		strings.ToUpper(longText[:9]) + longText: "m.1",
+		parts.Cut(longText)[0]:                   "m.3,5",
+		"short":                                  "m.1 m.3,5",
+		"":                                       "m.1,3,5",
+		strings.Repeat("x", 3*(16<<10)):          "the new text is too long for this message, which has room for 48 KiB: send the rest as another message",
+		strings.Repeat("\n", 20_000) + "x":       "nothing of the new text can be seen: delete the message instead",
 	} {
 		changes, err := rewriteFacts(records, text)
 		var keys []string

@@ -27,7 +27,7 @@ func TestMessagesMissedDuringMoveArriveOnce(t *testing.T) {
 		}
 	}
 	// A duplicate of an earlier record is not delivered again.
-	c.shards["s2"].tell(message("go", comms.Record{Seq: 4, Epoch: 1, User: "bob", ID: "4", Content: "x"}))
+	c.shards["s2"].broadcast(message("go", comms.Record{Seq: 4, Epoch: 1, User: "bob", ID: "4", Content: "x"}))
 	acknowledged(t, s, 11, post(t, s, 1))
 }
 
@@ -40,7 +40,7 @@ func TestGapIsFilled(t *testing.T) {
 	}
 	c.mu.Unlock()
 	// The shard skips 2 to 4.
-	c.shards["s1"].tell(message("go", comms.Record{Seq: 5, Epoch: 1, User: "bob", ID: "5", Content: "x"}))
+	c.shards["s1"].broadcast(message("go", comms.Record{Seq: 5, Epoch: 1, User: "bob", ID: "5", Content: "x"}))
 	for want := uint64(2); want <= 5; want++ {
 		if m := next[client.Message](t, s); m.Seq != want {
 			t.Fatalf("got %d, want %d", m.Seq, want)
@@ -54,7 +54,7 @@ func TestRetriedMessageKeepsItsOrder(t *testing.T) {
 	refusals := 0
 	c.mu.Lock()
 	refused := ""
-	c.refuse = func(_ string, command comms.Command) comms.Event {
+	c.intercept = func(_ string, command comms.Command) comms.Event {
 		m, ok := command.(comms.SendMessage)
 		if !ok {
 			return nil
@@ -85,7 +85,7 @@ func TestRetriedMessageKeepsItsOrder(t *testing.T) {
 func TestPermanentRejectionFailsOnlyOneMessage(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.mu.Lock()
-	c.refuse = func(_ string, command comms.Command) comms.Event {
+	c.intercept = func(_ string, command comms.Command) comms.Event {
 		if m, ok := command.(comms.SendMessage); ok && m.Content == "message 1" {
 			return comms.Error{Code: comms.CodeConflict, Message: "no", Room: m.Room, ID: m.ID}
 		}
@@ -94,7 +94,7 @@ func TestPermanentRejectionFailsOnlyOneMessage(t *testing.T) {
 	c.mu.Unlock()
 	ids := post(t, s, 3)
 	for want := range 3 {
-		switch e := nextOf(t, s).(type) {
+		switch e := nextSendResult(t, s).(type) {
 		case client.SendFailed:
 			var refused *client.RefusedError
 			if e.ID != ids[1] || !errors.As(e.Err, &refused) || refused.Code != comms.CodeConflict {
@@ -109,7 +109,7 @@ func TestPermanentRejectionFailsOnlyOneMessage(t *testing.T) {
 }
 
 // nextSendResult reads events until a Message or a SendFailed.
-func nextOf(t *testing.T, s *client.Session) client.Event {
+func nextSendResult(t *testing.T, s *client.Session) client.Event {
 	t.Helper()
 	deadline := time.After(time.Minute)
 	for {
@@ -132,7 +132,7 @@ func TestUnreadEventsApplyBackpressure(t *testing.T) {
 		go func() {
 			defer close(done)
 			for seq := uint64(1); seq <= all; seq++ {
-				c.shards["s1"].tell(message("go", comms.Record{Seq: seq, Epoch: 1, User: "bob", ID: fmt.Sprint(seq), Content: strings.Repeat("x", 1000)}))
+				c.shards["s1"].broadcast(message("go", comms.Record{Seq: seq, Epoch: 1, User: "bob", ID: fmt.Sprint(seq), Content: strings.Repeat("x", 1000)}))
 			}
 		}()
 		synctest.Wait() // until the sender blocks

@@ -15,7 +15,7 @@ func TestRoomLinkReportsOutageCauseOnce(t *testing.T) {
 		}
 		asked := make(chan struct{}, 100)
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				if locate, ok := command.(comms.Locate); ok && locate.At == "" {
 					asked <- struct{}{}
 					return comms.Error{Code: comms.CodeNoShard, Message: "no shard serves just now", Room: locate.Room}

@@ -16,35 +16,35 @@ import (
 )
 
 // stubListener has only an address, and records whether it is closed.
-type named struct {
+type stubListener struct {
 	net.Listener
 	name  string
 	ended atomic.Bool
 }
 
-func (n *named) Addr() net.Addr { return &net.UnixAddr{Name: n.name} }
+func (n *stubListener) Addr() net.Addr { return &net.UnixAddr{Name: n.name} }
 
-func (n *named) Close() error {
+func (n *stubListener) Close() error {
 	n.ended.Store(true)
 	return nil
 }
 
 // bufferedConn is the server's end of a pipe, with a write buffer like a socket's. Without the buffer, a server and a
 // client that write at the same time would deadlock.
-type roomy struct {
+type bufferedConn struct {
 	net.Conn
 	unread chan []byte
 	end    func()
 	ended  chan struct{}
 }
 
-func newRoomy(nc net.Conn) *roomy {
-	r := &roomy{Conn: nc, unread: make(chan []byte, 1000), ended: make(chan struct{})}
+func newBufferedConn(nc net.Conn) *bufferedConn {
+	r := &bufferedConn{Conn: nc, unread: make(chan []byte, 1000), ended: make(chan struct{})}
 	r.end = sync.OnceFunc(func() { close(r.ended) })
 	return r
 }
 
-func (r *roomy) Write(b []byte) (int, error) {
+func (r *bufferedConn) Write(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil // a pipe would deliver the empty write
 	}
@@ -57,7 +57,7 @@ func (r *roomy) Write(b []byte) (int, error) {
 }
 
 // pass forwards buffered writes until the connection is closed.
-func (r *roomy) pass() {
+func (r *bufferedConn) pass() {
 	for {
 		select {
 		case b := <-r.unread:
@@ -68,24 +68,24 @@ func (r *roomy) pass() {
 	}
 }
 
-func (r *roomy) Close() error {
+func (r *bufferedConn) Close() error {
 	r.end()
 	return r.Conn.Close()
 }
 
 // newPipeCluster returns an in-memory cluster for use in a synctest bubble, and a function that dials its servers.
-func piped(shards ...string) (*fakeCluster, func(context.Context, string) (net.Conn, error)) {
+func newPipeCluster(shards ...string) (*fakeCluster, func(context.Context, string) (net.Conn, error)) {
 	c := &fakeCluster{shards: map[string]*fakeServer{}, owner: map[string]string{}, guess: shards[0], epoch: 1, records: map[string][]comms.Record{}}
 	servers := map[string]*fakeServer{}
 	for _, name := range append([]string{"router"}, shards...) {
-		servers[name] = &fakeServer{cluster: c, name: name, ln: &named{name: name}, conns: map[*comms.Conn]map[string]bool{}}
+		servers[name] = &fakeServer{cluster: c, name: name, ln: &stubListener{name: name}, conns: map[*comms.Conn]map[string]bool{}}
 		if name != "router" {
 			c.shards[name] = servers[name]
 		}
 	}
 	c.router = servers["router"]
 	return c, func(_ context.Context, addr string) (net.Conn, error) {
-		if servers[addr].ln.(*named).ended.Load() {
+		if servers[addr].ln.(*stubListener).ended.Load() {
 			return nil, syscall.ECONNREFUSED
 		}
 		return c.pipe(servers[addr].serve), nil
@@ -95,20 +95,20 @@ func piped(shards ...string) (*fakeCluster, func(context.Context, string) (net.C
 // pipe runs serve on the server's end of a new connection and returns the client's end.
 func (c *fakeCluster) pipe(serve func(*comms.Conn)) net.Conn {
 	near, pipe := net.Pipe()
-	far := newRoomy(pipe)
+	far := newBufferedConn(pipe)
 	c.wg.Go(far.pass)
 	c.wg.Go(func() { serve(comms.NewServerConn(far, time.Hour)) })
 	return near
 }
 
 // revive makes a killed in-memory server accept connections again.
-func (s *fakeServer) revive() { s.ln.(*named).ended.Store(false) }
+func (s *fakeServer) revive() { s.ln.(*stubListener).ended.Store(false) }
 
 // inBubble runs f in a synctest bubble, with ada connected to an in-memory cluster.
 func inBubble(t *testing.T, f func(t *testing.T, c *fakeCluster, s *client.Session), shards ...string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c, dial := piped(shards...)
+		c, dial := newPipeCluster(shards...)
 		defer c.wg.Wait()
 		s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", Dial: dial})
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 func TestSearchOnOldShardExplainsError(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			if _, ok := command.(comms.SearchRoom); ok {
 				return comms.Error{Code: comms.CodeUnknownType, Message: `no command is named "search_room"`}
 			}
@@ -34,7 +34,7 @@ func TestSearchOnOldShardExplainsError(t *testing.T) {
 func TestFactCallsFailOnOldShard(t *testing.T) {
 	c, s := connected(t, "s1")
 	c.set(func() {
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			switch command.(type) {
 			case comms.SetFact, comms.ListFacts:
 				return comms.Error{Code: comms.CodeUnknownType, Message: "no command has that name"}
@@ -57,7 +57,7 @@ func TestSearchFollowsRedirectAndRetries(t *testing.T) {
 	c.set(func() {
 		c.owner["tea"] = "s2"
 		c.records["tea"] = []comms.Record{{Seq: 1, User: "bob", Content: "green"}}
-		c.refuse = func(server string, command comms.Command) comms.Event {
+		c.intercept = func(server string, command comms.Command) comms.Event {
 			if q, ok := command.(comms.SearchRoom); ok && server == "s2" && busy > 0 {
 				busy--
 				return comms.Error{Code: comms.CodeNotReady, Message: "busy", Room: q.Room, Tag: q.Tag, Retry: 1}

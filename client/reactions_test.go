@@ -13,7 +13,7 @@ func TestReactionIsSentAsOneEmoji(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		sent := make(chan comms.SetFact, 9)
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				set, is := command.(comms.SetFact)
 				if !is {
 					return nil

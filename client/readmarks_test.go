@@ -11,7 +11,7 @@ import (
 func TestOnlyClientDoesNotSendReadMarks(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				if set, is := command.(comms.SetFact); is {
 					return comms.Done{Room: set.Room, Tag: set.Tag}
 				}
@@ -47,7 +47,7 @@ func TestOnlyClientDoesNotSendReadMarks(t *testing.T) {
 				join()
 			}
 			if step.clients > 0 {
-				c.shards["s1"].tell(comms.FactTold{Room: personal, Key: comms.FactRead, Clients: step.clients})
+				c.shards["s1"].broadcast(comms.FactTold{Room: personal, Key: comms.FactRead, Clients: step.clients})
 				if told := next[client.FactTold](t, s); told.Clients != step.clients {
 					t.Errorf("step %d: told %+v", i+1, told)
 				}

@@ -24,7 +24,7 @@ func TestPostRecordSendsCommandForKind(t *testing.T) {
 			inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 				sent := make(chan comms.Command, 100)
 				c.set(func() {
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						switch command.(type) {
 						case comms.SendMessage, comms.SetTopic:
 							sent <- command

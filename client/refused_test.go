@@ -95,7 +95,7 @@ func TestRepostOfPendingIDIsRejected(t *testing.T) {
 func TestHistoryRejectionDoesNotFailPendingJoin(t *testing.T) {
 	inBubble(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				switch command := command.(type) {
 				case comms.JoinRoom:
 					return comms.PingEvent{} // the response is sent below
@@ -113,7 +113,7 @@ func TestHistoryRejectionDoesNotFailPendingJoin(t *testing.T) {
 		if _, err := s.History(ctx, comms.History{Room: "go", Limit: 1}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("history: %v", err)
 		}
-		c.shards["s1"].tell(comms.UserJoinedRoom{Room: "go", Users: []string{"ada"}, Count: 1, Epoch: 1})
+		c.shards["s1"].broadcast(comms.UserJoinedRoom{Room: "go", Users: []string{"ada"}, Count: 1, Epoch: 1})
 		select {
 		case err := <-joined:
 			if err != nil {
@@ -132,7 +132,7 @@ func TestHistoryRejectionDoesNotFailPendingJoin(t *testing.T) {
 func TestJoinRejectionDoesNotFailLaterCreate(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				switch command.(type) {
 				case comms.JoinRoom, comms.CreateRoom:
 					return comms.PingEvent{} // the responses are sent below
@@ -145,8 +145,8 @@ func TestJoinRejectionDoesNotFailLaterCreate(t *testing.T) {
 		synctest.Wait()
 		go func() { made <- s.Create(t.Context(), "tea", "") }()
 		synctest.Wait()
-		c.shards["s1"].tell(comms.Error{Code: comms.CodeNoRoom, Message: "no", Room: "tea"})
-		c.shards["s1"].tell(comms.RoomCreated{Room: "tea", Epoch: 1})
+		c.shards["s1"].broadcast(comms.Error{Code: comms.CodeNoRoom, Message: "no", Room: "tea"})
+		c.shards["s1"].broadcast(comms.RoomCreated{Room: "tea", Epoch: 1})
 		var refused *client.RefusedError
 		if err := <-joined; !errors.As(err, &refused) || refused.Code != comms.CodeNoRoom {
 			t.Errorf("joined: %v", err)

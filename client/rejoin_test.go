@@ -10,14 +10,14 @@ import (
 
 // The shard cannot read the room's next records. The client reports the cause and rejoins after a delay, without
 // disturbing the connection or its other rooms.
-func TestRejoinAfterUnreadableRecords(t *testing.T) { putOut(t, comms.CodeUnreadable) }
+func TestRejoinAfterUnreadableRecords(t *testing.T) { checkRejoinAfterError(t, comms.CodeUnreadable) }
 
 // A delayed join on an earlier connection has removed this connection from the room.
-func TestRejoinAfterBeingReplaced(t *testing.T) { putOut(t, comms.CodeReplaced) }
+func TestRejoinAfterBeingReplaced(t *testing.T) { checkRejoinAfterError(t, comms.CodeReplaced) }
 
 // checkRejoinAfterError makes a shard remove the client from a room with the given error code, and checks that the
 // client rejoins on the same connection.
-func putOut(t *testing.T, code string) {
+func checkRejoinAfterError(t *testing.T, code string) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		for next[client.RoomLink](t, s).State != client.LinkUp {
 		}
@@ -28,7 +28,7 @@ func putOut(t *testing.T, code string) {
 			delete(rooms, "go")
 		}
 		shard.mu.Unlock()
-		shard.tell(comms.Error{Code: code, Message: "no", Room: "go", Retry: 10})
+		shard.broadcast(comms.Error{Code: code, Message: "no", Room: "go", Retry: 10})
 		var refused *client.RefusedError
 		if link := next[client.RoomLink](t, s); link.State != client.LinkReconnecting || !errors.As(link.Err, &refused) || refused.Code != code {
 			t.Errorf("got %+v", link)

@@ -18,7 +18,7 @@ func TestReplacedWithMessagesInFlightKeepsConnection(t *testing.T) {
 		}
 		said := make(chan string, 100)
 		c.set(func() {
-			c.refuse = func(_ string, command comms.Command) comms.Event {
+			c.intercept = func(_ string, command comms.Command) comms.Event {
 				if m, ok := command.(comms.SendMessage); ok && !m.Again {
 					said <- m.ID
 					return comms.PongEvent{N: 1} // no response yet
@@ -28,7 +28,7 @@ func TestReplacedWithMessagesInFlightKeepsConnection(t *testing.T) {
 		})
 		ids := post(t, s, 1)
 		id := <-said
-		c.shards["s1"].tell(
+		c.shards["s1"].broadcast(
 			comms.Error{Code: comms.CodeReplaced, Message: "no", Room: "go"},
 			comms.Error{Code: comms.CodeNotJoined, Message: "no", Room: "go", ID: id},
 		)
@@ -54,7 +54,7 @@ func TestReplacedErrorIsNotTakenForLeaveResponse(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		joins, leaves := make(chan struct{}, 100), make(chan struct{}, 100)
 		c.set(func() {
-			c.refuse = func(server string, command comms.Command) comms.Event {
+			c.intercept = func(server string, command comms.Command) comms.Event {
 				switch command := command.(type) {
 				case comms.LeaveRoom:
 					leaves <- struct{}{}
@@ -81,19 +81,19 @@ func TestReplacedErrorIsNotTakenForLeaveResponse(t *testing.T) {
 			t.Fatal(err)
 		}
 		shard := c.shards["s1"]
-		shard.tell(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
+		shard.broadcast(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
 		<-leaves
-		shard.tell(comms.Error{Code: comms.CodeReplaced, Message: "replaced", Room: "tea"})
+		shard.broadcast(comms.Error{Code: comms.CodeReplaced, Message: "replaced", Room: "tea"})
 		second := join(t.Context())
 		acknowledged(t, s, 1, post(t, s, 1)) // the error has been processed and the room located
 		acknowledged(t, s, 2, post(t, s, 1))
-		shard.tell(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: "tea"})
+		shard.broadcast(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: "tea"})
 		select {
 		case err := <-second:
 			t.Fatalf("the next join is refused: %v", err)
 		case <-joins:
 		}
-		shard.tell(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
+		shard.broadcast(comms.UserJoinedRoom{Room: "tea", Users: []string{"ada"}, Count: 1, Epoch: 1})
 		if err := <-second; err != nil {
 			t.Fatal(err)
 		}

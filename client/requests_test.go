@@ -21,7 +21,7 @@ func TestHistoryOfJoinedRoomNeedsNoRouter(t *testing.T) {
 		}
 		asked := make(chan struct{}, 100)
 		c.set(func() {
-			c.refuse = func(server string, command comms.Command) comms.Event {
+			c.intercept = func(server string, command comms.Command) comms.Event {
 				if q, ok := command.(comms.History); ok && server == "s1" {
 					asked <- struct{}{}
 					return comms.Error{Code: comms.CodeStorage, Message: "not now", Room: q.Room, Tag: q.Tag}
@@ -75,7 +75,7 @@ func TestFirstRequestToShardIsNotDelayed(t *testing.T) {
 // A room is not created after the caller has stopped waiting for it.
 func TestCancelledRequestIsNotSentLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, dial := piped("s1")
+		c, dial := newPipeCluster("s1")
 		defer c.wg.Wait()
 		s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			if addr == "s1" {

@@ -154,9 +154,9 @@ func TestConnectRetriesWithoutFillingEventQueue(t *testing.T) {
 
 func TestFailoverToNextRouter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		first, dialFirst := piped("s1")
+		first, dialFirst := newPipeCluster("s1")
 		defer first.wg.Wait()
-		second, dialSecond := piped("s1")
+		second, dialSecond := newPipeCluster("s1")
 		defer second.wg.Wait()
 		dial := func(ctx context.Context, addr string) (net.Conn, error) {
 			if addr == "second" {
@@ -213,7 +213,7 @@ func TestConnectFailsClearly(t *testing.T) {
 	c := newCluster("s1")
 	defer c.close()
 	c.set(func() {
-		c.refuse = func(string, comms.Command) comms.Event {
+		c.intercept = func(string, comms.Command) comms.Event {
 			return comms.Error{Code: comms.CodeVersion, Message: "too old"}
 		}
 	})
@@ -237,7 +237,7 @@ func TestShardsLocateRoomWhenRoutersAreDown(t *testing.T) {
 			next[client.RouterLink](t, s)
 			joins := 0
 			c.mu.Lock()
-			c.refuse = func(shard string, command comms.Command) comms.Event {
+			c.intercept = func(shard string, command comms.Command) comms.Event {
 				join, ok := command.(comms.JoinRoom)
 				if !ok || shard != "s1" {
 					return nil

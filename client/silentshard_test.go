@@ -31,7 +31,7 @@ func TestSilentlyDroppedConnectionIsReplaced(t *testing.T) {
 func TestConnectionIsKeptWhileShardRejectsMessages(t *testing.T) {
 	inRoom(t, func(t *testing.T, c *fakeCluster, s *client.Session) {
 		began := time.Now()
-		full[comms.SendMessage](c, "go", func() bool { return time.Since(began) < time.Minute })
+		simulateFullDisk[comms.SendMessage](c, "go", func() bool { return time.Since(began) < time.Minute })
 		ids := post(t, s, 1)
 		<-time.After(time.Minute)
 		acknowledged(t, s, 1, ids)

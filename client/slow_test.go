@@ -14,9 +14,9 @@ import (
 )
 
 // slowConn reads 20 KB per second.
-type slowly struct{ net.Conn }
+type slowConn struct{ net.Conn }
 
-func (s slowly) Read(b []byte) (int, error) {
+func (s slowConn) Read(b []byte) (int, error) {
 	n, err := s.Conn.Read(b[:min(len(b), 2000)])
 	if err == nil {
 		<-time.After(time.Duration(n) * time.Second / 20_000)
@@ -67,10 +67,10 @@ func TestLargeResponsesArriveOverSlowNetwork(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, dial := piped("s1")
+				c, dial := newPipeCluster("s1")
 				defer c.wg.Wait()
 				c.set(func() {
-					c.refuse = func(_ string, command comms.Command) comms.Event {
+					c.intercept = func(_ string, command comms.Command) comms.Event {
 						if test.answer == nil {
 							return nil
 						}
@@ -84,7 +84,7 @@ func TestLargeResponsesArriveOverSlowNetwork(t *testing.T) {
 				defer cancel()
 				s, err := client.Connect(ctx, client.Options{Routers: []string{"router"}, User: "ada", Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 					nc, err := dial(ctx, addr)
-					return slowly{nc}, err
+					return slowConn{nc}, err
 				}})
 				if err != nil {
 					t.Fatal(err)
@@ -110,7 +110,7 @@ func TestLargeResponsesArriveOverSlowNetwork(t *testing.T) {
 // unresponsive.
 func TestSlowEventReaderDoesNotCauseReconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, dial := piped("s1")
+		c, dial := newPipeCluster("s1")
 		defer c.wg.Wait()
 		s, err := client.Connect(t.Context(), client.Options{Routers: []string{"router"}, User: "ada", EventBuffer: 2, Dial: dial})
 		if err != nil {

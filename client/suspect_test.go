@@ -28,7 +28,7 @@ func storedSince(t *testing.T, c *fakeCluster, s *client.Session, back *time.Tim
 func storedAfterPush(t *testing.T, c *fakeCluster, s *client.Session, to string) {
 	t.Helper()
 	start := time.Now()
-	c.router.tell(comms.RoomMoved{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr()})
+	c.router.broadcast(comms.RoomMoved{Rooms: []string{"go"}, Shard: to, Addr: c.shards[to].addr()})
 	if _, err := s.Send(t.Context(), "go", "after"); err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestRedirectToUnresponsiveShardTimesOutQuickly(t *testing.T) {
 		var back time.Time
 		c.mu.Lock()
 		c.silent, c.guess = "s1", "s2"
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			if join, ok := command.(comms.JoinRoom); ok && shard == "s2" && back.IsZero() {
 				back = time.Now()
 				c.owner["go"] = "s2" // s1 releases the room meanwhile
@@ -86,7 +86,7 @@ func TestWelcomeDoesNotClearSuspectShard(t *testing.T) {
 		var back time.Time
 		c.mu.Lock()
 		c.guess = "s2"
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			join, joins := command.(comms.JoinRoom)
 			_, greets := command.(comms.Hello)
 			_, pong := command.(comms.Pong)
@@ -119,7 +119,7 @@ func TestRedirectToFailedShardDoesNotStall(t *testing.T) {
 		sent := false
 		c.mu.Lock()
 		c.silent, c.guess = "s1", "s2"
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			if join, ok := command.(comms.JoinRoom); ok && shard == "s2" && !sent {
 				sent = true
 				c.owner["go"] = "s2"
@@ -142,7 +142,7 @@ func TestRedirectToSecondFailedShardDoesNotStall(t *testing.T) {
 		sent, joining := false, make(chan struct{})
 		c.mu.Lock()
 		c.guess = "s2"
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			join, ok := command.(comms.JoinRoom)
 			switch {
 			case ok && shard == "s2" && c.silent == "":
@@ -157,7 +157,7 @@ func TestRedirectToSecondFailedShardDoesNotStall(t *testing.T) {
 			return nil
 		}
 		c.mu.Unlock()
-		c.router.tell(comms.RoomMoved{Rooms: []string{"go"}, Shard: "s2", Addr: c.shards["s2"].addr()})
+		c.router.broadcast(comms.RoomMoved{Rooms: []string{"go"}, Shard: "s2", Addr: c.shards["s2"].addr()})
 		c.shards["s1"].kill()
 		<-joining
 		c.set(func() { c.guess = "s3" })
@@ -173,13 +173,13 @@ func TestRejectionDoesNotDelayFailover(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.mu.Lock()
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			m, ok := command.(comms.SendMessage)
 			if !ok || shard != "s1" || c.silent != "" {
 				return nil
 			}
 			time.AfterFunc(time.Second, func() { // the shard's storage timeout
-				c.shards["s1"].tell(comms.Error{Code: comms.CodeUnknownFate, Message: "the log did not answer", Room: m.Room, ID: m.ID, Retry: 100})
+				c.shards["s1"].broadcast(comms.Error{Code: comms.CodeUnknownFate, Message: "the log did not answer", Room: m.Room, ID: m.ID, Retry: 100})
 				c.set(func() { c.silent, c.guess, c.owner["go"] = "s1", "s2", "s2" })
 			})
 			return comms.PingEvent{}
@@ -206,7 +206,7 @@ func TestSlowSuspectShardIsEventuallyJoined(t *testing.T) {
 		}
 		c.mu.Lock()
 		c.silent, c.guess = "s1", "s2"
-		c.refuse = func(shard string, command comms.Command) comms.Event {
+		c.intercept = func(shard string, command comms.Command) comms.Event {
 			if _, join := command.(comms.JoinRoom); join && shard == "s2" && c.silent != "" {
 				c.silent, c.lag = "", 600*time.Millisecond
 			}

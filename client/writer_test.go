@@ -16,14 +16,14 @@ import (
 
 // stalledShard stops reading once the client has joined the given number of rooms, until resume is closed. Messages
 // read after that are sent to received.
-type reluctant struct {
+type stalledShard struct {
 	rooms int
 	goOn  chan struct{}
 	heard chan comms.SendMessage
 }
 
 // serve accepts the login and joins, but acknowledges no messages.
-func (r *reluctant) serve(conn *comms.Conn) {
+func (r *stalledShard) serve(conn *comms.Conn) {
 	defer conn.Close()
 	joined := 0
 	for {
@@ -49,13 +49,13 @@ func (r *reluctant) serve(conn *comms.Conn) {
 func TestStalledShardBlocksOnlyItsOwnRooms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rooms, each = 10, 32
-		c, dial := piped("s1")
+		c, dial := newPipeCluster("s1")
 		defer c.wg.Wait()
-		shard := &reluctant{rooms: rooms, goOn: make(chan struct{}), heard: make(chan comms.SendMessage, rooms*each)}
+		shard := &stalledShard{rooms: rooms, goOn: make(chan struct{}), heard: make(chan comms.SendMessage, rooms*each)}
 		goOn := sync.OnceFunc(func() { close(shard.goOn) })
 		defer goOn()
 		c.set(func() {
-			c.refuse = func(server string, command comms.Command) comms.Event {
+			c.intercept = func(server string, command comms.Command) comms.Event {
 				if l, ok := command.(comms.Locate); ok && server == "router" && strings.HasPrefix(l.Room, "far-") {
 					return comms.Located{Room: l.Room, Shard: "s9", Addr: "s9"}
 				}
