@@ -22,7 +22,7 @@ func TestCompletion(t *testing.T) {
 		"see #ga":   {"see #games "},
 		":wave":     {"👋 "},
 		":thumbs":   {"👍 ", "👎 "},
-		"hi zo":     {"hi zoe "}, // who has left
+		"hi zo":     {"hi zoe "}, // zoe has left
 		"/topic ":   {"/topic Tea at four"},
 		"/topic b":  {"/topic bob "},
 		"zzz":       {"zzz"},
@@ -30,7 +30,7 @@ func TestCompletion(t *testing.T) {
 		"/notify m": {"/notify mentions"},
 		"/msg ru":   {"/msg #rust "},
 		"/msg #ru":  {"/msg #rust "},
-		"/msg go":   {"/msg go"}, // which one is not in
+		"/msg go":   {"/msg go"}, // the user is not in #go
 		"/leave r":  {"/leave rust"},
 		"/n g":      {"/n general"},
 		"/where ga": {"/where games"},
@@ -61,7 +61,7 @@ func TestCompletion(t *testing.T) {
 	}
 }
 
-// TestCompletionGoesBack through the same candidates; at first, to the last one.
+// The first step backwards selects the last candidate.
 func TestCompletionGoesBack(t *testing.T) {
 	s := in("general").Apply(client.Presence{Room: "general", Joined: []string{"bea", "bill"}})
 	in := lineedit.NewInput("hi b")
@@ -78,7 +78,7 @@ func TestCompletionGoesBack(t *testing.T) {
 	}
 }
 
-// TestAPrivateRoomIsCompletedAsItIsShown: its whole name is for nobody to read.
+// The full name is not meant for users to read.
 func TestAPrivateRoomIsCompletedAsItIsShown(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board)
 	for typed, want := range map[string]string{

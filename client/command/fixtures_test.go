@@ -22,28 +22,28 @@ func said(room, user, text string, seq uint64) client.Message {
 	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(user, seq), Content: text}}
 }
 
-// changed is the record by which a user changes messages.
+// changeRecord returns the record with which user edits or deletes messages.
 func changed(user string, fact comms.Fact, seq uint64) client.Message {
 	m := said("go", user, "changed something", seq)
 	m.Fields = fact.Fields()
 	return m
 }
 
-// reacted is the record of a reaction.
+// reactionRecord returns the record of a reaction.
 func reacted(user string, to comms.Reaction, seq uint64) client.Message {
 	m := said("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
 }
 
-// answering is a message that answers another.
+// replyMessage returns a message that replies to another.
 func answering(user, text string, seq uint64, to comms.Answer) client.Message {
 	m := said("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m
 }
 
-// texts returns what the lines of the active room say, and whether they have changed.
+// texts returns the text of each message in the active room, followed by its change marker.
 func texts(s state.State) (all []string) {
 	for _, l := range s.Current().Lines {
 		if l.IsMessage() || l.Fields.Change() != "" {

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// changer is a Program that notes which fact it is to set.
+// factRecorder is a Program that records the fact that a command sets.
 type changer struct {
 	Program
 	st   state.State
@@ -31,7 +31,7 @@ func (c *changer) SetFact(_ string, fact comms.Fact, _ string, _ ...comms.Fact) 
 
 func (c *changer) Tell(text string) { c.said = text }
 
-// poster is a Program that notes what it is to post.
+// postRecorder is a Program that records what a command posts.
 type poster struct {
 	changer
 	posted client.Pending
@@ -39,7 +39,7 @@ type poster struct {
 
 func (p *poster) Post(record client.Pending) bool { p.posted = record; return true }
 
-// TestWhatWaitsIsNotTakenBack by /delete, which would delete what was said before it.
+// Otherwise /delete would delete the message before the pending one.
 func TestWhatWaitsIsNotTakenBack(t *testing.T) {
 	s := in("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
 	for typed, does := range map[string]bool{"/delete": false, "/edit coffee": false, "/delete #1": true} {
@@ -50,7 +50,7 @@ func TestWhatWaitsIsNotTakenBack(t *testing.T) {
 	}
 }
 
-// TestWhatIsMissingMayBeMeant by a command without a number: then it changes and answers nothing.
+// A command without a message number might refer to a message that is not loaded yet.
 func TestWhatIsMissingMayBeMeant(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
 	missing := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 4}})
@@ -175,7 +175,7 @@ func TestWhatAnswerAnswers(t *testing.T) {
 	}
 }
 
-// TestAnAnswerIsForWhatWasSeen: what somebody says while the answer is written is not taken for it.
+// A message that arrives while the user is typing must not become the target of the reply.
 func TestAnAnswerIsForWhatWasSeen(t *testing.T) {
 	write := func(s state.State, text string) state.State {
 		for _, r := range text {

@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// TestOwnersSayWhatTheyWant in a few words, and learn what a command takes if it cannot be that.
 func TestOwnersSayWhatTheyWant(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{

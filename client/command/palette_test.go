@@ -24,7 +24,7 @@ func TestPaletteFinds(t *testing.T) {
 	if c := Choices(s); len(c) != 1 || c[0].Name != "/topic" {
 		t.Errorf("/top: %+v", c)
 	}
-	// A kind alone asks for all of it, in its own order.
+	// A prefix alone lists everything of that kind, in its natural order.
 	s = s.Apply(client.Joined{Room: "zoo-and-more"})
 	for query, want := range map[string][]string{"#": {"#general", "#zoo-and-more", "#go", "#rust"}, "/": {"/me", "/answer", "/edit", "/delete"}} {
 		s.Palette.Query = lineedit.NewInput(query)

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// typist is a Program that notes the rooms that it opens and the people that it invites.
+// recordingProgram is a Program that records its notices, the rooms that it opens and the users that it invites.
 type typist struct {
 	Program
 	st  state.State
@@ -30,7 +30,7 @@ func (p *typist) Open(room string) bool { p.did += " opens " + room; return true
 
 func (p *typist) Invite(user, _ string) { p.did += " invites " + user }
 
-// TestAPrivateRoomIsNamedAsItIsShown, unless there is an open one of that name.
+// A public room of the same name takes precedence if the user has joined it.
 func TestAPrivateRoomIsNamedAsItIsShown(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
 	for _, c := range []struct {
@@ -54,8 +54,8 @@ func TestAPrivateRoomIsNamedAsItIsShown(t *testing.T) {
 	}
 }
 
-// TestAnotherRoomDoesNotPassForAPrivateOne of the same title, which anybody can make: what is typed goes
-// to the room that the user is in, and the private one has its whole name.
+// Anyone can create a room with the same title. The typed name resolves to the room that the user has joined, and the
+// private room is labelled with its full name.
 func TestAnotherRoomDoesNotPassForAPrivateOne(t *testing.T) {
 	const another = "board~zzzzzzzz"
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Open("go")
@@ -82,7 +82,7 @@ func TestAnotherRoomDoesNotPassForAPrivateOne(t *testing.T) {
 	}
 }
 
-// TestAPrivateRoomLooksPrivate where its name stands by itself, and is found as it is typed.
+// The palette still finds the room by the name that a user would type.
 func TestAPrivateRoomLooksPrivate(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "ada+bob"})
 	for room, want := range map[string]string{board: "[board]", "go": "#go", "ada+bob": "bob"} {
@@ -98,7 +98,6 @@ func TestAPrivateRoomLooksPrivate(t *testing.T) {
 	}
 }
 
-// TestNamesAreTakenWithCapitals, as people write them.
 func TestNamesAreTakenWithCapitals(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
 	for typed, want := range map[string]string{

@@ -31,7 +31,6 @@ func TestMarksAreReadAndLeftOut(t *testing.T) {
 	}
 }
 
-// TestAnAddressHasItsBrackets: those that it opens itself, not those around it.
 func TestAnAddressHasItsBrackets(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://e.org/wiki/Foo_(bar)":              "https://e.org/wiki/Foo_(bar)",

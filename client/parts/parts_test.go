@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPartsReadWellByThemselves, as programs show them that do not join them.
+// Some clients display the parts without joining them.
 func TestPartsReadWellByThemselves(t *testing.T) {
 	log := strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 700)
 	for text, checks := range map[string][2]string{
@@ -31,7 +31,7 @@ func TestPartsReadWellByThemselves(t *testing.T) {
 	}
 }
 
-// texts are such as people paste: lines of all lengths, code, letters of all kinds.
+// texts generates typical pastes: lines of any length, code blocks and multi-byte characters.
 func texts() *rapid.Generator[string] {
 	piece := rapid.SampledFrom([]string{"\n", "```\n", "```go\n", "```", "…", "…\n", " ", "a line\n", "é", "e\u0301", "👩‍👩‍👧", "日本語", `"\`, "\t"})
 	return rapid.Custom(func(t *rapid.T) string {
@@ -48,7 +48,7 @@ func texts() *rapid.Generator[string] {
 	})
 }
 
-// checkParts checks that a server takes each part.
+// checkParts checks that a server would accept each part.
 func checkParts(t interface{ Fatalf(string, ...any) }, parts []string) {
 	for i, part := range parts {
 		if err := comms.CheckContent(part); err != nil {
@@ -97,7 +97,7 @@ func FuzzCut(f *testing.F) {
 	})
 }
 
-// TestAnEditChangesTheWholeText, or refuses to, and leaves the parts alone that need no change.
+// Edit may fail only if the new text is too long for the existing parts.
 func TestAnEditChangesTheWholeText(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestWithoutAHomeNothingIsKept below the current directory, where it would be found from there alone, unless an
-// earlier version has begun with that.
+// Files below the current directory would be found only from there. They are used only if an older version already
+// created them.
 func TestWithoutAHomeNothingIsKept(t *testing.T) {
 	for name, c := range map[string]struct {
 		home string

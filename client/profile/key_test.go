@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestAKeyIsUsedWhereItsUserWantsIt: at the addresses that it was made for. Another one that
-// claims to be of the same cluster gets it only with SaveKey.
+// Another address that claims to be the same cluster gets the key only after SaveKey.
 func TestAKeyIsUsedWhereItsUserWantsIt(t *testing.T) {
 	home(t)
 	here, there := []string{"localhost:8080", "10.0.0.1:8080"}, []string{"10.0.0.2:8080"}
@@ -51,8 +50,8 @@ func TestAKeyIsUsedWhereItsUserWantsIt(t *testing.T) {
 	}
 }
 
-// TestARefusedKeyAloneIsForgotten: two clients that start at the same moment, with the same routers in another
-// order, may each make a key, and one of them gets the name.
+// Two clients that start at the same time with the routers in a different order may each create a key. Only one of
+// them registers the name.
 func TestARefusedKeyAloneIsForgotten(t *testing.T) {
 	home(t)
 	routers := []string{"10.0.0.1:8080", "10.0.0.2:8080"}
@@ -70,7 +69,7 @@ func TestARefusedKeyAloneIsForgotten(t *testing.T) {
 	}
 }
 
-// TestKeysNeedNoHardLinks, which some file systems do not have. A key that is there stays all the same.
+// Some file systems have no hard links. An existing key must still not be overwritten.
 func TestKeysNeedNoHardLinks(t *testing.T) {
 	home(t)
 	link = func(string, string) error { return syscall.EPERM }

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestProfileIsSavedWithoutLocks, as on file systems that have none.
+// Some file systems do not support locks.
 func TestProfileIsSavedWithoutLocks(t *testing.T) {
 	home(t)
 	before := flock

@@ -13,7 +13,7 @@ func TestPlaceIsTheClusters(t *testing.T) {
 	home(t)
 	place := func(want string, routers []string, cluster string) {
 		t.Helper()
-		got := LastPlace(routers) // before one has answered
+		got := LastPlace(routers) // before any router has responded
 		if cluster != "" {
 			got = Place("ada", routers, cluster)
 		}
@@ -40,8 +40,7 @@ func TestPlaceIsTheClusters(t *testing.T) {
 	place("10.0.0.1:8080", both[1:], "")
 	place("10.0.0.3:8080", []string{"10.0.0.3:8080"}, "")
 
-	// The address of one cluster leads to another one today, which gets nothing of
-	// the first's.
+	// The address now leads to a different cluster, which must not get the first cluster's data.
 	place("10.0.0.1:8080 another", both[:1], "another")
 	if err := SetPlace("10.0.0.1:8080", []string{"10.0.0.1:8080", "10.1.0.1:8080", ""}, "another"); err != nil {
 		t.Fatal(err)
@@ -50,7 +49,7 @@ func TestPlaceIsTheClusters(t *testing.T) {
 	place("10.1.0.1:8080", []string{"10.1.0.1:8080"}, "")
 	place("10.0.0.1:8080", both[:1], "C")
 
-	// What was written under the routers' own name is not hidden by the cluster's.
+	// A profile saved under the router's address takes precedence over the cluster's place.
 	p, err := Open("ada@10.0.0.3:8080")
 	if err != nil {
 		t.Fatal(err)
@@ -63,8 +62,7 @@ func TestPlaceIsTheClusters(t *testing.T) {
 	place("10.0.0.3:8080", []string{"10.0.0.3:8080"}, "C")
 }
 
-// TestAddressLeadsToAnotherCluster, and back: each cluster has a place of its own for
-// every user, and the one that answered last is shown first.
+// This holds for every user. The cluster that responded last is displayed first.
 func TestAddressLeadsToAnotherCluster(t *testing.T) {
 	home(t)
 	addr := []string{"localhost:8080"}
@@ -95,12 +93,12 @@ func TestAddressLeadsToAnotherCluster(t *testing.T) {
 		visit("ada", "A", ofA)
 		visit("ada", "B", ofB)
 		visit("zoe", "B", ofB)
-		visit("ada", "", ofNone) // whose it is is not known: an earlier version's
+		visit("ada", "", ofNone) // an older cluster without an ID
 		visit("zoe", "A", ofA)
 		visit("zoe", "", ofNone)
 	}
 
-	// The profile itself tells whose it is, where the list of servers is lost.
+	// If the server list is lost, the profile itself identifies its cluster.
 	if err := os.Remove(serversPath()); err != nil {
 		t.Fatal(err)
 	}
@@ -108,8 +106,8 @@ func TestAddressLeadsToAnotherCluster(t *testing.T) {
 	visit("ada", "A", ofA)
 }
 
-// TestProfileOfAnEarlierVersion is the cluster's that its place was noted for, else
-// the first's that answers there.
+// A profile from an older version belongs to the cluster recorded for its place, or else to the first cluster that
+// responds there.
 func TestProfileOfAnEarlierVersion(t *testing.T) {
 	home(t)
 	addr := []string{"127.0.0.1:8080"}

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// home gives the test a home of its own.
+// useTempHome points the XDG directories at a temporary directory.
 func home(t *testing.T) string {
 	dir := t.TempDir()
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
@@ -22,10 +22,9 @@ func home(t *testing.T) string {
 	return dir
 }
 
-// TestDraftsNeedNoCache: where that cannot be written, all else is kept.
 func TestDraftsNeedNoCache(t *testing.T) {
 	home(t)
-	if err := os.WriteFile(os.Getenv("XDG_CACHE_HOME"), nil, 0o600); err != nil { // where a directory should be
+	if err := os.WriteFile(os.Getenv("XDG_CACHE_HOME"), nil, 0o600); err != nil { // a file where the directory should be
 		t.Fatal(err)
 	}
 	p, err := Open("ada@r:1")
@@ -80,8 +79,7 @@ func TestSavedComesBack(t *testing.T) {
 	}
 }
 
-// TestCacheOfAnotherCluster: a user who starts anew may delete the data and the profile,
-// and leave the cache there.
+// A user who starts over may delete the server data and the profile but leave the cache.
 func TestCacheOfAnotherCluster(t *testing.T) {
 	home(t)
 	visit := func(cluster string) *Profile {
@@ -146,7 +144,7 @@ func TestBrokenFilesAreNamedAndKept(t *testing.T) {
 			if records != nil || err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), p.roomPath("go")) {
 				t.Errorf("a broken cache gave %v, %v", records, err)
 			}
-			p.readOnly = false // as if the other file were whole
+			p.readOnly = false // as if the state file were intact
 			if err := p.SaveRoom("go", []comms.Record{{Seq: 1}}, 1); err != nil {
 				t.Fatal(err)
 			}
@@ -157,7 +155,6 @@ func TestBrokenFilesAreNamedAndKept(t *testing.T) {
 	}
 }
 
-// TestFilesThatAPowerCutLeftEmptyAreNone: they are written over, as if they had never been.
 func TestFilesThatAPowerCutLeftEmptyAreNone(t *testing.T) {
 	home(t)
 	for name, text := range map[string]string{"empty": "", "zeros": "\x00\x00\x00"} {

@@ -7,7 +7,6 @@ import (
 	"testing"
 )
 
-// TestASettingIsChanged, and nothing else in the file.
 func TestASettingIsChanged(t *testing.T) {
 	for name, c := range map[string]struct{ text, set, to, want, refused string }{
 		"no file":            {"", "theme", "dark", "theme = \"dark\"\n", ""},
@@ -65,7 +64,7 @@ func valueOf(c Config, name string) string {
 	return "none"
 }
 
-// TestSettingsWithoutAFile can be changed, but for those that a later version has written: they stay as they are.
+// Settings can be changed without a file, unless a newer version wrote them. Those stay unchanged.
 func TestSettingsWithoutAFile(t *testing.T) {
 	for text, want := range map[string]string{"": "theme = \"dark\"\n", "bell = false": "bell = false\ntheme = \"dark\"\n", "later = 1": "later = 1"} {
 		config, err := ParseConfig(text)

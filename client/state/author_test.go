@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAGuestIsNotTakenForTheOwner of a name, whichever of the two spoke first.
+// It does not matter which of the two posted first.
 func TestAGuestIsNotTakenForTheOwner(t *testing.T) {
 	s := State{User: "mia"}
 	say := func(seq uint64, user string, own bool) {

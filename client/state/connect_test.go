@@ -6,7 +6,8 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 )
 
-// TestWhoIsTyped: a name, a device code after it, or a code alone once a name was refused. No code becomes a name.
+// The input is a name, a name and a device code, or only a code after a name was rejected. A code is never used as a
+// name.
 func TestWhoIsTyped(t *testing.T) {
 	for typed, c := range map[string]struct{ taken, name, code, refused string }{
 		"":                    {},
@@ -17,7 +18,7 @@ func TestWhoIsTyped(t *testing.T) {
 		"k7m2-9qxe-hz3u":      {taken: "ada", name: "ada", code: "k7m2-9qxe-hz3u"},
 		"bob k7m2-9qxe-hz3t":  {taken: "ada", name: "bob", code: "k7m2-9qxe-hz3t"},
 		"adak7m2-9qxe-hz3t":   {taken: "ada", name: "ada", code: "k7m2-9qxe-hz3t"},
-		"happydancers":        {taken: "ada", name: "happydancers"}, // it has the letters of a code
+		"happydancers":        {taken: "ada", name: "happydancers"}, // uses only the letters of a code
 		"ada lovelace":        {refused: "a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t"},
 		"ada k7m2-9qxe-hz3":   {refused: "a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t"},
 		"a.d":                 {refused: `"a.d" is no user name; use 1 to 32 of a-z, 0-9 and '-'`},

@@ -28,7 +28,7 @@ func TestHolesAreFoundAndFilled(t *testing.T) {
 	}
 }
 
-// TestTheHoleIsRightAfterAnyChange, though not all lines are looked through for each.
+// Hole does not rescan all lines after each change, so the test compares it with a full scan.
 func TestTheHoleIsRightAfterAnyChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := in("go")
@@ -100,7 +100,7 @@ func TestJoinsAndLeavesFold(t *testing.T) {
 	}
 }
 
-// TestOtherRoomsStaySmall: memory does not grow with what pours in elsewhere.
+// Memory does not grow with the traffic in other rooms.
 func TestOtherRoomsStaySmall(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 6000; seq++ {
@@ -118,12 +118,11 @@ func TestOtherRoomsStaySmall(t *testing.T) {
 	}
 }
 
-// TestNothingShownStandsBehindAGap: a page further up or down must not skip what was
-// never loaded.
+// Paging up or down must not skip messages that were never loaded.
 func TestNothingShownStandsBehindAGap(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 50, 1, 2, 3, 4, 7, 8)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	s = s.WithHistory("go", pageOf("go", 50, 49, 50))
-	r := *s.Room("go") // 1 2 3 4, 7 8, 49 50 and eve who came then
+	r := *s.Room("go") // 1 2 3 4, 7 8, 49 50, and eve's join
 	for i, want := range [][2]int{{0, 3}, {0, 3}, {0, 3}, {0, 3}, {4, 5}, {4, 5}, {6, 8}} {
 		if first, last := r.Stretch(i); first != want[0] || last != want[1] {
 			t.Errorf("around line %d: %d to %d, want %v", i, first, last, want)
@@ -146,8 +145,7 @@ func TestNothingShownStandsBehindAGap(t *testing.T) {
 	}
 }
 
-// TestComingAndGoingMovesNothing: the line of joins and leaves that is not
-// needed any more goes from below the screen, and what is on it stays.
+// Removing an obsolete presence line below the screen does not move the visible lines.
 func TestComingAndGoingMovesNothing(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))
 	s = s.Update("go", func(r *Room) { r.Scroll = 3 })
@@ -157,7 +155,7 @@ func TestComingAndGoingMovesNothing(t *testing.T) {
 	if r := s.Room("go"); r.Scroll != 3 || len(r.Lines) != 9 {
 		t.Errorf("scroll %d of %d lines, want 3 of 9", r.Scroll, len(r.Lines))
 	}
-	// If nothing else was below, the end shows again, and is read.
+	// If nothing else was below, the end is visible again and is marked as read.
 	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Apply(said("go", "bob", "new", 10))
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}).Update("go", (*Room).ToEnd)
 	s = s.Apply(client.Presence{Room: "go", Left: []string{"eve"}})
@@ -166,8 +164,7 @@ func TestComingAndGoingMovesNothing(t *testing.T) {
 	}
 }
 
-// TestScrolledRoomsStayBounded: a place further up is kept for long, not for
-// ever.
+// A scroll position is kept for a long time, but not indefinitely.
 func TestScrolledRoomsStayBounded(t *testing.T) {
 	var seqs []uint64
 	for seq := uint64(1); seq <= 100; seq++ {

@@ -8,11 +8,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhoHasDeletedWhat is told in one line, whether the user was there or reads it later, page by page.
+// The summary is the same whether the deletion arrives live or in history pages.
 func TestWhoHasDeletedWhat(t *testing.T) {
 	for name, test := range map[string]struct {
-		authors string            // of the messages, in their order
-		deleted map[string]string // by whom: the numbers of the messages
+		authors string            // author of each message, in order
+		deleted map[string]string // deleting user -> fact key that lists the messages
 		want    string
 	}{
 		"a moderator":              {"eve eve eve bob", map[string]string{"zoe": "m.1,2,3"}, "zoe deleted 3 messages of eve|text"},

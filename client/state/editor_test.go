@@ -19,7 +19,7 @@ func TestEditingAsReadlineDoes(t *testing.T) {
 	if text() != "one " {
 		t.Fatalf("%q", text())
 	}
-	s = s.Open("tea") // what was cut in one room is pasted in another
+	s = s.Open("tea") // text cut in one room can be pasted in another
 	if do(lineedit.Input.Yank); text() != "two three" {
 		t.Errorf("pasted %q: cuts in a row are one", text())
 	}
@@ -29,7 +29,7 @@ func TestEditingAsReadlineDoes(t *testing.T) {
 	if do(lineedit.Input.Undo); text() != "one two " {
 		t.Errorf("undone to %q: a word is one change", text())
 	}
-	// An old line, even a changed one, does not cost what was being written.
+	// Recalling an old line, and even changing it, does not lose the draft.
 	do(func(in lineedit.Input) lineedit.Input { return in.Set("unsaid") })
 	do(func(in lineedit.Input) lineedit.Input { return in.Recall([]string{"old"}, 1) })
 	do(func(in lineedit.Input) lineedit.Input { return in.Insert("er") })
@@ -39,8 +39,7 @@ func TestEditingAsReadlineDoes(t *testing.T) {
 	}
 }
 
-// TestRecallKeepsTheDraft for the next start, too: an old line stands in its place only
-// while one looks for it.
+// A recalled line replaces the draft only temporarily. The draft is what gets saved.
 func TestRecallKeepsTheDraft(t *testing.T) {
 	s := State{Typed: Typed{Sent: []SentLine{{Text: "an old line"}}}}.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	s = s.Edit(func(in lineedit.Input) lineedit.Input { return in.Recall(s.Inputs(), 1) })

@@ -10,14 +10,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// changed is the record by which a user changes messages.
+// changeRecord returns the record with which user edits or deletes messages.
 func changed(user string, fact comms.Fact, seq uint64) client.Message {
 	m := said("go", user, "changed something", seq)
 	m.Fields = fact.Fields()
 	return m
 }
 
-// texts returns what the lines of the active room say, and whether they have changed.
+// texts returns the text of each message in the active room, followed by its change marker.
 func texts(s State) (all []string) {
 	for _, l := range s.Current().Lines {
 		if l.IsMessage() || l.Fields.Change() != "" {
@@ -45,8 +45,7 @@ func TestMessagesChangeWhereTheyStand(t *testing.T) {
 	}
 }
 
-// TestDeletedSpamIsNoNews, and takes one line, whoever has said it and however it was deleted, also if the user
-// was away.
+// Deleted messages occupy one line, whoever sent them and however they were deleted, even if the user was offline.
 func TestDeletedSpamIsNoNews(t *testing.T) {
 	spam := func(seq uint64) client.Message {
 		return said("go", []string{"eve", "sue"}[seq%2], "ada: BUY COINS", seq)
@@ -71,12 +70,12 @@ func TestDeletedSpamIsNoNews(t *testing.T) {
 		page := comms.HistoryPage{Room: "go", Head: 30}
 		for _, rec := range all {
 			if rec.Seq < 10 {
-				rec = rec.WithText("") // as a shard has it by now
+				rec = rec.WithText("") // as the shard now stores it
 			}
 			page.Records = append(page.Records, rec)
 		}
 		missed := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 30}})
-		missed = missed.WithHistory("go", comms.HistoryPage{Room: "go", Head: 30, Records: page.Records[8:]}) // the newest part comes first
+		missed = missed.WithHistory("go", comms.HistoryPage{Room: "go", Head: 30, Records: page.Records[8:]}) // the newest page arrives first
 		for when, s := range map[string]State{"live": live, "from history": missed.WithHistory("go", page)} {
 			r := s.Room("go")
 			var shown []string
@@ -88,7 +87,7 @@ func TestDeletedSpamIsNoNews(t *testing.T) {
 			if want := []string{"tea?", "zoe deleted 8 messages", "milk?"}; !slices.Equal(shown, want) {
 				t.Errorf("%s, %s: shown is %q", how, when, shown)
 			}
-			if when == "from history" { // of numbers between that nobody has used, nothing is known
+			if when == "from history" { // the client knows nothing about the unused sequence numbers
 				r.Unseen = r.Unseen.Remove(10, 29)
 			}
 			if r.Unread() != 1 || r.Mentions() != 0 || len(r.ForYou) != 0 {
@@ -98,7 +97,7 @@ func TestDeletedSpamIsNoNews(t *testing.T) {
 	}
 }
 
-// TestEditsAreSeenAtTheMessage alone, and are no news.
+// A change is visible only on the message that it affects.
 func TestEditsAreSeenAtTheMessage(t *testing.T) {
 	s := in("go").Open("tea")
 	for i, user := range []string{"eve", "eve", "eve", "bob"} {
@@ -135,7 +134,7 @@ func TestEditsAreSeenAtTheMessage(t *testing.T) {
 	}
 }
 
-// TestInputsOfChangedMessagesAreForgotten: they can be recalled, and are kept on the disk.
+// Otherwise the old text could be recalled and would be saved to disk.
 func TestInputsOfChangedMessagesAreForgotten(t *testing.T) {
 	s := in("go")
 	for i, text := range []string{"a password", "tea", "another password"} {
@@ -150,8 +149,7 @@ func TestInputsOfChangedMessagesAreForgotten(t *testing.T) {
 	}
 }
 
-// TestOldInputsAreForgotten, too, though the message is not loaded any more, or this client was away when it
-// changed.
+// The message is no longer loaded, or the client was offline when it changed.
 func TestOldInputsAreForgotten(t *testing.T) {
 	s := in("tea").Apply(client.Joined{Room: "go"}).Open("go").Remember("a password").Apply(said("go", "ada", "a password", 1))
 	s = s.Remember("/edit #1 a secret").Apply(changed("ada", comms.ChangeOf(1, "a secret"), 2)).Remember("milk").Apply(said("go", "ada", "milk", 3))
@@ -183,7 +181,6 @@ func TestOldInputsAreForgotten(t *testing.T) {
 	}
 }
 
-// TestNothingBringsADeletedTextBack into a line, in whichever room.
 func TestNothingBringsADeletedTextBack(t *testing.T) {
 	deletion := changed("ada", comms.DeletionOf(1), 2)
 	s := in("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(said("go", "ada", "a password", 1))
@@ -199,7 +196,7 @@ func TestNothingBringsADeletedTextBack(t *testing.T) {
 	}
 }
 
-// TestCommandsThatHaveSentAChangedTextAreForgotten, too, in whichever room they were typed.
+// This applies whichever room the command was typed in.
 func TestCommandsThatHaveSentAChangedTextAreForgotten(t *testing.T) {
 	s := in("go").Apply(said("go", "ada", "a password", 1)).Open("tea")
 	for _, typed := range []string{"/msg #go a password", "/msg bob a password", "/query bob a password", "/edit a password", "/msg #go tea", "/list a"} {
@@ -210,8 +207,7 @@ func TestCommandsThatHaveSentAChangedTextAreForgotten(t *testing.T) {
 	}
 }
 
-// TestPagesBringChanges to lines that were loaded before: of the message itself, and of the
-// record that has changed it.
+// The change may arrive in the message itself or as the record that changed it.
 func TestPagesBringChanges(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 3, 1, 2, 3))
 	page := pageOf("go", 9, 2)
@@ -222,7 +218,7 @@ func TestPagesBringChanges(t *testing.T) {
 	}
 }
 
-// TestLatePagesBringNoFormerText: they were read before messages were changed, and come after that.
+// The page was read before the messages changed, but arrives afterwards.
 func TestLatePagesBringNoFormerText(t *testing.T) {
 	page := pageOf("go", 3, 1, 2, 3)
 	for what, s := range map[string]State{"loaded": in("go").WithHistory("go", page), "not loaded": in("go")} {
@@ -233,7 +229,7 @@ func TestLatePagesBringNoFormerText(t *testing.T) {
 	}
 }
 
-// TestDeletedMessagesStayDeleted: a page has told that one is, and an earlier edit comes after it.
+// A page reports the deletion, and an earlier edit arrives after it.
 func TestDeletedMessagesStayDeleted(t *testing.T) {
 	page := pageOf("go", 3, 1)
 	page.Records[0] = page.Records[0].WithText("")
@@ -243,8 +239,7 @@ func TestDeletedMessagesStayDeleted(t *testing.T) {
 	}
 }
 
-// TestNothingIsShownThatMayBeDeleted, here and in the list that other rooms show: nothing has told this
-// client what is.
+// The client may have missed deletions, so it drops the room's messages and its entries in the list of mentions.
 func TestNothingIsShownThatMayBeDeleted(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "ada: a password", 1))
 	for when, e := range map[string]client.Event{
@@ -257,7 +252,7 @@ func TestNothingIsShownThatMayBeDeleted(t *testing.T) {
 	}
 }
 
-// TestDraftsForgetAChangedText: the command that edits a message has the text that it had.
+// A draft /edit command contains the message's old text.
 func TestDraftsForgetAChangedText(t *testing.T) {
 	s := in("go").Apply(said("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
 	for typed, want := range map[string]string{"/edit #1 a password": "tea?", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
@@ -268,7 +263,7 @@ func TestDraftsForgetAChangedText(t *testing.T) {
 	}
 }
 
-// TestLinesOlderThanALargeHoleAreDropped: what is missing may have changed them.
+// The missing records may have edited or deleted them.
 func TestLinesOlderThanALargeHoleAreDropped(t *testing.T) {
 	for missing, want := range map[uint64]int{LargeHole - 1: 3, LargeHole: 0} {
 		s := State{User: "ada", Now: noon}.Open("go").WithHistory("go", pageOf("go", 3, 1, 2, 3))

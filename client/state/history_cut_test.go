@@ -22,8 +22,8 @@ func TestStoreThatLostItsEnd(t *testing.T) {
 	}
 }
 
-// TestStoreThatLostItsEndAndWentOn while the client was away: the server reports no cut,
-// and the cache has records that the store has replaced.
+// Storage lost its newest records and stored others while the client was offline. The server reports no cut, and the
+// cache holds the lost records.
 func TestStoreThatLostItsEndAndWentOn(t *testing.T) {
 	page := func(from, to uint64) (p comms.HistoryPage) {
 		for seq := from; seq <= to; seq++ {
@@ -66,7 +66,7 @@ func TestStoreThatLostItsEndAndWentOn(t *testing.T) {
 	}
 }
 
-// TestReadMarkOfALostEnd: what stands where a record was read that is lost now is new.
+// A record is new even if the user had read the lost record with the same sequence number.
 func TestReadMarkOfALostEnd(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 9}}}).Open("go")
 	s = s.WithHistory("go", pageOf("go", 9, 7, 8, 9)).Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 10}})
@@ -79,8 +79,8 @@ func TestReadMarkOfALostEnd(t *testing.T) {
 	}
 }
 
-// TestWaitingWhenTheEndIsLost: a repeat says what was known when the message was sent
-// first. It may be stored under a number that was known to be another's.
+// A resend carries the sequence number that was known at the first send. After a cut, the message may be stored under
+// a lower one.
 func TestWaitingWhenTheEndIsLost(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 9, 7, 8, 9)).Posted(client.Pending{Room: "go", ID: "x", Content: "hello"})
 	if seen := s.Apply(client.Cut{Room: "go", At: 8}).Room("go").Waiting[0].Seen; seen != 8 {

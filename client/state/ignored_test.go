@@ -7,8 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatIgnoredPeopleSaidIsNoNews, whichever is known first: that they are ignored, or what they have
-// said while the user was away.
+// It does not matter whether the ignore list or the missed messages arrive first.
 func TestWhatIgnoredPeopleSaidIsNoNews(t *testing.T) {
 	ignored := comms.Fact{Key: comms.FactIgnored + "eve", Value: "yes"}
 	page := comms.HistoryPage{Room: "go", Head: 3}

@@ -6,7 +6,7 @@ import (
 	"positivity-exchange/client"
 )
 
-// TestAMessageToTheUserAloneCountsAsAMention, or a narrow window would show it as one among hundreds.
+// Otherwise a narrow window would show it as one unread message among hundreds.
 func TestAMessageToTheUserAloneCountsAsAMention(t *testing.T) {
 	s := State{User: "ada"}.Open("tea")
 	for _, room := range []string{"go", "ada+bob"} {

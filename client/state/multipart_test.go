@@ -16,7 +16,7 @@ import (
 // longText is what eve pastes: it needs 4 parts, and mentions ada in the third.
 var longText = strings.Repeat("a line of a log\n", 2500) + "ada: look\n" + strings.Repeat("a line of a log\n", 900) + "the end"
 
-// pasted are the records of longText, as they come, from a sequence on. Before the last one, bob speaks.
+// pasted returns the records of longText starting at seq, with a message from bob before the last part.
 func pasted(room string, seq uint64) (all []client.Message) {
 	texts := parts.Cut(longText)
 	for i, text := range texts {
@@ -32,7 +32,7 @@ func pasted(room string, seq uint64) (all []client.Message) {
 	return all
 }
 
-// TestALongMessageCountsOnce, and so does a mention in it, whether the user hears it as it comes or has been away.
+// A mention in it also counts once, whether the message arrives live or from history.
 func TestALongMessageCountsOnce(t *testing.T) {
 	live := in("go").Apply(said("go", "bob", "hm", 1)).Open("tea")
 	away := live
@@ -53,7 +53,7 @@ func TestALongMessageCountsOnce(t *testing.T) {
 	}
 }
 
-// TestALongMessageIsWhole, though others speak between its parts, and whichever of them have come.
+// Other messages may come between the parts, and some parts may be missing.
 func TestALongMessageIsWhole(t *testing.T) {
 	s := in("go").Open("go")
 	for _, m := range pasted("go", 1) {
@@ -98,8 +98,7 @@ func TestALongMessageIsWhole(t *testing.T) {
 	}
 }
 
-// TestEachPartIsShownOnce, in whatever order parts of several messages come, and whichever are loaded or
-// deleted.
+// Parts of several messages may interleave, and any of them may be unloaded or deleted.
 func TestEachPartIsShownOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -138,7 +137,7 @@ func TestEachPartIsShownOnce(t *testing.T) {
 	})
 }
 
-// TestALongMessageWaitsAsOne, and its parts keep their ids when they are sent again.
+// The parts keep their IDs when they are resent.
 func TestALongMessageWaitsAsOne(t *testing.T) {
 	s := in("go").Open("go")
 	records, err := client.Pending{Room: "go", ID: "x", Kind: comms.KindMessage, Content: longText}.Parts()

@@ -33,7 +33,6 @@ func TestMarksEndAtStoredOrFailed(t *testing.T) {
 	}
 }
 
-// TestOneMarkSaysThatAllIsStored: it stands at the newest own message.
 func TestOneMarkSaysThatAllIsStored(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 1, 1))
 	marks := func(s State) (marks string) {
@@ -81,7 +80,7 @@ func TestSavedStateComesBack(t *testing.T) {
 	}
 }
 
-// TestFailedMessagesSurvive: what was refused can be sent again tomorrow.
+// A rejected message can be resent in a later session.
 func TestFailedMessagesSurvive(t *testing.T) {
 	s := in("go").Posted(client.Pending{Room: "go", ID: "1", Content: "unlucky"}).Apply(client.SendFailed{Room: "go", ID: "1", Err: errors.New("refused")})
 	r := State{Now: noon}.Restore(s.Save()).Room("go")
@@ -90,7 +89,7 @@ func TestFailedMessagesSurvive(t *testing.T) {
 	}
 }
 
-// TestMessagesWithoutASession wait, in order, and are given over once.
+// Messages written without a session wait in order.
 func TestMessagesWithoutASession(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"}).Queue(client.Pending{Room: "go", ID: "2", Content: "b"})
 	var ids []string
@@ -107,8 +106,7 @@ func TestMessagesWithoutASession(t *testing.T) {
 	}
 }
 
-// TestLeftRoomWaitsForNothing: what was not sent has failed, and no shard is
-// waited for.
+// The room also stops waiting for a shard.
 func TestLeftRoomWaitsForNothing(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Apply(client.Left{Room: "go"})
@@ -118,8 +116,8 @@ func TestLeftRoomWaitsForNothing(t *testing.T) {
 	}
 }
 
-// TestEachRoomHasItsLines, also after a restart. Of those that an earlier version has saved the
-// room is not known: every room has them.
+// This holds after a restart too. Older versions did not save the room of an input, so their inputs appear in every
+// room.
 func TestEachRoomHasItsLines(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{Inputs: []string{"old"}})
 	s = s.Open("go").Remember("in go").Open("tea").Remember("in tea").Remember("in tea").Open("go").Remember("in go too")

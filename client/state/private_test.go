@@ -12,7 +12,6 @@ import (
 
 const board = "board~k3f9q2x7"
 
-// TestWhoIsPutOutKeepsNothing that was said in the room or written for it.
 func TestWhoIsPutOutKeepsNothing(t *testing.T) {
 	s := State{User: "ada"}.Open("go").Take("go")
 	s = s.Apply(client.Joined{Room: board, Users: []string{"ada"}, Count: 1}).Open(board)
@@ -29,7 +28,7 @@ func TestWhoIsPutOutKeepsNothing(t *testing.T) {
 	}
 }
 
-// TestWhoIsPutOutKeepsNoShortNames: what was sent there from another room has the name that is shown.
+// A /msg typed in another room refers to the private room by its display name.
 func TestWhoIsPutOutKeepsNoShortNames(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Open("go")
 	for _, typed := range []string{"/msg #board a secret", "/msg #go tea", "the board is full", "/msg bob board"} {
@@ -40,8 +39,8 @@ func TestWhoIsPutOutKeepsNoShortNames(t *testing.T) {
 	}
 }
 
-// TestPeopleStandBelowTheRooms in the list, whichever came first, and are named as people are. A room
-// that is only just being joined stands where it stays.
+// The order of joining does not matter, and a conversation is labelled with the other user's name. A room that is
+// still being joined already has its final position.
 func TestPeopleStandBelowTheRooms(t *testing.T) {
 	s := State{User: "bob"}
 	for _, room := range []string{"ada+bob", "go", "bob+mia", board} {
@@ -67,7 +66,7 @@ func TestPeopleStandBelowTheRooms(t *testing.T) {
 	check(s.Open("bob+eve"), "#go #board ada mia eve", 2)
 }
 
-// TestOneLeavesRoomsAndNotPeople: a conversation is closed until somebody writes again.
+// A conversation is only closed until the next message.
 func TestOneLeavesRoomsAndNotPeople(t *testing.T) {
 	for room, want := range map[string]string{"go": "you have left #go", board: "you have left #board", "ada+bob": "your conversation with ada is closed"} {
 		if got := (State{User: "bob"}).LeftNotice(room); got != want {
@@ -76,7 +75,7 @@ func TestOneLeavesRoomsAndNotPeople(t *testing.T) {
 	}
 }
 
-// TestTheLargerMarkWins, and a first visit has read nothing for others.
+// A first visit does not mark anything as read for the user's other clients.
 func TestTheLargerMarkWins(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}})
 	if marks := s.Marks(); len(marks) > 0 {
@@ -100,8 +99,8 @@ func TestTheLargerMarkWins(t *testing.T) {
 	}
 }
 
-// TestWhatWasReadElsewhereIsNoNews in the room that opens first, whose messages come before the marks
-// of other clients. What all have passed over stays so.
+// In the room that opens first, messages arrive before the read marks of other clients. Messages that every client
+// skipped stay unseen.
 func TestWhatWasReadElsewhereIsNoNews(t *testing.T) {
 	for marked, want := range map[uint64]struct{ below, unseen int }{20: {10, 12}, 26: {4, 6}, 30: {0, 2}} {
 		passedOver := comms.Spans{{5, 6}}
@@ -117,7 +116,7 @@ func TestWhatWasReadElsewhereIsNoNews(t *testing.T) {
 	}
 }
 
-// TestAMarkEndsWithTheRoom: after the store has lost records, their numbers are given out again.
+// After storage loses records, their sequence numbers are reused.
 func TestAMarkEndsWithTheRoom(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}}).ReadElsewhere(comms.Marks{"go": {Read: 100}})
 	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}})
@@ -127,7 +126,6 @@ func TestAMarkEndsWithTheRoom(t *testing.T) {
 	}
 }
 
-// TestNobodyHearsWhomTheyIgnore: nothing of theirs counts as new.
 func TestNobodyHearsWhomTheyIgnore(t *testing.T) {
 	s := State{User: "ada"}.WithPersonal([]comms.Fact{{Key: comms.FactIgnored + "eve", Value: "yes"}}).Apply(client.Joined{Room: "go"})
 	for i, user := range []string{"eve", "bob", "eve"} {
@@ -138,7 +136,7 @@ func TestNobodyHearsWhomTheyIgnore(t *testing.T) {
 	}
 }
 
-// TestIgnoredPeopleAreKnownBeforeTheClusterTellsThem, or the cached messages would show them.
+// The list must be available before the cluster sends it, or cached messages from ignored users would be displayed.
 func TestIgnoredPeopleAreKnownBeforeTheClusterTellsThem(t *testing.T) {
 	s := State{User: "ada"}.WithPersonal([]comms.Fact{{Key: comms.FactIgnored + "eve", Value: "yes"}, {Key: comms.FactRoom + board, Value: "yes"}})
 	next := State{User: "ada"}.Restore(s.Save()).Personal

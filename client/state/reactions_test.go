@@ -12,14 +12,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// reacted is the record of a reaction.
+// reactionRecord returns the record of a reaction.
 func reacted(user string, to comms.Reaction, seq uint64) client.Message {
 	m := said("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
 }
 
-// given returns what was given to a message, in one line.
+// formatReactions returns a message's reactions as one sorted line.
 func given(fields comms.Fields) string {
 	var all []string
 	for _, one := range fields.Reactions() {
@@ -29,7 +29,7 @@ func given(fields comms.Fields) string {
 	return strings.Join(all, "  ")
 }
 
-// reactedRoom is a room whose people react, as its server has it.
+// reactedRoom models the server's copy of a room with reactions.
 type reactedRoom struct{ records []comms.Record }
 
 func (r *reactedRoom) add(m client.Message) client.Message {
@@ -44,7 +44,7 @@ func (r *reactedRoom) add(m client.Message) client.Message {
 	return m
 }
 
-// page reads some records as they are at this moment. A brief one leaves out what its messages have.
+// page returns the current state of a range of records. A brief page omits reactions to messages in the same page.
 func (r *reactedRoom) page(from, to int, brief bool) comms.HistoryPage {
 	page, skipped := comms.HistoryPage{Room: "go", Head: uint64(len(r.records))}, uint64(0)
 	for i, rec := range r.records[from:to] {
@@ -59,12 +59,12 @@ func (r *reactedRoom) page(from, to int, brief bool) comms.HistoryPage {
 	return page
 }
 
-// TestReactionsAreRightInWhateverOrderTheyCome: the client may be away, and then load what it has missed in any order,
-// and pages may be on their way while people go on.
+// The client may go offline and load what it missed in any order, and pages may be in flight while users keep
+// reacting.
 func TestReactionsAreRightInWhateverOrderTheyCome(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		room, s := &reactedRoom{}, in("go")
-		var late []comms.HistoryPage // on their way
+		var late []comms.HistoryPage // pages in flight
 		for range 5 {
 			s = s.Apply(room.add(said("go", "bob", "lunch?", 0)))
 		}
@@ -124,7 +124,7 @@ func TestReactionsAreNoNews(t *testing.T) {
 	}
 }
 
-// TestABriefPageLeavesNoHole, and what it leaves out is no news, also if the records around it were there before.
+// Records that a brief page omits do not count as unread, even if the records around them were already loaded.
 func TestABriefPageLeavesNoHole(t *testing.T) {
 	room := &reactedRoom{}
 	for range 3 {

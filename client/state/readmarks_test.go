@@ -11,18 +11,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// computer is one of ada's. It tells the others what it has shown, as client/tui does.
+// device is one of ada's devices. Like client/tui, it tells the others what it has displayed.
 type computer struct {
 	on        bool
 	state     State
-	told      comms.Marks     // what the others know
-	shown     map[uint64]bool // what this one knows to have been on a screen
+	told      comms.Marks     // marks that the other devices have
+	shown     map[uint64]bool // messages that this device knows were displayed somewhere
 	disk      Saved
 	diskShown map[uint64]bool
 	since     uint64 // head of the room at the first visit
 }
 
-// show has messages of the room on the screen.
+// show displays lines on the device.
 func (c *computer) show(lines []Line) {
 	for _, l := range lines {
 		if c.state = c.state.Shown([]uint64{l.Seq}); !c.state.Blurred {
@@ -31,7 +31,7 @@ func (c *computer) show(lines []Line) {
 	}
 }
 
-// hear takes what another one has told or stored.
+// receiveMarks applies the marks that another device has sent or stored.
 func (c *computer) hear(t *rapid.T, text string, shown map[uint64]bool, take func(State, comms.Marks) State) {
 	marks, err := comms.ParseMarks(text)
 	if err != nil {
@@ -44,8 +44,8 @@ func (c *computer) hear(t *rapid.T, text string, shown map[uint64]bool, take fun
 	maps.Copy(c.shown, shown)
 }
 
-// TestOneReadsOnTwoComputers in any order, which crash and come back: a mention stays one on both until it
-// was on a screen, and what one has shown and told is no news on the other.
+// The devices read, crash and restart in random order. A mention stays on both until it is displayed, and a message
+// that one has displayed and reported is not new on the other.
 func TestOneReadsOnTwoComputers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log []comms.Record
@@ -74,7 +74,7 @@ func TestOneReadsOnTwoComputers(t *testing.T) {
 					c.state = c.state.WithHistory("tea", comms.HistoryPage{Records: log, Head: uint64(len(log))})
 				},
 			}
-			at := rapid.IntRange(0, 2).Draw(t, "marks come") // in any case after the disk was read
+			at := rapid.IntRange(0, 2).Draw(t, "marks come") // always after the disk is read
 			for _, step := range slices.Insert(steps, at, func() { c.hear(t, stored, storedShown, State.ReadBefore) }) {
 				step()
 			}
@@ -82,7 +82,7 @@ func TestOneReadsOnTwoComputers(t *testing.T) {
 		start(t, both[0])
 		t.Repeat(map[string]func(*rapid.T){
 			"message": func(t *rapid.T) {
-				if len(log) == 50 { // more could have more ranges than a set keeps
+				if len(log) == 50 { // more messages could exceed the range limit of a set
 					t.Skip("enough")
 				}
 				m := said("tea", rapid.SampledFrom([]string{"bob", "bob", "ada"}).Draw(t, "user"), rapid.SampledFrom([]string{"hello", "ada: look"}).Draw(t, "text"), uint64(len(log)+1))
@@ -165,8 +165,8 @@ func TestOneReadsOnTwoComputers(t *testing.T) {
 	})
 }
 
-// TestAMentionAboveWhatWasReadStays on the other computers: they hear that the room was read to its end, of
-// which the screen has the last lines. What comes later is unread.
+// The other devices learn that the room was read to its end, but that only the last lines were displayed. Later
+// messages are unread.
 func TestAMentionAboveWhatWasReadStays(t *testing.T) {
 	laptop, desktop := in("tea"), in("tea").Open("go")
 	for seq := uint64(1); seq <= 220; seq++ {
@@ -192,8 +192,8 @@ func TestAMentionAboveWhatWasReadStays(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatAClientHasShownIsTold: not what was said before it has joined the room, for the first time or
-// again, nor what a client of an earlier version has passed over, which does not note that.
+// Marks exclude messages sent before the client joined or rejoined, and messages that an older version skipped
+// without recording it.
 func TestOnlyWhatAClientHasShownIsTold(t *testing.T) {
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 50}}
 	visited := in("tea").Apply(joined)
@@ -214,7 +214,7 @@ func TestOnlyWhatAClientHasShownIsTold(t *testing.T) {
 	}
 }
 
-// TestManyMentionsAreCounted, each once, though other messages stand between.
+// Each mention counts once, even with other messages in between.
 func TestManyMentionsAreCounted(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 400; seq++ {

@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAWaitingTopicStaysATopic in files of the versions that have no "kind", and for
-// those versions in the files of this one.
+// Compatibility holds in both directions with versions that have no "kind" field.
 func TestAWaitingTopicStaysATopic(t *testing.T) {
 	const earlier = `{"user":"ada","outbox":[{"room":"go","id":"1","text":"Tea","seen":4,"topic":true},{"room":"go","id":"2","text":"hi","seen":4}]}`
 	var saved Saved
@@ -48,7 +47,7 @@ func TestAWaitingTopicStaysATopic(t *testing.T) {
 	}
 }
 
-// TestARecordOfANewKindShowsItsWords, counts as a message, and is kept with its fields.
+// The record counts as a message and is cached with its fields.
 func TestARecordOfANewKindShowsItsWords(t *testing.T) {
 	poll := said("go", "bob", "ada: tea or coffee?", 1)
 	poll.Fields = `"kind":"poll","ends":5`

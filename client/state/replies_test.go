@@ -8,14 +8,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// answering is a message that answers another.
+// replyMessage returns a message that replies to another.
 func answering(user, text string, seq uint64, to comms.Answer) client.Message {
 	m := said("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m
 }
 
-// TestChangesReachWhatIsAnswered, also where the message was loaded for its answer alone.
+// This holds even if the original was loaded only to display the reply.
 func TestChangesReachWhatIsAnswered(t *testing.T) {
 	const far = 600
 	to := comms.Answer{User: "bob", Seq: 2}
@@ -51,7 +51,7 @@ func TestChangesReachWhatIsAnswered(t *testing.T) {
 	}
 }
 
-// TestAWaitingAnswerStaysOne over a restart, and is the same text for earlier versions.
+// The saved text is also what older versions expect.
 func TestAWaitingAnswerStaysOne(t *testing.T) {
 	to := comms.Answer{User: "bob", Seq: 2}
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: to.Content("yes"), Answers: 2})

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatIsRemovedIsNoNews: ada has read up to #5 and was away since. The room begins with #31 by now.
+// ada has read up to #5 and has been offline since. The room now starts at #31.
 func TestWhatIsRemovedIsNoNews(t *testing.T) {
 	away := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", NotesShown: true, Rooms: map[string]SavedRoom{"go": {Joined: true, Visited: true, Read: 5, Unseen: comms.Spans{{2, 3}}}}}).Open("tea")
 	page := pageOf("go", 40, 31, 32)
@@ -36,7 +36,6 @@ func TestWhatIsRemovedIsNoNews(t *testing.T) {
 	}
 }
 
-// TestPeopleSeeForHowLongARoomKeepsWhatTheySay, also once an owner changes that.
 func TestPeopleSeeForHowLongARoomKeepsWhatTheySay(t *testing.T) {
 	s := in("go")
 	set := said("go", "bob", "has messages removed here after 2 days", 1)

@@ -7,7 +7,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAQuietConversationMakesSpace for a new one, once the user is in very many rooms.
 func TestAQuietConversationMakesSpace(t *testing.T) {
 	with := func(name string) string { return comms.Conversation("ada", name) }
 	for name, c := range map[string]struct {

@@ -7,8 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestForgettingLeadsWhereOneWas: to the room before, else to one that is taken
-// part in, else to general, and never into another that merely is in the list.
+// Forget selects the previous room, then a joined room, then #general, but never a room that is only listed.
 func TestForgettingLeadsWhereOneWas(t *testing.T) {
 	books := []comms.Room{{Name: "books"}, {Name: "general"}}
 	for name, c := range map[string]struct {

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/client"
 )
 
-// listed returns a state with rooms that the user is in, and one conversation.
+// stateWithRoomList returns a state with four joined rooms and two conversations.
 func listed() State {
 	st := State{User: "ada"}
 	for _, room := range []string{"general", "go", "music", "tea", "ada+bob", "ada+mia"} {
@@ -44,8 +44,8 @@ func TestTheOpenRoomIsMoved(t *testing.T) {
 	}
 }
 
-// TestRoomsWithNewsFirst: what is for the user, then other news, in the user's order. A room stays where it is
-// while one reads it.
+// Rooms with mentions come first, then other unread rooms, each in the user's order. A room keeps its position while
+// it is open.
 func TestRoomsWithNewsFirst(t *testing.T) {
 	st := listed()
 	st.NewFirst = true
@@ -64,7 +64,6 @@ func TestRoomsWithNewsFirst(t *testing.T) {
 	see("it is left", "tea general go music ada+mia ada+bob")
 }
 
-// TestAStepMovesTheRoomInTheOwnOrder, also while rooms with news stand first.
 func TestAStepMovesTheRoomInTheOwnOrder(t *testing.T) {
 	st := listed().Apply(said("music", "bob", "hello", 1)).Open("general")
 	st.NewFirst = true

@@ -8,8 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPassingByARoomDoesNotEnterIt: the keys for the next room and for a place
-// lead to rooms one takes part in, in an order that survives a restart.
+// The keys for the next room and for a list position select only joined rooms, in an order that survives a restart.
 func TestPassingByARoomDoesNotEnterIt(t *testing.T) {
 	s := in("tea").WithRooms([]comms.Room{{Name: "art"}, {Name: "zoo"}}).Apply(client.Joined{Room: "go"})
 	order := func(s State) (names []string) {
@@ -26,7 +25,7 @@ func TestPassingByARoomDoesNotEnterIt(t *testing.T) {
 		t.Errorf("next %q, then %q, at 2 %q", s.Next(1), s.Next(2), s.At(2))
 	}
 	back := State{Now: noon}.Restore(s.Save()).WithRooms([]comms.Room{{Name: "art"}, {Name: "zoo"}})
-	back = back.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}) // whichever answers first
+	back = back.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}) // the order of responses does not matter
 	if got := order(back); !slices.Equal(got, want) {
 		t.Errorf("after a restart %v, want %v", got, want)
 	}
@@ -35,7 +34,7 @@ func TestPassingByARoomDoesNotEnterIt(t *testing.T) {
 	}
 }
 
-// TestARoomThatDoesNotExist leaves no trace, and leads back.
+// The room leaves no trace, and the previous room becomes active.
 func TestARoomThatDoesNotExist(t *testing.T) {
 	s := in("go").Open("typo").Forget("typo")
 	if s.Room("typo") != nil || s.Active != "go" || s.Previous != "" {

@@ -8,7 +8,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestWhatFallsAwayFirst, if there is no space for all that a visit leaves behind.
 func TestWhatFallsAwayFirst(t *testing.T) {
 	long := strings.Repeat("x", 900)
 	saved := Saved{
@@ -18,7 +17,7 @@ func TestWhatFallsAwayFirst(t *testing.T) {
 	}
 	for _, c := range []struct {
 		most int
-		want string // letters of what is there: the first and the last line, the drafts of go and tea, the messages
+		want string // what is kept: (f)irst and (l)ast input, (g)o and (t)ea drafts, messages 1 and 2
 	}{{5000, "flgt12"}, {2900, "lgt12"}, {2000, "gt12"}, {1500, "gt1"}, {1000, "g1"}} {
 		text, kept := saved.EncodeWithin(c.most)
 		got := ""
@@ -34,7 +33,6 @@ func TestWhatFallsAwayFirst(t *testing.T) {
 	}
 }
 
-// TestEveryVisitFits into a kilobyte, whatever is in it.
 func TestEveryVisitFits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		saved := Saved{User: "ada", Active: "go", Rooms: map[string]SavedRoom{}}

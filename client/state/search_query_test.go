@@ -2,7 +2,7 @@ package state
 
 import "testing"
 
-// TestOnlyANameIsAnAuthor: other words are searched for as they are.
+// Other words after "from:" are searched for literally.
 func TestOnlyANameIsAnAuthor(t *testing.T) {
 	for typed, want := range map[string]Query{
 		"from:bob build":   {Author: "bob", Text: "build"},

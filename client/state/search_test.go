@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// searchPage is what a shard answers: a few matches, from a few records.
+// searchPage returns a shard's response to q after scanning at most look records.
 func searchPage(log []comms.Record, q comms.SearchRoom, look int) (page comms.SearchPage) {
 	page.From = 1
 	for _, rec := range slices.Backward(log) {
@@ -30,8 +30,8 @@ func searchPage(log []comms.Record, q comms.SearchRoom, look int) (page comms.Se
 	return page
 }
 
-// TestASearchFindsWhatIsInAllRooms, in the order of time, whatever is loaded and however much a shard looks at. What is
-// final stays where it is.
+// Matches are in time order, whatever is loaded and however many records a shard scans per page. Final results never
+// move.
 func TestASearchFindsWhatIsInAllRooms(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, logs, want := State{User: "ada", Highlight: []string{"ops"}, Now: noon}, map[string][]comms.Record{}, []string(nil)
@@ -85,7 +85,6 @@ func TestASearchFindsWhatIsInAllRooms(t *testing.T) {
 	})
 }
 
-// TestARoomThatIsNotServed stops no search, and is named. It is looked through once that can be done.
 func TestARoomThatIsNotServed(t *testing.T) {
 	s := in("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 9}})
 	search := s.Find(Query{Text: "x"}, []string{"go", "tea"})
@@ -103,7 +102,7 @@ func TestARoomThatIsNotServed(t *testing.T) {
 	}
 }
 
-// TestWhatWasFoundChanges as its messages do, and goes with its room.
+// The results from a room are removed when the room is forgotten.
 func TestWhatWasFoundChanges(t *testing.T) {
 	s := in("tea").Apply(said("tea", "bob", "lunch", 1)).Apply(said("tea", "bob", "lunch again", 2)).Apply(said("go", "bob", "lunch", 1))
 	search := s.Find(Query{Text: "lunch"}, []string{"go", "tea"})
@@ -125,7 +124,6 @@ func TestWhatWasFoundChanges(t *testing.T) {
 	}
 }
 
-// TestALateAnswerBringsNothingBack of a room that the user is out of by then.
 func TestALateAnswerBringsNothingBack(t *testing.T) {
 	search := in("tea").Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	asked := search.parts[0]

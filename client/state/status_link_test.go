@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhyARoomIsNotServed is said where more is known than that it is looked for,
-// and for how long, whatever more is heard meanwhile.
+// The status names the cause if it is known. Further errors do not reset the duration.
 func TestWhyARoomIsNotServed(t *testing.T) {
 	noShard := &client.RefusedError{Code: comms.CodeNoShard, Message: "no shard serves just now; try again"}
 	first := State{Page: PageChat, User: "ada"}.Open("go")

@@ -8,7 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAStoppedClusterIsNotJustWithoutAShard: the last that its router has said was that no shard serves.
+// When a cluster stops, the router's last error is that no shard is available. That error is stale once the router is
+// gone.
 func TestAStoppedClusterIsNotJustWithoutAShard(t *testing.T) {
 	s := in("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting, Err: &client.RefusedError{Code: comms.CodeNoShard}})

@@ -12,8 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestEveryRecordIsKept: the next visit shows from the disk what this one did,
-// topics and what only later versions know included.
+// The next session displays the same records from the cache, including topics and kinds from newer versions.
 func TestEveryRecordIsKept(t *testing.T) {
 	p := pageOf("go", 4, 1, 2, 3, 4)
 	p.Records[1].Kind, p.Records[1].Content = comms.KindTopic, "Tea at four"
@@ -33,7 +32,7 @@ func TestEveryRecordIsKept(t *testing.T) {
 	}
 }
 
-// TestStatusOfAHole says what is on hand, and asks only where one can.
+// The status says that messages are being requested only when the client is online.
 func TestStatusOfAHole(t *testing.T) {
 	s := in("go").Apply(client.RoomLink{Room: "go", State: client.LinkUp})
 	offline := s
@@ -61,7 +60,7 @@ func TestStatusOfAHole(t *testing.T) {
 	}
 }
 
-// TestStatusNamesMentions: the room that has them may be out of sight.
+// The room with the mentions may not be visible.
 func TestStatusNamesMentions(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "jazz"})
 	s = s.Apply(said("tea", "bob", "ada: look", 1)).Apply(said("tea", "bob", "@ada", 2)).Apply(said("jazz", "bob", "hello", 1))
@@ -74,8 +73,7 @@ func TestStatusNamesMentions(t *testing.T) {
 	}
 }
 
-// TestWhatWaitsStandsBeforeTheRouter, which may be cut; and the next is only
-// tried where there is one.
+// The router text comes last because it may be truncated. "trying the next" appears only if there is another router.
 func TestWhatWaitsStandsBeforeTheRouter(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "localhost:8080"})
 	s.Now = s.Now.Add(time.Second)
@@ -90,8 +88,7 @@ func TestWhatWaitsStandsBeforeTheRouter(t *testing.T) {
 	}
 }
 
-// TestARouterThatIsBackWasNeverGone: a connection that ended is made anew at once, or the router says
-// that the user's name belongs to somebody.
+// A closed connection is usually reopened immediately, or the router reports that the user's name is registered.
 func TestARouterThatIsBackWasNeverGone(t *testing.T) {
 	s := in("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	const gone = "no router answers at r:1"
@@ -114,8 +111,7 @@ func TestARouterThatIsBackWasNeverGone(t *testing.T) {
 	}
 }
 
-// TestStatusKeepsWhatMatters: where there is no room for all, what somebody has to
-// know stays, in whole words and numbers.
+// The most important items remain, and no word or number is truncated.
 func TestStatusKeepsWhatMatters(t *testing.T) {
 	lost := in("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
 	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(said("tea", "bob", "@ada", 1))
@@ -140,7 +136,7 @@ func TestStatusKeepsWhatMatters(t *testing.T) {
 	}
 }
 
-// TestStatusCountsWhatIsBelow, loaded or not.
+// The count includes messages that are not loaded.
 func TestStatusCountsWhatIsBelow(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 2000, 300, 301, 302, 2000)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	for seq, want := range map[uint64]string{300: "1700 messages below", 302: "1698 messages below", 2000: "more below"} {
@@ -151,8 +147,7 @@ func TestStatusCountsWhatIsBelow(t *testing.T) {
 	}
 }
 
-// TestStatusBesideAnotherCluster says why nothing comes, before all that follows
-// from it.
+// The cause is listed before its consequences.
 func TestStatusBesideAnotherCluster(t *testing.T) {
 	s := in("go").Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
 	s = s.Apply(client.RouterLink{Addr: "r:1", Err: client.ErrAnotherCluster})
@@ -164,7 +159,6 @@ func TestStatusBesideAnotherCluster(t *testing.T) {
 	}
 }
 
-// TestStatusSaysWhyAMessageWaits while its shard refuses it for now.
 func TestStatusSaysWhyAMessageWaits(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"})
 	s.Now = s.Now.Add(time.Minute)

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// onScreen shows the whole active room.
+// onScreen marks all lines of the active room as displayed.
 func (s State) onScreen() State {
 	var all []uint64
 	for _, l := range s.Current().Lines {
@@ -37,7 +37,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 	if unread, _, _ := s.Totals(); unread != 0 || s.Previous != "go" {
 		t.Errorf("%d unread, previous %q", unread, s.Previous)
 	}
-	// While nobody looks, the open room counts too; looking takes it as read.
+	// Without focus, the active room counts unread messages too. Regaining focus marks them as read.
 	s = s.Focus(false).Apply(said("tea", "bob", "more", 7))
 	if r := s.Room("tea"); r.Unread() != 1 {
 		t.Errorf("unread behind one's back: %d", r.Unread())
@@ -46,14 +46,14 @@ func TestUnreadCountsReachZero(t *testing.T) {
 	if r := s.Room("tea"); r.Unread() != 0 || r.Marker != 6 {
 		t.Errorf("after looking: %d unread, marker behind %d", r.Unread(), r.Marker)
 	}
-	// A muted room shows that there is something, and is never next.
+	// A muted room shows a dot for activity, and NextUnread skips it.
 	s = s.Update("go", func(r *Room) { r.Level = NotifyNone }).Apply(said("go", "bob", "x", 1))
 	if s.Room("go").Badge() != "·" || s.NextUnread() != "" {
 		t.Errorf("muted: %q, next %q", s.Room("go").Badge(), s.NextUnread())
 	}
 }
 
-// TestWhatIsForOneAloneComesFirst, though people stand below the rooms.
+// This holds although conversations are listed after rooms.
 func TestWhatIsForOneAloneComesFirst(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "ada+bob"})
 	s = s.Apply(said("tea", "bob", "hello all", 1)).Apply(said("ada+bob", "bob", "lunch?", 1))
@@ -69,7 +69,7 @@ func TestWhatIsForOneAloneComesFirst(t *testing.T) {
 	}
 }
 
-// TestOwnWordsAreMentions too, whole ones in any case, also among what was missed.
+// Highlights match whole words, ignore case and apply to missed messages.
 func TestOwnWordsAreMentions(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	s.Highlight = []string{"Übung", "s4", "build failed"}
@@ -90,7 +90,7 @@ func TestOwnWordsAreMentions(t *testing.T) {
 	}
 }
 
-// TestWhatWasMissedIsNew: the read marks of the last visit count.
+// The read marks from the previous session apply.
 func TestWhatWasMissedIsNew(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 10}, "tea": {Read: 5}}})
 	s = s.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 14}}).Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}}).Apply(client.Joined{Room: "new", Head: comms.Position{Seq: 90}})
@@ -108,7 +108,7 @@ func TestWhatWasMissedIsNew(t *testing.T) {
 	}
 }
 
-// TestMentionsOfAnAbsenceCount: they come as a page of history.
+// Missed mentions arrive in a history page.
 func TestMentionsOfAnAbsenceCount(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Active: "go", Rooms: map[string]SavedRoom{"go": {Read: 1}, "tea": {Read: 5}}})
 	s = s.Open("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}})
@@ -120,8 +120,7 @@ func TestMentionsOfAnAbsenceCount(t *testing.T) {
 	}
 }
 
-// TestARoomIsReadWhereItsEndShows: one that reopens where it was scrolled to
-// hides what came since, and says so until its end is shown.
+// A room that reopens at its scroll position hides newer messages, which stay unread until the end is displayed.
 func TestARoomIsReadWhereItsEndShows(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "one", 1)).Apply(said("go", "bob", "two", 2))
 	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Open("tea").Apply(said("go", "bob", "ada: three", 3))
@@ -139,8 +138,7 @@ func TestARoomIsReadWhereItsEndShows(t *testing.T) {
 	}
 }
 
-// TestAnOwnMessageReadsNothingElse: written to a room that is not looked at, it
-// leaves what is unread there unread, over a restart too.
+// Posting to a room that is not visible leaves its unread messages unread, also after a restart.
 func TestAnOwnMessageReadsNothingElse(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 5}})
 	if s = s.Apply(said("tea", "ada", "hi", 6)); s.Room("tea").Read != 6 || s.Room("tea").Unread() != 0 {
@@ -159,8 +157,7 @@ func TestAnOwnMessageReadsNothingElse(t *testing.T) {
 	}
 }
 
-// TestARoomThatWasEmptyIsNotNew: a user who has visited the room before the first message
-// has missed all messages, after a restart too.
+// A user who visited the room before its first message has missed all its messages, also after a restart.
 func TestARoomThatWasEmptyIsNotNew(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	s = State{User: "ada", Now: noon}.Restore(s.Save()).Open("go")
@@ -170,7 +167,7 @@ func TestARoomThatWasEmptyIsNotNew(t *testing.T) {
 	if r := s.WithHistory("tea", p).Room("tea"); r.Unread() != 3 || r.Mentions() != 1 {
 		t.Errorf("%d unread, %d mentions; want 3 and 1", r.Unread(), r.Mentions())
 	}
-	// A join that never came through was no visit.
+	// A join that never completed is not a visit.
 	s = in("go").Update("new", func(r *Room) { r.Joining = true })
 	s = State{User: "ada", Now: noon}.Restore(s.Save()).Apply(client.Joined{Room: "new", Head: comms.Position{Seq: 90}})
 	if r := s.Room("new"); r.Unread() != 0 || r.Read != 90 {
@@ -178,7 +175,6 @@ func TestARoomThatWasEmptyIsNotNew(t *testing.T) {
 	}
 }
 
-// TestTheLineOfNewMessagesCountsThem, those too that come while one looks.
 func TestTheLineOfNewMessagesCountsThem(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 3}}).Apply(said("tea", "bob", "one", 4)).Apply(said("tea", "bob", "two", 5)).Open("tea")
 	for seq := uint64(6); seq <= 11; seq++ {
@@ -187,14 +183,13 @@ func TestTheLineOfNewMessagesCountsThem(t *testing.T) {
 	if r := s.Room("tea"); r.Marker != 3 || r.New != 8 {
 		t.Errorf("%d new behind #%d", r.New, r.Marker)
 	}
-	// Without the line there is none to count.
+	// Without a divider, nothing is counted.
 	if s = s.Open("go").Open("tea").Apply(said("tea", "bob", "and on", 12)); s.Room("tea").New != 0 {
 		t.Errorf("%d new, of which all were seen", s.Room("tea").New)
 	}
 }
 
-// TestTheDiskReadsNothing: what it has of the open room is shown before the room is
-// joined, and only then it is known what was missed.
+// Cached messages are displayed before the join completes, and only the join reveals what was missed.
 func TestTheDiskReadsNothing(t *testing.T) {
 	for name, before := range map[string]func(State) State{
 		"joined":           func(s State) State { return s },
@@ -210,8 +205,8 @@ func TestTheDiskReadsNothing(t *testing.T) {
 	}
 }
 
-// TestNobodyReadsWhileNobodyLooks: a server that is back, or a room that opens since another was left,
-// shows messages to nobody. They are new when the user returns, and on the user's other clients.
+// A reconnect or an automatic room switch may display messages while the user is away. They stay unread here and on
+// the user's other clients.
 func TestNobodyReadsWhileNobodyLooks(t *testing.T) {
 	away := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", NotesShown: true, Rooms: map[string]SavedRoom{"go": {Read: 10, Place: 1}, "tea": {Place: 2}}})
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 14}}
@@ -228,7 +223,7 @@ func TestNobodyReadsWhileNobodyLooks(t *testing.T) {
 	}
 }
 
-// TestAPageOvertakesAMessage: it counts as it would by itself, and once.
+// The history page arrives before the live message.
 func TestAPageOvertakesAMessage(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 5}})
 	p := pageOf("tea", 7, 5, 6)
@@ -246,8 +241,8 @@ func TestAPageOvertakesAMessage(t *testing.T) {
 	}
 }
 
-// TestATopicIsTheNewest, whether a page of history has overtaken it, or it answers an
-// older one that was set again since nobody knew whether it had been.
+// The newest topic may arrive first in a history page. An older topic may arrive later, as the acknowledgement of a
+// resend.
 func TestATopicIsTheNewest(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Description: "bob's", Head: comms.Position{Seq: 5}})
 	topic := func(text string, seq uint64) client.Message {
@@ -265,8 +260,8 @@ func TestATopicIsTheNewest(t *testing.T) {
 	}
 }
 
-// TestOwnWordsAreNotMissed: said last thing before the end, whose answer came too late,
-// or from another machine. Joining counts them, not knowing whose they are.
+// The user posted just before quitting and missed the acknowledgement, or posted from another device. The join counts
+// those messages before their author is known.
 func TestOwnWordsAreNotMissed(t *testing.T) {
 	own := pageOf("go", 5, 4, 5)
 	own.Records[1] = said("go", "ada", "bye", 5).Record
@@ -291,8 +286,8 @@ func TestOwnWordsAreNotMissed(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatWasShownIsSeen: a room that opens at its end has passed over what is above the
-// screen, mentions too, until that is shown; over a restart, and though one has answered.
+// When a room opens at its end, the messages and mentions above the screen stay unseen until they are displayed, even
+// after a restart or a reply.
 func TestOnlyWhatWasShownIsSeen(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 60; seq++ {
@@ -334,8 +329,7 @@ func TestOnlyWhatWasShownIsSeen(t *testing.T) {
 	}
 }
 
-// TestNoMessageIsSeenUnseen lets messages come, be shown and be missed in any order: each is
-// new until it was on the screen.
+// Messages arrive, are displayed and are missed in random order.
 func TestNoMessageIsSeenUnseen(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := in("go").Apply(client.Joined{Room: "tea"})

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// TestSigned messages, as they are copied and shown alone: each line has an
-// author, and what somebody does reads as it is meant.
+// Every line of a copied message names its author, and /me is formatted as an action.
 func TestSigned(t *testing.T) {
 	at := time.Date(2026, 11, 23, 2, 38, 0, 0, time.Local)
 	for text, want := range map[string]string{

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnOutageIsToldOnce until all was well in between, and not before it has lasted.
+// An outage is reported only after it has lasted a while, and again only after a full recovery.
 func TestAnOutageIsToldOnce(t *testing.T) {
 	up, down := client.RouterLink{Up: true}, client.RouterLink{Err: errors.New("refused")}
 	served := client.RoomLink{Room: "go", State: client.LinkUp}

@@ -27,7 +27,7 @@ func readAll(t testing.TB, from io.Reader) (all []InputLine, err error) {
 	return all, <-ended
 }
 
-// TestLinesAreReadAsATerminalShowsThem, whatever a program writes.
+// Each line is read as a terminal would display it.
 func TestLinesAreReadAsATerminalShowsThem(t *testing.T) {
 	for name, c := range map[string]struct{ input, want string }{
 		"plain":                          {"one\n\n\ttwo \nthree", "one||\ttwo |three"},
@@ -88,8 +88,7 @@ func TestLinesInUTF16AreRead(t *testing.T) {
 	}
 }
 
-// TestLongLinesAreCut into messages, of which none ends within a character, and not within
-// a word if that is possible.
+// A cut never splits a character, and splits a word only if it must.
 func TestLongLinesAreCut(t *testing.T) {
 	const limit = comms.MaxContent
 	for name, c := range map[string]struct {

@@ -7,8 +7,6 @@ import (
 	"testing"
 )
 
-// TestCommandsAreWhole: no word means two commands, and each has all that the help, the
-// palette and the clients ask of it.
 func TestCommandsAreWhole(t *testing.T) {
 	var words []string
 	for _, c := range Commands() {
@@ -24,8 +22,7 @@ func TestCommandsAreWhole(t *testing.T) {
 	}
 }
 
-// TestCommandsOfIRCLeadSomewhere: each answer names a command that there is, unless it is another
-// program's.
+// Every command that a suggestion names must exist.
 func TestCommandsOfIRCLeadSomewhere(t *testing.T) {
 	for word, want := range map[string]string{"nick": "/connect", "kick": "/ban", "whois": "/names", "mode": "/owner", "voice": "/member", "notice": "/msg", "away": "away", "fly": "/help"} {
 		_, err := Parse("/" + word + " bob")

@@ -6,8 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAnyEditing does any sequence of edits: the cursor stays inside, at a
-// cluster's edge, and undo leads back to where it began.
+// The cursor stays within the text after any sequence of edits, and undo reverts edits one at a time.
 func TestAnyEditing(t *testing.T) {
 	moves := []func(Input) Input{
 		Input.Home, Input.End, Input.WordLeft, Input.WordRight, Input.KillLeft, Input.KillRight, Input.KillWord, Input.KillWordLeft, Input.KillWordRight, Input.Yank, Input.Swap, Input.Undo,
