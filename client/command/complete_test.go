@@ -62,7 +62,7 @@ func TestCompletion(t *testing.T) {
 }
 
 // The first step backwards selects the last candidate.
-func TestCompletionGoesBack(t *testing.T) {
+func TestCompletionCyclesBackwards(t *testing.T) {
 	s := in("general").Apply(client.Presence{Room: "general", Joined: []string{"bea", "bill"}})
 	in := lineedit.NewInput("hi b")
 	for i, step := range []struct {
@@ -79,7 +79,7 @@ func TestCompletionGoesBack(t *testing.T) {
 }
 
 // The full name is not meant for users to read.
-func TestAPrivateRoomIsCompletedAsItIsShown(t *testing.T) {
+func TestPrivateRoomCompletesToDisplayName(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board)
 	for typed, want := range map[string]string{
 		"/part b": "/part board", "/msg #b": "/msg #board ", "see #b": "see #board ", "/part a": "/part ada+bob", "see #a": "see #a",

@@ -40,7 +40,7 @@ type poster struct {
 func (p *poster) Post(record client.Pending) bool { p.posted = record; return true }
 
 // Otherwise /delete would delete the message before the pending one.
-func TestWhatWaitsIsNotTakenBack(t *testing.T) {
+func TestEditAndDeleteRefuseWhileMessageIsPending(t *testing.T) {
 	s := in("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
 	for typed, does := range map[string]bool{"/delete": false, "/edit coffee": false, "/delete #1": true} {
 		c := &changer{st: s}
@@ -51,7 +51,7 @@ func TestWhatWaitsIsNotTakenBack(t *testing.T) {
 }
 
 // A command without a message number might refer to a message that is not loaded yet.
-func TestWhatIsMissingMayBeMeant(t *testing.T) {
+func TestImplicitTargetIsRefusedWhileMessagesAreMissing(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
 	missing := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 4}})
 	below := missing.Apply(said("go", "ada", "OK, at 5", 5)).Apply(said("go", "bob", "ada: thanks", 6))
@@ -101,7 +101,7 @@ func TestEditAndDeleteTheLastMessage(t *testing.T) {
 	}
 }
 
-func TestReactTakesWhatPeopleType(t *testing.T) {
+func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reacted("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
 	s = s.WithAccounts("ada")
 	for typed, want := range map[string]string{
@@ -131,7 +131,7 @@ func TestReactTakesWhatPeopleType(t *testing.T) {
 	}
 }
 
-func TestAReactionToALongMessageIsToItsFirstPart(t *testing.T) {
+func TestReactionToMultipartMessageTargetsFirstPart(t *testing.T) {
 	s := in("go")
 	for i, id := range []string{"x.1", "x.2..1of2", "x.2..2of2"} {
 		m := said("go", "bob", "text", uint64(i+1))
@@ -146,7 +146,7 @@ func TestAReactionToALongMessageIsToItsFirstPart(t *testing.T) {
 	}
 }
 
-func TestWhatAnswerAnswers(t *testing.T) {
+func TestReplyTargetSelection(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "ada: lunch?", 1)).Apply(said("go", "bob", "or tea", 2)).Apply(said("go", "ada", "ada is hungry", 3))
 	deleted := s.Apply(changed("bob", comms.DeletionOf(1), 4))
 	again := deleted.Apply(answering("eve", "me too", 5, comms.Answer{User: "ada", Seq: 3}))
@@ -176,7 +176,7 @@ func TestWhatAnswerAnswers(t *testing.T) {
 }
 
 // A message that arrives while the user is typing must not become the target of the reply.
-func TestAnAnswerIsForWhatWasSeen(t *testing.T) {
+func TestReplyIsRefusedIfTargetChangedWhileTyping(t *testing.T) {
 	write := func(s state.State, text string) state.State {
 		for _, r := range text {
 			s = s.Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(string(r)) })

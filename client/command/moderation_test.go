@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOwnersSayWhatTheyWant(t *testing.T) {
+func TestModerationCommandsProduceFactsOrUsage(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"ban @Eve 2d":        "role.eve=banned until.eve=+172800000",

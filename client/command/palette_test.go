@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestPaletteFinds(t *testing.T) {
+func TestPaletteFindsRoomsUsersAndCommands(t *testing.T) {
 	s := in("general").WithRooms([]comms.Room{{Name: "rust", Description: "Crabs"}, {Name: "go"}})
 	s = s.Apply(client.Presence{Room: "general", Joined: []string{"ruslan"}}).Apply(said("go", "bob", "ada!", 1))
 	if c := Choices(OpenPalette(s)); c[0].Name != "#go" || c[0].Badge != "@1" {

@@ -31,7 +31,7 @@ func (p *typist) Open(room string) bool { p.did += " opens " + room; return true
 func (p *typist) Invite(user, _ string) { p.did += " invites " + user }
 
 // A public room of the same name takes precedence if the user has joined it.
-func TestAPrivateRoomIsNamedAsItIsShown(t *testing.T) {
+func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
 	for _, c := range []struct {
 		typed, want string
@@ -56,7 +56,7 @@ func TestAPrivateRoomIsNamedAsItIsShown(t *testing.T) {
 
 // Anyone can create a room with the same title. The typed name resolves to the room that the user has joined, and the
 // private room is labelled with its full name.
-func TestAnotherRoomDoesNotPassForAPrivateOne(t *testing.T) {
+func TestRoomCannotImpersonatePrivateRoom(t *testing.T) {
 	const another = "board~zzzzzzzz"
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Open("go")
 	listed := s.WithRooms([]comms.Room{{Name: "board"}})
@@ -83,7 +83,7 @@ func TestAnotherRoomDoesNotPassForAPrivateOne(t *testing.T) {
 }
 
 // The palette still finds the room by the name that a user would type.
-func TestAPrivateRoomLooksPrivate(t *testing.T) {
+func TestPrivateRoomIsShownInBrackets(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "ada+bob"})
 	for room, want := range map[string]string{board: "[board]", "go": "#go", "ada+bob": "bob"} {
 		if got := s.DisplayName(room); got != want {
@@ -98,7 +98,7 @@ func TestAPrivateRoomLooksPrivate(t *testing.T) {
 	}
 }
 
-func TestNamesAreTakenWithCapitals(t *testing.T) {
+func TestNamesInCommandsIgnoreCase(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board)
 	for typed, want := range map[string]string{
 		"/join Rust":            " opens rust",

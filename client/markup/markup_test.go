@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMarksAreReadAndLeftOut(t *testing.T) {
+func TestSpansParseAndStripMarkup(t *testing.T) {
 	for text, want := range map[string]string{
 		"a *b c* d":                       "[a ] [b c]bold [ d]",
 		"2*3*4 `x*y*z` **":                "[2*3*4 ] [x*y*z]code [ **]",
@@ -31,7 +31,7 @@ func TestMarksAreReadAndLeftOut(t *testing.T) {
 	}
 }
 
-func TestAnAddressHasItsBrackets(t *testing.T) {
+func TestLinkIncludesOnlyBalancedBrackets(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://e.org/wiki/Foo_(bar)":              "https://e.org/wiki/Foo_(bar)",
 		"(see https://e.org/wiki/Foo_(bar))":        "https://e.org/wiki/Foo_(bar)",

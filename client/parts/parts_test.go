@@ -12,7 +12,7 @@ import (
 )
 
 // Some clients display the parts without joining them.
-func TestPartsReadWellByThemselves(t *testing.T) {
+func TestPartsAreReadableSeparately(t *testing.T) {
 	log := strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 700)
 	for text, checks := range map[string][2]string{
 		"see:\n" + log + "that was all":                    {"moved partition 0 to s1", "14:20:00 s4"},
@@ -61,7 +61,7 @@ func checkParts(t interface{ Fatalf(string, ...any) }, parts []string) {
 	}
 }
 
-func TestAnyTextIsTheSameOnceItIsJoined(t *testing.T) {
+func TestCutAndJoinRoundTrip(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		text := texts().Draw(t, "text")
@@ -98,7 +98,7 @@ func FuzzCut(f *testing.F) {
 }
 
 // Edit may fail only if the new text is too long for the existing parts.
-func TestAnEditChangesTheWholeText(t *testing.T) {
+func TestEditedPartsJoinToNewText(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		text := texts().Draw(t, "text")
@@ -126,7 +126,7 @@ func TestAnEditChangesTheWholeText(t *testing.T) {
 	})
 }
 
-func TestASmallEditChangesOnePart(t *testing.T) {
+func TestSmallEditChangesOnePart(t *testing.T) {
 	t.Parallel()
 	text := "```\n" + strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 5000) + "```"
 	former := Cut(text)
@@ -153,7 +153,7 @@ func TestASmallEditChangesOnePart(t *testing.T) {
 	}
 }
 
-func TestATextThatIsTooLongIsRefused(t *testing.T) {
+func TestCheckRejectsInvalidText(t *testing.T) {
 	for text, want := range map[string]string{
 		strings.Repeat("a", MaxText):         "",
 		strings.Repeat("a", MaxText+1):       "the message has 257 KiB, and 256 are allowed: send it in pieces, or a link to it",

@@ -12,7 +12,7 @@ import (
 
 // Files below the current directory would be found only from there. They are used only if an older version already
 // created them.
-func TestWithoutAHomeNothingIsKept(t *testing.T) {
+func TestNothingIsSavedWithoutHomeDirectory(t *testing.T) {
 	for name, c := range map[string]struct {
 		home string
 		here string // a folder in the current directory

@@ -9,7 +9,7 @@ import (
 )
 
 // Another address that claims to be the same cluster gets the key only after SaveKey.
-func TestAKeyIsUsedWhereItsUserWantsIt(t *testing.T) {
+func TestKeyIsUsedOnlyAtConfirmedAddresses(t *testing.T) {
 	home(t)
 	here, there := []string{"localhost:8080", "10.0.0.1:8080"}, []string{"10.0.0.2:8080"}
 	if key, err := Key("ada", here); key != nil || err != nil {
@@ -52,7 +52,7 @@ func TestAKeyIsUsedWhereItsUserWantsIt(t *testing.T) {
 
 // Two clients that start at the same time with the routers in a different order may each create a key. Only one of
 // them registers the name.
-func TestARefusedKeyAloneIsForgotten(t *testing.T) {
+func TestOnlyRejectedKeyIsRemoved(t *testing.T) {
 	home(t)
 	routers := []string{"10.0.0.1:8080", "10.0.0.2:8080"}
 	won, err := MakeKey("ada", routers[:1])

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-func TestPlaceIsTheClusters(t *testing.T) {
+func TestPlaceFollowsCluster(t *testing.T) {
 	home(t)
 	place := func(want string, routers []string, cluster string) {
 		t.Helper()
@@ -63,7 +63,7 @@ func TestPlaceIsTheClusters(t *testing.T) {
 }
 
 // This holds for every user. The cluster that responded last is displayed first.
-func TestAddressLeadsToAnotherCluster(t *testing.T) {
+func TestClustersAtOneAddressHaveSeparatePlaces(t *testing.T) {
 	home(t)
 	addr := []string{"localhost:8080"}
 	visit := func(user, cluster, want string) {
@@ -108,7 +108,7 @@ func TestAddressLeadsToAnotherCluster(t *testing.T) {
 
 // A profile from an older version belongs to the cluster recorded for its place, or else to the first cluster that
 // responds there.
-func TestProfileOfAnEarlierVersion(t *testing.T) {
+func TestLegacyProfileIsAssignedToCluster(t *testing.T) {
 	home(t)
 	addr := []string{"127.0.0.1:8080"}
 	p, err := Open("ada@127.0.0.1:8080")
@@ -132,7 +132,7 @@ func TestProfileOfAnEarlierVersion(t *testing.T) {
 	}
 }
 
-func TestServersThatCannotBeReadAreLeftAlone(t *testing.T) {
+func TestCorruptServerListIsNotOverwritten(t *testing.T) {
 	home(t)
 	if err := SetPlace("a:1", []string{"a:1"}, "C"); err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestServersThatCannotBeReadAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestTheLastRoutersAreKept(t *testing.T) {
+func TestLastRoutersAreSaved(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	if routers, trust := LastRouters(); routers != "" || trust != "" {
 		t.Errorf("at first: %q, %q", routers, trust)

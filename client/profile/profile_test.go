@@ -22,7 +22,7 @@ func home(t *testing.T) string {
 	return dir
 }
 
-func TestDraftsNeedNoCache(t *testing.T) {
+func TestStateIsSavedWhenCacheIsUnwritable(t *testing.T) {
 	home(t)
 	if err := os.WriteFile(os.Getenv("XDG_CACHE_HOME"), nil, 0o600); err != nil { // a file where the directory should be
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func TestDraftsNeedNoCache(t *testing.T) {
 	}
 }
 
-func TestSavedComesBack(t *testing.T) {
+func TestProfileRoundTrip(t *testing.T) {
 	home(t)
 	p, err := Open("ada@localhost:8080")
 	if err != nil {
@@ -80,7 +80,7 @@ func TestSavedComesBack(t *testing.T) {
 }
 
 // A user who starts over may delete the server data and the profile but leave the cache.
-func TestCacheOfAnotherCluster(t *testing.T) {
+func TestCacheIsSeparatePerCluster(t *testing.T) {
 	home(t)
 	visit := func(cluster string) *Profile {
 		p, err := Open("ada@localhost:8080")
@@ -112,7 +112,7 @@ func TestCacheOfAnotherCluster(t *testing.T) {
 	}
 }
 
-func TestBrokenFilesAreNamedAndKept(t *testing.T) {
+func TestCorruptFilesAreReportedAndKept(t *testing.T) {
 	home(t)
 	for name, c := range map[string]struct{ text, want string }{
 		"broken":     {"{\n\"version\": 1,\n nonsense", "line 3"},
@@ -155,7 +155,7 @@ func TestBrokenFilesAreNamedAndKept(t *testing.T) {
 	}
 }
 
-func TestFilesThatAPowerCutLeftEmptyAreNone(t *testing.T) {
+func TestFilesEmptiedByPowerLossAreOverwritten(t *testing.T) {
 	home(t)
 	for name, text := range map[string]string{"empty": "", "zeros": "\x00\x00\x00"} {
 		p, err := Open(name)
@@ -183,7 +183,7 @@ func TestFilesThatAPowerCutLeftEmptyAreNone(t *testing.T) {
 	}
 }
 
-func TestConfiguration(t *testing.T) {
+func TestLoadConfig(t *testing.T) {
 	dir := home(t)
 	c, err := LoadConfig("")
 	if err != nil || c.Router != "" || c.Theme != "auto" || !c.Bell {

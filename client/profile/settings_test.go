@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestASettingIsChanged(t *testing.T) {
+func TestSetChangesOnlyOneSettingInFile(t *testing.T) {
 	for name, c := range map[string]struct{ text, set, to, want, refused string }{
 		"no file":            {"", "theme", "dark", "theme = \"dark\"\n", ""},
 		"new here":           {"bell = true\n", "clock", "12h", "bell = true\n#px clock = \"12h\"\n", ""},
@@ -65,7 +65,7 @@ func valueOf(c Config, name string) string {
 }
 
 // Settings can be changed without a file, unless a newer version wrote them. Those stay unchanged.
-func TestSettingsWithoutAFile(t *testing.T) {
+func TestSetInMemory(t *testing.T) {
 	for text, want := range map[string]string{"": "theme = \"dark\"\n", "bell = false": "bell = false\ntheme = \"dark\"\n", "later = 1": "later = 1"} {
 		config, err := ParseConfig(text)
 		next, setErr := config.SetInMemory("theme", "dark")

@@ -8,7 +8,7 @@ import (
 )
 
 // It does not matter which of the two posted first.
-func TestAGuestIsNotTakenForTheOwner(t *testing.T) {
+func TestGuestIsDistinguishedFromAccountOfSameName(t *testing.T) {
 	s := State{User: "mia"}
 	say := func(seq uint64, user string, own bool) {
 		s = s.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, Content: "x", Own: own}})

@@ -8,7 +8,7 @@ import (
 
 // The input is a name, a name and a device code, or only a code after a name was rejected. A code is never used as a
 // name.
-func TestWhoIsTyped(t *testing.T) {
+func TestConnectParsesNameAndDeviceCode(t *testing.T) {
 	for typed, c := range map[string]struct{ taken, name, code, refused string }{
 		"":                    {},
 		" Ada ":               {name: "ada"},

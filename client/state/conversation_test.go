@@ -29,7 +29,7 @@ func TestHolesAreFoundAndFilled(t *testing.T) {
 }
 
 // Hole does not rescan all lines after each change, so the test compares it with a full scan.
-func TestTheHoleIsRightAfterAnyChange(t *testing.T) {
+func TestHoleMatchesFullScanAfterAnyChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := in("go")
 		seq := rapid.Uint64Range(1, 30)
@@ -60,7 +60,7 @@ func TestTheHoleIsRightAfterAnyChange(t *testing.T) {
 	})
 }
 
-func TestPlaceIsKeptWhileScrolled(t *testing.T) {
+func TestScrollPositionIsKept(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 50, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50))
 	s = s.Update("go", func(r *Room) { r.Scroll = 4 })
 	bottom := func() uint64 { r := s.Room("go"); return r.Lines[len(r.Lines)-1-r.Scroll].Seq }
@@ -101,7 +101,7 @@ func TestJoinsAndLeavesFold(t *testing.T) {
 }
 
 // Memory does not grow with the traffic in other rooms.
-func TestOtherRoomsStaySmall(t *testing.T) {
+func TestInactiveRoomsStayBounded(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 6000; seq++ {
 		s = s.Apply(said("tea", "bob", "x", seq)).Apply(said("go", "bob", "x", seq))
@@ -119,7 +119,7 @@ func TestOtherRoomsStaySmall(t *testing.T) {
 }
 
 // Paging up or down must not skip messages that were never loaded.
-func TestNothingShownStandsBehindAGap(t *testing.T) {
+func TestScrollingStopsAtGaps(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 50, 1, 2, 3, 4, 7, 8)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	s = s.WithHistory("go", pageOf("go", 50, 49, 50))
 	r := *s.Room("go") // 1 2 3 4, 7 8, 49 50, and eve's join
@@ -146,7 +146,7 @@ func TestNothingShownStandsBehindAGap(t *testing.T) {
 }
 
 // Removing an obsolete presence line below the screen does not move the visible lines.
-func TestComingAndGoingMovesNothing(t *testing.T) {
+func TestPresenceChangesDoNotScroll(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))
 	s = s.Update("go", func(r *Room) { r.Scroll = 3 })
 	for range 4 {

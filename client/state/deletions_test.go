@@ -9,7 +9,7 @@ import (
 )
 
 // The summary is the same whether the deletion arrives live or in history pages.
-func TestWhoHasDeletedWhat(t *testing.T) {
+func TestDeletionSummaryNamesDeleterAndAuthor(t *testing.T) {
 	for name, test := range map[string]struct {
 		authors string            // author of each message, in order
 		deleted map[string]string // deleting user -> fact key that lists the messages

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 )
 
-func TestEditingAsReadlineDoes(t *testing.T) {
+func TestKillYankAndUndoMatchReadline(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	text := func() string { return s.Current().Draft.String() }
 	do := func(f func(lineedit.Input) lineedit.Input) { s = s.Edit(f) }

@@ -27,7 +27,7 @@ func texts(s State) (all []string) {
 	return all
 }
 
-func TestMessagesChangeWhereTheyStand(t *testing.T) {
+func TestEditsAndDeletionsApplyInPlace(t *testing.T) {
 	s := in("go")
 	for i, text := range []string{"one", "ada, two", "three"} {
 		s = s.Apply(said("go", "bob", text, uint64(i+1)))
@@ -46,7 +46,7 @@ func TestMessagesChangeWhereTheyStand(t *testing.T) {
 }
 
 // Deleted messages occupy one line, whoever sent them and however they were deleted, even if the user was offline.
-func TestDeletedSpamIsNoNews(t *testing.T) {
+func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 	spam := func(seq uint64) client.Message {
 		return said("go", []string{"eve", "sue"}[seq%2], "ada: BUY COINS", seq)
 	}
@@ -98,7 +98,7 @@ func TestDeletedSpamIsNoNews(t *testing.T) {
 }
 
 // A change is visible only on the message that it affects.
-func TestEditsAreSeenAtTheMessage(t *testing.T) {
+func TestChangeRecordsAreHiddenAndNotUnread(t *testing.T) {
 	s := in("go").Open("tea")
 	for i, user := range []string{"eve", "eve", "eve", "bob"} {
 		s = s.Apply(said("go", user, "text", uint64(i+1)))
@@ -135,7 +135,7 @@ func TestEditsAreSeenAtTheMessage(t *testing.T) {
 }
 
 // Otherwise the old text could be recalled and would be saved to disk.
-func TestInputsOfChangedMessagesAreForgotten(t *testing.T) {
+func TestInputHistoryForgetsChangedMessages(t *testing.T) {
 	s := in("go")
 	for i, text := range []string{"a password", "tea", "another password"} {
 		s = s.Remember(text).Apply(said("go", "ada", text, uint64(i+1)))
@@ -150,7 +150,7 @@ func TestInputsOfChangedMessagesAreForgotten(t *testing.T) {
 }
 
 // The message is no longer loaded, or the client was offline when it changed.
-func TestOldInputsAreForgotten(t *testing.T) {
+func TestInputHistoryForgetsUnloadedChangedMessages(t *testing.T) {
 	s := in("tea").Apply(client.Joined{Room: "go"}).Open("go").Remember("a password").Apply(said("go", "ada", "a password", 1))
 	s = s.Remember("/edit #1 a secret").Apply(changed("ada", comms.ChangeOf(1, "a secret"), 2)).Remember("milk").Apply(said("go", "ada", "milk", 3))
 	s = s.Open("tea").Remember("/msg #go a key").Apply(said("go", "ada", "a key", 4)).Remember("in tea")
@@ -181,7 +181,7 @@ func TestOldInputsAreForgotten(t *testing.T) {
 	}
 }
 
-func TestNothingBringsADeletedTextBack(t *testing.T) {
+func TestEditorCannotRestoreDeletedText(t *testing.T) {
 	deletion := changed("ada", comms.DeletionOf(1), 2)
 	s := in("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(said("go", "ada", "a password", 1))
 	sent := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }).Apply(deletion)
@@ -197,7 +197,7 @@ func TestNothingBringsADeletedTextBack(t *testing.T) {
 }
 
 // This applies whichever room the command was typed in.
-func TestCommandsThatHaveSentAChangedTextAreForgotten(t *testing.T) {
+func TestInputHistoryForgetsCommandsWithChangedText(t *testing.T) {
 	s := in("go").Apply(said("go", "ada", "a password", 1)).Open("tea")
 	for _, typed := range []string{"/msg #go a password", "/msg bob a password", "/query bob a password", "/edit a password", "/msg #go tea", "/list a"} {
 		s = s.Remember(typed)
@@ -208,7 +208,7 @@ func TestCommandsThatHaveSentAChangedTextAreForgotten(t *testing.T) {
 }
 
 // The change may arrive in the message itself or as the record that changed it.
-func TestPagesBringChanges(t *testing.T) {
+func TestHistoryPagesUpdateLoadedMessages(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 3, 1, 2, 3))
 	page := pageOf("go", 9, 2)
 	page.Records[0].Content, page.Records[0].Fields = "new", comms.Fields("").WithChange(comms.ChangeEdited)
@@ -219,7 +219,7 @@ func TestPagesBringChanges(t *testing.T) {
 }
 
 // The page was read before the messages changed, but arrives afterwards.
-func TestLatePagesBringNoFormerText(t *testing.T) {
+func TestStalePagesDoNotRevertChanges(t *testing.T) {
 	page := pageOf("go", 3, 1, 2, 3)
 	for what, s := range map[string]State{"loaded": in("go").WithHistory("go", page), "not loaded": in("go")} {
 		s = s.Apply(changed("bob", comms.ChangeOf(2, "new"), 4)).Apply(changed("bob", comms.DeletionOf(3), 5)).WithHistory("go", page)
@@ -240,7 +240,7 @@ func TestDeletedMessagesStayDeleted(t *testing.T) {
 }
 
 // The client may have missed deletions, so it drops the room's messages and its entries in the list of mentions.
-func TestNothingIsShownThatMayBeDeleted(t *testing.T) {
+func TestPossiblyDeletedMessagesAreDropped(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "ada: a password", 1))
 	for when, e := range map[string]client.Event{
 		"after the user has left": client.Left{Room: "go"},
@@ -253,7 +253,7 @@ func TestNothingIsShownThatMayBeDeleted(t *testing.T) {
 }
 
 // A draft /edit command contains the message's old text.
-func TestDraftsForgetAChangedText(t *testing.T) {
+func TestEditDraftForgetsChangedText(t *testing.T) {
 	s := in("go").Apply(said("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
 	for typed, want := range map[string]string{"/edit #1 a password": "tea?", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
 		draft := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(typed) }).Apply(changed("ada", comms.DeletionOf(1), 2)).Current().Draft

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestStoreThatLostItsEnd(t *testing.T) {
+func TestJoinDetectsTruncatedHistory(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 9, 7, 8, 9))
 	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 8}})
 	r := s.Room("go")
@@ -24,7 +24,7 @@ func TestStoreThatLostItsEnd(t *testing.T) {
 
 // Storage lost its newest records and stored others while the client was offline. The server reports no cut, and the
 // cache holds the lost records.
-func TestStoreThatLostItsEndAndWentOn(t *testing.T) {
+func TestHistoryPageDetectsReplacedRecords(t *testing.T) {
 	page := func(from, to uint64) (p comms.HistoryPage) {
 		for seq := from; seq <= to; seq++ {
 			p.Records = append(p.Records, said("go", "eve", "new", seq).Record)
@@ -67,7 +67,7 @@ func TestStoreThatLostItsEndAndWentOn(t *testing.T) {
 }
 
 // A record is new even if the user had read the lost record with the same sequence number.
-func TestReadMarkOfALostEnd(t *testing.T) {
+func TestReplacedRecordsAreNew(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 9}}}).Open("go")
 	s = s.WithHistory("go", pageOf("go", 9, 7, 8, 9)).Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 10}})
 	p := pageOf("go", 10, 6, 7)
@@ -81,7 +81,7 @@ func TestReadMarkOfALostEnd(t *testing.T) {
 
 // A resend carries the sequence number that was known at the first send. After a cut, the message may be stored under
 // a lower one.
-func TestWaitingWhenTheEndIsLost(t *testing.T) {
+func TestCutLowersSeenOfPendingMessages(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 9, 7, 8, 9)).Posted(client.Pending{Room: "go", ID: "x", Content: "hello"})
 	if seen := s.Apply(client.Cut{Room: "go", At: 8}).Room("go").Waiting[0].Seen; seen != 8 {
 		t.Errorf("cut behind 8: %d was seen", seen)

@@ -8,7 +8,7 @@ import (
 )
 
 // It does not matter whether the ignore list or the missed messages arrive first.
-func TestWhatIgnoredPeopleSaidIsNoNews(t *testing.T) {
+func TestMissedMessagesOfIgnoredUsersAreNotUnread(t *testing.T) {
 	ignored := comms.Fact{Key: comms.FactIgnored + "eve", Value: "yes"}
 	page := comms.HistoryPage{Room: "go", Head: 3}
 	for i, user := range []string{"eve", "bob", "eve"} {

@@ -7,7 +7,7 @@ import (
 )
 
 // Otherwise a narrow window would show it as one unread message among hundreds.
-func TestAMessageToTheUserAloneCountsAsAMention(t *testing.T) {
+func TestDirectMessageCountsAsMention(t *testing.T) {
 	s := State{User: "ada"}.Open("tea")
 	for _, room := range []string{"go", "ada+bob"} {
 		s = s.Apply(client.Joined{Room: room})

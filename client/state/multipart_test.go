@@ -33,7 +33,7 @@ func pasted(room string, seq uint64) (all []client.Message) {
 }
 
 // A mention in it also counts once, whether the message arrives live or from history.
-func TestALongMessageCountsOnce(t *testing.T) {
+func TestMultipartMessageCountsOnce(t *testing.T) {
 	live := in("go").Apply(said("go", "bob", "hm", 1)).Open("tea")
 	away := live
 	var page comms.HistoryPage
@@ -54,7 +54,7 @@ func TestALongMessageCountsOnce(t *testing.T) {
 }
 
 // Other messages may come between the parts, and some parts may be missing.
-func TestALongMessageIsWhole(t *testing.T) {
+func TestMultipartMessageIsReassembled(t *testing.T) {
 	s := in("go").Open("go")
 	for _, m := range pasted("go", 1) {
 		s = s.Apply(m)
@@ -138,7 +138,7 @@ func TestEachPartIsShownOnce(t *testing.T) {
 }
 
 // The parts keep their IDs when they are resent.
-func TestALongMessageWaitsAsOne(t *testing.T) {
+func TestPendingMultipartMessageCountsAsOne(t *testing.T) {
 	s := in("go").Open("go")
 	records, err := client.Pending{Room: "go", ID: "x", Kind: comms.KindMessage, Content: longText}.Parts()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 )
 
-func TestMarksEndAtStoredOrFailed(t *testing.T) {
+func TestQueuedMessageBecomesStoredOrFailed(t *testing.T) {
 	s := in("go").Posted(client.Pending{Room: "go", ID: "1", Content: "a"}).Posted(client.Pending{Room: "go", ID: "2", Content: "b"})
 	if s.MarkShown(s.Room("go"), s.Room("go").Waiting[0]) != 0 {
 		t.Error("a mark flickers")
@@ -33,7 +33,7 @@ func TestMarksEndAtStoredOrFailed(t *testing.T) {
 	}
 }
 
-func TestOneMarkSaysThatAllIsStored(t *testing.T) {
+func TestOnlyNewestOwnMessageShowsStoredMark(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 1, 1))
 	marks := func(s State) (marks string) {
 		r := s.Room("go")
@@ -65,7 +65,7 @@ func TestOneMarkSaysThatAllIsStored(t *testing.T) {
 	}
 }
 
-func TestSavedStateComesBack(t *testing.T) {
+func TestSavedStateRoundTrip(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	s = s.Update("go", func(r *Room) { r.Draft, r.Level = lineedit.NewInput("dra\nft"), NotifyMentions })
 	s = s.Posted(client.Pending{Room: "go", ID: "id-1", Content: "unsent"}).Remember("/join tea")
@@ -81,7 +81,7 @@ func TestSavedStateComesBack(t *testing.T) {
 }
 
 // A rejected message can be resent in a later session.
-func TestFailedMessagesSurvive(t *testing.T) {
+func TestFailedMessagesSurviveRestart(t *testing.T) {
 	s := in("go").Posted(client.Pending{Room: "go", ID: "1", Content: "unlucky"}).Apply(client.SendFailed{Room: "go", ID: "1", Err: errors.New("refused")})
 	r := State{Now: noon}.Restore(s.Save()).Room("go")
 	if len(r.Waiting) != 1 || r.Waiting[0].Mark != Failed || r.Waiting[0].Reason != "refused" {
@@ -90,7 +90,7 @@ func TestFailedMessagesSurvive(t *testing.T) {
 }
 
 // Messages written without a session wait in order.
-func TestMessagesWithoutASession(t *testing.T) {
+func TestMessagesQueuedOfflineAreSubmittedOnce(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"}).Queue(client.Pending{Room: "go", ID: "2", Content: "b"})
 	var ids []string
 	for _, l := range s.Room("go").Unposted() {
@@ -107,7 +107,7 @@ func TestMessagesWithoutASession(t *testing.T) {
 }
 
 // The room also stops waiting for a shard.
-func TestLeftRoomWaitsForNothing(t *testing.T) {
+func TestLeavingRoomFailsQueuedMessages(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Apply(client.Left{Room: "go"})
 	r := s.Room("go")
@@ -118,7 +118,7 @@ func TestLeftRoomWaitsForNothing(t *testing.T) {
 
 // This holds after a restart too. Older versions did not save the room of an input, so their inputs appear in every
 // room.
-func TestEachRoomHasItsLines(t *testing.T) {
+func TestInputHistoryIsPerRoom(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{Inputs: []string{"old"}})
 	s = s.Open("go").Remember("in go").Open("tea").Remember("in tea").Remember("in tea").Open("go").Remember("in go too")
 	for name, s := range map[string]State{"this visit": s, "the next": State{User: "ada", Now: noon}.Restore(s.Save())} {

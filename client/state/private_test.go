@@ -12,7 +12,7 @@ import (
 
 const board = "board~k3f9q2x7"
 
-func TestWhoIsPutOutKeepsNothing(t *testing.T) {
+func TestEvictDropsMessagesDraftsAndInputs(t *testing.T) {
 	s := State{User: "ada"}.Open("go").Take("go")
 	s = s.Apply(client.Joined{Room: board, Users: []string{"ada"}, Count: 1}).Open(board)
 	s = s.Apply(client.Message{Room: board, Record: comms.Record{Kind: comms.KindMessage, Seq: 1, User: "bob", Content: "a secret"}})
@@ -29,7 +29,7 @@ func TestWhoIsPutOutKeepsNothing(t *testing.T) {
 }
 
 // A /msg typed in another room refers to the private room by its display name.
-func TestWhoIsPutOutKeepsNoShortNames(t *testing.T) {
+func TestEvictDropsInputsThatUseShortName(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Open("go")
 	for _, typed := range []string{"/msg #board a secret", "/msg #go tea", "the board is full", "/msg bob board"} {
 		s = s.Remember(typed)
@@ -41,7 +41,7 @@ func TestWhoIsPutOutKeepsNoShortNames(t *testing.T) {
 
 // The order of joining does not matter, and a conversation is labelled with the other user's name. A room that is
 // still being joined already has its final position.
-func TestPeopleStandBelowTheRooms(t *testing.T) {
+func TestDirectConversationsAreListedAfterRooms(t *testing.T) {
 	s := State{User: "bob"}
 	for _, room := range []string{"ada+bob", "go", "bob+mia", board} {
 		s = s.Apply(client.Joined{Room: room})
@@ -67,7 +67,7 @@ func TestPeopleStandBelowTheRooms(t *testing.T) {
 }
 
 // A conversation is only closed until the next message.
-func TestOneLeavesRoomsAndNotPeople(t *testing.T) {
+func TestLeftNoticeDistinguishesRoomsAndConversations(t *testing.T) {
 	for room, want := range map[string]string{"go": "you have left #go", board: "you have left #board", "ada+bob": "your conversation with ada is closed"} {
 		if got := (State{User: "bob"}).LeftNotice(room); got != want {
 			t.Errorf("%s: %q, want %q", room, got, want)
@@ -76,7 +76,7 @@ func TestOneLeavesRoomsAndNotPeople(t *testing.T) {
 }
 
 // A first visit does not mark anything as read for the user's other clients.
-func TestTheLargerMarkWins(t *testing.T) {
+func TestHighestReadMarkWins(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}})
 	if marks := s.Marks(); len(marks) > 0 {
 		t.Errorf("a first visit tells %v", marks)
@@ -101,7 +101,7 @@ func TestTheLargerMarkWins(t *testing.T) {
 
 // In the room that opens first, messages arrive before the read marks of other clients. Messages that every client
 // skipped stay unseen.
-func TestWhatWasReadElsewhereIsNoNews(t *testing.T) {
+func TestMessagesReadElsewhereAreNotNew(t *testing.T) {
 	for marked, want := range map[uint64]struct{ below, unseen int }{20: {10, 12}, 26: {4, 6}, 30: {0, 2}} {
 		passedOver := comms.Spans{{5, 6}}
 		s := State{User: "ada"}.Open("go").Take("go").Update("go", func(r *Room) {
@@ -117,7 +117,7 @@ func TestWhatWasReadElsewhereIsNoNews(t *testing.T) {
 }
 
 // After storage loses records, their sequence numbers are reused.
-func TestAMarkEndsWithTheRoom(t *testing.T) {
+func TestReadMarkIsClampedToRoomHead(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}}).ReadElsewhere(comms.Marks{"go": {Read: 100}})
 	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}})
 	s = s.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: 6, User: "bob", Content: "x"}})
@@ -126,7 +126,7 @@ func TestAMarkEndsWithTheRoom(t *testing.T) {
 	}
 }
 
-func TestNobodyHearsWhomTheyIgnore(t *testing.T) {
+func TestIgnoredUsersDoNotCountAsUnread(t *testing.T) {
 	s := State{User: "ada"}.WithPersonal([]comms.Fact{{Key: comms.FactIgnored + "eve", Value: "yes"}}).Apply(client.Joined{Room: "go"})
 	for i, user := range []string{"eve", "bob", "eve"} {
 		s = s.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: uint64(i + 1), User: user, Content: "@ada look"}})
@@ -137,7 +137,7 @@ func TestNobodyHearsWhomTheyIgnore(t *testing.T) {
 }
 
 // The list must be available before the cluster sends it, or cached messages from ignored users would be displayed.
-func TestIgnoredPeopleAreKnownBeforeTheClusterTellsThem(t *testing.T) {
+func TestIgnoredUsersAreRestoredFromDisk(t *testing.T) {
 	s := State{User: "ada"}.WithPersonal([]comms.Fact{{Key: comms.FactIgnored + "eve", Value: "yes"}, {Key: comms.FactRoom + board, Value: "yes"}})
 	next := State{User: "ada"}.Restore(s.Save()).Personal
 	for _, p := range []Personal{next, s.Personal.Remembered()} {

@@ -61,7 +61,7 @@ func (r *reactedRoom) page(from, to int, brief bool) comms.HistoryPage {
 
 // The client may go offline and load what it missed in any order, and pages may be in flight while users keep
 // reacting.
-func TestReactionsAreRightInWhateverOrderTheyCome(t *testing.T) {
+func TestReactionsConvergeInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		room, s := &reactedRoom{}, in("go")
 		var late []comms.HistoryPage // pages in flight
@@ -108,7 +108,7 @@ func TestReactionsAreRightInWhateverOrderTheyCome(t *testing.T) {
 	})
 }
 
-func TestReactionsAreNoNews(t *testing.T) {
+func TestReactionsAreNotUnread(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Open("tea")
 	unread := s.Room("go").Unread()
 	s = s.Apply(reacted("bob", comms.Reaction{Seq: 1, Emoji: "👍"}, 2))
@@ -125,7 +125,7 @@ func TestReactionsAreNoNews(t *testing.T) {
 }
 
 // Records that a brief page omits do not count as unread, even if the records around them were already loaded.
-func TestABriefPageLeavesNoHole(t *testing.T) {
+func TestBriefPageLeavesNoGap(t *testing.T) {
 	room := &reactedRoom{}
 	for range 3 {
 		room.add(said("go", "bob", "lunch?", 0))
@@ -150,7 +150,7 @@ func TestABriefPageLeavesNoHole(t *testing.T) {
 	}
 }
 
-func TestReactionsNameGuestsAsSuch(t *testing.T) {
+func TestReactionsMarkGuestNames(t *testing.T) {
 	s := in("go").WithAccounts("eve")
 	s.Personal.facts = map[string]comms.Fact{"ignore.sue": {Key: "ignore.sue", Value: "yes"}}
 	l := Line{Record: comms.Record{Kind: comms.KindMessage, Fields: `"reactions":{"👍":["bob?","eve?","sue"],"👀":["sue?"]}`}}

@@ -46,7 +46,7 @@ func (c *computer) hear(t *rapid.T, text string, shown map[uint64]bool, take fun
 
 // The devices read, crash and restart in random order. A mention stays on both until it is displayed, and a message
 // that one has displayed and reported is not new on the other.
-func TestOneReadsOnTwoComputers(t *testing.T) {
+func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log []comms.Record
 		var stored string // the fact FactRead
@@ -167,7 +167,7 @@ func TestOneReadsOnTwoComputers(t *testing.T) {
 
 // The other devices learn that the room was read to its end, but that only the last lines were displayed. Later
 // messages are unread.
-func TestAMentionAboveWhatWasReadStays(t *testing.T) {
+func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 	laptop, desktop := in("tea"), in("tea").Open("go")
 	for seq := uint64(1); seq <= 220; seq++ {
 		m := said("tea", "bob", "news", seq)
@@ -194,7 +194,7 @@ func TestAMentionAboveWhatWasReadStays(t *testing.T) {
 
 // Marks exclude messages sent before the client joined or rejoined, and messages that an older version skipped
 // without recording it.
-func TestOnlyWhatAClientHasShownIsTold(t *testing.T) {
+func TestMarksCoverOnlyDisplayedMessages(t *testing.T) {
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 50}}
 	visited := in("tea").Apply(joined)
 	again := visited.Apply(said("go", "bob", "hi", 51)).Leave("go").Apply(client.Left{Room: "go"})

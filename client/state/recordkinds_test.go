@@ -11,7 +11,7 @@ import (
 )
 
 // Compatibility holds in both directions with versions that have no "kind" field.
-func TestAWaitingTopicStaysATopic(t *testing.T) {
+func TestPendingTopicIsCompatibleWithOlderStateFiles(t *testing.T) {
 	const earlier = `{"user":"ada","outbox":[{"room":"go","id":"1","text":"Tea","seen":4,"topic":true},{"room":"go","id":"2","text":"hi","seen":4}]}`
 	var saved Saved
 	if err := json.Unmarshal([]byte(earlier), &saved); err != nil {
@@ -48,7 +48,7 @@ func TestAWaitingTopicStaysATopic(t *testing.T) {
 }
 
 // The record counts as a message and is cached with its fields.
-func TestARecordOfANewKindShowsItsWords(t *testing.T) {
+func TestUnknownRecordKindIsShownAsText(t *testing.T) {
 	poll := said("go", "bob", "ada: tea or coffee?", 1)
 	poll.Fields = `"kind":"poll","ends":5`
 	s := in("go").Open("tea").Apply(poll)

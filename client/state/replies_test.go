@@ -16,7 +16,7 @@ func answering(user, text string, seq uint64, to comms.Answer) client.Message {
 }
 
 // This holds even if the original was loaded only to display the reply.
-func TestChangesReachWhatIsAnswered(t *testing.T) {
+func TestRepliedToMessageFollowsChanges(t *testing.T) {
 	const far = 600
 	to := comms.Answer{User: "bob", Seq: 2}
 	answer := answering("ada", "yes", far, to)
@@ -52,7 +52,7 @@ func TestChangesReachWhatIsAnswered(t *testing.T) {
 }
 
 // The saved text is also what older versions expect.
-func TestAWaitingAnswerStaysOne(t *testing.T) {
+func TestPendingReplySurvivesRestart(t *testing.T) {
 	to := comms.Answer{User: "bob", Seq: 2}
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: to.Content("yes"), Answers: 2})
 	file, err := json.Marshal(s.Save())

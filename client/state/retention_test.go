@@ -8,7 +8,7 @@ import (
 )
 
 // ada has read up to #5 and has been offline since. The room now starts at #31.
-func TestWhatIsRemovedIsNoNews(t *testing.T) {
+func TestExpiredMessagesAreNotUnread(t *testing.T) {
 	away := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", NotesShown: true, Rooms: map[string]SavedRoom{"go": {Joined: true, Visited: true, Read: 5, Unseen: comms.Spans{{2, 3}}}}}).Open("tea")
 	page := pageOf("go", 40, 31, 32)
 	page.First = 31
@@ -36,7 +36,7 @@ func TestWhatIsRemovedIsNoNews(t *testing.T) {
 	}
 }
 
-func TestPeopleSeeForHowLongARoomKeepsWhatTheySay(t *testing.T) {
+func TestRetentionChangeUpdatesRoom(t *testing.T) {
 	s := in("go")
 	set := said("go", "bob", "has messages removed here after 2 days", 1)
 	set.Fields = comms.Fact{Key: comms.FactKeeps, Value: "172800000"}.Fields()

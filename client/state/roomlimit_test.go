@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestAQuietConversationMakesSpace(t *testing.T) {
+func TestIdleConversationIsEvictedAtRoomLimit(t *testing.T) {
 	with := func(name string) string { return comms.Conversation("ada", name) }
 	for name, c := range map[string]struct {
 		rooms  int // besides the conversations

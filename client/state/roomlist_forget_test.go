@@ -8,7 +8,7 @@ import (
 )
 
 // Forget selects the previous room, then a joined room, then #general, but never a room that is only listed.
-func TestForgettingLeadsWhereOneWas(t *testing.T) {
+func TestForgetReturnsToPreviousRoom(t *testing.T) {
 	books := []comms.Room{{Name: "books"}, {Name: "general"}}
 	for name, c := range map[string]struct {
 		s    State

@@ -24,7 +24,7 @@ func names(l RoomList) string {
 	return strings.Join(all, " ")
 }
 
-func TestTheOpenRoomIsMoved(t *testing.T) {
+func TestMoveActiveRoom(t *testing.T) {
 	for name, c := range map[string]struct {
 		open string
 		to   int
@@ -46,7 +46,7 @@ func TestTheOpenRoomIsMoved(t *testing.T) {
 
 // Rooms with mentions come first, then other unread rooms, each in the user's order. A room keeps its position while
 // it is open.
-func TestRoomsWithNewsFirst(t *testing.T) {
+func TestUnreadRoomsSortFirst(t *testing.T) {
 	st := listed()
 	st.NewFirst = true
 	see := func(when, want string) {
@@ -64,7 +64,7 @@ func TestRoomsWithNewsFirst(t *testing.T) {
 	see("it is left", "tea general go music ada+mia ada+bob")
 }
 
-func TestAStepMovesTheRoomInTheOwnOrder(t *testing.T) {
+func TestMoveUsesManualOrderWhileUnreadSortFirst(t *testing.T) {
 	st := listed().Apply(said("music", "bob", "hello", 1)).Open("general")
 	st.NewFirst = true
 	st = st.Move(st.ActivePosition() + 1)

@@ -9,7 +9,7 @@ import (
 )
 
 // The keys for the next room and for a list position select only joined rooms, in an order that survives a restart.
-func TestPassingByARoomDoesNotEnterIt(t *testing.T) {
+func TestRoomNavigationSkipsUnjoinedRooms(t *testing.T) {
 	s := in("tea").WithRooms([]comms.Room{{Name: "art"}, {Name: "zoo"}}).Apply(client.Joined{Room: "go"})
 	order := func(s State) (names []string) {
 		for _, r := range s.Rooms {
@@ -35,7 +35,7 @@ func TestPassingByARoomDoesNotEnterIt(t *testing.T) {
 }
 
 // The room leaves no trace, and the previous room becomes active.
-func TestARoomThatDoesNotExist(t *testing.T) {
+func TestForgetNonexistentRoom(t *testing.T) {
 	s := in("go").Open("typo").Forget("typo")
 	if s.Room("typo") != nil || s.Active != "go" || s.Previous != "" {
 		t.Errorf("active %q, previous %q", s.Active, s.Previous)

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestWhatFallsAwayFirst(t *testing.T) {
+func TestEncodeWithinDropsLeastImportantFirst(t *testing.T) {
 	long := strings.Repeat("x", 900)
 	saved := Saved{
 		Active: "go", Inputs: []string{"first", long, "last"}, InputRooms: []string{"go", "go", "go"}, InputMessages: make([]SentMessage, 3),
@@ -33,7 +33,7 @@ func TestWhatFallsAwayFirst(t *testing.T) {
 	}
 }
 
-func TestEveryVisitFits(t *testing.T) {
+func TestEncodeWithinRespectsLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		saved := Saved{User: "ada", Active: "go", Rooms: map[string]SavedRoom{}}
 		for _, name := range rapid.SliceOfN(rapid.StringMatching("[a-z]{1,64}"), 0, 40).Draw(t, "rooms") {

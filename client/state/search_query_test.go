@@ -3,7 +3,7 @@ package state
 import "testing"
 
 // Other words after "from:" are searched for literally.
-func TestOnlyANameIsAnAuthor(t *testing.T) {
+func TestParseQueryTakesOnlyValidNamesAsAuthor(t *testing.T) {
 	for typed, want := range map[string]Query{
 		"from:bob build":   {Author: "bob", Text: "build"},
 		"FROM:@Bob  build": {Author: "bob", Text: "build"},

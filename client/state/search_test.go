@@ -32,7 +32,7 @@ func searchPage(log []comms.Record, q comms.SearchRoom, look int) (page comms.Se
 
 // Matches are in time order, whatever is loaded and however many records a shard scans per page. Final results never
 // move.
-func TestASearchFindsWhatIsInAllRooms(t *testing.T) {
+func TestSearchFindsAllMatchesAcrossRooms(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, logs, want := State{User: "ada", Highlight: []string{"ops"}, Now: noon}, map[string][]comms.Record{}, []string(nil)
 		forUser := rapid.Bool().Draw(t, "mentions")
@@ -85,7 +85,7 @@ func TestASearchFindsWhatIsInAllRooms(t *testing.T) {
 	})
 }
 
-func TestARoomThatIsNotServed(t *testing.T) {
+func TestSearchSkipsAndRetriesUnavailableRoom(t *testing.T) {
 	s := in("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 9}})
 	search := s.Find(Query{Text: "x"}, []string{"go", "tea"})
 	search.Fail("go", "no answer")
@@ -103,7 +103,7 @@ func TestARoomThatIsNotServed(t *testing.T) {
 }
 
 // The results from a room are removed when the room is forgotten.
-func TestWhatWasFoundChanges(t *testing.T) {
+func TestSearchResultsFollowEditsAndDeletions(t *testing.T) {
 	s := in("tea").Apply(said("tea", "bob", "lunch", 1)).Apply(said("tea", "bob", "lunch again", 2)).Apply(said("go", "bob", "lunch", 1))
 	search := s.Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	for part := search.Next(); part != nil; part = search.Next() {
@@ -124,7 +124,7 @@ func TestWhatWasFoundChanges(t *testing.T) {
 	}
 }
 
-func TestALateAnswerBringsNothingBack(t *testing.T) {
+func TestSearchIgnoresLateResponseForForgottenRoom(t *testing.T) {
 	search := in("tea").Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	asked := search.parts[0]
 	search.Forget("go")

@@ -10,7 +10,7 @@ import (
 )
 
 // The status names the cause if it is known. Further errors do not reset the duration.
-func TestWhyARoomIsNotServed(t *testing.T) {
+func TestLinkStatusShowsCauseAndDuration(t *testing.T) {
 	noShard := &client.RefusedError{Code: comms.CodeNoShard, Message: "no shard serves just now; try again"}
 	first := State{Page: PageChat, User: "ada"}.Open("go")
 	for name, c := range map[string]struct {

@@ -10,7 +10,7 @@ import (
 
 // When a cluster stops, the router's last error is that no shard is available. That error is stale once the router is
 // gone.
-func TestAStoppedClusterIsNotJustWithoutAShard(t *testing.T) {
+func TestStatusReportsLostRouterAfterNoShardError(t *testing.T) {
 	s := in("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting, Err: &client.RefusedError{Code: comms.CodeNoShard}})
 	s.Now = s.Now.Add(5 * time.Second)

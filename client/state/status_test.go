@@ -13,7 +13,7 @@ import (
 )
 
 // The next session displays the same records from the cache, including topics and kinds from newer versions.
-func TestEveryRecordIsKept(t *testing.T) {
+func TestAllRecordKindsAreCached(t *testing.T) {
 	p := pageOf("go", 4, 1, 2, 3, 4)
 	p.Records[1].Kind, p.Records[1].Content = comms.KindTopic, "Tea at four"
 	p.Records[2].Kind, p.Records[2].Content = "poll", "tea or coffee?"
@@ -33,7 +33,7 @@ func TestEveryRecordIsKept(t *testing.T) {
 }
 
 // The status says that messages are being requested only when the client is online.
-func TestStatusOfAHole(t *testing.T) {
+func TestStatusReportsMissingMessages(t *testing.T) {
 	s := in("go").Apply(client.RoomLink{Room: "go", State: client.LinkUp})
 	offline := s
 	offline.Offline = "no server at r:1"
@@ -61,7 +61,7 @@ func TestStatusOfAHole(t *testing.T) {
 }
 
 // The room with the mentions may not be visible.
-func TestStatusNamesMentions(t *testing.T) {
+func TestStatusCountsMentionsInOtherRooms(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "jazz"})
 	s = s.Apply(said("tea", "bob", "ada: look", 1)).Apply(said("tea", "bob", "@ada", 2)).Apply(said("jazz", "bob", "hello", 1))
 	if got := s.Status(s.Room("go"), 200, false); got != "@2 · 3 unread in 2 rooms" {
@@ -74,7 +74,7 @@ func TestStatusNamesMentions(t *testing.T) {
 }
 
 // The router text comes last because it may be truncated. "trying the next" appears only if there is another router.
-func TestWhatWaitsStandsBeforeTheRouter(t *testing.T) {
+func TestStatusListsPendingMessagesBeforeRouter(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "localhost:8080"})
 	s.Now = s.Now.Add(time.Second)
 	for routers, want := range map[string]string{
@@ -89,7 +89,7 @@ func TestWhatWaitsStandsBeforeTheRouter(t *testing.T) {
 }
 
 // A closed connection is usually reopened immediately, or the router reports that the user's name is registered.
-func TestARouterThatIsBackWasNeverGone(t *testing.T) {
+func TestStatusHidesBriefRouterOutage(t *testing.T) {
 	s := in("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	const gone = "no router answers at r:1"
 	for i, step := range []struct {
@@ -112,7 +112,7 @@ func TestARouterThatIsBackWasNeverGone(t *testing.T) {
 }
 
 // The most important items remain, and no word or number is truncated.
-func TestStatusKeepsWhatMatters(t *testing.T) {
+func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
 	lost := in("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
 	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(said("tea", "bob", "@ada", 1))
 	lost.Now = lost.Now.Add(5 * time.Second)
@@ -137,7 +137,7 @@ func TestStatusKeepsWhatMatters(t *testing.T) {
 }
 
 // The count includes messages that are not loaded.
-func TestStatusCountsWhatIsBelow(t *testing.T) {
+func TestStatusCountsMessagesBelow(t *testing.T) {
 	s := in("go").WithHistory("go", pageOf("go", 2000, 300, 301, 302, 2000)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	for seq, want := range map[uint64]string{300: "1700 messages below", 302: "1698 messages below", 2000: "more below"} {
 		s = s.Update("go", func(r *Room) { r.ScrollTo(seq, 0) })
@@ -148,7 +148,7 @@ func TestStatusCountsWhatIsBelow(t *testing.T) {
 }
 
 // The cause is listed before its consequences.
-func TestStatusBesideAnotherCluster(t *testing.T) {
+func TestStatusReportsAnotherCluster(t *testing.T) {
 	s := in("go").Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
 	s = s.Apply(client.RouterLink{Addr: "r:1", Err: client.ErrAnotherCluster})
 	s.Now = s.Now.Add(3 * time.Second)
@@ -159,7 +159,7 @@ func TestStatusBesideAnotherCluster(t *testing.T) {
 	}
 }
 
-func TestStatusSaysWhyAMessageWaits(t *testing.T) {
+func TestStatusShowsWhyMessageIsHeld(t *testing.T) {
 	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"})
 	s.Now = s.Now.Add(time.Minute)
 	full := &client.RefusedError{Code: comms.CodeStorage, Message: "the disk is full"}

@@ -54,7 +54,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 }
 
 // This holds although conversations are listed after rooms.
-func TestWhatIsForOneAloneComesFirst(t *testing.T) {
+func TestNextUnreadPrefersDirectMessages(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "ada+bob"})
 	s = s.Apply(said("tea", "bob", "hello all", 1)).Apply(said("ada+bob", "bob", "lunch?", 1))
 	if got := s.NextUnread(); got != "ada+bob" {
@@ -70,7 +70,7 @@ func TestWhatIsForOneAloneComesFirst(t *testing.T) {
 }
 
 // Highlights match whole words, ignore case and apply to missed messages.
-func TestOwnWordsAreMentions(t *testing.T) {
+func TestHighlightWordsAreMentions(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	s.Highlight = []string{"Übung", "s4", "build failed"}
 	for text, want := range map[string]bool{
@@ -91,7 +91,7 @@ func TestOwnWordsAreMentions(t *testing.T) {
 }
 
 // The read marks from the previous session apply.
-func TestWhatWasMissedIsNew(t *testing.T) {
+func TestMissedMessagesAreUnread(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 10}, "tea": {Read: 5}}})
 	s = s.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 14}}).Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}}).Apply(client.Joined{Room: "new", Head: comms.Position{Seq: 90}})
 	if r := s.Room("go"); r.Marker != 10 || r.Unread() != 0 || r.Read != 14 {
@@ -109,7 +109,7 @@ func TestWhatWasMissedIsNew(t *testing.T) {
 }
 
 // Missed mentions arrive in a history page.
-func TestMentionsOfAnAbsenceCount(t *testing.T) {
+func TestMissedMentionsAreCounted(t *testing.T) {
 	s := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Active: "go", Rooms: map[string]SavedRoom{"go": {Read: 1}, "tea": {Read: 5}}})
 	s = s.Open("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}})
 	p := pageOf("tea", 8, 4, 5, 6, 7, 8)
@@ -121,7 +121,7 @@ func TestMentionsOfAnAbsenceCount(t *testing.T) {
 }
 
 // A room that reopens at its scroll position hides newer messages, which stay unread until the end is displayed.
-func TestARoomIsReadWhereItsEndShows(t *testing.T) {
+func TestRoomIsReadOnlyWhenEndIsVisible(t *testing.T) {
 	s := in("go").Apply(said("go", "bob", "one", 1)).Apply(said("go", "bob", "two", 2))
 	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Open("tea").Apply(said("go", "bob", "ada: three", 3))
 	for name, s := range map[string]State{"reopened": s.Open("go"), "looked at again": s.Open("go").Focus(false).Focus(true)} {
@@ -139,7 +139,7 @@ func TestARoomIsReadWhereItsEndShows(t *testing.T) {
 }
 
 // Posting to a room that is not visible leaves its unread messages unread, also after a restart.
-func TestAnOwnMessageReadsNothingElse(t *testing.T) {
+func TestOwnMessageDoesNotMarkOthersRead(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 5}})
 	if s = s.Apply(said("tea", "ada", "hi", 6)); s.Room("tea").Read != 6 || s.Room("tea").Unread() != 0 {
 		t.Errorf("with nothing unread: read %d, %d unread", s.Room("tea").Read, s.Room("tea").Unread())
@@ -158,7 +158,7 @@ func TestAnOwnMessageReadsNothingElse(t *testing.T) {
 }
 
 // A user who visited the room before its first message has missed all its messages, also after a restart.
-func TestARoomThatWasEmptyIsNotNew(t *testing.T) {
+func TestVisitToEmptyRoomIsRemembered(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	s = State{User: "ada", Now: noon}.Restore(s.Save()).Open("go")
 	s = s.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 3}})
@@ -175,7 +175,7 @@ func TestARoomThatWasEmptyIsNotNew(t *testing.T) {
 	}
 }
 
-func TestTheLineOfNewMessagesCountsThem(t *testing.T) {
+func TestNewMessagesDividerCountsLaterArrivals(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 3}}).Apply(said("tea", "bob", "one", 4)).Apply(said("tea", "bob", "two", 5)).Open("tea")
 	for seq := uint64(6); seq <= 11; seq++ {
 		s = s.Apply(said("tea", "bob", "more", seq))
@@ -190,7 +190,7 @@ func TestTheLineOfNewMessagesCountsThem(t *testing.T) {
 }
 
 // Cached messages are displayed before the join completes, and only the join reveals what was missed.
-func TestTheDiskReadsNothing(t *testing.T) {
+func TestLoadingCacheMarksNothingRead(t *testing.T) {
 	for name, before := range map[string]func(State) State{
 		"joined":           func(s State) State { return s },
 		"looked at before": func(s State) State { return s.Focus(false).Focus(true) },
@@ -207,7 +207,7 @@ func TestTheDiskReadsNothing(t *testing.T) {
 
 // A reconnect or an automatic room switch may display messages while the user is away. They stay unread here and on
 // the user's other clients.
-func TestNobodyReadsWhileNobodyLooks(t *testing.T) {
+func TestNothingIsReadWithoutFocus(t *testing.T) {
 	away := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", NotesShown: true, Rooms: map[string]SavedRoom{"go": {Read: 10, Place: 1}, "tea": {Place: 2}}})
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 14}}
 	for name, s := range map[string]State{
@@ -224,7 +224,7 @@ func TestNobodyReadsWhileNobodyLooks(t *testing.T) {
 }
 
 // The history page arrives before the live message.
-func TestAPageOvertakesAMessage(t *testing.T) {
+func TestMessageInPageAndLiveCountsOnce(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 5}})
 	p := pageOf("tea", 7, 5, 6)
 	p.Records[1].Content = "ada: look"
@@ -243,7 +243,7 @@ func TestAPageOvertakesAMessage(t *testing.T) {
 
 // The newest topic may arrive first in a history page. An older topic may arrive later, as the acknowledgement of a
 // resend.
-func TestATopicIsTheNewest(t *testing.T) {
+func TestNewestTopicWins(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea", Description: "bob's", Head: comms.Position{Seq: 5}})
 	topic := func(text string, seq uint64) client.Message {
 		m := said("tea", "ada", text, seq)
@@ -262,7 +262,7 @@ func TestATopicIsTheNewest(t *testing.T) {
 
 // The user posted just before quitting and missed the acknowledgement, or posted from another device. The join counts
 // those messages before their author is known.
-func TestOwnWordsAreNotMissed(t *testing.T) {
+func TestOwnMessagesAreNotUnread(t *testing.T) {
 	own := pageOf("go", 5, 4, 5)
 	own.Records[1] = said("go", "ada", "bye", 5).Record
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 5}}
@@ -288,7 +288,7 @@ func TestOwnWordsAreNotMissed(t *testing.T) {
 
 // When a room opens at its end, the messages and mentions above the screen stay unseen until they are displayed, even
 // after a restart or a reply.
-func TestOnlyWhatWasShownIsSeen(t *testing.T) {
+func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 	s := in("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 60; seq++ {
 		text := "news"
@@ -330,7 +330,7 @@ func TestOnlyWhatWasShownIsSeen(t *testing.T) {
 }
 
 // Messages arrive, are displayed and are missed in random order.
-func TestNoMessageIsSeenUnseen(t *testing.T) {
+func TestMessagesStayUnseenUntilDisplayed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := in("go").Apply(client.Joined{Room: "tea"})
 		last := uint64(0)

@@ -6,7 +6,7 @@ import (
 )
 
 // Every line of a copied message names its author, and /me is formatted as an action.
-func TestSigned(t *testing.T) {
+func TestFormatMessagePrefixesEveryLine(t *testing.T) {
 	at := time.Date(2026, 11, 23, 2, 38, 0, 0, time.Local)
 	for text, want := range map[string]string{
 		"hi":               "02:38 ada: hi",

@@ -12,7 +12,7 @@ import (
 )
 
 // An outage is reported only after it has lasted a while, and again only after a full recovery.
-func TestAnOutageIsToldOnce(t *testing.T) {
+func TestOutageIsReportedOnce(t *testing.T) {
 	up, down := client.RouterLink{Up: true}, client.RouterLink{Err: errors.New("refused")}
 	served := client.RoomLink{Room: "go", State: client.LinkUp}
 	lost := func(room, code, message string) client.Event {

@@ -28,7 +28,7 @@ func readAll(t testing.TB, from io.Reader) (all []InputLine, err error) {
 }
 
 // Each line is read as a terminal would display it.
-func TestLinesAreReadAsATerminalShowsThem(t *testing.T) {
+func TestReadLinesInterpretsControlSequences(t *testing.T) {
 	for name, c := range map[string]struct{ input, want string }{
 		"plain":                          {"one\n\n\ttwo \nthree", "one||\ttwo |three"},
 		"nothing":                        {"", ""},
@@ -124,7 +124,7 @@ func TestLongLinesAreCut(t *testing.T) {
 	}
 }
 
-func TestReadingEnds(t *testing.T) {
+func TestReadLinesReturnsReadAndContextErrors(t *testing.T) {
 	broken := errors.New("broken")
 	if _, err := readAll(t, io.MultiReader(strings.NewReader("one\n"), iotest.ErrReader(broken))); !errors.Is(err, broken) || !strings.Contains(err.Error(), "line 2 of the input: ") {
 		t.Errorf("with its input: %v", err)

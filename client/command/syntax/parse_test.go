@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestCommandsAreWhole(t *testing.T) {
+func TestCommandsAreUniqueAndDocumented(t *testing.T) {
 	var words []string
 	for _, c := range Commands() {
 		for _, word := range append([]string{c.Name}, c.Also...) {
@@ -23,7 +23,7 @@ func TestCommandsAreWhole(t *testing.T) {
 }
 
 // Every command that a suggestion names must exist.
-func TestCommandsOfIRCLeadSomewhere(t *testing.T) {
+func TestIRCCommandsSuggestAlternatives(t *testing.T) {
 	for word, want := range map[string]string{"nick": "/connect", "kick": "/ban", "whois": "/names", "mode": "/owner", "voice": "/member", "notice": "/msg", "away": "away", "fly": "/help"} {
 		_, err := Parse("/" + word + " bob")
 		if err == nil || !strings.Contains(err.Error(), "there is no command /"+word) || !strings.Contains(err.Error(), want) {
@@ -41,7 +41,7 @@ func TestCommandsOfIRCLeadSomewhere(t *testing.T) {
 	}
 }
 
-func TestLinesOfInput(t *testing.T) {
+func TestParseInputLine(t *testing.T) {
 	for line, want := range map[string]Parsed{
 		"hello":                        {Text: "hello"},
 		"//quit":                       {Text: "/quit"},

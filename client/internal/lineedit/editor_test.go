@@ -7,7 +7,7 @@ import (
 )
 
 // The cursor stays within the text after any sequence of edits, and undo reverts edits one at a time.
-func TestAnyEditing(t *testing.T) {
+func TestRandomEditsKeepCursorValid(t *testing.T) {
 	moves := []func(Input) Input{
 		Input.Home, Input.End, Input.WordLeft, Input.WordRight, Input.KillLeft, Input.KillRight, Input.KillWord, Input.KillWordLeft, Input.KillWordRight, Input.Yank, Input.Swap, Input.Undo,
 		func(in Input) Input { return in.Move(-1) }, func(in Input) Input { return in.Move(1) },
