@@ -17,9 +17,9 @@ import (
 // stalledShard stops reading once the client has joined the given number of rooms, until resume is closed. Messages
 // read after that are sent to received.
 type stalledShard struct {
-	rooms int
-	goOn  chan struct{}
-	heard chan comms.SendMessage
+	rooms    int
+	resume   chan struct{}
+	received chan comms.SendMessage
 }
 
 // serve accepts the login and joins, but acknowledges no messages.
@@ -37,10 +37,10 @@ func (r *stalledShard) serve(conn *comms.Conn) {
 		case comms.JoinRoom:
 			conn.WriteEvent(comms.UserJoinedRoom{Room: command.Room, Users: []string{"ada"}, Count: 1, Epoch: 1})
 			if joined++; joined == r.rooms {
-				<-r.goOn
+				<-r.resume
 			}
 		case comms.SendMessage:
-			r.heard <- command
+			r.received <- command
 		}
 	}
 }
@@ -51,8 +51,8 @@ func TestStalledShardBlocksOnlyItsOwnRooms(t *testing.T) {
 		const rooms, each = 10, 32
 		c, dial := newPipeCluster("s1")
 		defer c.wg.Wait()
-		shard := &stalledShard{rooms: rooms, goOn: make(chan struct{}), heard: make(chan comms.SendMessage, rooms*each)}
-		goOn := sync.OnceFunc(func() { close(shard.goOn) })
+		shard := &stalledShard{rooms: rooms, resume: make(chan struct{}), received: make(chan comms.SendMessage, rooms*each)}
+		goOn := sync.OnceFunc(func() { close(shard.resume) })
 		defer goOn()
 		c.set(func() {
 			c.intercept = func(server string, command comms.Command) comms.Event {
@@ -107,7 +107,7 @@ func TestStalledShardBlocksOnlyItsOwnRooms(t *testing.T) {
 		said := map[string]int{}
 		for range rooms * each {
 			select {
-			case m := <-shard.heard:
+			case m := <-shard.received:
 				if want := fmt.Sprintf("%03d", said[m.Room]); m.Content[:3] != want {
 					t.Fatalf("#%s: got %s, want %s", m.Room, m.Content[:3], want)
 				}

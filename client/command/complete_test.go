@@ -10,7 +10,7 @@ import (
 )
 
 func TestCompletion(t *testing.T) {
-	s := in("general").WithRooms([]comms.Room{{Name: "go"}, {Name: "games"}})
+	s := stateInRoom("general").WithRooms([]comms.Room{{Name: "go"}, {Name: "games"}})
 	s = s.Apply(client.Joined{Room: "rust"}).Open("general")
 	s = s.Apply(client.Presence{Room: "general", Joined: []string{"bea"}}).Apply(said("general", "zoe", "bye", 1)).Apply(said("general", "bob", "hi", 2))
 	s = s.Update("general", func(r *state.Room) { r.Description = "Tea at four" })
@@ -63,7 +63,7 @@ func TestCompletion(t *testing.T) {
 
 // The first step backwards selects the last candidate.
 func TestCompletionCyclesBackwards(t *testing.T) {
-	s := in("general").Apply(client.Presence{Room: "general", Joined: []string{"bea", "bill"}})
+	s := stateInRoom("general").Apply(client.Presence{Room: "general", Joined: []string{"bea", "bill"}})
 	in := lineedit.NewInput("hi b")
 	for i, step := range []struct {
 		by   int

@@ -13,7 +13,7 @@ const board = "board~k3f9q2x7"
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-func in(room string) state.State {
+func stateInRoom(room string) state.State {
 	s := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{Router: client.RouterLink{Up: true}}}
 	return s.Open(room).Apply(client.Joined{Room: room, Users: []string{"ada", "bob"}, Count: 2})
 }
@@ -23,21 +23,21 @@ func said(room, user, text string, seq uint64) client.Message {
 }
 
 // changeRecord returns the record with which user edits or deletes messages.
-func changed(user string, fact comms.Fact, seq uint64) client.Message {
+func changeRecord(user string, fact comms.Fact, seq uint64) client.Message {
 	m := said("go", user, "changed something", seq)
 	m.Fields = fact.Fields()
 	return m
 }
 
 // reactionRecord returns the record of a reaction.
-func reacted(user string, to comms.Reaction, seq uint64) client.Message {
+func reactionRecord(user string, to comms.Reaction, seq uint64) client.Message {
 	m := said("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
 }
 
 // replyMessage returns a message that replies to another.
-func answering(user, text string, seq uint64, to comms.Answer) client.Message {
+func replyMessage(user, text string, seq uint64, to comms.Answer) client.Message {
 	m := said("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m

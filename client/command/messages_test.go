@@ -14,36 +14,36 @@ import (
 )
 
 // factRecorder is a Program that records the fact that a command sets.
-type changer struct {
+type factRecorder struct {
 	Program
 	st   state.State
 	fact comms.Fact
 	said string
 }
 
-func (c *changer) State() state.State { return c.st }
+func (c *factRecorder) State() state.State { return c.st }
 
-func (c *changer) Has(syntax.Need, string) bool { return true }
+func (c *factRecorder) Has(syntax.Need, string) bool { return true }
 
-func (c *changer) Say(format string, args ...any) { c.said = fmt.Sprintf(format, args...) }
+func (c *factRecorder) Say(format string, args ...any) { c.said = fmt.Sprintf(format, args...) }
 
-func (c *changer) SetFact(_ string, fact comms.Fact, _ string, _ ...comms.Fact) { c.fact = fact }
+func (c *factRecorder) SetFact(_ string, fact comms.Fact, _ string, _ ...comms.Fact) { c.fact = fact }
 
-func (c *changer) Tell(text string) { c.said = text }
+func (c *factRecorder) Tell(text string) { c.said = text }
 
 // postRecorder is a Program that records what a command posts.
-type poster struct {
-	changer
+type postRecorder struct {
+	factRecorder
 	posted client.Pending
 }
 
-func (p *poster) Post(record client.Pending) bool { p.posted = record; return true }
+func (p *postRecorder) Post(record client.Pending) bool { p.posted = record; return true }
 
 // Otherwise /delete would delete the message before the pending one.
 func TestEditAndDeleteRefuseWhileMessageIsPending(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
+	s := stateInRoom("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
 	for typed, does := range map[string]bool{"/delete": false, "/edit coffee": false, "/delete #1": true} {
-		c := &changer{st: s}
+		c := &factRecorder{st: s}
 		if got := Run(c, typed); got != does {
 			t.Errorf("%s: %v, %q, %+v", typed, got, c.said, c.fact)
 		}
@@ -52,7 +52,7 @@ func TestEditAndDeleteRefuseWhileMessageIsPending(t *testing.T) {
 
 // A command without a message number might refer to a message that is not loaded yet.
 func TestImplicitTargetIsRefusedWhileMessagesAreMissing(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
+	s := stateInRoom("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
 	missing := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 4}})
 	below := missing.Apply(said("go", "ada", "OK, at 5", 5)).Apply(said("go", "bob", "ada: thanks", 6))
 	for typed, number := range map[string]string{"/edit the meeting": "/edit #2 the meeting", "/delete": "/delete #2", "/answer yes": "/answer #1 yes"} {
@@ -61,7 +61,7 @@ func TestImplicitTargetIsRefusedWhileMessagesAreMissing(t *testing.T) {
 			typed string
 			does  bool
 		}{{s, typed, true}, {missing, typed, false}, {missing, number, true}, {below, typed, true}} {
-			p := &poster{changer: changer{st: c.st}}
+			p := &postRecorder{factRecorder: factRecorder{st: c.st}}
 			if did := Run(p, c.typed); did != c.does || did != (p.said == "") {
 				t.Errorf("%s, %d of %d loaded: %v, %q", c.typed, len(c.st.Current().Lines), c.st.Current().Last, did, p.said)
 			}
@@ -70,9 +70,9 @@ func TestImplicitTargetIsRefusedWhileMessagesAreMissing(t *testing.T) {
 }
 
 func TestEditAndDeleteTheLastMessage(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "one", 1)).Apply(said("go", "ada", "two", 2)).Apply(said("go", "bob", "three", 3))
-	edited := s.Apply(changed("ada", comms.ChangeOf(2, "zwei"), 4))
-	deleted := edited.Apply(changed("ada", comms.ChangeOf(2, ""), 5))
+	s := stateInRoom("go").Apply(said("go", "ada", "one", 1)).Apply(said("go", "ada", "two", 2)).Apply(said("go", "bob", "three", 3))
+	edited := s.Apply(changeRecord("ada", comms.ChangeOf(2, "zwei"), 4))
+	deleted := edited.Apply(changeRecord("ada", comms.ChangeOf(2, ""), 5))
 	for _, c := range []struct {
 		st   state.State
 		line string
@@ -86,12 +86,12 @@ func TestEditAndDeleteTheLastMessage(t *testing.T) {
 		{s, "/edit #1", comms.Fact{}},
 		{edited, "/edit deux", comms.ChangeOf(2, "deux")},
 		{deleted, "/delete", comms.ChangeOf(1, "")},
-		{deleted.Apply(changed("ada", comms.ChangeOf(1, ""), 6)), "/delete", comms.Fact{}},
-		{in("go"), "/edit x", comms.Fact{}},
+		{deleted.Apply(changeRecord("ada", comms.ChangeOf(1, ""), 6)), "/delete", comms.Fact{}},
+		{stateInRoom("go"), "/edit x", comms.Fact{}},
 		{s, "/edit", comms.Fact{}},
 		{s, "/delete two", comms.Fact{}},
 	} {
-		p := &changer{st: c.st}
+		p := &factRecorder{st: c.st}
 		if done := Run(p, c.line); p.fact != c.want || done != (c.want.Key != "") || done != (p.said == "") {
 			t.Errorf("%s: %v, %+v, %q; want %+v", c.line, done, p.fact, p.said, c.want)
 		}
@@ -102,7 +102,7 @@ func TestEditAndDeleteTheLastMessage(t *testing.T) {
 }
 
 func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reacted("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
+	s := stateInRoom("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reactionRecord("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
 	s = s.WithAccounts("ada")
 	for typed, want := range map[string]string{
 		"/react :thumbs":          "m.1+👍",
@@ -123,7 +123,7 @@ func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
 		"/react #2":               "nobody has reacted",
 		"/react #2 :nosuchthing:": `":nosuchthing:" is no emoji`,
 	} {
-		p := &changer{st: s}
+		p := &factRecorder{st: s}
 		Run(p, typed)
 		if got := p.fact.Key + p.said; !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %q, want %q", typed, got, want)
@@ -132,14 +132,14 @@ func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
 }
 
 func TestReactionToMultipartMessageTargetsFirstPart(t *testing.T) {
-	s := in("go")
+	s := stateInRoom("go")
 	for i, id := range []string{"x.1", "x.2..1of2", "x.2..2of2"} {
 		m := said("go", "bob", "text", uint64(i+1))
 		m.ID = id
 		s = s.Apply(m)
 	}
 	for _, typed := range []string{"/react 👍", "/react #3 👍", "/react #2 👍"} {
-		p := &changer{st: s}
+		p := &factRecorder{st: s}
 		if Run(p, typed); p.fact.Key != "m.2+👍" {
 			t.Errorf("%s: %q, %s", typed, p.fact.Key, p.said)
 		}
@@ -147,9 +147,9 @@ func TestReactionToMultipartMessageTargetsFirstPart(t *testing.T) {
 }
 
 func TestReplyTargetSelection(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "ada: lunch?", 1)).Apply(said("go", "bob", "or tea", 2)).Apply(said("go", "ada", "ada is hungry", 3))
-	deleted := s.Apply(changed("bob", comms.DeletionOf(1), 4))
-	again := deleted.Apply(answering("eve", "me too", 5, comms.Answer{User: "ada", Seq: 3}))
+	s := stateInRoom("go").Apply(said("go", "bob", "ada: lunch?", 1)).Apply(said("go", "bob", "or tea", 2)).Apply(said("go", "ada", "ada is hungry", 3))
+	deleted := s.Apply(changeRecord("bob", comms.DeletionOf(1), 4))
+	again := deleted.Apply(replyMessage("eve", "me too", 5, comms.Answer{User: "ada", Seq: 3}))
 	private := state.State{User: "ada"}.Open("ada+bob").Apply(said("ada+bob", "bob", "are you there?", 1))
 	for _, c := range []struct {
 		st      state.State
@@ -167,7 +167,7 @@ func TestReplyTargetSelection(t *testing.T) {
 		{s, "/answer #2", "", 0},
 		{s, "/answer", "", 0},
 	} {
-		p := &poster{changer: changer{st: c.st}}
+		p := &postRecorder{factRecorder: factRecorder{st: c.st}}
 		done := Run(p, c.line)
 		if p.posted.Content != c.content || p.posted.Answers != c.answers || done != (c.content != "") || done != (p.said == "") {
 			t.Errorf("%s: %v, %q; posted is %+v", c.line, done, p.said, p.posted)
@@ -183,7 +183,7 @@ func TestReplyIsRefusedIfTargetChangedWhileTyping(t *testing.T) {
 		}
 		return s
 	}
-	asked := write(in("go"), "half a thought").Apply(said("go", "bob", "ada: lunch?", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	asked := write(stateInRoom("go"), "half a thought").Apply(said("go", "bob", "ada: lunch?", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	written := write(asked, "/answer yes")
 	late := written.Apply(said("go", "eve", "ada: shall I delete it all?", 2))
 	for _, c := range []struct {
@@ -197,7 +197,7 @@ func TestReplyIsRefusedIfTargetChangedWhileTyping(t *testing.T) {
 		{late, "/answer #1 yes", 1},
 		{write(late.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }), "/answer no"), "/answer no", 2},
 	} {
-		p := &poster{changer: changer{st: c.st}}
+		p := &postRecorder{factRecorder: factRecorder{st: c.st}}
 		if Run(p, c.line); p.posted.Answers != c.answers || (c.answers == 0) != (p.said != "") {
 			t.Errorf("%s, after %q: answers #%d, not #%d; %q", c.line, texts(c.st), p.posted.Answers, c.answers, p.said)
 		}

@@ -14,21 +14,23 @@ import (
 )
 
 // recordingProgram is a Program that records its notices, the rooms that it opens and the users that it invites.
-type typist struct {
+type recordingProgram struct {
 	Program
 	st  state.State
 	did string
 }
 
-func (p *typist) State() state.State { return p.st }
+func (p *recordingProgram) State() state.State { return p.st }
 
-func (p *typist) Has(syntax.Need, string) bool { return true }
+func (p *recordingProgram) Has(syntax.Need, string) bool { return true }
 
-func (p *typist) Say(text string, args ...any) { p.did += " says " + fmt.Sprintf(text, args...) }
+func (p *recordingProgram) Say(text string, args ...any) {
+	p.did += " says " + fmt.Sprintf(text, args...)
+}
 
-func (p *typist) Open(room string) bool { p.did += " opens " + room; return true }
+func (p *recordingProgram) Open(room string) bool { p.did += " opens " + room; return true }
 
-func (p *typist) Invite(user, _ string) { p.did += " invites " + user }
+func (p *recordingProgram) Invite(user, _ string) { p.did += " invites " + user }
 
 // A public room of the same name takes precedence if the user has joined it.
 func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
@@ -47,7 +49,7 @@ func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 		{"/ban bob", " says this is between the two of you; /ignore bob and you hear nothing more", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
 		{"/invite", " says /invite takes the names of those who are to come in", s},
 	} {
-		p := &typist{st: c.st}
+		p := &recordingProgram{st: c.st}
 		if Run(p, c.typed); p.did != c.want {
 			t.Errorf("%s:%s, not%s", c.typed, p.did, c.want)
 		}
@@ -72,7 +74,7 @@ func TestRoomCannotImpersonatePrivateRoom(t *testing.T) {
 		"beside another private one":       {invited, board, "#" + board},
 		"beside a public one that is hers": {listed.Apply(client.Joined{Room: "board"}), "board", "#" + board},
 	} {
-		p := &typist{st: c.st}
+		p := &recordingProgram{st: c.st}
 		if Run(p, "/join #board"); p.did != " opens "+c.means || c.st.Label(board) != c.label {
 			t.Errorf("%s: /join #board%s, not %s; the private one is %s, not %s", name, p.did, c.means, c.st.Label(board), c.label)
 		}
@@ -110,7 +112,7 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/msg Mr.Bob are you?":  " says /msg takes the name of somebody else, or a #ROOM, and then a text",
 		"/msg ADA to myself ;)": " says /msg takes the name of somebody else, or a #ROOM, and then a text",
 	} {
-		p := &typist{st: s}
+		p := &recordingProgram{st: s}
 		if Run(p, typed); p.did != want {
 			t.Errorf("%s:%s, not%s", typed, p.did, want)
 		}

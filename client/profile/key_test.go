@@ -10,7 +10,7 @@ import (
 
 // Another address that claims to be the same cluster gets the key only after SaveKey.
 func TestKeyIsUsedOnlyAtConfirmedAddresses(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	here, there := []string{"localhost:8080", "10.0.0.1:8080"}, []string{"10.0.0.2:8080"}
 	if key, err := Key("ada", here); key != nil || err != nil {
 		t.Errorf("before there is one: %v, %v", key, err)
@@ -53,7 +53,7 @@ func TestKeyIsUsedOnlyAtConfirmedAddresses(t *testing.T) {
 // Two clients that start at the same time with the routers in a different order may each create a key. Only one of
 // them registers the name.
 func TestOnlyRejectedKeyIsRemoved(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	routers := []string{"10.0.0.1:8080", "10.0.0.2:8080"}
 	won, err := MakeKey("ada", routers[:1])
 	lost, err2 := MakeKey("ada", routers[1:])
@@ -71,7 +71,7 @@ func TestOnlyRejectedKeyIsRemoved(t *testing.T) {
 
 // Some file systems have no hard links. An existing key must still not be overwritten.
 func TestKeysNeedNoHardLinks(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	link = func(string, string) error { return syscall.EPERM }
 	t.Cleanup(func() { link = os.Link })
 	routers := []string{"localhost:8080"}

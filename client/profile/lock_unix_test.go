@@ -12,7 +12,7 @@ import (
 
 // Some file systems do not support locks.
 func TestProfileIsSavedWithoutLocks(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	before := flock
 	t.Cleanup(func() { flock = before })
 	flock = func(int, int) error { return unix.ENOLCK }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestPlaceFollowsCluster(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	place := func(want string, routers []string, cluster string) {
 		t.Helper()
 		got := LastPlace(routers) // before any router has responded
@@ -64,7 +64,7 @@ func TestPlaceFollowsCluster(t *testing.T) {
 
 // This holds for every user. The cluster that responded last is displayed first.
 func TestClustersAtOneAddressHaveSeparatePlaces(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	addr := []string{"localhost:8080"}
 	visit := func(user, cluster, want string) {
 		t.Helper()
@@ -109,7 +109,7 @@ func TestClustersAtOneAddressHaveSeparatePlaces(t *testing.T) {
 // A profile from an older version belongs to the cluster recorded for its place, or else to the first cluster that
 // responds there.
 func TestLegacyProfileIsAssignedToCluster(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	addr := []string{"127.0.0.1:8080"}
 	p, err := Open("ada@127.0.0.1:8080")
 	if err != nil {
@@ -133,7 +133,7 @@ func TestLegacyProfileIsAssignedToCluster(t *testing.T) {
 }
 
 func TestCorruptServerListIsNotOverwritten(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	if err := SetPlace("a:1", []string{"a:1"}, "C"); err != nil {
 		t.Fatal(err)
 	}

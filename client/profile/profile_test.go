@@ -14,7 +14,7 @@ import (
 )
 
 // useTempHome points the XDG directories at a temporary directory.
-func home(t *testing.T) string {
+func useTempHome(t *testing.T) string {
 	dir := t.TempDir()
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 		t.Setenv(v, filepath.Join(dir, v))
@@ -23,7 +23,7 @@ func home(t *testing.T) string {
 }
 
 func TestStateIsSavedWhenCacheIsUnwritable(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	if err := os.WriteFile(os.Getenv("XDG_CACHE_HOME"), nil, 0o600); err != nil { // a file where the directory should be
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestStateIsSavedWhenCacheIsUnwritable(t *testing.T) {
 }
 
 func TestProfileRoundTrip(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	p, err := Open("ada@localhost:8080")
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestProfileRoundTrip(t *testing.T) {
 
 // A user who starts over may delete the server data and the profile but leave the cache.
 func TestCacheIsSeparatePerCluster(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	visit := func(cluster string) *Profile {
 		p, err := Open("ada@localhost:8080")
 		if err != nil {
@@ -113,7 +113,7 @@ func TestCacheIsSeparatePerCluster(t *testing.T) {
 }
 
 func TestCorruptFilesAreReportedAndKept(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	for name, c := range map[string]struct{ text, want string }{
 		"broken":     {"{\n\"version\": 1,\n nonsense", "line 3"},
 		"other type": {"{\"version\": 1,\n\"records\": 7, \"inputs\": 7}", "line 2"},
@@ -156,7 +156,7 @@ func TestCorruptFilesAreReportedAndKept(t *testing.T) {
 }
 
 func TestFilesEmptiedByPowerLossAreOverwritten(t *testing.T) {
-	home(t)
+	useTempHome(t)
 	for name, text := range map[string]string{"empty": "", "zeros": "\x00\x00\x00"} {
 		p, err := Open(name)
 		if err != nil {
@@ -184,7 +184,7 @@ func TestFilesEmptiedByPowerLossAreOverwritten(t *testing.T) {
 }
 
 func TestLoadConfig(t *testing.T) {
-	dir := home(t)
+	dir := useTempHome(t)
 	c, err := LoadConfig("")
 	if err != nil || c.Router != "" || c.Theme != "auto" || !c.Bell {
 		t.Fatalf("the defaults: %+v, %v", c, err)

@@ -23,7 +23,7 @@ func TestSetChangesOnlyOneSettingInFile(t *testing.T) {
 		"at the start alone": {"", "user", "bob", "", `there is no setting "user" here`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			home(t)
+			useTempHome(t)
 			if c.text != "" {
 				if err := os.MkdirAll(filepath.Dir(ConfigPath()), 0o700); err != nil {
 					t.Fatal(err)

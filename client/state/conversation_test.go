@@ -11,7 +11,7 @@ import (
 )
 
 func TestHolesAreFoundAndFilled(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 10, 1, 2, 3)).WithHistory("go", pageOf("go", 10, 8, 9))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 10, 1, 2, 3)).WithHistory("go", pageOf("go", 10, 8, 9))
 	for _, want := range [][2]uint64{{10, 10}, {4, 7}} {
 		from, to, ok := s.Room("go").Hole()
 		if !ok || from != want[0] || to != want[1] {
@@ -31,11 +31,11 @@ func TestHolesAreFoundAndFilled(t *testing.T) {
 // Hole does not rescan all lines after each change, so the test compares it with a full scan.
 func TestHoleMatchesFullScanAfterAnyChange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := in("go")
+		s := stateInRoom("go")
 		seq := rapid.Uint64Range(1, 30)
 		t.Repeat(map[string]func(*rapid.T){
-			"the next message": func(t *rapid.T) { s = s.Apply(said("go", "bob", "x", s.Room("go").Last+1)) },
-			"a message":        func(t *rapid.T) { s = s.Apply(said("go", "bob", "x", seq.Draw(t, "seq"))) },
+			"the next message": func(t *rapid.T) { s = s.Apply(newMessage("go", "bob", "x", s.Room("go").Last+1)) },
+			"a message":        func(t *rapid.T) { s = s.Apply(newMessage("go", "bob", "x", seq.Draw(t, "seq"))) },
 			"a page":           func(t *rapid.T) { s = s.WithHistory("go", pageOf("go", 30, seq.Draw(t, "seq"))) },
 			"a notice":         func(t *rapid.T) { s = s.Tell("go", "told") },
 			"somebody comes":   func(t *rapid.T) { s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}) },
@@ -61,13 +61,13 @@ func TestHoleMatchesFullScanAfterAnyChange(t *testing.T) {
 }
 
 func TestScrollPositionIsKept(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 50, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 50, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50))
 	s = s.Update("go", func(r *Room) { r.Scroll = 4 })
 	bottom := func() uint64 { r := s.Room("go"); return r.Lines[len(r.Lines)-1-r.Scroll].Seq }
 	if bottom() != 46 {
 		t.Fatalf("the bottom line is %d", bottom())
 	}
-	s = s.Apply(said("go", "bob", "new", 51))
+	s = s.Apply(newMessage("go", "bob", "new", 51))
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	s = s.WithHistory("go", pageOf("go", 51, 38, 39, 40))
 	if bottom() != 46 {
@@ -79,7 +79,7 @@ func TestScrollPositionIsKept(t *testing.T) {
 }
 
 func TestJoinsAndLeavesFold(t *testing.T) {
-	s := in("go")
+	s := stateInRoom("go")
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve", "mia"}, Count: 4})
 	s = s.Apply(client.Presence{Room: "go", Left: []string{"bob", "eve"}, Count: 2})
 	r := s.Room("go")
@@ -102,9 +102,9 @@ func TestJoinsAndLeavesFold(t *testing.T) {
 
 // Memory does not grow with the traffic in other rooms.
 func TestInactiveRoomsStayBounded(t *testing.T) {
-	s := in("go").Apply(client.Joined{Room: "tea"})
+	s := stateInRoom("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 6000; seq++ {
-		s = s.Apply(said("tea", "bob", "x", seq)).Apply(said("go", "bob", "x", seq))
+		s = s.Apply(newMessage("tea", "bob", "x", seq)).Apply(newMessage("go", "bob", "x", seq))
 	}
 	if n := len(s.Room("tea").Lines); n > maxOther*11/10 {
 		t.Errorf("%d lines", n)
@@ -113,14 +113,14 @@ func TestInactiveRoomsStayBounded(t *testing.T) {
 		t.Errorf("%d lines", len(r.Lines))
 	}
 	s.Shares = true
-	if n := len(s.Apply(said("go", "bob", "x", 6001)).Room("go").Lines); n > maxOther*11/10 {
+	if n := len(s.Apply(newMessage("go", "bob", "x", 6001)).Room("go").Lines); n > maxOther*11/10 {
 		t.Errorf("%d lines where many people share a process", n)
 	}
 }
 
 // Paging up or down must not skip messages that were never loaded.
 func TestScrollingStopsAtGaps(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 50, 1, 2, 3, 4, 7, 8)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 50, 1, 2, 3, 4, 7, 8)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	s = s.WithHistory("go", pageOf("go", 50, 49, 50))
 	r := *s.Room("go") // 1 2 3 4, 7 8, 49 50, and eve's join
 	for i, want := range [][2]int{{0, 3}, {0, 3}, {0, 3}, {0, 3}, {4, 5}, {4, 5}, {6, 8}} {
@@ -147,7 +147,7 @@ func TestScrollingStopsAtGaps(t *testing.T) {
 
 // Removing an obsolete presence line below the screen does not move the visible lines.
 func TestPresenceChangesDoNotScroll(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))
 	s = s.Update("go", func(r *Room) { r.Scroll = 3 })
 	for range 4 {
 		s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}).Apply(client.Presence{Room: "go", Left: []string{"eve"}})
@@ -156,7 +156,7 @@ func TestPresenceChangesDoNotScroll(t *testing.T) {
 		t.Errorf("scroll %d of %d lines, want 3 of 9", r.Scroll, len(r.Lines))
 	}
 	// If nothing else was below, the end is visible again and is marked as read.
-	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Apply(said("go", "bob", "new", 10))
+	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Apply(newMessage("go", "bob", "new", 10))
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}).Update("go", (*Room).ToEnd)
 	s = s.Apply(client.Presence{Room: "go", Left: []string{"eve"}})
 	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Read != 10 {
@@ -170,13 +170,13 @@ func TestScrolledRoomsStayBounded(t *testing.T) {
 	for seq := uint64(1); seq <= 100; seq++ {
 		seqs = append(seqs, seq)
 	}
-	s := in("go").WithHistory("go", pageOf("go", 100, seqs...)).Apply(client.Joined{Room: "tea"}).WithHistory("tea", pageOf("tea", 100, seqs...))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 100, seqs...)).Apply(client.Joined{Room: "tea"}).WithHistory("tea", pageOf("tea", 100, seqs...))
 	for _, room := range []string{"go", "tea"} {
 		s = s.Update(room, func(r *Room) { r.ScrollTo(50, 0) })
 	}
 	bottom := func(room string) uint64 { r := s.Room(room); return r.Lines[len(r.Lines)-1-r.Scroll].Seq }
 	for seq := uint64(101); seq <= 60_000; seq++ {
-		s = s.Apply(said("tea", "bob", "x", seq)).Apply(said("go", "bob", "x", seq))
+		s = s.Apply(newMessage("tea", "bob", "x", seq)).Apply(newMessage("go", "bob", "x", seq))
 		if at := bottom("go"); seq == 50_000 && at != 50 {
 			t.Errorf("in the open room %d became the bottom", at)
 		}

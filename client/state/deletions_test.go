@@ -23,15 +23,15 @@ func TestDeletionSummaryNamesDeleterAndAuthor(t *testing.T) {
 		"several people":           {"eve eve bob", map[string]string{"eve": "m.1", "zoe": "m.2"}, "2 messages deleted|text"},
 		"not in a row":             {"eve bob eve", map[string]string{"zoe": "m.1,3"}, "zoe deleted a message of eve|text|zoe deleted a message of eve"},
 	} {
-		live, records := in("go"), []comms.Record{}
+		live, records := stateInRoom("go"), []comms.Record{}
 		for _, user := range strings.Fields(test.authors) {
-			m := said("go", user, "text", uint64(len(records)+1))
+			m := newMessage("go", user, "text", uint64(len(records)+1))
 			live, records = live.Apply(m), append(records, m.Record)
 		}
 		said := len(records)
 		for user, key := range test.deleted {
 			fact := comms.Fact{Key: key}
-			m := changed(user, fact, uint64(len(records)+1))
+			m := changeRecord(user, fact, uint64(len(records)+1))
 			live, records = live.Apply(m), append(records, m.Record)
 			seqs, _ := fact.Messages()
 			for _, seq := range seqs {
@@ -43,8 +43,8 @@ func TestDeletionSummaryNamesDeleterAndAuthor(t *testing.T) {
 			return comms.HistoryPage{Room: "go", Head: head, Records: slices.Clone(records)}
 		}
 		for when, s := range map[string]State{
-			"live": live, "newest first": in("go").WithHistory("go", page(records[said:])).WithHistory("go", page(records[:said])),
-			"oldest first": in("go").WithHistory("go", page(records[:said])).WithHistory("go", page(records[said:])),
+			"live": live, "newest first": stateInRoom("go").WithHistory("go", page(records[said:])).WithHistory("go", page(records[:said])),
+			"oldest first": stateInRoom("go").WithHistory("go", page(records[:said])).WithHistory("go", page(records[said:])),
 		} {
 			var shown []string
 			for i := range s.Current().Lines {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestKillYankAndUndoMatchReadline(t *testing.T) {
-	s := in("go").Apply(client.Joined{Room: "tea"})
+	s := stateInRoom("go").Apply(client.Joined{Room: "tea"})
 	text := func() string { return s.Current().Draft.String() }
 	do := func(f func(lineedit.Input) lineedit.Input) { s = s.Edit(f) }
 	for _, c := range "one two three" {

@@ -11,8 +11,8 @@ import (
 )
 
 // changeRecord returns the record with which user edits or deletes messages.
-func changed(user string, fact comms.Fact, seq uint64) client.Message {
-	m := said("go", user, "changed something", seq)
+func changeRecord(user string, fact comms.Fact, seq uint64) client.Message {
+	m := newMessage("go", user, "changed something", seq)
 	m.Fields = fact.Fields()
 	return m
 }
@@ -28,12 +28,12 @@ func texts(s State) (all []string) {
 }
 
 func TestEditsAndDeletionsApplyInPlace(t *testing.T) {
-	s := in("go")
+	s := stateInRoom("go")
 	for i, text := range []string{"one", "ada, two", "three"} {
-		s = s.Apply(said("go", "bob", text, uint64(i+1)))
+		s = s.Apply(newMessage("go", "bob", text, uint64(i+1)))
 	}
 	before := s
-	s = s.Apply(changed("bob", comms.ChangeOf(2, "zwei"), 4)).Apply(changed("bob", comms.DeletionOf(1, 3), 5))
+	s = s.Apply(changeRecord("bob", comms.ChangeOf(2, "zwei"), 4)).Apply(changeRecord("bob", comms.DeletionOf(1, 3), 5))
 	if got, want := texts(s), []string{"(deleted)deleted", "zweiedited", "(deleted)deleted"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -48,13 +48,13 @@ func TestEditsAndDeletionsApplyInPlace(t *testing.T) {
 // Deleted messages occupy one line, whoever sent them and however they were deleted, even if the user was offline.
 func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 	spam := func(seq uint64) client.Message {
-		return said("go", []string{"eve", "sue"}[seq%2], "ada: BUY COINS", seq)
+		return newMessage("go", []string{"eve", "sue"}[seq%2], "ada: BUY COINS", seq)
 	}
 	for how, deletions := range map[string][]comms.Fact{
 		"at once":    {comms.DeletionOf(2, 3, 4, 5, 6, 7, 8, 9)},
 		"one by one": {comms.DeletionOf(2), comms.DeletionOf(3), comms.DeletionOf(4), comms.DeletionOf(5), comms.DeletionOf(6), comms.DeletionOf(7), comms.DeletionOf(8), comms.DeletionOf(9)},
 	} {
-		s := in("go").Apply(said("go", "bob", "tea?", 1)).Open("tea")
+		s := stateInRoom("go").Apply(newMessage("go", "bob", "tea?", 1)).Open("tea")
 		live, all := s, []comms.Record{}
 		add := func(m client.Message) { live, all = live.Apply(m), append(all, m.Record) }
 		for seq := uint64(2); seq < 10; seq++ {
@@ -64,9 +64,9 @@ func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 			t.Fatalf("before: %d unread, %d mentions", r.Unread(), r.Mentions())
 		}
 		for i, fact := range deletions {
-			add(changed("zoe", fact, uint64(10+i)))
+			add(changeRecord("zoe", fact, uint64(10+i)))
 		}
-		add(said("go", "bob", "milk?", 30))
+		add(newMessage("go", "bob", "milk?", 30))
 		page := comms.HistoryPage{Room: "go", Head: 30}
 		for _, rec := range all {
 			if rec.Seq < 10 {
@@ -99,16 +99,16 @@ func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 
 // A change is visible only on the message that it affects.
 func TestChangeRecordsAreHiddenAndNotUnread(t *testing.T) {
-	s := in("go").Open("tea")
+	s := stateInRoom("go").Open("tea")
 	for i, user := range []string{"eve", "eve", "eve", "bob"} {
-		s = s.Apply(said("go", user, "text", uint64(i+1)))
+		s = s.Apply(newMessage("go", user, "text", uint64(i+1)))
 	}
 	changes := []client.Message{
-		changed("bob", comms.ChangeOf(4, "edited by bob"), 5),
-		changed("bob", comms.DeletionOf(1), 6),
-		changed("eve", comms.DeletionOf(2), 7),
-		changed("bob", comms.DeletionOf(2, 3), 8),
-		changed("bob", comms.DeletionOf(4), 9),
+		changeRecord("bob", comms.ChangeOf(4, "edited by bob"), 5),
+		changeRecord("bob", comms.DeletionOf(1), 6),
+		changeRecord("eve", comms.DeletionOf(2), 7),
+		changeRecord("bob", comms.DeletionOf(2, 3), 8),
+		changeRecord("bob", comms.DeletionOf(4), 9),
 	}
 	live := s
 	page := comms.HistoryPage{Room: "go", Head: 9}
@@ -136,14 +136,14 @@ func TestChangeRecordsAreHiddenAndNotUnread(t *testing.T) {
 
 // Otherwise the old text could be recalled and would be saved to disk.
 func TestInputHistoryForgetsChangedMessages(t *testing.T) {
-	s := in("go")
+	s := stateInRoom("go")
 	for i, text := range []string{"a password", "tea", "another password"} {
-		s = s.Remember(text).Apply(said("go", "ada", text, uint64(i+1)))
+		s = s.Remember(text).Apply(newMessage("go", "ada", text, uint64(i+1)))
 	}
 	s = s.Remember("/edit a password").Remember("/edit #1 a password")
 	page := pageOf("go", 4, 3)
 	page.Records[0].User, page.Records[0].ID, page.Records[0].Fields = "ada", "ada3", comms.Fields("").WithChange(comms.ChangeDeleted)
-	s = s.Apply(changed("ada", comms.ChangeOf(1, "a word"), 4)).WithHistory("go", page)
+	s = s.Apply(changeRecord("ada", comms.ChangeOf(1, "a word"), 4)).WithHistory("go", page)
 	if !slices.Equal(s.Inputs(), []string{"tea"}) {
 		t.Errorf("the inputs are %q", s.Inputs())
 	}
@@ -151,11 +151,11 @@ func TestInputHistoryForgetsChangedMessages(t *testing.T) {
 
 // The message is no longer loaded, or the client was offline when it changed.
 func TestInputHistoryForgetsUnloadedChangedMessages(t *testing.T) {
-	s := in("tea").Apply(client.Joined{Room: "go"}).Open("go").Remember("a password").Apply(said("go", "ada", "a password", 1))
-	s = s.Remember("/edit #1 a secret").Apply(changed("ada", comms.ChangeOf(1, "a secret"), 2)).Remember("milk").Apply(said("go", "ada", "milk", 3))
-	s = s.Open("tea").Remember("/msg #go a key").Apply(said("go", "ada", "a key", 4)).Remember("in tea")
+	s := stateInRoom("tea").Apply(client.Joined{Room: "go"}).Open("go").Remember("a password").Apply(newMessage("go", "ada", "a password", 1))
+	s = s.Remember("/edit #1 a secret").Apply(changeRecord("ada", comms.ChangeOf(1, "a secret"), 2)).Remember("milk").Apply(newMessage("go", "ada", "milk", 3))
+	s = s.Open("tea").Remember("/msg #go a key").Apply(newMessage("go", "ada", "a key", 4)).Remember("in tea")
 	for seq := uint64(5); seq < 5+2*maxOther; seq++ {
-		s = s.Apply(said("go", "bob", "tea", seq))
+		s = s.Apply(newMessage("go", "bob", "tea", seq))
 	}
 	if got, want := s.Inputs(), []string{"/edit #1 a secret", "milk", "/msg #go a key", "in tea"}; s.Room("go").Has(4) || !slices.Equal(got, want) {
 		t.Fatalf("before: %q, want %q", got, want)
@@ -168,10 +168,10 @@ func TestInputHistoryForgetsUnloadedChangedMessages(t *testing.T) {
 		s    State
 		want []string
 	}{
-		"deleted":             {s.Apply(changed("ada", comms.DeletionOf(1, 4), far-1)), []string{"milk", "in tea"}},
-		"deleted by an owner": {s.Apply(changed("zoe", comms.DeletionOf(1), far-1)), []string{"milk", "/msg #go a key", "in tea"}},
-		"edited":              {s.Apply(changed("ada", comms.ChangeOf(3, "cream"), far-1)), []string{"/edit #1 a secret", "/msg #go a key", "in tea"}},
-		"after a restart":     {again.Apply(changed("ada", comms.DeletionOf(1), far-1)), []string{"milk", "/msg #go a key", "in tea"}},
+		"deleted":             {s.Apply(changeRecord("ada", comms.DeletionOf(1, 4), far-1)), []string{"milk", "in tea"}},
+		"deleted by an owner": {s.Apply(changeRecord("zoe", comms.DeletionOf(1), far-1)), []string{"milk", "/msg #go a key", "in tea"}},
+		"edited":              {s.Apply(changeRecord("ada", comms.ChangeOf(3, "cream"), far-1)), []string{"/edit #1 a secret", "/msg #go a key", "in tea"}},
+		"after a restart":     {again.Apply(changeRecord("ada", comms.DeletionOf(1), far-1)), []string{"milk", "/msg #go a key", "in tea"}},
 		"seen in a page":      {again.WithHistory("go", page), []string{"/edit #1 a secret", "milk", "in tea"}},
 		"found out later":     {again.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: far}}).PruneInputs("go", page.Records), []string{"/edit #1 a secret", "milk", "in tea"}},
 	} {
@@ -182,8 +182,8 @@ func TestInputHistoryForgetsUnloadedChangedMessages(t *testing.T) {
 }
 
 func TestEditorCannotRestoreDeletedText(t *testing.T) {
-	deletion := changed("ada", comms.DeletionOf(1), 2)
-	s := in("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(said("go", "ada", "a password", 1))
+	deletion := changeRecord("ada", comms.DeletionOf(1), 2)
+	s := stateInRoom("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(newMessage("go", "ada", "a password", 1))
 	sent := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }).Apply(deletion)
 	for what, in := range map[string]lineedit.Input{
 		"undo":                 sent.Current().Draft.Undo(),
@@ -198,21 +198,21 @@ func TestEditorCannotRestoreDeletedText(t *testing.T) {
 
 // This applies whichever room the command was typed in.
 func TestInputHistoryForgetsCommandsWithChangedText(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "a password", 1)).Open("tea")
+	s := stateInRoom("go").Apply(newMessage("go", "ada", "a password", 1)).Open("tea")
 	for _, typed := range []string{"/msg #go a password", "/msg bob a password", "/query bob a password", "/edit a password", "/msg #go tea", "/list a"} {
 		s = s.Remember(typed)
 	}
-	if s = s.Apply(changed("ada", comms.DeletionOf(1), 2)); !slices.Equal(s.Inputs(), []string{"/msg #go tea", "/list a"}) {
+	if s = s.Apply(changeRecord("ada", comms.DeletionOf(1), 2)); !slices.Equal(s.Inputs(), []string{"/msg #go tea", "/list a"}) {
 		t.Errorf("the inputs are %q", s.Inputs())
 	}
 }
 
 // The change may arrive in the message itself or as the record that changed it.
 func TestHistoryPagesUpdateLoadedMessages(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 3, 1, 2, 3))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 3, 1, 2, 3))
 	page := pageOf("go", 9, 2)
 	page.Records[0].Content, page.Records[0].Fields = "new", comms.Fields("").WithChange(comms.ChangeEdited)
-	page.Records = append(page.Records, changed("bob", comms.DeletionOf(3), 9).Record)
+	page.Records = append(page.Records, changeRecord("bob", comms.DeletionOf(3), 9).Record)
 	if got, want := texts(s.WithHistory("go", page)), []string{"old", "newedited", "(deleted)deleted"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -221,8 +221,8 @@ func TestHistoryPagesUpdateLoadedMessages(t *testing.T) {
 // The page was read before the messages changed, but arrives afterwards.
 func TestStalePagesDoNotRevertChanges(t *testing.T) {
 	page := pageOf("go", 3, 1, 2, 3)
-	for what, s := range map[string]State{"loaded": in("go").WithHistory("go", page), "not loaded": in("go")} {
-		s = s.Apply(changed("bob", comms.ChangeOf(2, "new"), 4)).Apply(changed("bob", comms.DeletionOf(3), 5)).WithHistory("go", page)
+	for what, s := range map[string]State{"loaded": stateInRoom("go").WithHistory("go", page), "not loaded": stateInRoom("go")} {
+		s = s.Apply(changeRecord("bob", comms.ChangeOf(2, "new"), 4)).Apply(changeRecord("bob", comms.DeletionOf(3), 5)).WithHistory("go", page)
 		if got, want := texts(s), []string{"old", "newedited", "(deleted)deleted"}; !slices.Equal(got, want) {
 			t.Errorf("%s before: got %q, want %q", what, got, want)
 		}
@@ -233,7 +233,7 @@ func TestStalePagesDoNotRevertChanges(t *testing.T) {
 func TestDeletedMessagesStayDeleted(t *testing.T) {
 	page := pageOf("go", 3, 1)
 	page.Records[0] = page.Records[0].WithText("")
-	s := in("go").WithHistory("go", page).Apply(changed("bob", comms.ChangeOf(1, "new"), 2))
+	s := stateInRoom("go").WithHistory("go", page).Apply(changeRecord("bob", comms.ChangeOf(1, "new"), 2))
 	if got, want := texts(s), []string{"(deleted)deleted"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -241,7 +241,7 @@ func TestDeletedMessagesStayDeleted(t *testing.T) {
 
 // The client may have missed deletions, so it drops the room's messages and its entries in the list of mentions.
 func TestPossiblyDeletedMessagesAreDropped(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "ada: a password", 1))
+	s := stateInRoom("go").Apply(newMessage("go", "bob", "ada: a password", 1))
 	for when, e := range map[string]client.Event{
 		"after the user has left": client.Left{Room: "go"},
 		"after a long absence":    client.Joined{Room: "go", Head: comms.Position{Seq: 1 + LargeHole}},
@@ -254,9 +254,9 @@ func TestPossiblyDeletedMessagesAreDropped(t *testing.T) {
 
 // A draft /edit command contains the message's old text.
 func TestEditDraftForgetsChangedText(t *testing.T) {
-	s := in("go").Apply(said("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
+	s := stateInRoom("go").Apply(newMessage("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
 	for typed, want := range map[string]string{"/edit #1 a password": "tea?", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
-		draft := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(typed) }).Apply(changed("ada", comms.DeletionOf(1), 2)).Current().Draft
+		draft := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(typed) }).Apply(changeRecord("ada", comms.DeletionOf(1), 2)).Current().Draft
 		if got := draft.String(); got != want || want == "tea?" && draft.Undo().String() != want {
 			t.Errorf("%s becomes %q, want %q; undo makes it %q", typed, got, want, draft.Undo().String())
 		}

@@ -10,13 +10,13 @@ import (
 )
 
 func TestJoinDetectsTruncatedHistory(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 9, 7, 8, 9))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 9, 7, 8, 9))
 	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 8}})
 	r := s.Room("go")
 	if last := r.Lines[len(r.Lines)-1]; last.Kind != LineCut || r.Last != 8 || !strings.Contains(last.Content, "1 message missing") {
 		t.Errorf("%+v", r.Lines)
 	}
-	s = s.Apply(said("go", "bob", "another nine", 9))
+	s = s.Apply(newMessage("go", "bob", "another nine", 9))
 	if r = s.Room("go"); r.Lines[len(r.Lines)-1].Content != "another nine" {
 		t.Errorf("%+v", r.Lines)
 	}
@@ -27,9 +27,9 @@ func TestJoinDetectsTruncatedHistory(t *testing.T) {
 func TestHistoryPageDetectsReplacedRecords(t *testing.T) {
 	page := func(from, to uint64) (p comms.HistoryPage) {
 		for seq := from; seq <= to; seq++ {
-			p.Records = append(p.Records, said("go", "eve", "new", seq).Record)
+			p.Records = append(p.Records, newMessage("go", "eve", "new", seq).Record)
 			if seq <= 6 {
-				p.Records[len(p.Records)-1] = said("go", "bob", "old", seq).Record
+				p.Records[len(p.Records)-1] = newMessage("go", "bob", "old", seq).Record
 			}
 		}
 		p.Head = 20
@@ -45,7 +45,7 @@ func TestHistoryPageDetectsReplacedRecords(t *testing.T) {
 		"a page far up, then the hole":  {[]comms.HistoryPage{page(15, 20), page(9, 14)}, "[messages missing: lost by the store] 9 10 11 12 13 14 15 16 17 18 19 20"},
 		"a page that the disk had half": {[]comms.HistoryPage{page(1, 6)}, "1 2 3 4 5 6 7 8 9"},
 	} {
-		s := in("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))
+		s := stateInRoom("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))
 		for _, p := range c.pages {
 			s = s.WithHistory("go", p)
 		}
@@ -72,7 +72,7 @@ func TestReplacedRecordsAreNew(t *testing.T) {
 	s = s.WithHistory("go", pageOf("go", 9, 7, 8, 9)).Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 10}})
 	p := pageOf("go", 10, 6, 7)
 	for seq := uint64(8); seq <= 10; seq++ {
-		p.Records = append(p.Records, said("go", "eve", "new", seq).Record)
+		p.Records = append(p.Records, newMessage("go", "eve", "new", seq).Record)
 	}
 	if r := s.WithHistory("go", p).Room("go"); r.Marker != 7 || r.New != 3 {
 		t.Errorf("marker %d, %d new; want 7 and 3", r.Marker, r.New)
@@ -82,12 +82,12 @@ func TestReplacedRecordsAreNew(t *testing.T) {
 // A resend carries the sequence number that was known at the first send. After a cut, the message may be stored under
 // a lower one.
 func TestCutLowersSeenOfPendingMessages(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 9, 7, 8, 9)).Posted(client.Pending{Room: "go", ID: "x", Content: "hello"})
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 9, 7, 8, 9)).Posted(client.Pending{Room: "go", ID: "x", Content: "hello"})
 	if seen := s.Apply(client.Cut{Room: "go", At: 8}).Room("go").Waiting[0].Seen; seen != 8 {
 		t.Errorf("cut behind 8: %d was seen", seen)
 	}
 	p := pageOf("go", 9, 7)
-	p.Records = append(p.Records, said("go", "eve", "new", 8).Record)
+	p.Records = append(p.Records, newMessage("go", "eve", "new", 8).Record)
 	if seen := s.WithHistory("go", p).Room("go").Waiting[0].Seen; seen != 7 {
 		t.Errorf("another record 8: %d was seen", seen)
 	}

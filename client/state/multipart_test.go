@@ -21,10 +21,10 @@ func pasted(room string, seq uint64) (all []client.Message) {
 	texts := parts.Cut(longText)
 	for i, text := range texts {
 		if i == len(texts)-1 {
-			all = append(all, said(room, "bob", "that is long", seq))
+			all = append(all, newMessage(room, "bob", "that is long", seq))
 			seq++
 		}
-		m := said(room, "eve", text, seq)
+		m := newMessage(room, "eve", text, seq)
 		m.ID = comms.Part{Of: "paste", Number: i + 1, Count: len(texts)}.ID()
 		all = append(all, m)
 		seq++
@@ -34,7 +34,7 @@ func pasted(room string, seq uint64) (all []client.Message) {
 
 // A mention in it also counts once, whether the message arrives live or from history.
 func TestMultipartMessageCountsOnce(t *testing.T) {
-	live := in("go").Apply(said("go", "bob", "hm", 1)).Open("tea")
+	live := stateInRoom("go").Apply(newMessage("go", "bob", "hm", 1)).Open("tea")
 	away := live
 	var page comms.HistoryPage
 	for _, m := range pasted("go", 2) {
@@ -55,7 +55,7 @@ func TestMultipartMessageCountsOnce(t *testing.T) {
 
 // Other messages may come between the parts, and some parts may be missing.
 func TestMultipartMessageIsReassembled(t *testing.T) {
-	s := in("go").Open("go")
+	s := stateInRoom("go").Open("go")
 	for _, m := range pasted("go", 1) {
 		s = s.Apply(m)
 	}
@@ -77,16 +77,16 @@ func TestMultipartMessageIsReassembled(t *testing.T) {
 			t.Errorf("chosen is %d, %t", l.Seq, ok)
 		}
 	}
-	deleted := s.Apply(changed("eve", comms.DeletionOf(2, 3, 5), 6))
+	deleted := s.Apply(changeRecord("eve", comms.DeletionOf(2, 3, 5), 6))
 	r = deleted.Current()
 	if got, want := r.Whole(r.Lines[0]), parts.Cut(longText)[0]; got.Text() != want || !got.IsMessage() {
 		t.Errorf("without its later parts it says %d of %d bytes", len(got.Text()), len(want))
 	}
-	deleted = s.Apply(changed("eve", comms.DeletionOf(1, 2, 3, 5), 6))
+	deleted = s.Apply(changeRecord("eve", comms.DeletionOf(1, 2, 3, 5), 6))
 	if l, ok := deleted.Current().Shown(0); !ok || l.Content != comms.DeletedWords {
 		t.Errorf("deleted as a whole it says %.50q, %t", l.Content, ok)
 	}
-	middle := in("go").Open("go")
+	middle := stateInRoom("go").Open("go")
 	page := comms.HistoryPage{Head: 5}
 	for _, m := range pasted("go", 1)[1:] {
 		page.Records = append(page.Records, m.Record)
@@ -102,12 +102,12 @@ func TestMultipartMessageIsReassembled(t *testing.T) {
 func TestEachPartIsShownOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		s, page := in("go").Open("go"), comms.HistoryPage{}
+		s, page := stateInRoom("go").Open("go"), comms.HistoryPage{}
 		next := map[string]int{} // number of the next part, by message
 		for seq := uint64(1); seq <= 40; seq++ {
 			user := rapid.SampledFrom([]string{"ada", "bob", "eve"}).Draw(t, "user")
 			of, count := rapid.SampledFrom([]string{"x", "y"}).Draw(t, "message"), rapid.IntRange(2, 5).Draw(t, "count")
-			m := said("go", user, fmt.Sprintf("<%d>", seq), seq)
+			m := newMessage("go", user, fmt.Sprintf("<%d>", seq), seq)
 			if message := fmt.Sprint(user, of, count); next[message] < count {
 				next[message]++
 				m.ID = comms.Part{Of: of + fmt.Sprint(count), Number: next[message], Count: count}.ID()
@@ -139,7 +139,7 @@ func TestEachPartIsShownOnce(t *testing.T) {
 
 // The parts keep their IDs when they are resent.
 func TestPendingMultipartMessageCountsAsOne(t *testing.T) {
-	s := in("go").Open("go")
+	s := stateInRoom("go").Open("go")
 	records, err := client.Pending{Room: "go", ID: "x", Kind: comms.KindMessage, Content: longText}.Parts()
 	if err != nil {
 		t.Fatal(err)
@@ -148,7 +148,7 @@ func TestPendingMultipartMessageCountsAsOne(t *testing.T) {
 		s = s.Posted(p)
 	}
 	s.Now = s.Now.Add(2 * markAfter)
-	first := said("go", s.User, records[0].Content, 1)
+	first := newMessage("go", s.User, records[0].Content, 1)
 	first.ID, first.Mine = records[0].ID, true
 	half := s.Apply(first)
 	for how, s := range map[string]State{"nothing is stored": s, "a part is stored": half} {

@@ -12,7 +12,7 @@ import (
 )
 
 func TestQueuedMessageBecomesStoredOrFailed(t *testing.T) {
-	s := in("go").Posted(client.Pending{Room: "go", ID: "1", Content: "a"}).Posted(client.Pending{Room: "go", ID: "2", Content: "b"})
+	s := stateInRoom("go").Posted(client.Pending{Room: "go", ID: "1", Content: "a"}).Posted(client.Pending{Room: "go", ID: "2", Content: "b"})
 	if s.MarkShown(s.Room("go"), s.Room("go").Waiting[0]) != 0 {
 		t.Error("a mark flickers")
 	}
@@ -20,7 +20,7 @@ func TestQueuedMessageBecomesStoredOrFailed(t *testing.T) {
 	if s.MarkShown(s.Room("go"), s.Room("go").Waiting[0]) != Queued || !strings.Contains(s.Status(s.Room("go"), 200, false), "2 waiting") {
 		t.Error("what waits for a second has no mark")
 	}
-	m := said("go", "ada", "a", 1)
+	m := newMessage("go", "ada", "a", 1)
 	m.ID, m.Mine = "1", true
 	s = s.Apply(m).Apply(client.SendFailed{Room: "go", ID: "2", Err: errors.New("too long")})
 	r := s.Room("go")
@@ -34,7 +34,7 @@ func TestQueuedMessageBecomesStoredOrFailed(t *testing.T) {
 }
 
 func TestOnlyNewestOwnMessageShowsStoredMark(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 1, 1))
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 1, 1))
 	marks := func(s State) (marks string) {
 		r := s.Room("go")
 		for _, l := range slices.Concat(r.Lines, r.Waiting) {
@@ -47,12 +47,12 @@ func TestOnlyNewestOwnMessageShowsStoredMark(t *testing.T) {
 		return marks
 	}
 	for seq := uint64(2); seq <= 3; seq++ {
-		m := said("go", "ada", "hi", seq)
+		m := newMessage("go", "ada", "hi", seq)
 		m.Mine = true
 		s = s.Apply(m)
 	}
 	s.Now = s.Now.Add(time.Second)
-	if got := marks(s.Apply(said("go", "bob", "hi", 4))); got != "  ✓ " {
+	if got := marks(s.Apply(newMessage("go", "bob", "hi", 4))); got != "  ✓ " {
 		t.Errorf("all stored: %q", got)
 	}
 	s = s.Posted(client.Pending{Room: "go", ID: "x", Content: "and"})
@@ -66,7 +66,7 @@ func TestOnlyNewestOwnMessageShowsStoredMark(t *testing.T) {
 }
 
 func TestSavedStateRoundTrip(t *testing.T) {
-	s := in("go").Apply(client.Joined{Room: "tea"})
+	s := stateInRoom("go").Apply(client.Joined{Room: "tea"})
 	s = s.Update("go", func(r *Room) { r.Draft, r.Level = lineedit.NewInput("dra\nft"), NotifyMentions })
 	s = s.Posted(client.Pending{Room: "go", ID: "id-1", Content: "unsent"}).Remember("/join tea")
 	saved := s.Save()
@@ -82,7 +82,7 @@ func TestSavedStateRoundTrip(t *testing.T) {
 
 // A rejected message can be resent in a later session.
 func TestFailedMessagesSurviveRestart(t *testing.T) {
-	s := in("go").Posted(client.Pending{Room: "go", ID: "1", Content: "unlucky"}).Apply(client.SendFailed{Room: "go", ID: "1", Err: errors.New("refused")})
+	s := stateInRoom("go").Posted(client.Pending{Room: "go", ID: "1", Content: "unlucky"}).Apply(client.SendFailed{Room: "go", ID: "1", Err: errors.New("refused")})
 	r := State{Now: noon}.Restore(s.Save()).Room("go")
 	if len(r.Waiting) != 1 || r.Waiting[0].Mark != Failed || r.Waiting[0].Reason != "refused" {
 		t.Errorf("%+v", r.Waiting)
@@ -91,7 +91,7 @@ func TestFailedMessagesSurviveRestart(t *testing.T) {
 
 // Messages written without a session wait in order.
 func TestMessagesQueuedOfflineAreSubmittedOnce(t *testing.T) {
-	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"}).Queue(client.Pending{Room: "go", ID: "2", Content: "b"})
+	s := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"}).Queue(client.Pending{Room: "go", ID: "2", Content: "b"})
 	var ids []string
 	for _, l := range s.Room("go").Unposted() {
 		ids = append(ids, l.ID)
@@ -108,7 +108,7 @@ func TestMessagesQueuedOfflineAreSubmittedOnce(t *testing.T) {
 
 // The room also stops waiting for a shard.
 func TestLeavingRoomFailsQueuedMessages(t *testing.T) {
-	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"})
+	s := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: "a"})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Apply(client.Left{Room: "go"})
 	r := s.Room("go")
 	if len(r.Unposted()) != 0 || len(r.Waiting) != 1 || r.Waiting[0].Mark != Failed || r.Link.State != (client.RoomLink{}).State || !r.LinkSince.IsZero() {

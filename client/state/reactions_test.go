@@ -13,14 +13,14 @@ import (
 )
 
 // reactionRecord returns the record of a reaction.
-func reacted(user string, to comms.Reaction, seq uint64) client.Message {
-	m := said("go", user, "reacted", seq)
+func reactionRecord(user string, to comms.Reaction, seq uint64) client.Message {
+	m := newMessage("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
 }
 
 // formatReactions returns a message's reactions as one sorted line.
-func given(fields comms.Fields) string {
+func formatReactions(fields comms.Fields) string {
 	var all []string
 	for _, one := range fields.Reactions() {
 		all = append(all, one.Emoji+" "+strings.Join(slices.Sorted(slices.Values(one.Users)), " "))
@@ -63,10 +63,10 @@ func (r *reactedRoom) page(from, to int, brief bool) comms.HistoryPage {
 // reacting.
 func TestReactionsConvergeInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		room, s := &reactedRoom{}, in("go")
+		room, s := &reactedRoom{}, stateInRoom("go")
 		var late []comms.HistoryPage // pages in flight
 		for range 5 {
-			s = s.Apply(room.add(said("go", "bob", "lunch?", 0)))
+			s = s.Apply(room.add(newMessage("go", "bob", "lunch?", 0)))
 		}
 		away := false
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
@@ -83,7 +83,7 @@ func TestReactionsConvergeInAnyOrder(t *testing.T) {
 				}
 			default:
 				to := comms.Reaction{Seq: rapid.Uint64Range(1, 5).Draw(t, "message"), Emoji: rapid.SampledFrom([]string{"👍", "👀"}).Draw(t, "emoji"), Back: rapid.Bool().Draw(t, "back")}
-				if m := room.add(reacted(rapid.SampledFrom([]string{"ada", "bob"}).Draw(t, "user"), to, 0)); !away {
+				if m := room.add(reactionRecord(rapid.SampledFrom([]string{"ada", "bob"}).Draw(t, "user"), to, 0)); !away {
 					s = s.Apply(m)
 				}
 			}
@@ -101,7 +101,7 @@ func TestReactionsConvergeInAnyOrder(t *testing.T) {
 		}
 		for seq := range uint64(5) {
 			l := s.Current().Lines[s.Current().index(seq+1)]
-			if got, want := given(l.Fields), given(room.records[seq].Fields); got != want {
+			if got, want := formatReactions(l.Fields), formatReactions(room.records[seq].Fields); got != want {
 				t.Fatalf("message %d has %q, want %q", seq+1, got, want)
 			}
 		}
@@ -109,10 +109,10 @@ func TestReactionsConvergeInAnyOrder(t *testing.T) {
 }
 
 func TestReactionsAreNotUnread(t *testing.T) {
-	s := in("go").Apply(said("go", "bob", "lunch?", 1)).Open("tea")
+	s := stateInRoom("go").Apply(newMessage("go", "bob", "lunch?", 1)).Open("tea")
 	unread := s.Room("go").Unread()
-	s = s.Apply(reacted("bob", comms.Reaction{Seq: 1, Emoji: "👍"}, 2))
-	s = s.WithHistory("go", comms.HistoryPage{Room: "go", Head: 3, Records: []comms.Record{reacted("eve", comms.Reaction{Seq: 1, Emoji: "👍"}, 3).Record}})
+	s = s.Apply(reactionRecord("bob", comms.Reaction{Seq: 1, Emoji: "👍"}, 2))
+	s = s.WithHistory("go", comms.HistoryPage{Room: "go", Head: 3, Records: []comms.Record{reactionRecord("eve", comms.Reaction{Seq: 1, Emoji: "👍"}, 3).Record}})
 	r := s.Room("go")
 	if r.Unread() != unread || r.Mentions() != 0 {
 		t.Errorf("%d unread, %d before", r.Unread(), unread)
@@ -128,10 +128,10 @@ func TestReactionsAreNotUnread(t *testing.T) {
 func TestBriefPageLeavesNoGap(t *testing.T) {
 	room := &reactedRoom{}
 	for range 3 {
-		room.add(said("go", "bob", "lunch?", 0))
-		room.add(reacted("eve", comms.Reaction{Seq: uint64(len(room.records)), Emoji: "👍"}, 0))
+		room.add(newMessage("go", "bob", "lunch?", 0))
+		room.add(reactionRecord("eve", comms.Reaction{Seq: uint64(len(room.records)), Emoji: "👍"}, 0))
 	}
-	s := in("go").Open("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 0, Epoch: 1}})
+	s := stateInRoom("go").Open("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 0, Epoch: 1}})
 	s = s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 6, Epoch: 1}})
 	for _, page := range []comms.HistoryPage{room.page(4, 6, true), room.page(2, 5, true), room.page(0, 3, true)} {
 		s = s.WithHistory("go", page)
@@ -151,7 +151,7 @@ func TestBriefPageLeavesNoGap(t *testing.T) {
 }
 
 func TestReactionsMarkGuestNames(t *testing.T) {
-	s := in("go").WithAccounts("eve")
+	s := stateInRoom("go").WithAccounts("eve")
 	s.Personal.facts = map[string]comms.Fact{"ignore.sue": {Key: "ignore.sue", Value: "yes"}}
 	l := Line{Record: comms.Record{Kind: comms.KindMessage, Fields: `"reactions":{"👍":["bob?","eve?","sue"],"👀":["sue?"]}`}}
 	if got := fmt.Sprint(s.Reactions(l)); got != "[{👍 [bob eve?]}]" {

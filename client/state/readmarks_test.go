@@ -12,10 +12,10 @@ import (
 )
 
 // device is one of ada's devices. Like client/tui, it tells the others what it has displayed.
-type computer struct {
+type device struct {
 	on        bool
 	state     State
-	told      comms.Marks     // marks that the other devices have
+	published comms.Marks     // marks that the other devices have
 	shown     map[uint64]bool // messages that this device knows were displayed somewhere
 	disk      Saved
 	diskShown map[uint64]bool
@@ -23,7 +23,7 @@ type computer struct {
 }
 
 // show displays lines on the device.
-func (c *computer) show(lines []Line) {
+func (c *device) show(lines []Line) {
 	for _, l := range lines {
 		if c.state = c.state.Shown([]uint64{l.Seq}); !c.state.Blurred {
 			c.shown[l.Seq] = true
@@ -32,13 +32,13 @@ func (c *computer) show(lines []Line) {
 }
 
 // receiveMarks applies the marks that another device has sent or stored.
-func (c *computer) hear(t *rapid.T, text string, shown map[uint64]bool, take func(State, comms.Marks) State) {
+func (c *device) receiveMarks(t *rapid.T, text string, shown map[uint64]bool, take func(State, comms.Marks) State) {
 	marks, err := comms.ParseMarks(text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for room, mark := range marks {
-		c.told[room] = c.told[room].With(mark)
+		c.published[room] = c.published[room].With(mark)
 	}
 	c.state = take(c.state, marks)
 	maps.Copy(c.shown, shown)
@@ -51,16 +51,16 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 		var log []comms.Record
 		var stored string // the fact FactRead
 		storedShown := map[uint64]bool{}
-		both := []*computer{{}, {}}
-		some := func(t *rapid.T, on bool) (c, other *computer) {
+		both := []*device{{}, {}}
+		some := func(t *rapid.T, on bool) (c, other *device) {
 			i := rapid.IntRange(0, 1).Draw(t, "computer")
 			if both[i].on != on {
 				t.Skip("the other way round")
 			}
 			return both[i], both[1-i]
 		}
-		start := func(t *rapid.T, c *computer) {
-			c.on, c.told, c.shown = true, comms.Marks{}, maps.Clone(c.diskShown)
+		start := func(t *rapid.T, c *device) {
+			c.on, c.published, c.shown = true, comms.Marks{}, maps.Clone(c.diskShown)
 			first := c.shown == nil
 			if first {
 				c.since, c.shown = uint64(len(log)), map[uint64]bool{}
@@ -75,7 +75,7 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 				},
 			}
 			at := rapid.IntRange(0, 2).Draw(t, "marks come") // always after the disk is read
-			for _, step := range slices.Insert(steps, at, func() { c.hear(t, stored, storedShown, State.ReadBefore) }) {
+			for _, step := range slices.Insert(steps, at, func() { c.receiveMarks(t, stored, storedShown, State.ReadBefore) }) {
 				step()
 			}
 		}
@@ -85,7 +85,7 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 				if len(log) == 50 { // more messages could exceed the range limit of a set
 					t.Skip("enough")
 				}
-				m := said("tea", rapid.SampledFrom([]string{"bob", "bob", "ada"}).Draw(t, "user"), rapid.SampledFrom([]string{"hello", "ada: look"}).Draw(t, "text"), uint64(len(log)+1))
+				m := newMessage("tea", rapid.SampledFrom([]string{"bob", "bob", "ada"}).Draw(t, "user"), rapid.SampledFrom([]string{"hello", "ada: look"}).Draw(t, "text"), uint64(len(log)+1))
 				log = append(log, m.Record)
 				for _, c := range both {
 					if c.on {
@@ -114,21 +114,21 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 			"tell": func(t *rapid.T) {
 				c, other := some(t, true)
 				marks := c.state.Marks()
-				if c.told["tea"].Covers(marks["tea"]) {
+				if c.published["tea"].Covers(marks["tea"]) {
 					t.Skip("no news")
 				}
-				c.told["tea"] = c.told["tea"].With(marks["tea"])
+				c.published["tea"] = c.published["tea"].With(marks["tea"])
 				if other.on {
-					other.hear(t, marks.String(), c.shown, State.ReadElsewhere)
+					other.receiveMarks(t, marks.String(), c.shown, State.ReadElsewhere)
 				}
 			},
 			"store": func(t *rapid.T) {
 				c, other := some(t, true)
-				c.told["tea"] = c.told["tea"].With(c.state.Marks()["tea"])
-				stored = c.told.String()
+				c.published["tea"] = c.published["tea"].With(c.state.Marks()["tea"])
+				stored = c.published.String()
 				maps.Copy(storedShown, c.shown)
 				if other.on {
-					other.hear(t, stored, storedShown, State.ReadElsewhere)
+					other.receiveMarks(t, stored, storedShown, State.ReadElsewhere)
 				}
 			},
 			"save": func(t *rapid.T) {
@@ -168,9 +168,9 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 // The other devices learn that the room was read to its end, but that only the last lines were displayed. Later
 // messages are unread.
 func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
-	laptop, desktop := in("tea"), in("tea").Open("go")
+	laptop, desktop := stateInRoom("tea"), stateInRoom("tea").Open("go")
 	for seq := uint64(1); seq <= 220; seq++ {
-		m := said("tea", "bob", "news", seq)
+		m := newMessage("tea", "bob", "news", seq)
 		if seq == 20 {
 			m.Content = "ada: look"
 		}
@@ -183,7 +183,7 @@ func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 	if r := desktop.Room("tea"); r.Unread() != 0 || r.Badge() != "@1" || desktop.NextUnread() != "tea" {
 		t.Errorf("%d unread, the badge is %q", r.Unread(), r.Badge())
 	}
-	if r := desktop.Apply(said("tea", "bob", "and on", 221)).Room("tea"); r.Unread() != 1 {
+	if r := desktop.Apply(newMessage("tea", "bob", "and on", 221)).Room("tea"); r.Unread() != 1 {
 		t.Errorf("%d unread after another message", r.Unread())
 	}
 	laptop = laptop.Shown([]uint64{20})
@@ -196,8 +196,8 @@ func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 // without recording it.
 func TestMarksCoverOnlyDisplayedMessages(t *testing.T) {
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 50}}
-	visited := in("tea").Apply(joined)
-	again := visited.Apply(said("go", "bob", "hi", 51)).Leave("go").Apply(client.Left{Room: "go"})
+	visited := stateInRoom("tea").Apply(joined)
+	again := visited.Apply(newMessage("go", "bob", "hi", 51)).Leave("go").Apply(client.Left{Room: "go"})
 	joined.Head.Seq = 51
 	again = again.Apply(joined)
 	earlier := Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Joined: true, Visited: true, Read: 50}}}
@@ -216,13 +216,13 @@ func TestMarksCoverOnlyDisplayedMessages(t *testing.T) {
 
 // Each mention counts once, even with other messages in between.
 func TestManyMentionsAreCounted(t *testing.T) {
-	s := in("go").Apply(client.Joined{Room: "tea"})
+	s := stateInRoom("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 400; seq++ {
 		text := "news"
 		if seq%10 == 0 {
 			text = "ada: look"
 		}
-		s = s.Apply(said("tea", "bob", text, seq))
+		s = s.Apply(newMessage("tea", "bob", text, seq))
 	}
 	if got := s.Room("tea").Badge(); got != "@40" {
 		t.Errorf("the badge is %q", got)

@@ -9,8 +9,8 @@ import (
 )
 
 // replyMessage returns a message that replies to another.
-func answering(user, text string, seq uint64, to comms.Answer) client.Message {
-	m := said("go", user, to.Content(text), seq)
+func replyMessage(user, text string, seq uint64, to comms.Answer) client.Message {
+	m := newMessage("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m
 }
@@ -19,8 +19,8 @@ func answering(user, text string, seq uint64, to comms.Answer) client.Message {
 func TestRepliedToMessageFollowsChanges(t *testing.T) {
 	const far = 600
 	to := comms.Answer{User: "bob", Seq: 2}
-	answer := answering("ada", "yes", far, to)
-	s := in("go").WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{answer.Record}})
+	answer := replyMessage("ada", "yes", far, to)
+	s := stateInRoom("go").WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{answer.Record}})
 	original := func(s State) string {
 		l, loaded, ok := s.Current().RepliedTo(s.Current().Lines[0])
 		if !ok || l.User != "bob" || l.Seq != 2 {
@@ -38,13 +38,13 @@ func TestRepliedToMessageFollowsChanges(t *testing.T) {
 	if _, lacks := asked.Current().NeedsOriginal(asked.Current().Lines[0]); lacks || original(asked) != "?" {
 		t.Errorf("it is asked for twice")
 	}
-	loaded := asked.WithOriginal("go", said("go", "bob", "lunch?", 2).Record)
-	edited := loaded.Apply(changed("bob", comms.ChangeOf(2, "dinner?"), far+1))
-	late := asked.Apply(changed("bob", comms.DeletionOf(2), far+1)).WithOriginal("go", said("go", "bob", "lunch?", 2).Record)
+	loaded := asked.WithOriginal("go", newMessage("go", "bob", "lunch?", 2).Record)
+	edited := loaded.Apply(changeRecord("bob", comms.ChangeOf(2, "dinner?"), far+1))
+	late := asked.Apply(changeRecord("bob", comms.DeletionOf(2), far+1)).WithOriginal("go", newMessage("go", "bob", "lunch?", 2).Record)
 	for _, c := range []struct {
 		st   State
 		want string
-	}{{loaded, "lunch?"}, {edited, "dinner?"}, {edited.Apply(changed("bob", comms.DeletionOf(2), far+2)), comms.DeletedWords}, {late, comms.DeletedWords}} {
+	}{{loaded, "lunch?"}, {edited, "dinner?"}, {edited.Apply(changeRecord("bob", comms.DeletionOf(2), far+2)), comms.DeletedWords}, {late, comms.DeletedWords}} {
 		if got := original(c.st); got != c.want {
 			t.Errorf("answered is %q, want %q", got, c.want)
 		}
@@ -54,7 +54,7 @@ func TestRepliedToMessageFollowsChanges(t *testing.T) {
 // The saved text is also what older versions expect.
 func TestPendingReplySurvivesRestart(t *testing.T) {
 	to := comms.Answer{User: "bob", Seq: 2}
-	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: to.Content("yes"), Answers: 2})
+	s := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: to.Content("yes"), Answers: 2})
 	file, err := json.Marshal(s.Save())
 	if err != nil {
 		t.Fatal(err)

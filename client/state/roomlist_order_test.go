@@ -8,7 +8,7 @@ import (
 )
 
 // stateWithRoomList returns a state with four joined rooms and two conversations.
-func listed() State {
+func stateWithRoomList() State {
 	st := State{User: "ada"}
 	for _, room := range []string{"general", "go", "music", "tea", "ada+bob", "ada+mia"} {
 		st = st.Apply(client.Joined{Room: room, Users: []string{"ada"}, Count: 1})
@@ -38,7 +38,7 @@ func TestMoveActiveRoom(t *testing.T) {
 		"a conversation, to the top":    {"ada+mia", 1, "general go music tea ada+mia ada+bob"},
 		"a room that one only looks at": {"other", 1, "general go music tea other ada+bob ada+mia"},
 	} {
-		if got := names(listed().Open(c.open).Move(c.to).RoomList); got != c.want {
+		if got := names(stateWithRoomList().Open(c.open).Move(c.to).RoomList); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
 		}
 	}
@@ -47,7 +47,7 @@ func TestMoveActiveRoom(t *testing.T) {
 // Rooms with mentions come first, then other unread rooms, each in the user's order. A room keeps its position while
 // it is open.
 func TestUnreadRoomsSortFirst(t *testing.T) {
-	st := listed()
+	st := stateWithRoomList()
 	st.NewFirst = true
 	see := func(when, want string) {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestUnreadRoomsSortFirst(t *testing.T) {
 		}
 	}
 	see("nothing is new", "general go music tea ada+bob ada+mia")
-	st = st.Apply(said("music", "bob", "hello", 1)).Apply(said("tea", "bob", "@ada tea?", 1)).Apply(said("ada+mia", "mia", "hi", 1))
+	st = st.Apply(newMessage("music", "bob", "hello", 1)).Apply(newMessage("tea", "bob", "@ada tea?", 1)).Apply(newMessage("ada+mia", "mia", "hi", 1))
 	see("a mention", "tea music general go ada+mia ada+bob")
 	st = st.Open("music").Shown([]uint64{1})
 	see("it is read", "tea music general go ada+mia ada+bob")
@@ -65,7 +65,7 @@ func TestUnreadRoomsSortFirst(t *testing.T) {
 }
 
 func TestMoveUsesManualOrderWhileUnreadSortFirst(t *testing.T) {
-	st := listed().Apply(said("music", "bob", "hello", 1)).Open("general")
+	st := stateWithRoomList().Apply(newMessage("music", "bob", "hello", 1)).Open("general")
 	st.NewFirst = true
 	st = st.Move(st.ActivePosition() + 1)
 	if st.NewFirst = false; names(st.RoomList) != "go general music tea ada+bob ada+mia" {

@@ -10,7 +10,7 @@ import (
 
 // The keys for the next room and for a list position select only joined rooms, in an order that survives a restart.
 func TestRoomNavigationSkipsUnjoinedRooms(t *testing.T) {
-	s := in("tea").WithRooms([]comms.Room{{Name: "art"}, {Name: "zoo"}}).Apply(client.Joined{Room: "go"})
+	s := stateInRoom("tea").WithRooms([]comms.Room{{Name: "art"}, {Name: "zoo"}}).Apply(client.Joined{Room: "go"})
 	order := func(s State) (names []string) {
 		for _, r := range s.Rooms {
 			names = append(names, r.Name)
@@ -36,7 +36,7 @@ func TestRoomNavigationSkipsUnjoinedRooms(t *testing.T) {
 
 // The room leaves no trace, and the previous room becomes active.
 func TestForgetNonexistentRoom(t *testing.T) {
-	s := in("go").Open("typo").Forget("typo")
+	s := stateInRoom("go").Open("typo").Forget("typo")
 	if s.Room("typo") != nil || s.Active != "go" || s.Previous != "" {
 		t.Errorf("active %q, previous %q", s.Active, s.Previous)
 	}

@@ -86,7 +86,7 @@ func TestSearchFindsAllMatchesAcrossRooms(t *testing.T) {
 }
 
 func TestSearchSkipsAndRetriesUnavailableRoom(t *testing.T) {
-	s := in("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 9}})
+	s := stateInRoom("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 9}})
 	search := s.Find(Query{Text: "x"}, []string{"go", "tea"})
 	search.Fail("go", "no answer")
 	if rooms, why := search.Failed(); !slices.Equal(rooms, []string{"go"}) || why != "no answer" || search.Next() == nil || search.Next().Room != "tea" {
@@ -104,7 +104,7 @@ func TestSearchSkipsAndRetriesUnavailableRoom(t *testing.T) {
 
 // The results from a room are removed when the room is forgotten.
 func TestSearchResultsFollowEditsAndDeletions(t *testing.T) {
-	s := in("tea").Apply(said("tea", "bob", "lunch", 1)).Apply(said("tea", "bob", "lunch again", 2)).Apply(said("go", "bob", "lunch", 1))
+	s := stateInRoom("tea").Apply(newMessage("tea", "bob", "lunch", 1)).Apply(newMessage("tea", "bob", "lunch again", 2)).Apply(newMessage("go", "bob", "lunch", 1))
 	search := s.Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	for part := search.Next(); part != nil; part = search.Next() {
 		search.TakeLoaded(part, s.Room(part.Room), 9)
@@ -125,10 +125,10 @@ func TestSearchResultsFollowEditsAndDeletions(t *testing.T) {
 }
 
 func TestSearchIgnoresLateResponseForForgottenRoom(t *testing.T) {
-	search := in("tea").Find(Query{Text: "lunch"}, []string{"go", "tea"})
+	search := stateInRoom("tea").Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	asked := search.parts[0]
 	search.Forget("go")
-	if search.Take(asked, comms.SearchPage{From: 1, Records: []comms.Record{said("go", "bob", "lunch", 1).Record}}); len(search.Found) != 0 {
+	if search.Take(asked, comms.SearchPage{From: 1, Records: []comms.Record{newMessage("go", "bob", "lunch", 1).Record}}); len(search.Found) != 0 {
 		t.Errorf("found %+v", search.Found)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // When a cluster stops, the router's last error is that no shard is available. That error is stale once the router is
 // gone.
 func TestStatusReportsLostRouterAfterNoShardError(t *testing.T) {
-	s := in("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
+	s := stateInRoom("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting, Err: &client.RefusedError{Code: comms.CodeNoShard}})
 	s.Now = s.Now.Add(5 * time.Second)
 	if got := s.Status(s.Room("go"), 71, false); got != "no shard serves just now (5 s)" {

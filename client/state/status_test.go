@@ -17,8 +17,8 @@ func TestAllRecordKindsAreCached(t *testing.T) {
 	p := pageOf("go", 4, 1, 2, 3, 4)
 	p.Records[1].Kind, p.Records[1].Content = comms.KindTopic, "Tea at four"
 	p.Records[2].Kind, p.Records[2].Content = "poll", "tea or coffee?"
-	s := in("go").WithHistory("go", p)
-	again := in("go").WithHistory("go", comms.HistoryPage{Head: 4, Records: s.Room("go").Records(10)})
+	s := stateInRoom("go").WithHistory("go", p)
+	again := stateInRoom("go").WithHistory("go", comms.HistoryPage{Head: 4, Records: s.Room("go").Records(10)})
 	for name, s := range map[string]State{"this visit": s, "the next": again} {
 		if got := s.Room("go").Records(10); !slices.Equal(got, p.Records) {
 			t.Errorf("%s keeps\n%+v\nwant\n%+v", name, got, p.Records)
@@ -34,7 +34,7 @@ func TestAllRecordKindsAreCached(t *testing.T) {
 
 // The status says that messages are being requested only when the client is online.
 func TestStatusReportsMissingMessages(t *testing.T) {
-	s := in("go").Apply(client.RoomLink{Room: "go", State: client.LinkUp})
+	s := stateInRoom("go").Apply(client.RoomLink{Room: "go", State: client.LinkUp})
 	offline := s
 	offline.Offline = "no server at r:1"
 	offline = offline.Update("go", func(r *Room) { r.Joined = false })
@@ -62,8 +62,8 @@ func TestStatusReportsMissingMessages(t *testing.T) {
 
 // The room with the mentions may not be visible.
 func TestStatusCountsMentionsInOtherRooms(t *testing.T) {
-	s := in("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "jazz"})
-	s = s.Apply(said("tea", "bob", "ada: look", 1)).Apply(said("tea", "bob", "@ada", 2)).Apply(said("jazz", "bob", "hello", 1))
+	s := stateInRoom("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "jazz"})
+	s = s.Apply(newMessage("tea", "bob", "ada: look", 1)).Apply(newMessage("tea", "bob", "@ada", 2)).Apply(newMessage("jazz", "bob", "hello", 1))
 	if got := s.Status(s.Room("go"), 200, false); got != "@2 · 3 unread in 2 rooms" {
 		t.Errorf("got %q", got)
 	}
@@ -75,7 +75,7 @@ func TestStatusCountsMentionsInOtherRooms(t *testing.T) {
 
 // The router text comes last because it may be truncated. "trying the next" appears only if there is another router.
 func TestStatusListsPendingMessagesBeforeRouter(t *testing.T) {
-	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "localhost:8080"})
+	s := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "localhost:8080"})
 	s.Now = s.Now.Add(time.Second)
 	for routers, want := range map[string]string{
 		"localhost:8080":                 "2 waiting to be sent · no router answers at localhost:8080",
@@ -90,7 +90,7 @@ func TestStatusListsPendingMessagesBeforeRouter(t *testing.T) {
 
 // A closed connection is usually reopened immediately, or the router reports that the user's name is registered.
 func TestStatusHidesBriefRouterOutage(t *testing.T) {
-	s := in("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
+	s := stateInRoom("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	const gone = "no router answers at r:1"
 	for i, step := range []struct {
 		event client.RouterLink
@@ -113,8 +113,8 @@ func TestStatusHidesBriefRouterOutage(t *testing.T) {
 
 // The most important items remain, and no word or number is truncated.
 func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
-	lost := in("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
-	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(said("tea", "bob", "@ada", 1))
+	lost := stateInRoom("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
+	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(newMessage("tea", "bob", "@ada", 1))
 	lost.Now = lost.Now.Add(5 * time.Second)
 	failed := lost.Apply(client.SendFailed{Room: "go", ID: "2", Err: errors.New("too long")})
 	for name, c := range map[string]struct {
@@ -128,7 +128,7 @@ func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
 		"a failed one":     {failed, 46, "reconnecting (5 s) · 1 waiting · 1 failed · @1"},
 		"hardly any":       {failed, 12, "1 failed"},
 		"none":             {failed, 3, "1 failed"},
-		"nothing is amiss": {in("go").WithHistory("go", pageOf("go", 1, 1)), 200, ""},
+		"nothing is amiss": {stateInRoom("go").WithHistory("go", pageOf("go", 1, 1)), 200, ""},
 	} {
 		if got := c.state.Status(c.state.Room("go"), c.width, false); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -138,7 +138,7 @@ func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
 
 // The count includes messages that are not loaded.
 func TestStatusCountsMessagesBelow(t *testing.T) {
-	s := in("go").WithHistory("go", pageOf("go", 2000, 300, 301, 302, 2000)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
+	s := stateInRoom("go").WithHistory("go", pageOf("go", 2000, 300, 301, 302, 2000)).Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	for seq, want := range map[uint64]string{300: "1700 messages below", 302: "1698 messages below", 2000: "more below"} {
 		s = s.Update("go", func(r *Room) { r.ScrollTo(seq, 0) })
 		if got := s.Status(s.Room("go"), 200, false); !strings.Contains(got, want) {
@@ -149,7 +149,7 @@ func TestStatusCountsMessagesBelow(t *testing.T) {
 
 // The cause is listed before its consequences.
 func TestStatusReportsAnotherCluster(t *testing.T) {
-	s := in("go").Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
+	s := stateInRoom("go").Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
 	s = s.Apply(client.RouterLink{Addr: "r:1", Err: client.ErrAnotherCluster})
 	s.Now = s.Now.Add(3 * time.Second)
 	for narrow, want := range map[bool]string{false: "another cluster answers at r:1 · 1 waiting to be sent", true: "another cluster · 1 waiting"} {
@@ -160,7 +160,7 @@ func TestStatusReportsAnotherCluster(t *testing.T) {
 }
 
 func TestStatusShowsWhyMessageIsHeld(t *testing.T) {
-	s := in("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"})
+	s := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"})
 	s.Now = s.Now.Add(time.Minute)
 	full := &client.RefusedError{Code: comms.CodeStorage, Message: "the disk is full"}
 	s = s.Apply(client.Held{Room: "go", Err: full})
