@@ -46,7 +46,7 @@ func (s *Session) loginFailed(addr string, err error) {
 	s.opts.Logger.Debug("no login", "addr", addr, "err", err)
 	s.login.lastError, s.login.tried[addr] = err, err
 	hopeless := !slices.ContainsFunc(s.opts.Routers, func(addr string) bool { return !tlsconn.IsConfigError(s.login.tried[addr]) })
-	if refused := (*RefusedError)(nil); errors.As(err, &refused) || hopeless {
+	if _, refused := errors.AsType[*RefusedError](err); refused || hopeless {
 		s.login.end(err)
 	}
 }

@@ -89,8 +89,8 @@ func (s *Session) Rewrite(ctx context.Context, room string, seq uint64, text str
 func (s *Session) setFactWithRetry(ctx context.Context, room string, fact comms.Fact) error {
 	for {
 		err := s.SetFact(ctx, room, fact)
-		var refused *RefusedError
-		if !errors.As(err, &refused) || refused.Code != comms.CodeTooMany || refused.Retry == 0 {
+		refused, ok := errors.AsType[*RefusedError](err)
+		if !ok || refused.Code != comms.CodeTooMany || refused.Retry == 0 {
 			return err
 		}
 		select {

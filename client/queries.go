@@ -40,8 +40,7 @@ func (s *Session) Search(ctx context.Context, q comms.SearchRoom) (comms.SearchP
 func (s *Session) search(ctx context.Context, q comms.SearchRoom, who comms.Person) (comms.SearchPage, error) {
 	q.Tag = newTag()
 	page, err := ask[comms.SearchPage](ctx, s, &query{request: request{command: q, person: who, room: q.Room, tag: q.Tag}})
-	var refused *RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeUnknownType {
+	if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Code == comms.CodeUnknownType {
 		refused.Message = "the shard that serves #" + q.Room + " runs a version of px that cannot search"
 	}
 	return page, err
@@ -63,8 +62,7 @@ func (s *Session) Create(ctx context.Context, name, description string) error {
 func (s *Session) create(ctx context.Context, c comms.CreateRoom, who comms.Person) (comms.RoomCreated, error) {
 	q := &query{request: request{command: c, person: who, room: c.Room}, mutating: true}
 	created, err := ask[comms.RoomCreated](ctx, s, q)
-	var refused *RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeRoomExists && q.maybeApplied {
+	if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Code == comms.CodeRoomExists && q.maybeApplied {
 		return comms.RoomCreated{Room: c.Room, Description: c.Description}, nil
 	}
 	return created, err

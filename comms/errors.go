@@ -78,8 +78,7 @@ func (e *Error) Error() string { return e.Message }
 // AsError returns the *Error that err wraps. For any other error it returns a generic CodeInternal error that reveals
 // no details.
 func AsError(err error) *Error {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
 	return &Error{Code: CodeInternal, Message: "something went wrong in the server; try again", Retry: 1000}

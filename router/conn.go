@@ -149,8 +149,8 @@ func (c *conn) read(pingDue bool) (reason, tag string) {
 
 // handleReadError returns the reason for closing the connection after a read error.
 func (c *conn) handleReadError(err error) (reason string) {
-	var e *comms.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*comms.Error](err)
+	if !ok {
 		return comms.CodeQuit
 	}
 	c.send(*e) // the start of the next line is unknown

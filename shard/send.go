@@ -157,8 +157,7 @@ func (a *actor) rejectUnqueued(err error, rec roomlog.Record, again bool) {
 	if code := comms.AsError(err).Code; (code == comms.CodeStorage || code == comms.CodeUnknownFate) && !comms.IsPrivate(rec.Room) {
 		a.session.server.totals.rejected.Add(1)
 	}
-	var to *ownership.RedirectError
-	if errors.As(err, &to) || comms.Retryable(comms.AsError(err).Code) {
+	if _, redirected := errors.AsType[*ownership.RedirectError](err); redirected || comms.Retryable(comms.AsError(err).Code) {
 		if p, r := a.lockJoinedRoom(rec.Room); r != nil {
 			r.Reject(&p.effects, &a.Person, rec.ID, again, err)
 			p.applyEffects(r)

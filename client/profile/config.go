@@ -98,8 +98,7 @@ func parseConfig(path, text string) (Config, error) {
 	}
 	meta, err := toml.Decode(c.file.text, &c)
 	if err != nil {
-		var parse toml.ParseError
-		if errors.As(err, &parse) {
+		if parse, ok := errors.AsType[toml.ParseError](err); ok {
 			return defaults, fmt.Errorf("%s, line %d: %s", path, parse.Position.Line, cmp.Or(parse.Message, parse.Error()))
 		}
 		return defaults, fmt.Errorf("%s: %w", path, err)

@@ -59,6 +59,6 @@ func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([
 
 // isBadField reports whether a server has rejected a command with comms.CodeBadField.
 func isBadField(err error) bool {
-	var refused *client.RefusedError
-	return errors.As(err, &refused) && refused.Code == comms.CodeBadField || comms.AsError(err).Code == comms.CodeBadField
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	return ok && refused.Code == comms.CodeBadField || comms.AsError(err).Code == comms.CodeBadField
 }

@@ -186,8 +186,7 @@ func (s State) Title() string {
 // linkText returns the long and short status texts for a room that has been disconnected for the given number of
 // seconds.
 func (r *Room) linkText(seconds int) (text, short string) {
-	var refused *client.RefusedError
-	if errors.As(r.Link.Err, &refused) && refused.Code == comms.CodeNoShard {
+	if refused, ok := errors.AsType[*client.RefusedError](r.Link.Err); ok && refused.Code == comms.CodeNoShard {
 		return fmt.Sprintf("no shard serves just now (%d s)", seconds), fmt.Sprintf("no shard (%d s)", seconds)
 	}
 	what := "reconnecting"

@@ -46,7 +46,7 @@ func newOperator(c *cli.Context) (*operator, error) {
 func (o *operator) connect() (*client.Session, error) {
 	c := o.c
 	s, err := dial(c.Context, c, c.String("router"), o.SessionOptions())
-	if refused := (*client.RefusedError)(nil); errors.As(err, &refused) {
+	if _, ok := errors.AsType[*client.RefusedError](err); ok {
 		return dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
 	}
 	return s, err

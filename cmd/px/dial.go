@@ -93,19 +93,16 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	if err != nil && c.Context.Err() != nil {
 		return nil, service.ErrInterrupted
 	}
-	var login *client.LoginError
-	if errors.As(err, &login) {
+	if login, ok := errors.AsType[*client.LoginError](err); ok {
 		return nil, explainLogin(login, opts)
 	}
-	var refused *client.RefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
 		return nil, refused
 	}
 	if tlsconn.IsConfigError(err) {
 		return nil, fmt.Errorf("router %s: %w", strings.Join(opts.Routers, ","), err)
 	}
-	var unreachable *client.UnreachableError
-	if errors.As(err, &unreachable) {
+	if _, ok := errors.AsType[*client.UnreachableError](err); ok {
 		return nil, fmt.Errorf("%w (%s)", err, routerHint(opts.Routers))
 	}
 	return s, err
@@ -206,8 +203,8 @@ func queryPublic(c *cli.Context, room string, ask func(context.Context, *client.
 // isLoginRejected reports whether a router rejected the login's name. For a generated guest name, that means that
 // registration is closed.
 func isLoginRejected(err error) bool {
-	var refused *client.RefusedError
-	return errors.As(err, &refused) && refused.Code == comms.CodeNameTaken
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	return ok && refused.Code == comms.CodeNameTaken
 }
 
 // withGuestHint adds the fix to the error of a command that was rejected because it logged in as a guest.
@@ -241,8 +238,7 @@ func askWithTimeout(c *cli.Context, room string, ask func(context.Context) error
 	case err != nil && c.Context.Err() != nil:
 		return service.ErrInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
-		var refused *client.RefusedError
-		if errors.As(err, &refused) && refused.Code != comms.CodeNoShard { // For CodeNoShard, the message below is clearer.
+		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code != comms.CodeNoShard { // For CodeNoShard, the message below is clearer.
 			return fmt.Errorf("not done within %s: %w", requestTimeout(), refused)
 		}
 		if room == "" {

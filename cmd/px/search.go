@@ -81,7 +81,7 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 		var more int
 		more, _, _, err = searchRoom(c, s, rooms[searched].Name, text, max(0, limit-found))
 		found += more
-		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
+		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNotAllowed {
 			fmt.Fprintf(c.App.ErrWriter, "px: skipping #%s: %s\n", rooms[searched].Name, markup.Clean(refused.Error()))
 			err = nil // A ban from one room does not end the search.
 		}

@@ -59,8 +59,7 @@ func webhookCommand() *cli.Command {
 // error.
 func createWebhook(ctx context.Context, n accountAccess, name, room string, reads bool) error {
 	hook, err := n.session.NewHookBy(ctx, n.change, name, room, reads)
-	var refused *client.RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeNoRoom && !comms.IsPrivate(room) {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNoRoom && !comms.IsPrivate(room) {
 		return fmt.Errorf("there is no room #%s; px create %s makes it", room, room)
 	}
 	if err != nil {

@@ -182,8 +182,7 @@ func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err err
 func searchPage(conn *comms.Conn, q comms.SearchRoom) (comms.SearchPage, error) {
 	for {
 		page, err := request[comms.SearchPage](conn, q)
-		var refused *comms.Error
-		if errors.As(err, &refused) && refused.Retry > 0 {
+		if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Retry > 0 {
 			time.Sleep(time.Duration(refused.Retry) * time.Millisecond)
 			continue
 		}

@@ -47,8 +47,7 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 // isPlaintext reports whether the handshake failed because the client does not use TLS. Such a client either sends
 // other data first or, like legacy clients, waits for the server's greeting.
 func isPlaintext(w *transport, err error) bool {
-	var header tls.RecordHeaderError
-	if errors.As(err, &header) {
+	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return header.Conn != nil
 	}
 	return errors.Is(err, os.ErrDeadlineExceeded) && !w.received

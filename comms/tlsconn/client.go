@@ -30,9 +30,9 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // IsConfigError reports whether err is a TLS configuration problem: an *Error, or a comms.CodeTLS error.
 func IsConfigError(err error) bool {
-	var ours *Error
-	var theirs *comms.Error
-	return errors.As(err, &ours) || errors.As(err, &theirs) && theirs.Code == comms.CodeTLS
+	_, isOurs := errors.AsType[*Error](err)
+	theirs, isTheirs := errors.AsType[*comms.Error](err)
+	return isOurs || isTheirs && theirs.Code == comms.CodeTLS
 }
 
 // Dial connects to host:port over TCP and then calls Client.
@@ -116,15 +116,15 @@ func explain(addr string, err error) error {
 
 // isLeaf reports whether cert is the server's own certificate rather than an issuer's.
 func isLeaf(cert *x509.Certificate, err error) bool {
-	var refused *tls.CertificateVerificationError
-	return !errors.As(err, &refused) || refused.UnverifiedCertificates[0].Equal(cert)
+	refused, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	return !ok || refused.UnverifiedCertificates[0].Equal(cert)
 }
 
 // missingChainHint returns a hint for an unknown-authority error that a missing intermediate certificate could have
 // caused. Many issuers provide files both with and without the chain.
 func missingChainHint(err error) string {
-	var refused *tls.CertificateVerificationError
-	if !errors.As(err, &refused) {
+	refused, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	if !ok {
 		return ""
 	}
 	last := refused.UnverifiedCertificates[len(refused.UnverifiedCertificates)-1]

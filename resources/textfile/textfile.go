@@ -48,8 +48,7 @@ func Read(path string) ([]byte, error) {
 // encoding.
 func ReadPEM(path string) ([]byte, error) {
 	text, err := Read(path)
-	var refused *EncodingError
-	if errors.As(err, &refused) {
+	if _, ok := errors.AsType[*EncodingError](err); ok {
 		return os.ReadFile(path)
 	}
 	return text, err

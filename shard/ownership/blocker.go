@@ -21,8 +21,7 @@ func (k *Manager) HandleWriteError(err error) {
 	if err == nil {
 		return
 	}
-	var blocked *roomlog.BlockedError
-	if errors.As(err, &blocked) {
+	if blocked, ok := errors.AsType[*roomlog.BlockedError](err); ok {
 		k.background.start(func(ctx context.Context) { k.killBlocker(ctx, blocked) })
 	}
 }

@@ -72,7 +72,7 @@ func (p Poster) send(request *http.Request) *Failure {
 		defer p.backoff.endProbe(sender)
 	}
 	response, err := p.client.Do(request)
-	if failed := (*url.Error)(nil); errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
 		return unreachable(host, failed.Err) // failed itself contains the URL
 	}
 	defer response.Body.Close()

@@ -114,7 +114,7 @@ func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Comma
 // SetFact sets a fact of a room.
 func (c *Client) SetFact(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
 	err := c.Change(ctx, s, comms.SetFact{Room: room, Key: fact.Key, Value: fact.Value, Why: c.opts.Why})
-	if refused := (*comms.Error)(nil); fact.Key == comms.FactClosed && errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
+	if refused, ok := errors.AsType[*comms.Error](err); ok && fact.Key == comms.FactClosed && refused.Code == comms.CodeNotAllowed {
 		return nil // Only a closed room rejects this from operators: an earlier, slow attempt has succeeded.
 	}
 	return err

@@ -78,8 +78,8 @@ func (p *Purge) block(ctx context.Context, names map[string]bool) (rejected []er
 		}
 		tasks = append(tasks, func() error {
 			err := p.client.Change(ctx, p.session, change)
-			var refused *comms.Error
-			if !errors.As(err, &refused) {
+			refused, ok := errors.AsType[*comms.Error](err)
+			if !ok {
 				return err
 			}
 			// These two codes mean that a look-alike name is blocked or registered, which makes this one unusable too.

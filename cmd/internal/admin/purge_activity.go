@@ -90,7 +90,7 @@ func (p *Purge) deleteReactionRecords(ctx context.Context, names map[string]bool
 	for _, d := range all {
 		tasks = append(tasks, func() error {
 			err := p.setFacts(ctx, d.Room, query.Deletions(d.ReactionRecords))
-			if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeNotAllowed {
+			if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Code == comms.CodeNotAllowed {
 				fmt.Fprintf(p.client.opts.Warnings, "px: cannot delete the history of reactions in #%s: %s; upgrade all shards and run this command again\n", d.Room, err)
 				return nil
 			}
@@ -104,7 +104,7 @@ func (p *Purge) deleteReactionRecords(ctx context.Context, names map[string]bool
 func (p *Purge) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
 	for _, fact := range facts {
 		err := p.client.SetFact(ctx, p.session, room, fact)
-		if refused := (*comms.Error)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadRange {
+		if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Code == comms.CodeBadRange {
 			continue // Retention has removed the message in the meantime.
 		}
 		if err != nil {

@@ -89,7 +89,7 @@ func (r *Rotation) nodes(ctx context.Context) ([]comms.MemberStatus, error) {
 func (r *Rotation) askRouter(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
 	for _, addr := range r.opts.Routers {
 		answer, err = r.client.askAt(ctx, addr, command)
-		if refused := (*comms.Error)(nil); err == nil || errors.As(err, &refused) {
+		if _, refused := errors.AsType[*comms.Error](err); err == nil || refused {
 			return answer, err
 		}
 	}

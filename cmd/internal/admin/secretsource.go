@@ -38,8 +38,7 @@ func CheckDataDir(dir string, report comms.StatusReport) error {
 
 // ExplainSecret adds the source of the secret to err if a node rejected the secret.
 func ExplainSecret(source, node string, err error) error {
-	var refused *comms.Error
-	if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket {
+	if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Code == comms.CodeBadTicket {
 		return fmt.Errorf("%s has another cluster's secret than %s: name the right --data or --secret-file; if the secret was changed, copy its file anew", source, node)
 	}
 	return err

@@ -169,8 +169,7 @@ func (c Config) listenOn(flag, addr string) (net.Listener, error) {
 		listen = c.Network.Listen
 	}
 	ln, err := listen(addr)
-	var call *os.SyscallError
-	if errors.As(err, &call) { // The message below already has the address.
+	if call, ok := errors.AsType[*os.SyscallError](err); ok { // The message below already has the address.
 		err = call.Err
 	}
 	if err != nil {

@@ -247,8 +247,7 @@ func createRoom(ctx context.Context, s *client.Session, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	err := s.Create(ctx, name, "")
-	var refused *client.RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeRoomExists {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeRoomExists {
 		return nil
 	}
 	if err != nil {

@@ -155,8 +155,7 @@ func (l *Load) visitAll(ctx context.Context, timeout time.Duration) error {
 	for i, room := range rooms {
 		wg.Go(func() {
 			err := s.Join(ctx, room, nil)
-			var refused *client.RefusedError
-			if err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeNoRoom) { // a writer is about to create it
+			if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && !(ok && refused.Code == comms.CodeNoRoom) { // a writer is about to create it
 				errs[i] = fmt.Errorf("enter #%s: %w", room, err)
 			}
 		})

@@ -57,8 +57,7 @@ func openPinned(ctx context.Context, l *Load, room, user string) (*pinnedSession
 			}
 		}
 		conn.Close()
-		var moved movedError
-		if !errors.As(err, &moved) {
+		if _, ok := errors.AsType[movedError](err); !ok {
 			return nil, err
 		}
 	}

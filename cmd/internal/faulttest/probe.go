@@ -87,7 +87,7 @@ func (l *Load) sendOnce(ctx context.Context, room string, timeout time.Duration)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	p, err := l.openProbe(ctx, room)
-	if refused := (*comms.Error)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*comms.Error](err); ok {
 		return refused.Code, nil
 	} else if err != nil {
 		return "", err

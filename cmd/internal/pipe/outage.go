@@ -44,8 +44,8 @@ func printOutage(w io.Writer, outage *textio.Outage) {
 // printRefusal prints why a room's shard is temporarily rejecting a request, and reports whether it printed anything.
 // If codes are given, it only prints errors with one of those codes.
 func printRefusal(w io.Writer, room string, err error, codes ...string) bool {
-	var refused *client.RefusedError
-	if !errors.As(err, &refused) || len(codes) > 0 && !slices.Contains(codes, refused.Code) {
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	if !ok || len(codes) > 0 && !slices.Contains(codes, refused.Code) {
 		return false
 	}
 	fmt.Fprintf(w, "px: #%s: %s; trying again\n", room, markup.Clean(refused.Error()))

@@ -70,7 +70,7 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 			return fmt.Errorf("%w: nothing was sent", context.Cause(ctx))
 		case ctx.Err() != nil:
 			nothing := fmt.Errorf("#%s could not be joined within %s: nothing was sent", opts.Room, opts.Timeout)
-			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) {
+			if refused, ok := errors.AsType[*client.RefusedError](err); ok {
 				return fmt.Errorf("%w: %w", nothing, refused)
 			}
 			return nothing

@@ -172,8 +172,7 @@ func (s *sender) currentID() string {
 
 // recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
 func (s *sender) recordUnsent(line int, err error) {
-	var refused *client.RefusedError
-	if errors.As(err, &refused) && refused.Code == comms.CodeConflict && s.opts.ID != "" {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeConflict && s.opts.ID != "" {
 		err = errors.New("another text was sent with this --id, and stays; a new text takes a new id")
 	}
 	if s.text != "" {

@@ -98,7 +98,7 @@ func (t *tailer) join(parent context.Context) {
 func (t *tailer) findEnd(ctx context.Context) (end tailEnd, err error) {
 	if t.after.Epoch != 0 {
 		page, err := t.session.History(ctx, comms.History{Room: t.opts.Room, From: max(t.after.Seq, 1), Limit: 1})
-		if refused := (*client.RefusedError)(nil); err != nil && !errors.As(err, &refused) {
+		if _, refused := errors.AsType[*client.RefusedError](err); err != nil && !refused {
 			return end, err
 		}
 		end.cut = len(page.Records) == 0 || page.Records[0].Seq != t.after.Seq || page.Records[0].Epoch != t.after.Epoch
@@ -119,8 +119,7 @@ func (t *tailer) findEnd(ctx context.Context) (end tailEnd, err error) {
 
 // sinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
 func (t *tailer) sinceError(ctx context.Context, err error) error {
-	var refused *client.RefusedError
-	if !errors.As(err, &refused) || refused.Code != comms.CodeBadRange {
+	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Code != comms.CodeBadRange {
 		return err
 	}
 	page, pageErr := t.session.History(ctx, comms.History{Room: t.opts.Room, Before: comms.MaxSeq, Limit: 1})

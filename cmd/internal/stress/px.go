@@ -146,9 +146,8 @@ func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 	}
 	defer session.Close()
 	for _, room := range rooms {
-		var refused *client.RefusedError
 		err := session.Create(ctx, room, "made by px stress")
-		if err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeRoomExists) {
+		if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && !(ok && refused.Code == comms.CodeRoomExists) {
 			return fmt.Errorf("create #%s: %w", room, err)
 		}
 		at, err := session.Where(ctx, room)

@@ -50,8 +50,8 @@ func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms
 			addr = owner()
 		}
 		response, err := p.Call(ctx, addr, command)
-		var refused *comms.Error
-		if errors.As(err, &refused) && !comms.Retryable(refused.Code) {
+		refused, ok := errors.AsType[*comms.Error](err)
+		if ok && !comms.Retryable(refused.Code) {
 			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry} // Omit this request's tag and room.
 		}
 		if _, done := response.(comms.Done); done {

@@ -88,8 +88,7 @@ func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pendin
 	}
 	for {
 		stored, err := t.postOnce(ctx, who, unstored, again)
-		var refused *client.RefusedError
-		if err == nil || ctx.Err() != nil || errors.As(err, &refused) && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // retention may just have removed more records
+		if refused, ok := errors.AsType[*client.RefusedError](err); err == nil || ctx.Err() != nil || ok && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // retention may just have removed more records
 			return err
 		}
 		unstored, again = unstored[stored:], true

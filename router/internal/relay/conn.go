@@ -45,8 +45,7 @@ func (c clientConn) write(lines []byte) {
 // errorEvent converts an error of the relay's session to an error event. Any error other than a rejection means that
 // the room's shard did not respond, and gets timeoutCode.
 func errorEvent(err error, timeoutCode, room string) comms.Error {
-	var refused *client.RefusedError
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
 		return comms.Error{Code: refused.Code, Message: refused.Message, Room: room, Retry: refused.Retry.Milliseconds()}
 	}
 	return comms.Error{Code: timeoutCode, Message: "the room's shard does not answer just now; try again", Room: room, Retry: 200}

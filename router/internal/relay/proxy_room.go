@@ -72,8 +72,7 @@ func (s *proxyRoom) joinPrivate() {
 	if v.conn.Context().Err() != nil { // the client has disconnected, so the result may be missing
 		return
 	}
-	var missing *client.RefusedError
-	if errors.As(err, &missing) && missing.Code == comms.CodeNoRoom {
+	if missing, ok := errors.AsType[*client.RefusedError](err); ok && missing.Code == comms.CodeNoRoom {
 		if err := v.chargeNewRoom(); err != nil {
 			v.relay.Do(func() { s.Left(nil, err) })
 			return

@@ -107,8 +107,8 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 }
 
 func isRefused(err error, code string) bool {
-	var refused *client.RefusedError
-	return errors.As(err, &refused) && refused.Code == code
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	return ok && refused.Code == code
 }
 
 // acquireTracker returns a webhook's tracker, and starts one if necessary. Call releaseTracker afterwards.

@@ -221,8 +221,8 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 
 // isTimeout reports whether err is a network timeout.
 func isTimeout(err error) bool {
-	var timeout net.Error
-	return errors.As(err, &timeout) && timeout.Timeout()
+	timeout, ok := errors.AsType[net.Error](err)
+	return ok && timeout.Timeout()
 }
 
 // adviceOnConnect returns a hint if the first connection may have failed because of a mismatched TLSFirst setting,

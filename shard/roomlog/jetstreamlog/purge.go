@@ -23,8 +23,8 @@ var _ roomlog.Reclaimer = (*Log)(nil)
 
 // isFull reports whether a write failed for lack of space.
 func isFull(err error) bool {
-	var refusal *jetstream.APIError
-	return errors.As(err, &refusal) && adviceIfFull(refusal) != ""
+	refusal, ok := errors.AsType[*jetstream.APIError](err)
+	return ok && adviceIfFull(refusal) != ""
 }
 
 // isNearlyFull reports whether a stream has used nine tenths of its byte limit.

@@ -139,8 +139,7 @@ func missingDirFault(dir string) *comms.Fault {
 // explainCreateError explains why cluster.json could not be created. Creation requires a hard link, the only way to
 // publish a complete file without replacing another process's.
 func explainCreateError(dir string, err error) error {
-	var link *os.LinkError
-	if errors.As(err, &link) && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)) { // the write succeeded, only the link failed
+	if link, ok := errors.AsType[*os.LinkError](err); ok && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)) { // the write succeeded, only the link failed
 		return fmt.Errorf("data directory %s lies on a file system without hard links, as FAT and exFAT are, or the system denies them, as Android does: name one on another file system with --data (%w)", dir, link.Err)
 	}
 	return fmt.Errorf("data directory %s is not writable: %w (name another with --data)", dir, err)
