@@ -45,7 +45,7 @@ type Options struct {
 // Monitor maintains this process's entry in the heartbeat registry, and determines which other processes are gone.
 // Every shard and router has one. Processes are identified by their boot ID, which is unique to each start.
 type Monitor struct {
-	log           roomlog.Log
+	log           roomlog.Registry
 	self          roomlog.Process
 	alive         func(boot string) bool // Options.Alive
 	probesFailing func() bool            // Options.ProbesFailing
@@ -75,7 +75,7 @@ type ownEntry struct {
 }
 
 // NewMonitor returns a Monitor for the process p, using the heartbeat registry in log.
-func NewMonitor(log roomlog.Log, p roomlog.Process, opts Options) *Monitor {
+func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}

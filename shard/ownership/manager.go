@@ -13,6 +13,16 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
+// Store is the part of roomlog.Log that a Manager uses. If it is also a roomlog.Forcer, the Manager can kill a
+// suspended process that blocks a takeover.
+type Store interface {
+	roomlog.Owners
+	// Entries reads the whole heartbeat registry.
+	Entries(ctx context.Context) ([]roomlog.Entry, error)
+	// CloseIdle closes a partition's files and connections.
+	CloseIdle(partition int)
+}
+
 const (
 	recheckInterval      = time.Second             // time between rounds of rereading owner records
 	recheckSkipTime      = 3500 * time.Millisecond // a partition with open rooms skips the rounds for this long, so it is reread in every fourth
@@ -34,7 +44,7 @@ type Options struct {
 // Manager manages this shard's partitions. It acquires them on first use, moves them to other shards, and detects when
 // another shard has taken them.
 type Manager struct {
-	log     roomlog.Log
+	log     Store
 	monitor *liveness.Monitor
 	gossip  Gossip
 	peers   Peers
@@ -67,7 +77,7 @@ type slot struct {
 }
 
 // NewManager returns a Manager. Its loops do not start until Run is called.
-func NewManager(log roomlog.Log, monitor *liveness.Monitor, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Manager {
+func NewManager(log Store, monitor *liveness.Monitor, gossip Gossip, peers Peers, rooms Rooms, opts Options) *Manager {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}

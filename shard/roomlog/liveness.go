@@ -39,7 +39,7 @@ const heartbeatWait = 1500 * time.Millisecond
 
 // LiveNodes returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
 // changes while Living waits.
-func LiveNodes(ctx context.Context, log Log) (living []Entry, err error) {
+func LiveNodes(ctx context.Context, log Registry) (living []Entry, err error) {
 	before, err := log.Entries(ctx)
 	if err != nil {
 		return nil, err

@@ -28,6 +28,11 @@ type Release struct {
 // Log is one process's handle to storage. All methods are safe for concurrent use, but each partition is written by a
 // single goroutine of its owner. No method waits indefinitely for another process.
 type Log interface {
+	Registry
+	Owners
+	Writer
+	Reader
+
 	// Identity returns the log's permanent ID. All nodes of a cluster must see the same one.
 	Identity() string
 	// Version returns the storage format version. New logs have VersionFacts.
@@ -36,6 +41,14 @@ type Log interface {
 	// those that already have it open continue.
 	SetVersion(ctx context.Context, version int) error
 
+	// CloseIdle closes a partition's files and connections. The next use reopens them.
+	CloseIdle(partition int)
+	// Close waits for calls in progress and releases all resources.
+	Close() error
+}
+
+// Registry is the heartbeat registry of a Log, which lists the running nodes.
+type Registry interface {
 	// Register adds p to the heartbeat registry under its boot ID. It does not check for other entries with the same
 	// node name: the caller does that with Entries, before and after.
 	Register(ctx context.Context, p Process) error
@@ -46,7 +59,10 @@ type Log interface {
 	Deregister(ctx context.Context, boot string) error
 	// Entries reads the whole heartbeat registry. It skips damaged and foreign entries.
 	Entries(ctx context.Context) ([]Entry, error)
+}
 
+// Owners is the part of a Log that records which shard owns each partition.
+type Owners interface {
 	// Owner reads a partition's owner record (zero if never used). It does not
 	// create anything.
 	Owner(ctx context.Context, partition int) (Owner, error)
@@ -57,6 +73,10 @@ type Log interface {
 	Acquire(ctx context.Context, partition int, from, to Owner) (Owner, error)
 	// Release gives the partition up if it is still held under epoch.
 	Release(ctx context.Context, partition int, epoch uint64, r Release) error
+}
+
+// Writer is the part of a Log with which a partition's owner stores and removes records.
+type Writer interface {
 	// Append atomically stores records if the partition is held under epoch. The caller assigns the sequences. A
 	// KindCreated record creates its room. Records of KindCreated, KindSet, KindName and KindChanged are synced to
 	// disk before Append returns, unless IsReactionOnly is true for them.
@@ -83,7 +103,10 @@ type Log interface {
 	Erase(ctx context.Context, partition int, epoch uint64) error
 	// HasUnerased reports whether Erase would have something to do. No ownership is needed.
 	HasUnerased(ctx context.Context, partition int) (bool, error)
+}
 
+// Reader is the part of a Log that reads rooms and their records.
+type Reader interface {
 	// Head returns a room's newest position, topic and facts, or ErrNoRoom.
 	Head(ctx context.Context, partition int, room string) (Position, RoomInfo, error)
 	// Creation returns the record that created a room. Its text is empty if it was erased.
@@ -98,11 +121,6 @@ type Log interface {
 	// Rooms lists rooms by name, beginning after the name `after`. No ownership is
 	// needed; a partition never used has no rooms.
 	Rooms(ctx context.Context, partition int, after string, limit int) ([]RoomInfo, error)
-
-	// CloseIdle closes a partition's files and connections. The next use reopens them.
-	CloseIdle(partition int)
-	// Close waits for calls in progress and releases all resources.
-	Close() error
 }
 
 // FileUser is implemented by logs that keep files open for each partition in use.
