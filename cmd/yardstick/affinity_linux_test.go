@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestServersAreKeptApart: a server shares no processor with any thread of this
-// program, or with the other processes that this program starts.
+// TestServersAreKeptApart checks that a server shares no CPU with any thread of this program, or with the other
+// processes that it starts.
 func TestServersAreKeptApart(t *testing.T) {
 	var all unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil || all.Count() < 2 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTLSBesidePlain runs the command tls for a moment.
+// TestTLSBesidePlain runs the tls command briefly.
 func TestTLSBesidePlain(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("builds px and starts it four times: set PX_LONG=1")

@@ -34,8 +34,7 @@ func natsServer(t *testing.T) (addr string) {
 	return s.Addr().String()
 }
 
-// TestSameLoadOnNATS: the generator can put its load on a NATS server, and what the
-// server delivers passes the checks.
+// TestSameLoadOnNATS checks that the generator can load a NATS server, and that its deliveries pass the checks.
 func TestSameLoadOnNATS(t *testing.T) {
 	addr := natsServer(t)
 	for _, name := range []string{"fanout", "rooms", "small", "latency", "idle", "churn", "ancestor"} {
@@ -47,7 +46,7 @@ func TestSameLoadOnNATS(t *testing.T) {
 			}
 			opts := stress.Options{DrainTimeout: 2 * time.Minute}
 			r, err := stress.Run(t.Context(), nats{addr}, p, opts)
-			// On a busy machine, the time may be over before anybody speaks.
+			// On a busy machine, the run may end before any message is sent.
 			for tries := 1; err == nil && name != "idle" && r.Sent == 0 && tries < 6; tries++ {
 				p.Duration *= 2
 				r, err = stress.Run(t.Context(), nats{addr}, p, opts)
@@ -62,8 +61,7 @@ func TestSameLoadOnNATS(t *testing.T) {
 	}
 }
 
-// TestRatiosAreOfTheSameTurn: each of px's figures is divided by the other target's
-// figure of the same turn.
+// TestRatiosAreOfTheSameTurn checks that each px figure is divided by the other target's figure from the same round.
 func TestRatiosAreOfTheSameTurn(t *testing.T) {
 	var f findings
 	for turn, cpu := range []float64{1, 4, 3} {
@@ -77,7 +75,7 @@ func TestRatiosAreOfTheSameTurn(t *testing.T) {
 	}
 }
 
-// TestFilledStoreIsAStore: a shard can use what fill writes.
+// TestFilledStoreIsAStore checks that the data written by fill opens as a valid room log.
 func TestFilledStoreIsAStore(t *testing.T) {
 	rooms := roomPerPartition()
 	seen := map[int]bool{}

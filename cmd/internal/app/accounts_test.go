@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// countedLog is a log that counts the records that are read.
+// countedLog counts the records that are read from a log.
 type countedLog struct {
 	roomlog.Log
 	records int
@@ -29,8 +29,8 @@ func (l *countedLog) Read(ctx context.Context, partition int, room string, from 
 	return page, err
 }
 
-// TestNamesAreReadOnce, and not at each start and by each member of a process: each change of a name is a
-// record that stays.
+// TestNamesAreReadOnce checks that account records are not reread on every start, or by every node of a process. Each
+// account change is a permanent record, so a full read keeps getting slower.
 func TestNamesAreReadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, partition := &countedLog{Log: memlog.NewStore().Open()}, membership.Partition(accounts.Room)
@@ -58,7 +58,7 @@ func TestNamesAreReadOnce(t *testing.T) {
 		for i, step := range []struct {
 			about  string
 			before func()
-			most   int // records read
+			most   int // maximum number of records read
 		}{
 			{"the first start", start, 3 * snapshotAfter},
 			{"another member of the process", func() {}, 0},
@@ -81,7 +81,7 @@ func TestNamesAreReadOnce(t *testing.T) {
 		}
 		cfg.Data = t.TempDir()
 		start()
-		for _, change := range []comms.Fact{{}, {Key: "ada", Value: "claimed blocked gone"}} { // she is deleted
+		for _, change := range []comms.Fact{{}, {Key: "ada", Value: "claimed blocked gone"}} { // the second change deletes the account
 			if change.Key != "" {
 				gone := roomlog.Record{Room: accounts.Room, Seq: uint64(len(records)), Kind: roomlog.KindName, Content: roomlog.SetContent("delete ada", change)}
 				if err := log.Append(t.Context(), partition, own.Epoch, []roomlog.Record{gone}); err != nil {

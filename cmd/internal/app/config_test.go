@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestRoomsOfAFileAreThoseThatCouldBeCreated: what no command may create, a
-// rooms file may not bring either.
+// TestRoomsOfAFileAreThoseThatCouldBeCreated checks that a rooms file is subject to the same rules as the create
+// command.
 func TestRoomsOfAFileAreThoseThatCouldBeCreated(t *testing.T) {
 	for name, c := range map[string]struct{ file, want string }{
 		"a name":      {`[{"name":"A b"}]`, `"A b" is no room name`},
@@ -29,8 +29,8 @@ func TestRoomsOfAFileAreThoseThatCouldBeCreated(t *testing.T) {
 	}
 }
 
-// TestDefaultDataFollowsTheSpecification of the XDG base directories, by which
-// a relative one counts for nothing.
+// TestDefaultDataFollowsTheSpecification includes the rule of the XDG Base Directory Specification that a relative
+// path is ignored.
 func TestDefaultDataFollowsTheSpecification(t *testing.T) {
 	t.Setenv("HOME", "/home/ada")
 	for dir, want := range map[string]string{

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestFoldersImportWhatTheyMay holds the tree to its architecture: dependencies
-// point one way, and each outside library stays in the folder that owns it.
+// TestFoldersImportWhatTheyMay enforces the architecture: dependencies point one way, and each third-party library is
+// imported only by the folder that owns it.
 func TestFoldersImportWhatTheyMay(t *testing.T) {
 	t.Parallel()
 	const module = "positivity-exchange/"
@@ -38,11 +38,11 @@ func TestFoldersImportWhatTheyMay(t *testing.T) {
 		"golang.org/x/crypto/ssh":          "cmd",
 		"modernc.org/libc":                 "shard/roomlog/sqlitelog",
 	}
-	const textFiles = "resources/textfile" // everybody reads files that people save
-	// The client's picture is pure: what happens comes to it as actions.
+	const textFiles = "resources/textfile" // any package may read user-edited files
+	// The client's state package is pure: events reach it as actions.
 	pure := "client/state"
 	effects := []string{"os", "os/", "net", "net/", "github.com/gdamore/tcell/", module + "client/profile", module + "client/tui"}
-	// The server is run by the yardstick and for tests, never by px.
+	// The NATS server is embedded only by the yardstick and by tests, never by px.
 	server := []string{"cmd/yardstick", "shard/roomlog/jetstreamlog/natstest"}
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}}{{range .Imports}} {{.}}{{end}}`, module+"...").Output()
 	if err != nil {
@@ -82,7 +82,8 @@ func TestFoldersImportWhatTheyMay(t *testing.T) {
 	}
 }
 
-// TestDirectImportsMatchTheTable makes every new dependency between packages a deliberate change of testdata/imports.txt.
+// TestDirectImportsMatchTheTable makes every new dependency between packages a deliberate change to
+// testdata/imports.txt.
 func TestDirectImportsMatchTheTable(t *testing.T) {
 	t.Parallel()
 	const module = "positivity-exchange/"

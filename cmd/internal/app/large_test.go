@@ -21,22 +21,22 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// logCalls counts what the members of a cluster have read from its room log.
+// logCalls counts a cluster's reads from storage.
 type logCalls struct {
-	rolls, entries atomic.Int64 // readings of the roll, heartbeats included, and the entries in them
+	rolls, entries atomic.Int64 // heartbeat registry reads (heartbeats included), and the entries returned
 	owners         atomic.Int64 // owner records
-	pages          atomic.Int64 // of records; at rest, all are of the names
-	lists          atomic.Int64 // of a partition's rooms
+	pages          atomic.Int64 // pages of records; in an idle cluster, all are account records
+	lists          atomic.Int64 // listings of a partition's rooms
 }
 
-// tallyingLog is a log that counts in calls.
+// tallyingLog is a log that counts its reads in calls.
 type tallyingLog struct {
 	*memlog.Log
 	calls *logCalls
 }
 
 func (l tallyingLog) countRoll(entries []roomlog.Entry, err error) ([]roomlog.Entry, error) {
-	if err == nil { // a killed member goes on asking until it has ended
+	if err == nil { // a killed node keeps calling until it has stopped
 		l.calls.rolls.Add(1)
 		l.calls.entries.Add(int64(len(entries)))
 	}
@@ -66,21 +66,22 @@ func (l tallyingLog) Rooms(ctx context.Context, partition int, after string, lim
 	return l.Log.Rooms(ctx, partition, after, limit)
 }
 
-// The rooms of TestLargeCluster, and in how many of them each person is.
+// The number of rooms in TestLargeCluster, and how many of them each user joins.
 const largeRooms, roomsOfPerson = 1000, 5
 
-// large is a cluster with a crowd of silent people.
+// large is a simulated cluster with many idle users.
 type large struct {
 	*cluster
-	shards, routers []string // the living ones
+	shards, routers []string // names of the live nodes
 
 	mu      sync.Mutex
-	returns int       // how often somebody has got a room or a router again
-	lastAt  time.Time // of the newest return
-	missing int       // rooms and routers that people have lost, and not got again
+	returns int       // reconnects to a room or router
+	lastAt  time.Time // time of the latest reconnect
+	missing int       // room and router links that are currently down
 }
 
-// simulateLarge runs f once a cluster of PX_SIM_MEMBERS members is at rest. One member in 25 is a router, and at least two are.
+// simulateLarge runs f once a cluster of PX_SIM_MEMBERS nodes has settled. One node in 25 is a router, with a minimum
+// of two.
 func simulateLarge(t *testing.T, f func(*large)) {
 	size, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS"))
 	if err != nil || size < 5 {
@@ -92,7 +93,7 @@ func simulateLarge(t *testing.T, f func(*large)) {
 			for _, s := range c.clients {
 				s.Close()
 			}
-			for name := range c.members { // else each would hand its partitions to the next
+			for name := range c.members { // otherwise each would hand its partitions to the next
 				l.end(name, (*membershiptest.Host).PowerOff)
 			}
 		}()
@@ -107,7 +108,7 @@ func simulateLarge(t *testing.T, f func(*large)) {
 	})
 }
 
-// TestLargeCluster prints the simulated figures of cmd/LARGE-CLUSTERS.md, with PX_SIM_PEOPLE people.
+// TestLargeCluster prints the simulated figures in cmd/LARGE-CLUSTERS.md, for PX_SIM_PEOPLE users.
 func TestLargeCluster(t *testing.T) {
 	people, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
 	if err != nil || people < 1 {
@@ -136,7 +137,7 @@ func TestLargeCluster(t *testing.T) {
 	})
 }
 
-// boot starts a seed, and then all other members at once.
+// boot starts a seed node, and then all other nodes at once.
 func (l *large) boot(size int) {
 	l.shards = []string{"s0"}
 	l.start("s0")
@@ -157,14 +158,15 @@ func (l *large) add(shard string) {
 	l.launch(shard)
 }
 
-// takeShard takes the owner of a room off the list of the living. Not every shard owns one.
+// takeShard removes the owner of room-0 from the live shards and returns its name. An arbitrary shard might own no
+// room.
 func (l *large) takeShard() string {
 	owner, _ := l.members[l.routers[0]].cluster.Table().Owner(membership.Partition("room-0"))
 	l.shards = slices.DeleteFunc(l.shards, func(name string) bool { return name == owner.Name })
 	return owner.Name
 }
 
-// end is kill without the wait, during which the simulated time would pass.
+// end is like cluster.kill, but does not wait, because waiting would advance the simulated clock.
 func (l *large) end(name string, how func(*membershiptest.Host)) {
 	m := l.members[name]
 	how(m.host)
@@ -172,14 +174,14 @@ func (l *large) end(name string, how func(*membershiptest.Host)) {
 	m.cancel()
 }
 
-// agree reports whether all living members have the table of the living shards.
+// agree reports whether all live nodes have the same table, with as many shards as are live.
 func (l *large) agree() bool {
 	table := l.members[l.shards[0]].cluster.Table()
 	return len(table.Shards()) == min(len(l.shards), membership.Partitions) &&
 		!slices.ContainsFunc(slices.Concat(l.shards, l.routers), func(name string) bool { return l.members[name].cluster.Table().Version() != table.Version() })
 }
 
-// createRooms makes the rooms from many addresses, since one may make only 100 an hour.
+// createRooms creates the rooms from several addresses, because each address may create only 100 an hour.
 func (l *large) createRooms() {
 	for first := 0; first < largeRooms; first += 100 {
 		s := l.connect(fmt.Sprint("maker-", first), l.routers...)
@@ -193,7 +195,7 @@ func (l *large) createRooms() {
 	}
 }
 
-// admit has people log in, all with the same list of routers, and join rooms that are drawn evenly.
+// admit logs users in, all with the same router list, and joins them to uniformly random rooms.
 func (l *large) admit(people int) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for i := range people {
@@ -208,7 +210,7 @@ func (l *large) admit(people int) {
 	time.Sleep(time.Second)
 }
 
-// follow notes when a session loses a room or its router, and when it has one again.
+// follow records when a session loses and regains its link to a room or router.
 func (l *large) follow(s *client.Session) {
 	lost := map[string]bool{} // by room; "" is the router
 	for e := range s.Events() {
@@ -234,7 +236,7 @@ func (l *large) follow(s *client.Session) {
 	}
 }
 
-// event prints what follows from a change within 20 s.
+// event applies a change and logs its effects over the next 20 s.
 func (l *large) event(what string, change func()) {
 	start := time.Now()
 	l.mu.Lock()
@@ -256,7 +258,7 @@ func (l *large) event(what string, change func()) {
 	}
 }
 
-// count says what the whole cluster does while f runs, for each unit of time.
+// count describes the cluster's storage and network activity while f runs, per unit of time.
 func (l *large) count(unit time.Duration, f func()) string {
 	counters := []*atomic.Int64{&l.calls.rolls, &l.calls.entries, &l.calls.owners, &l.calls.pages, &l.calls.lists}
 	for _, c := range counters {

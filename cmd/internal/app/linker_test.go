@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/comms/server/peer"
 )
 
-// TestClocksThatDifferAreToldOfOnce, by the member whose tickets are refused,
-// however often it tries.
+// TestClocksThatDifferAreToldOfOnce checks that a node whose tickets are rejected logs one error, however often it
+// retries.
 func TestClocksThatDifferAreToldOfOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // where a busy machine lets no timeout pass
+	synctest.Test(t, func(t *testing.T) { // virtual time, so that a busy machine causes no timeouts
 		keys := comms.NewKeys(make([]byte, 32))
 		ahead := 12 * time.Minute
 		dial := func(context.Context, string) (net.Conn, error) {

@@ -13,7 +13,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestReach names members whose addresses fail for long, and forgets those that left.
+// TestReach checks that a node is reported once its address has been failing for a while, and forgotten when it
+// leaves.
 func TestReach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s1 := membership.Member{Name: "s1", Role: membership.RoleShard, Client: "10.0.0.1:7000"}
@@ -30,7 +31,7 @@ func TestReach(t *testing.T) {
 		note(refused)
 		expect("of a member that may be dying", 0)
 		time.Sleep(unreachableAfter)
-		note(context.Canceled) // the attempt was given up
+		note(context.Canceled) // an abandoned attempt
 		expect("of one that is alive", 1)
 		found := r.faults([]membership.Member{s1})[0]
 		if found.What != "shard s1 cannot be reached at 10.0.0.1:7000: connection refused" || found.Since != began.UnixMilli() {
@@ -41,7 +42,7 @@ func TestReach(t *testing.T) {
 
 		note(refused)
 		time.Sleep(unreachableAfter)
-		r.faults(nil) // it left
+		r.faults(nil) // the node has left
 		expect("of another at the same address", 0)
 	})
 }

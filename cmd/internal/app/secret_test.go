@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestAnotherSecretThanTheDirectorysIsAWarning: its members would not let one
-// another in, and each is ready as if it were alone.
+// TestAnotherSecretThanTheDirectorysIsAWarning covers a secret that differs from the data directory's. Nodes would
+// reject each other, and each would become ready as a cluster of one.
 func TestAnotherSecretThanTheDirectorysIsAWarning(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct {
@@ -28,8 +28,8 @@ func TestAnotherSecretThanTheDirectorysIsAWarning(t *testing.T) {
 	}
 }
 
-// TestSecretThatOthersCanReadIsAWarning: whoever has it is an operator. One made
-// as a shell makes files is readable by all.
+// TestSecretThatOthersCanReadIsAWarning matters because the secret grants operator access, and a file created from a
+// shell is usually world-readable.
 func TestSecretThatOthersCanReadIsAWarning(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("files have no such mode here")
@@ -45,14 +45,14 @@ func TestSecretThatOthersCanReadIsAWarning(t *testing.T) {
 		if got := strings.Contains(startWith(t, Config{Data: t.TempDir(), SecretFile: file}), file); got != warned {
 			t.Errorf("mode %o: warned %v, want %v", mode, got, warned)
 		}
-		// What is not used does not matter.
+		// A file that is not used causes no warning.
 		if said := startWith(t, Config{Data: filepath.Dir(file), Secret: strings.Repeat("07", 32)}); said != "" {
 			t.Errorf("mode %o, but the secret is in the environment: %s", mode, said)
 		}
 	}
 }
 
-// startWith returns what a shard warns of when it starts.
+// startWith returns the warnings that a shard logs on startup.
 func startWith(t *testing.T, cfg Config) string {
 	t.Helper()
 	var said bytes.Buffer

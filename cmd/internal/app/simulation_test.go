@@ -22,8 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// cluster is whole shards and routers on a network and a room log in memory,
-// on a fake clock.
+// cluster runs complete shards and routers on an in-memory network and room log, with a fake clock.
 type cluster struct {
 	t       *testing.T
 	network *membershiptest.Network
@@ -34,12 +33,12 @@ type cluster struct {
 	calls   logCalls
 }
 
-// simulated is one member process.
+// simulated is one simulated shard or router process.
 type simulated struct {
 	*node
 	host   *membershiptest.Host
 	log    *memlog.Log
-	client string // address
+	client string // address for clients
 	ready  <-chan struct{}
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
@@ -59,7 +58,7 @@ func simulate(t *testing.T, f func(t *testing.T, c *cluster)) {
 			for _, m := range c.members {
 				m.stop()
 			}
-			time.Sleep(10 * time.Second) // the gossip library leaves probes to their timeouts
+			time.Sleep(10 * time.Second) // let the gossip library's pending probes time out
 		}()
 		f(t, c)
 	})
@@ -70,7 +69,7 @@ func (m *simulated) stop() {
 	m.ended.Wait()
 }
 
-// start runs a shard (named s...) or a router until it is ready.
+// start starts a shard (if name begins with "s") or a router, and waits until it is ready.
 func (c *cluster) start(name string) *simulated {
 	c.t.Helper()
 	m := c.launch(name)
@@ -83,7 +82,7 @@ func (c *cluster) start(name string) *simulated {
 	return m
 }
 
-// launch is start without the wait. The member does not become a seed.
+// launch is like start, but does not wait or make the node a seed.
 func (c *cluster) launch(name string) *simulated {
 	c.t.Helper()
 	host := c.network.Host()
@@ -112,7 +111,7 @@ func (c *cluster) launch(name string) *simulated {
 	return m
 }
 
-// kill ends a member as SIGKILL does: nothing is released, nobody is told.
+// kill stops a node as SIGKILL does: it releases nothing and notifies no other node.
 func (c *cluster) kill(name string) {
 	m := c.members[name]
 	m.host.Kill()
@@ -121,7 +120,7 @@ func (c *cluster) kill(name string) {
 	delete(c.members, name)
 }
 
-// connect logs a client in at the first of routers that answers.
+// connect logs a client in at the first of routers that responds.
 func (c *cluster) connect(user string, routers ...string) *client.Session {
 	c.t.Helper()
 	host := c.network.Host()
@@ -151,7 +150,7 @@ func drain(s *client.Session) {
 	}()
 }
 
-// acquisitions is how often each partition of rooms was acquired.
+// acquisitions returns how often the partition of each room has been acquired.
 func (c *cluster) acquisitions(rooms []string) map[int]int {
 	times := map[int]int{}
 	for _, name := range rooms {
@@ -161,8 +160,8 @@ func (c *cluster) acquisitions(rooms []string) map[int]int {
 	return times
 }
 
-// speaker is a client that speaks in a room as fast as it is acknowledged, at
-// most ten times a second, and notes the slowest acknowledgement.
+// speaker holds the results of a client that sends each message after the previous one is acknowledged, at most ten
+// per second.
 type speaker struct {
 	sent    int
 	slowest time.Duration
@@ -201,9 +200,8 @@ func speak(ctx context.Context, s *client.Session, room string) *speaker {
 	return sp
 }
 
-// TestSplitGossipSharedLog parts two halves of a cluster that go on sharing the
-// room log, gossip and member connections alike, while clients reach everybody.
-// Nobody may fight over a partition, and everybody must be served.
+// TestSplitGossipSharedLog splits a cluster's gossip and peer connections in two, while both halves share the room
+// log and clients can reach every node. The halves must not fight over partitions, and every client must be served.
 func TestSplitGossipSharedLog(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
 		for _, name := range []string{"s1", "s2", "s3", "s4", "r1", "r2"} {
@@ -234,8 +232,7 @@ func TestSplitGossipSharedLog(t *testing.T) {
 				c.network.Cut(c.members[a].host, c.members[b].host)
 			}
 		}
-		// Those who come meanwhile, to rooms used and never used, find the same
-		// owner from both sides.
+		// Clients that arrive during the split find the same owner from both sides, for both active and unused rooms.
 		visit := func(round int) {
 			for i, room := range all[round%4*4:][:4] {
 				for n, router := range []string{"r1", "r2"} {
@@ -281,8 +278,8 @@ func TestSplitGossipSharedLog(t *testing.T) {
 	})
 }
 
-// TestShardKilledBeforeAnybodySawIt: it took a partition and died, and those who
-// are left never heard of it by gossip.
+// TestShardKilledBeforeAnybodySawIt covers a shard that acquired a partition and died, and that no remaining node has
+// seen in gossip.
 func TestShardKilledBeforeAnybodySawIt(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
 		c.start("s1")
@@ -298,7 +295,7 @@ func TestShardKilledBeforeAnybodySawIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.kill("s1")
-		c.seeds = nil // a cluster that has never heard of s1
+		c.seeds = nil // start a cluster that has never seen s1
 		c.kill("r1")
 		c.start("s2")
 		c.start("r2")
@@ -320,7 +317,7 @@ func TestShardKilledBeforeAnybodySawIt(t *testing.T) {
 	})
 }
 
-// TestAcquireWhoseAnswerWasLost: the record names a shard that does not know it.
+// TestAcquireWhoseAnswerWasLost covers an owner record that names a shard which does not know that it is the owner.
 func TestAcquireWhoseAnswerWasLost(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
 		for _, name := range []string{"s1", "s2", "r1"} {

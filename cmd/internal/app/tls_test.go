@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestMembersTrustANewAuthority without a restart, once its file is there.
+// TestMembersTrustANewAuthority checks that replacing the CA file takes effect without a restart.
 func TestMembersTrustANewAuthority(t *testing.T) {
 	t.Parallel()
 	files := func() testcert.Files {
@@ -70,7 +70,7 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	now := time.Now() // to the nanosecond: with the time of the kernel's last tick, the file may look unchanged for ever
+	now := time.Now() // an exact mtime: with the kernel's coarse clock, the file may look unchanged
 	if err := errors.Join(os.WriteFile(router.CA, authority, 0o600), os.Chtimes(router.CA, now, now)); err != nil {
 		t.Fatal(err)
 	}
@@ -83,13 +83,14 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 	}
 }
 
-// TestWhatIsWrongWithTLSFiles: the status tells it while people still get in, and what follows if they do not.
+// TestWhatIsWrongWithTLSFiles checks that the status reports bad replacement files, and their effect, while clients
+// can still connect.
 func TestWhatIsWrongWithTLSFiles(t *testing.T) {
 	soon := time.Now().Add(time.Hour)
 	for name, c := range map[string]struct {
 		role   membership.Role
 		change func(a *testcert.Authority, files testcert.Files) error
-		want   string // in the one fault; empty: there is none
+		want   string // substring of the only fault; empty: no fault
 	}{
 		"nothing": {membership.RoleShard, func(*testcert.Authority, testcert.Files) error { return nil }, ""},
 		"for another host": {membership.RoleShard, func(a *testcert.Authority, _ testcert.Files) error {
@@ -132,8 +133,8 @@ func TestWhatIsWrongWithTLSFiles(t *testing.T) {
 	}
 }
 
-// TestRouterWhoseCertificateNobodyKnows starts, as its clients may know the authority. The status tells that
-// they may not, or that the chain is missing.
+// TestRouterWhoseCertificateNobodyKnows checks that the router starts, because its clients may trust the CA. The
+// status warns that they may not, or that the chain is missing.
 func TestRouterWhoseCertificateNobodyKnows(t *testing.T) {
 	root, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {
@@ -170,7 +171,7 @@ func TestRouterWhoseCertificateNobodyKnows(t *testing.T) {
 	}
 }
 
-// TestCertificateThatHasExpired: the status says so from that second on, and not before.
+// TestCertificateThatHasExpired checks that the fault is reported from the moment of expiry, and not before.
 func TestCertificateThatHasExpired(t *testing.T) {
 	t.Parallel()
 	a, err := testcert.NewAuthority(t.TempDir())

@@ -13,8 +13,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestCostOfTop prints how much more processor time a silent cluster of PX_SIM_MEMBERS members takes while px top is open, its
-// own included. One look is less than the noise of a turn. So every second turn has many, and the difference is divided.
+// TestCostOfTop prints how much extra CPU time an idle cluster of PX_SIM_MEMBERS nodes uses while px top runs,
+// including that of px top. One refresh costs less than the noise, so every second interval has many refreshes and
+// the difference is divided by their number.
 func TestCostOfTop(t *testing.T) {
 	const turns, looks = 5, 50
 	simulateLarge(t, func(l *large) {
@@ -50,7 +51,7 @@ func TestCostOfTop(t *testing.T) {
 			}
 			return after.CPU - before.CPU
 		}
-		var without, with time.Duration // sums: a turn with a collection of garbage takes twice as long as one without
+		var without, with time.Duration // sums, because a garbage collection doubles an interval's cost
 		for range turns {
 			closed, open := spend(0), spend(looks)
 			without, with = without+closed, with+open

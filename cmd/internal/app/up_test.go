@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// slowLog is a room log that tells its roll once, and then not within the caller's time.
+// slowLog is a room log that returns its heartbeat registry once, and then times out.
 type slowLog struct {
 	roomlog.Log
 	roll []roomlog.Entry
@@ -24,7 +24,8 @@ func (l *slowLog) Entries(ctx context.Context) (roll []roomlog.Entry, err error)
 	return nil, ctx.Err()
 }
 
-// TestASlowLogHidesNoOtherUp: what its roll said before counts.
+// TestASlowLogHidesNoOtherUp checks that the last successful read of the heartbeat registry is used when later reads
+// time out.
 func TestASlowLogHidesNoOtherUp(t *testing.T) {
 	t.Parallel()
 	_, start, err := roomlog.ProcessStat(os.Getppid())

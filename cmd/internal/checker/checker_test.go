@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// event reads a line as Event.String writes it, but without a time, and with all numbers in hexadecimal.
+// event parses a line in the format of Event.String, but without a time and with all numbers in hexadecimal.
 func event(t *testing.T, line string) (e Event) {
 	t.Helper()
 	words := strings.Fields(strings.ReplaceAll(line, " - ", "  "))
@@ -31,7 +31,7 @@ func event(t *testing.T, line string) (e Event) {
 	return e
 }
 
-// checkWith checks events, and returns them as a History writes them, too.
+// checkWith checks the events, and also returns the text that a History writes for them.
 func checkWith(t *testing.T, opts Options, lines ...string) (*Report, string) {
 	t.Helper()
 	var text strings.Builder
@@ -46,8 +46,8 @@ func checkWith(t *testing.T, opts Options, lines ...string) (*Report, string) {
 	return report, text.String()
 }
 
-// clean is a run of one room that moves once, with a reader that reconnects, a
-// message without an outcome that is in, and one that is not.
+// clean is a valid history of one room that moves once. It has a reader that reconnects, and two messages with
+// unknown outcomes, one of which is stored.
 var clean = []string{
 	"joined go ann seq=0 epoch=1 owner=s1",                  // 1
 	"joined go bob seq=0 epoch=1 owner=s1",                  // 2
@@ -96,8 +96,8 @@ func TestACleanHistoryHasNoBreach(t *testing.T) {
 	}
 }
 
-// edit changes lines of clean, by number; an empty text drops the line, and
-// one that begins with '+' comes after it.
+// edit returns clean with changes applied by line number. An empty string deletes the line, and a string that begins
+// with '+' is inserted after it.
 func edit(changes map[int]string) []string {
 	var lines []string
 	for i, line := range clean {
@@ -208,8 +208,8 @@ func TestABreachQuotesItsLines(t *testing.T) {
 func TestPauseIsWhatTheEventAdds(t *testing.T) {
 	c := New(Options{MinMoves: -1})
 	ms := int64(time.Millisecond)
-	// 20 messages a second for 20 s, each acknowledged after 5 ms; those due
-	// between 10 s and 10.4 s only at 10.4 s, when the room has moved.
+	// 20 messages a second for 20 s, each acknowledged after 5 ms. Those due between 10 s and 10.4 s are acknowledged
+	// at 10.4 s, after the room has moved.
 	type at struct {
 		time int64
 		e    Event

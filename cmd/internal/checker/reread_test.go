@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestReadBacksWhilePeopleTalk, in a room where a real person speaks, too.
+// TestReadBacksWhilePeopleTalk uses a room in which a real, unsimulated user also posts.
 func TestReadBacksWhilePeopleTalk(t *testing.T) {
 	talk := []string{
 		"joined go eve seq=0 epoch=1 owner=s1",
@@ -63,7 +63,8 @@ func TestReadBacksWhilePeopleTalk(t *testing.T) {
 	}
 }
 
-// TestNothingIsKeptOfWhatIsForgotten, however many messages, faults and moves there were.
+// TestNothingIsKeptOfWhatIsForgotten checks that the checker's memory does not grow with the number of messages,
+// faults and moves.
 func TestNothingIsKeptOfWhatIsForgotten(t *testing.T) {
 	c := New(Options{})
 	for n := uint64(1); n <= 100; n++ {

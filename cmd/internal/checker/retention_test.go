@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestOnlyWhatIsOldMayBeMissing in a room that keeps what is said for two seconds.
+// TestOnlyWhatIsOldMayBeMissing uses a room with a retention of two seconds.
 func TestOnlyWhatIsOldMayBeMissing(t *testing.T) {
 	type at struct {
 		second float64
@@ -30,7 +30,7 @@ func TestOnlyWhatIsOldMayBeMissing(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		change    func(events []at)
-		invariant string // "": all is well
+		invariant string // "": no breach
 	}{
 		"old messages are missing":   {func([]at) {}, ""},
 		"the room keeps all":         {func(e []at) { e[1].line = "joined go ann seq=0 epoch=1 owner=s1" }, I1},

@@ -32,7 +32,7 @@ func TestStream(t *testing.T) {
 
 func TestOrder(t *testing.T) {
 	for name, test := range map[string]struct {
-		puts [][2]int // message and number
+		puts [][2]int // message number and sequence number
 		want Tally
 	}{
 		"in order":              {[][2]int{{1, 10}, {2, 11}, {3, 20}}, Tally{}},

@@ -22,7 +22,7 @@ import (
 	"positivity-exchange/cmd/internal/simuser"
 )
 
-// running is a demo, and ada in its room.
+// running is a running demo, with the user ada in its room.
 type running struct {
 	*Demo
 	ada  *client.Session
@@ -72,7 +72,7 @@ func (r *running) say(t *testing.T, text string) {
 	}
 }
 
-// hostSays returns the host's next message.
+// hostSays waits for the host's next message and returns it.
 func (r *running) hostSays() string {
 	for e := range r.ada.Events() {
 		if m, ok := e.(client.Message); ok && m.User == HostName {
@@ -82,9 +82,10 @@ func (r *running) hostSays() string {
 	return ""
 }
 
-// TestRandomCommandsAgreeWithTheChecker has 50 shards killed, frozen or drained. A second checker then gets the written history, without the demo's
-// read-backs and without what it has forgotten, and a last read-back through new processes, as in the fault tests.
-// PX_DEMO_SEED repeats the commands, and PX_DEMO_COMMANDS is another number of them.
+// TestRandomCommandsAgreeWithTheChecker kills, freezes or drains 50 shards and compares the host's replies with a
+// second checker. That checker gets the recorded history without the demo's read-back and forget events, followed by
+// a final read-back through new processes, as in the fault tests. PX_DEMO_SEED replays a run, and PX_DEMO_COMMANDS
+// sets the number of commands.
 func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("takes long: set PX_LONG=1")
@@ -95,7 +96,7 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	t.Logf("PX_DEMO_SEED=%d", seed)
 	var history strings.Builder
 	r := startDemo(t, Options{history: &history, checkInterval: 3 * time.Second})
-	r.hostSays() // the help
+	r.hostSays() // the help text
 	answers := r.attack(t, rand.New(rand.NewPCG(seed, 0)), cmp.Or(commands, 50))
 	r.stop()
 	r.host.users.leave()
@@ -119,10 +120,11 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	t.Logf("%d answers agree; the checker has %d messages, %d moves and %d breaches", len(answers), second.Acknowledged, second.Moves, second.Breached)
 }
 
-// attack has so many shards killed, frozen and drained, and adds and thaws some in between. It returns all answers with figures.
+// attack kills, freezes or drains shards the given number of times, adding and thawing some in between. It returns
+// every reply that contains figures.
 func (r *running) attack(t *testing.T, rng *rand.Rand, commands int) (answers []string) {
 	for done := 0; done < commands; {
-		// A freeze takes longest. A name that is not there, or the last, is refused.
+		// Freezes are rare because they take longest. The host rejects commands for a missing shard or the last one.
 		what := []verb{kill, kill, kill, drain, drain, drain, freeze, thaw, thaw, add, add, add, add, add, add}[rng.IntN(15)]
 		text := string(what)
 		if what != add && what != thaw && rng.IntN(2) == 0 {
@@ -178,7 +180,8 @@ func (r *running) readBackAnew(t *testing.T) string {
 
 const lastReader = "last-reader"
 
-// replay checks a written history. It also returns how many messages were acknowledged at each time at which a fault was over.
+// replay checks a recorded history. It also returns the number of messages acknowledged by the end of each fault,
+// keyed by that time.
 func replay(t *testing.T, history string) (_ *checker.Report, acknowledged map[int64]int) {
 	c, acks := checker.New(checkerOptions()), 0
 	acknowledged = map[int64]int{}
@@ -199,7 +202,7 @@ func replay(t *testing.T, history string) (_ *checker.Report, acknowledged map[i
 	return c.Finish(), acknowledged
 }
 
-// eventOf reads a line of a history.
+// eventOf parses a line of a history.
 func eventOf(t *testing.T, line string) (e checker.Event) {
 	fields := map[string]any{"id": &e.ID, "seq": &e.Seq, "epoch": &e.Epoch, "author": &e.Author, "hash": &e.Hash, "owner": &e.Owner}
 	_, err := fmt.Sscan(line, &e.Time, &e.Kind, &e.Room, &e.Who)
@@ -220,7 +223,7 @@ func eventOf(t *testing.T, line string) (e checker.Event) {
 	return e
 }
 
-// numbersOf returns what a report has about the moves of its i-th event, a fault.
+// numbersOf summarizes the room moves caused by the report's i-th event, which is a fault.
 func numbersOf(report *checker.Report, i int) string {
 	fault := report.Events[i]
 	before, now := map[string]string{}, map[string]string{}
@@ -235,7 +238,7 @@ func numbersOf(report *checker.Report, i int) string {
 	}
 	moved := 0
 	for room, owner := range now {
-		if owner != before[room] { // else it was away for a moment only
+		if owner != before[room] { // otherwise the room moved away and back
 			moved++
 		}
 	}
@@ -246,7 +249,7 @@ func numbersOf(report *checker.Report, i int) string {
 	return text
 }
 
-// numbersIn returns the numbers of an answer in the form of numbersOf.
+// numbersIn extracts the figures of a reply, in the format of numbersOf.
 func numbersIn(answer string) string {
 	find := func(pattern string) string {
 		if m := regexp.MustCompile(pattern).FindStringSubmatch(answer); m != nil {

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// placedOn returns the rooms as the table of some shards has them.
+// placedOn returns the placement of the demo's rooms on the named shards.
 func placedOn(t *testing.T, names ...string) placement {
 	t.Helper()
 	rooms, err := allRooms()
@@ -26,7 +26,7 @@ func placedOn(t *testing.T, names ...string) placement {
 	return p
 }
 
-// TestEachShardHasRooms, whichever run: the host knows shards by their rooms alone.
+// TestEachShardHasRooms covers every subset of shards, because the host discovers shards only through their rooms.
 func TestEachShardHasRooms(t *testing.T) {
 	for set := 1; set < 1<<maxShards; set++ {
 		var names []string

@@ -16,29 +16,30 @@ import (
 
 var record = flag.Bool("record", false, "run a demo, and record it for the README's moving picture")
 
-// recordingFile is what client/tui draws the README's moving picture from.
+// recordingFile is the input from which client/tui renders the README's animation.
 const recordingFile = "../../../client/tui/testdata/demo.json"
 
-// recording is what ada has done and seen in a real demo.
+// recording is what ada did and saw in a real demo.
 type recording struct {
 	Topic   string   `json:"topic"`
-	Keeps   int64    `json:"keeps"` // milliseconds
+	Keeps   int64    `json:"keeps"` // retention in milliseconds
 	People  []string `json:"people"`
 	Rooms   int      `json:"rooms"`
 	Moments []moment `json:"moments"`
 }
 
-// moment is a message that ada has posted or got, or a change of her link to the room.
+// moment is a message that ada posted or received, or a change in the state of her link to the room.
 type moment struct {
-	At      int64    `json:"at"` // milliseconds since she came
+	At      int64    `json:"at"` // milliseconds since ada joined
 	Posts   string   `json:"posts,omitempty"`
 	User    string   `json:"user,omitempty"`
 	Text    string   `json:"text,omitempty"`
 	Link    string   `json:"link,omitempty"`
-	Outcome *outcome `json:"outcome,omitempty"` // that the host's text tells
+	Outcome *outcome `json:"outcome,omitempty"` // the outcome that the host's message describes
 }
 
-// TestTheRecordingHasThePresentWords, so that the README shows what the demo says. scripts/picture records anew.
+// TestTheRecordingHasThePresentWords ensures that the README's animation shows the demo's current text. Run
+// scripts/picture to record it again.
 func TestTheRecordingHasThePresentWords(t *testing.T) {
 	if *record {
 		text, err := json.MarshalIndent(recordDemo(t), "", "\t")
@@ -78,8 +79,8 @@ func TestTheRecordingHasThePresentWords(t *testing.T) {
 	}
 }
 
-// recordDemo has ada kill, drain and freeze the shard of the room, and speak while it is frozen. She waits in
-// between, so that people can read the picture.
+// recordDemo has ada kill, drain and freeze the room's shard, and post while it is frozen. Pauses in between keep the
+// animation readable.
 func recordDemo(t *testing.T) recording {
 	outcomes := make(chan outcome, 10)
 	r := startDemo(t, Options{onOutcome: func(o outcome) { outcomes <- o }})
@@ -89,7 +90,7 @@ func recordDemo(t *testing.T) recording {
 		m.At = time.Since(began).Milliseconds()
 		rec.Moments = append(rec.Moments, m)
 	}
-	// watch notes what happens for a time; without one, until the host has answered.
+	// watch records events for d or, if d is 0, until the host replies.
 	watch := func(d time.Duration) {
 		var over <-chan time.Time
 		if d > 0 {

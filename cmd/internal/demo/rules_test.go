@@ -41,7 +41,7 @@ func TestWhatIsAllowedWhen(t *testing.T) {
 	full := clusterState{Running: strings.Fields("s1 s2 s3 s4 s5 s6 s7 s8"), Frozen: []string{"s9"}, Here: "s1"}
 	for _, c := range []struct {
 		shards     clusterState
-		said, want string // the shard, or the refusal
+		said, want string // want is the shard or the rejection
 	}{
 		{three, "kill s1", "s1"},
 		{three, "kill", "s3"},
@@ -76,7 +76,8 @@ func TestWhatIsAllowedWhen(t *testing.T) {
 	}
 }
 
-// FuzzTalk: whatever people say, line by line, a shard runs, there are not too many, and all have the demo's own names.
+// FuzzTalk checks that after any sequence of messages at least one shard is running, there are at most maxShards, and
+// all have the demo's own names.
 func FuzzTalk(f *testing.F) {
 	f.Add("kill\nkill\nfreeze\ndrain\nkill\nkill s5\nthaw")
 	f.Add("add\nadd s9\nadd 0\nadd\nadd\nadd\nadd all\nkill --data")
@@ -103,7 +104,7 @@ func FuzzTalk(f *testing.F) {
 	})
 }
 
-// after returns how the cluster stands once a command is carried out.
+// after returns the cluster's state after the command.
 func (s clusterState) after(c command) clusterState {
 	isIt := func(name string) bool { return name == c.Shard }
 	s.Running, s.Frozen = slices.DeleteFunc(slices.Clone(s.Running), isIt), slices.DeleteFunc(slices.Clone(s.Frozen), isIt)

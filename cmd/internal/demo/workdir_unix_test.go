@@ -10,14 +10,14 @@ import (
 	"testing"
 )
 
-// TestTheGuardLeavesNothing once its input ends, as when the demo is killed.
+// TestTheGuardLeavesNothing closes the guard's standard input, as happens when the demo is killed.
 func TestTheGuardLeavesNothing(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	p, err := newWorkDir()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.close() //nolint:errcheck // the test's directory goes anyway
+	defer p.close() //nolint:errcheck // the test's directory is removed anyway
 	frozen := exec.Command("sleep", "3600")
 	p.include(frozen)
 	if err := frozen.Start(); err != nil {
@@ -38,7 +38,7 @@ func TestOnlyDirectoriesOfDeadDemosAreClearedAway(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer running.close() //nolint:errcheck // the test's directory goes anyway
+	defer running.close() //nolint:errcheck // the test's directory is removed anyway
 	dead, notes, link := filepath.Join(tmp, "px-demo-1"), filepath.Join(tmp, "px-demo-notes"), filepath.Join(tmp, "px-demo-link")
 	for _, err := range []error{
 		os.Mkdir(dead, 0o700), os.WriteFile(filepath.Join(dead, markFile), nil, 0o600), os.Mkdir(notes, 0o700),

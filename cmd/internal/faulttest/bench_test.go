@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// BenchmarkFaults prints what moves and faults cost 24 rooms that get 20 messages
-// a second each, and 80 the hot one. Run it with -benchtime 1x -v.
+// BenchmarkFaults prints the impact of moves and faults on 24 rooms that each receive 20 messages a second (80 in the
+// hot room). Run it with -benchtime 1x -v.
 func BenchmarkFaults(b *testing.B) {
 	const seed = 1
 	Execute(b, Plan{

@@ -8,10 +8,9 @@ import (
 	"time"
 )
 
-// TestChosen lets the nemeses that PX_FAULT_NEMESES names (separated by commas)
-// come one after another, with the seed of PX_FAULT_SEED, on the log that
-// PX_FAULT_LOG names (sqlite, or nats for three servers), with a network of its
-// own if PX_FAULT_NETWORK is set. scripts/mutations puts defects before it.
+// TestChosen runs the nemeses in PX_FAULT_NEMESES (comma-separated) one after another, with the seed PX_FAULT_SEED.
+// PX_FAULT_LOG selects the storage: sqlite, or nats for three servers. If PX_FAULT_NETWORK is set, the cluster gets
+// its own network. scripts/mutations runs this test against planted defects.
 func TestChosen(t *testing.T) {
 	names := os.Getenv("PX_FAULT_NEMESES")
 	if names == "" {

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// buildDir is where px is built, when a run first needs it: once as people have it, and
-// once with its failpoints, for which most of it must be compiled anew.
+// buildDir is where px is built on first use: once as released, and once with failpoints, which requires recompiling
+// most of it.
 var (
 	buildDir         string
 	px               = sync.OnceValues(func() (string, error) { return Build(buildDir) })
@@ -33,7 +33,7 @@ func testMain(m *testing.M) int {
 	return m.Run()
 }
 
-// small is a load that two processors carry easily.
+// small is a load that two CPUs handle easily.
 var small = LoadOptions{Rooms: 8, HotWriters: 8, Every: 150 * time.Millisecond}
 
 // fast runs the named nemeses one after another in one cluster.
@@ -43,7 +43,7 @@ func fast(t *testing.T, plan Plan, nemeses ...string) {
 		plan.Load = small
 	}
 	plan.Between = 2 * time.Second
-	plan.SkipLimits = raceEnabled // it slows the writers, not the cluster
+	plan.SkipLimits = raceEnabled // the race detector slows the writers, not the cluster
 	plan.Build, plan.Phases = pxWithFailpoints, SequentialSchedule(plan.Seed, nemeses...)
 	if brief() {
 		plan.Build = px
@@ -52,16 +52,16 @@ func fast(t *testing.T, plan Plan, nemeses ...string) {
 	Execute(t, plan)
 }
 
-// brief reports whether to run one nemesis at most. The whole tier takes minutes and needs
-// the processors for itself, so that it runs on request (PX_FAULTS=1), as in .ci/run.
+// brief reports whether to run at most one nemesis. The whole tier takes minutes and needs the CPUs to itself, so it
+// runs only on request (PX_FAULTS=1), as in .ci/run.
 func brief() bool { return testing.Short() || os.Getenv("PX_FAULTS") == "" }
 
-// few is a smaller load, which leaves processor time for faults of networks and disks.
+// few is a smaller load, which leaves CPU time for network and disk faults.
 var few = LoadOptions{Rooms: 6, HotWriters: 6, Every: 150 * time.Millisecond}
 
-// TestFast runs most nemeses once, with fixed seeds. It skips those that this machine
-// or user cannot run. With -parallel 3 it takes some four minutes on two processors. The race
-// detector watches the test's own code in a run with one nemesis.
+// TestFast runs most nemeses once, with fixed seeds, and skips those that this machine or user cannot run. With
+// -parallel 3 it takes about four minutes on two CPUs. Under the race detector it runs one nemesis, to check the
+// test's own code.
 func TestFast(t *testing.T) {
 	if brief() && !raceEnabled {
 		t.Skip("takes long: set PX_FAULTS=1")
@@ -78,7 +78,7 @@ func TestFast(t *testing.T) {
 		if brief() {
 			return
 		}
-		// The longest first.
+		// The longest subtests come first.
 		t.Run("zombies", func(t *testing.T) {
 			t.Parallel()
 			fast(t, Plan{Seed: 2}, "zombie", "zombie-before", "zombie-inside", "zombie-acquiring", "zombie-releasing", "zombie-quiet", "restart-frozen")
@@ -119,8 +119,8 @@ func TestFast(t *testing.T) {
 	if brief() {
 		return
 	}
-	// Here no shard may be taken for dead after a moment's silence, so that no other
-	// cluster's load may run beside this one.
+	// This subtest fails if a briefly unresponsive shard is declared dead, so it must not run in parallel with
+	// another cluster's load.
 	t.Run("calm", func(t *testing.T) {
 		plan := Plan{Seed: 3}
 		if site, err := NewSite(); err == nil {

@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// originals are people with clients of the original, who talk in a room through the routers. Their
-// clients have a new name at each connection, and repeat nothing.
+// originals is a group of legacy clients that post to a room through the routers. They get a new name on each
+// connection and never resend.
 type originals struct {
 	t    testing.TB
 	room string
@@ -23,10 +23,10 @@ type originals struct {
 	wg   sync.WaitGroup
 
 	mu   sync.Mutex
-	said map[string]int // by name: the last number that came back
+	said map[string]int // by user name: the last number that was echoed
 }
 
-// startOriginals has some of them talk until end.
+// startOriginals starts four clients, which post until end is called.
 func startOriginals(t testing.TB, room string, routers []string) *originals {
 	ctx, stop := context.WithCancel(t.Context())
 	o := &originals{t: t, room: room, stop: stop, said: map[string]int{}}
@@ -41,8 +41,8 @@ func startOriginals(t testing.TB, room string, routers []string) *originals {
 	return o
 }
 
-// talk says 1, 2, 3 and so on, each after the one before has come back, until the connection ends.
-// Meanwhile nothing that others say may be missing or doubled: they count, too.
+// talk sends 1, 2, 3 and so on, each after the previous one is echoed, until the connection ends. It also checks the
+// other users' numbers for gaps and duplicates.
 func (o *originals) talk(ctx context.Context, router string) {
 	nc, err := (&net.Dialer{}).DialContext(ctx, "tcp", router)
 	if err != nil {
@@ -83,7 +83,7 @@ func (o *originals) talk(ctx context.Context, router string) {
 	}
 }
 
-// end ends the talk and compares what came back with what is stored.
+// end stops the clients and compares the echoed messages with the stored ones.
 func (o *originals) end(session *client.Session) {
 	o.t.Helper()
 	o.stop()
@@ -104,7 +104,7 @@ func (o *originals) end(session *client.Session) {
 		}
 	}
 	for name, n := range o.said {
-		if stored[name] != n && stored[name] != n+1 { // the last one may not have come back
+		if stored[name] != n && stored[name] != n+1 { // the last one may not have been echoed
 			o.t.Errorf("%s heard itself say %d messages, and %d are stored", name, n, stored[name])
 		}
 	}

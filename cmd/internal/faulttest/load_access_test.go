@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestDoorsAreChecked: each record of a room that is wrong is found.
+// TestDoorsAreChecked checks that accessTest.check detects each kind of invalid room history.
 func TestDoorsAreChecked(t *testing.T) {
 	role := func(value string) comms.Record {
 		return comms.Record{Fields: comms.Fact{Key: "role.eve", Value: value}.Fields()}

@@ -8,12 +8,11 @@ import (
 	"time"
 )
 
-// longDiskSize holds what the long tier writes.
+// longDiskSize is large enough for the data that TestLong writes.
 const longDiskSize = 1 << 30
 
-// TestLong runs the schedule of a seed under the acceptance test's load;
-// scripts/faults asks for it, with PX_FAULT_SEED, PX_FAULT_LOG (sqlite or nats)
-// and PX_FAULT_MINUTES.
+// TestLong runs a seed's random schedule under the acceptance test's load. scripts/faults invokes it with
+// PX_FAULT_SEED, PX_FAULT_LOG (sqlite or nats) and PX_FAULT_MINUTES.
 func TestLong(t *testing.T) {
 	text := os.Getenv("PX_FAULT_SEED")
 	if text == "" {
@@ -27,7 +26,7 @@ func TestLong(t *testing.T) {
 	if err != nil || minutes <= 0 {
 		t.Fatalf("PX_FAULT_MINUTES: %q is no number of minutes", os.Getenv("PX_FAULT_MINUTES"))
 	}
-	// Rooms must move in a run that is to show something, whatever is drawn.
+	// A run in which no room moves proves nothing, so every schedule begins with a drain.
 	drawn := RandomSchedule(seed, Nemeses(), time.Duration(minutes*float64(time.Minute)))
 	plan := Plan{Seed: seed, Build: pxWithFailpoints, Phases: append(SequentialSchedule(seed, "drain"), drawn...)}
 	log := os.Getenv("PX_FAULT_LOG")
@@ -38,7 +37,7 @@ func TestLong(t *testing.T) {
 	default:
 		t.Fatalf("PX_FAULT_LOG: %q is neither sqlite nor nats", log)
 	}
-	// Networks and disks are harmed too where this user may have his own.
+	// Add network and disk faults if this user may create networks and disks.
 	if site, err := NewSite(); err == nil {
 		plan.Cluster.Site, plan.Cluster.DiskSize = site, longDiskSize
 	} else {

@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestOnePort lets released clients talk that reach nothing but the routers, while shards
-// and routers come and go. Nothing that they say is lost, doubled or out of order.
+// TestOnePort runs released clients that can reach only the routers, while shards and routers fail and restart. No
+// message may be lost, duplicated or reordered.
 func TestOnePort(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
@@ -100,14 +100,14 @@ func onePort(t *testing.T, servers int) {
 	r.during("the check", func() { r.check(people) })
 }
 
-// port is a run of TestOnePort.
+// port is one run of TestOnePort.
 type port struct {
 	t       *testing.T
 	cluster *Cluster
-	session *client.Session // of somebody who reaches everything
+	session *client.Session // an observer that can reach every node
 }
 
-// open starts the program on a machine that reaches no shard.
+// open starts the client program on a machine that cannot reach any shard.
 func (r *port) open(program string) *releasedTalk {
 	site := r.cluster.opts.Site
 	machine, err := site.Machine("people")
@@ -136,14 +136,14 @@ func (r *port) freeze(name string, meanwhile func()) {
 		r.t.Fatal(err)
 	}
 	r.goesOn(500)
-	r.allSpeak() // its people have moved to the other one, and have repeated what it holds
+	r.allSpeak() // its clients have moved to the other router and resent their pending messages
 	meanwhile()
-	r.goesOn(4000) // more than a shard recognizes without being told that they are repeats
+	r.goesOn(4000) // more than a shard deduplicates unless a message is marked as a resend
 	router.Thaw()
 	r.goesOn(1000)
 }
 
-// start starts a process again that has ended.
+// start restarts a process that has exited.
 func (r *port) start(p *Process) {
 	r.t.Helper()
 	var err error
@@ -157,7 +157,7 @@ func (r *port) start(p *Process) {
 	}
 }
 
-// owner is the shard that serves the room, the only one that is open.
+// owner returns the shard that serves the test's room, which is the only loaded room.
 func (r *port) owner() (p *Process) {
 	r.t.Helper()
 	err := waitFor(r.t.Context(), convergeTimeout, "owner of the room", func() bool {
@@ -180,7 +180,7 @@ func (r *port) owner() (p *Process) {
 	return p
 }
 
-// goesOn waits until so many more messages are stored.
+// goesOn waits until the given number of further messages is stored.
 func (r *port) goesOn(messages uint64) {
 	r.t.Helper()
 	first, head := uint64(0), uint64(0)
@@ -201,7 +201,7 @@ func (r *port) goesOn(messages uint64) {
 	}
 }
 
-// allSpeak waits until everybody is among the authors of the newest messages.
+// allSpeak waits until every user is among the authors of the latest messages.
 func (r *port) allSpeak() {
 	r.t.Helper()
 	err := waitFor(r.t.Context(), time.Minute, "message of everybody", func() bool {
@@ -217,7 +217,7 @@ func (r *port) allSpeak() {
 	}
 }
 
-// check ends the talk, and checks it and where the people were served.
+// check stops the clients, verifies their messages and checks that only routers served them.
 func (r *port) check(people *releasedTalk) {
 	for _, addr := range people.end(r.session) {
 		if !slices.Contains(r.cluster.Routers(), addr) {

@@ -15,12 +15,12 @@ import (
 	"positivity-exchange/cmd/internal/simuser"
 )
 
-// portPeople is how many people releasedPeople has.
+// portPeople is the number of users that releasedClientSource runs.
 const portPeople = 12
 
-// releasedPeople is a program of the release: people who talk in one room until standard
-// input ends, each on a beat, and listen until somebody says "the end". Each says the numbers 1, 2, 3 and so
-// on, and checks that every record comes once and in order.
+// releasedPeople is a program built against the released client. Its users post 1, 2, 3 and so on to one room at a
+// fixed interval until standard input closes, and then read until the message "the end". Each checks that every
+// record arrives once and in order.
 const releasedPeople = `package main
 
 import (
@@ -113,15 +113,15 @@ func talk(name string, every time.Duration, silence <-chan struct{}) {
 }
 `
 
-// releasedTalk is the running program.
+// releasedTalk is a running instance of releasedClientSource.
 type releasedTalk struct {
 	t     testing.TB
 	stdin io.WriteCloser
-	lines *bufio.Scanner // that it prints
+	lines *bufio.Scanner // the program's output
 	kill  func() error
 }
 
-// startPeople starts the program with start (nil: cmd.Start). Each says something so often.
+// startPeople starts the program with start (nil: cmd.Start). every is the interval between a user's messages.
 func startPeople(t testing.TB, program string, routers []string, every time.Duration, start func(*exec.Cmd) error) *releasedTalk {
 	t.Helper()
 	cmd := exec.Command(program, strings.Join(routers, ","), every.String())
@@ -148,12 +148,11 @@ func startPeople(t testing.TB, program string, routers []string, every time.Dura
 	return &releasedTalk{t: t, stdin: stdin, lines: bufio.NewScanner(out), kill: cmd.Process.Kill}
 }
 
-// end ends the talk and compares what people said with what is stored. It returns the addresses at
-// which they were served.
+// end stops the users and compares what they sent with what is stored. It returns the addresses that served them.
 func (p *releasedTalk) end(session *client.Session) (served []string) {
 	p.t.Helper()
 	p.stdin.Close()
-	defer time.AfterFunc(time.Minute, func() { p.kill() }).Stop() //nolint:errcheck // who has not ended has lost something
+	defer time.AfterFunc(time.Minute, func() { p.kill() }).Stop() //nolint:errcheck // a user that has not finished by then has lost a message
 	said := map[string]int{}
 	read := func(wanted func() bool) {
 		for wanted() && p.lines.Scan() {

@@ -60,7 +60,8 @@ func TestNemesesAreWellMade(t *testing.T) {
 	}
 }
 
-// TestAShardThatIsStartedAgainStaysClaimed, until the episode is over that has ended it.
+// TestAShardThatIsStartedAgainStaysClaimed checks that the claim lasts until the episode that stopped the shard is
+// over.
 func TestAShardThatIsStartedAgainStaysClaimed(t *testing.T) {
 	c := &Cluster{claimed: map[string]bool{}}
 	starts := func(name string) *Process {

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/cmd/internal/released"
 )
 
-// TestNewSecret gives the cluster a new secret while more than 100 people talk, some of them with a released client.
+// TestNewSecret rotates the cluster secret while more than 100 users post, some of them with a released client.
 func TestNewSecret(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
@@ -35,7 +35,7 @@ func TestNewSecret(t *testing.T) {
 					if err == nil {
 						err = r.cluster.readSecret()
 					}
-					sleep(ctx, quietTime) // for what clients do then
+					sleep(ctx, quietTime) // give clients time to react
 					return err
 				})
 			}

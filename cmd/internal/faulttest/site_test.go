@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/cmd/internal/faulttest/netns"
 )
 
-// newSite is ground of its own for a cluster, or the test is skipped.
+// newSite returns an isolated site for a cluster, or skips the test if none can be created.
 func newSite(t *testing.T) *Site {
 	t.Helper()
 	s, err := NewSite()
@@ -20,5 +20,5 @@ func newSite(t *testing.T) *Site {
 	return s
 }
 
-// diskSize holds what the fast tier writes.
+// diskSize is large enough for the data that TestFast writes.
 const diskSize = 96 << 20

@@ -12,9 +12,8 @@ import (
 	"positivity-exchange/cmd/internal/released"
 )
 
-// TestUpgrade replaces each process of an earlier px by today's while people talk, goes back and
-// does it again, and then turns names on, as cmd/OPERATIONS.md and cmd/PEOPLE.md tell operators.
-// Some people have clients of the release or of the original.
+// TestUpgrade replaces each process of an older px with the current one under load, rolls back, upgrades again and
+// then enables accounts, following cmd/OPERATIONS.md and cmd/PEOPLE.md. Some users have released or legacy clients.
 func TestUpgrade(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
@@ -75,7 +74,8 @@ func upgrade(t *testing.T, old, program string, servers int) {
 // upgrading is a run in which an operator upgrades the cluster.
 type upgrading struct{ *run }
 
-// replaceShards starts a shard of another px and drains one that is there, until all are replaced.
+// replaceShards replaces the shards one at a time, by starting a shard from the binary px and draining an existing
+// one.
 func (u upgrading) replaceShards(ctx context.Context, px string) {
 	u.cluster.opts.Binary = px
 	for i, before := range u.cluster.Live("shard") {
@@ -88,7 +88,7 @@ func (u upgrading) replaceShards(ctx context.Context, px string) {
 	}
 }
 
-// restart ends each process of a kind in order, and starts another px under its name.
+// restart gracefully stops each process of a kind, and restarts it under the same name from the binary px.
 func (u upgrading) restart(ctx context.Context, what, px, kind string) {
 	u.cluster.opts.Binary = px
 	for _, before := range u.cluster.Live(kind) {
@@ -102,7 +102,7 @@ func (u upgrading) restart(ctx context.Context, what, px, kind string) {
 	}
 }
 
-// turnNamesOn turns names on, and uses them. Then nothing of the earlier px can start.
+// turnNamesOn enables accounts, uses them, and checks that a shard of the old version no longer starts.
 func (u upgrading) turnNamesOn(ctx context.Context, old string) {
 	u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
 	u.step(ctx, "names and roles", func() error {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestReadAheadChangesNothing, whether memory has it all or the file must help, and however the
-// two sides take turns.
+// TestReadAheadChangesNothing covers input that fits in memory and input that spills to the file, with reads both
+// during and after spooling.
 func TestReadAheadChangesNothing(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -24,7 +24,7 @@ func TestReadAheadChangesNothing(t *testing.T) {
 		if _, err := io.ReadFull(r, first); err != nil {
 			t.Fatal(err)
 		}
-		<-r.ended // nobody reads meanwhile
+		<-r.ended // let the spool read the rest with no consumer
 		rest, err := io.ReadAll(r)
 		if got := append(first, rest...); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%d of %d bytes, or others: %v", len(got), size, err)
@@ -33,7 +33,8 @@ func TestReadAheadChangesNothing(t *testing.T) {
 	}
 }
 
-// TestReadAheadWithoutAFile: the writer waits, and nothing is lost.
+// TestReadAheadWithoutAFile checks that the writer blocks and no data is lost if the temporary file cannot be
+// created.
 func TestReadAheadWithoutAFile(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir()+"/missing")
 	want := bytes.Repeat([]byte("a line\n"), spoolMemoryLimit/3)
@@ -43,7 +44,7 @@ func TestReadAheadWithoutAFile(t *testing.T) {
 	}
 }
 
-// TestReadAheadIsClosed while the input has more than fits: the rest is read all the same, and nothing is kept.
+// TestReadAheadIsClosed closes a spool whose input exceeds its capacity. The rest of the input is read and discarded.
 func TestReadAheadIsClosed(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []int64{0, spoolMemoryLimit} {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestALogFileDoesNotGrowForEver, also over restarts, and keeps the newest records.
+// TestALogFileDoesNotGrowForEver checks that the limit holds across restarts and that the newest records are kept.
 func TestALogFileDoesNotGrowForEver(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "px.log")
 	const limit, records = 1000, 500
@@ -41,7 +41,7 @@ func TestALogFileDoesNotGrowForEver(t *testing.T) {
 	}
 }
 
-// TestADeviceIsNoLogFileThatGrows, and must not be renamed; a link stays one.
+// TestADeviceIsNoLogFileThatGrows checks that a device is never renamed, and that a symbolic link remains a link.
 func TestADeviceIsNoLogFileThatGrows(t *testing.T) {
 	for name, files := range map[string]int{os.DevNull: 1, "elsewhere": 3} {
 		dir := t.TempDir()

@@ -8,10 +8,10 @@ import (
 )
 
 func TestMemoryIsGivenBackOnceQuiet(t *testing.T) {
-	// A collection of the runtime's own, ended after the crowd has come, would have
-	// it for alive and its end for nothing worth giving back.
+	// Disable automatic collection. One that finished after the allocation would count it as live, and the monitor
+	// would then see too little to release.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
-	runtime.GC() // ends one that is under way
+	runtime.GC() // finish any collection in progress
 	m := newMemoryMonitor()
 	m.check()
 	crowd := make([][]byte, 64)
@@ -37,8 +37,8 @@ func TestMemoryIsGivenBackOnceQuiet(t *testing.T) {
 	}
 }
 
-// TestStacksAreGivenBackOnceQuiet: a crowd of goroutines leaves them behind,
-// and what its end allocates is next to nothing.
+// TestStacksAreGivenBackOnceQuiet covers the exit of many goroutines, which leaves their stacks behind but allocates
+// almost nothing.
 func TestStacksAreGivenBackOnceQuiet(t *testing.T) {
 	m := newMemoryMonitor()
 	const crowd = 4000
@@ -55,7 +55,7 @@ func TestStacksAreGivenBackOnceQuiet(t *testing.T) {
 	running.Wait()
 	m.check()
 	if m.check() {
-		m.check() // what the start left behind may be worth it
+		m.check() // garbage from starting the goroutines may have caused a release
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -11,13 +11,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// silentPipe is a pipe that drops what a link writes.
+// silentPipe is a pipe that collects a link's writes without delivering them.
 type silentPipe struct{ bytes.Buffer }
 
 func (*silentPipe) Close() error { return nil }
 
-// sitting makes an engine with a speaker and a reader in one room, and returns the
-// reader's link.
+// sitting returns an engine with a sender and a reader in one room, and the reader's link.
 func sitting(d Dialect) (*engine, *link) {
 	e := newEngine(context.Background(), d, Profile{Rooms: 1, Sessions: 2, Joins: 1, Senders: 1, Window: 1, Size: 21}, "abcdef01")
 	r := e.rooms[0]
@@ -44,7 +43,6 @@ func stream(e *engine, n int) []byte {
 	return b
 }
 
-// TestFeedTakesAnyPieces: feed reads all frames, in pieces of any length.
 func TestFeedTakesAnyPieces(t *testing.T) {
 	for size := 1; size < 400; size += 13 {
 		e, l := sitting(NewPx(nil, nil))
@@ -59,8 +57,7 @@ func TestFeedTakesAnyPieces(t *testing.T) {
 	}
 }
 
-// TestFeedDoesNotAllocate: the generator must not take the processor time that it
-// measures.
+// TestFeedDoesNotAllocate matters because the generator must not consume the CPU time that it measures.
 func TestFeedDoesNotAllocate(t *testing.T) {
 	e, l := sitting(NewPx(nil, nil))
 	data := stream(e, 1000)
@@ -87,7 +84,7 @@ func BenchmarkFeed(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/1000, "ns/message")
 }
 
-// TestNextReadsWhatShardsWrite: Px.Next reads each event as package comms does.
+// TestNextReadsWhatShardsWrite checks that Px.Next decodes each event as package comms does.
 func TestNextReadsWhatShardsWrite(t *testing.T) {
 	message := func(content string) comms.Event {
 		return comms.UserMessage{Room: "go", User: "ada", Content: content, ID: "x.1", Seq: 12, Epoch: 3, Time: 4}
@@ -136,13 +133,13 @@ func TestNextReadsWhatShardsWrite(t *testing.T) {
 	}
 }
 
-// same compares the fields that frames of this kind have.
+// same compares the fields that the tested kinds of frame use.
 func same(a, b Frame) bool {
 	return a.Kind == b.Kind && bytes.Equal(a.Room, b.Room) && bytes.Equal(a.ID, b.ID) && bytes.Equal(a.Content, b.Content) &&
 		a.Seq == b.Seq && a.N == b.N && a.Addr == b.Addr && a.Text == b.Text && a.Retry == b.Retry
 }
 
-// TestNextReadsWhatRoutersWrite: Original.Next reads what the original's clients get.
+// TestNextReadsWhatRoutersWrite checks Legacy.Next against the events that routers send to legacy clients.
 func TestNextReadsWhatRoutersWrite(t *testing.T) {
 	message := func(content string) comms.Event {
 		return comms.UserMessage{Room: "go", User: "ada", Content: content}
@@ -173,7 +170,6 @@ func TestNextReadsWhatRoutersWrite(t *testing.T) {
 	}
 }
 
-// TestNextRefusesWhatIsNoProtocol: invalid data gives an error, and no panic.
 func TestNextRefusesWhatIsNoProtocol(t *testing.T) {
 	for _, line := range []string{"HTTP/1.1 400 Bad Request\r\n", "{}\r\n", "{\"_et\":\"user_message\",\"r\":\"go\r\n", "\n", strings.Repeat("x", comms.MaxEventFrame+1)} {
 		var f Frame
@@ -188,11 +184,11 @@ type unnumbered struct{ *Px }
 
 func (unnumbered) Numbered() bool { return false }
 
-// TestReadersWhoseAnswersComeLate: on a busy machine, somebody who joins in the middle of the talk may be read
-// before those who joined earlier. Nothing is wrong then, and what is wrong is still found.
+// TestReadersWhoseAnswersComeLate covers a busy machine, on which the join response of a late reader may be processed
+// before those of earlier readers. That must cause no false alarm, and real errors must still be found.
 func TestReadersWhoseAnswersComeLate(t *testing.T) {
 	for name, test := range map[string]struct {
-		numbers []uint32 // the speaker's messages, as they are stored
+		numbers []uint32 // the sender's message numbers, in stored order
 		want    checker.Tally
 	}{
 		"in order":  {[]uint32{1, 2, 3, 4, 5}, checker.Tally{Delivered: 7}},
@@ -222,7 +218,8 @@ func TestReadersWhoseAnswersComeLate(t *testing.T) {
 	}
 }
 
-// TestJoinBesideTheLastWords: a session that joins while the senders stop gets the messages from then on alone.
+// TestJoinBesideTheLastWords checks that a session that joins while the senders stop is expected to receive only
+// later messages.
 func TestJoinBesideTheLastWords(t *testing.T) {
 	e, l := sitting(unnumbered{NewPx(nil, nil)})
 	stream(e, 2)

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// TestProfilesAreAsDocumented: changed profiles could not be compared with earlier
-// runs.
+// TestProfilesAreAsDocumented matters because results of a changed profile cannot be compared with earlier runs.
 func TestProfilesAreAsDocumented(t *testing.T) {
 	want := map[string]string{
 		"fanout":   "1000 sessions in 1 of 1 rooms each; 4 of each speak, 8 messages unacknowledged each",
@@ -36,8 +35,6 @@ func TestProfilesAreAsDocumented(t *testing.T) {
 	}
 }
 
-// TestProfileThatCannotBeIsRefused: the error names the values that do not fit
-// together.
 func TestProfileThatCannotBeIsRefused(t *testing.T) {
 	tests := map[string]func(*Profile){
 		"no rooms":              func(p *Profile) { p.Rooms = 0 },

@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// server is a simple router and shard in one. A test makes it answer wrong by setting
-// deliver, through which all messages go.
+// server is a minimal router and shard in one. Tests inject errors through deliver, which sees every message.
 type server struct {
 	ln net.Listener
 	wg sync.WaitGroup
@@ -22,7 +21,7 @@ type server struct {
 	refuse  func(c comms.Command) comms.Event
 }
 
-// scripted is a room of server.
+// scripted is a room on the fake server.
 type scripted struct {
 	seq     uint64
 	members []net.Conn
@@ -30,8 +29,8 @@ type scripted struct {
 
 // delivery is a message for one of a room's members.
 type delivery struct {
-	member int // index, in the order of joining
-	sender int // that of the member who sent it
+	member int // index, in join order
+	sender int // index of the sending member
 	line   comms.UserMessage
 }
 

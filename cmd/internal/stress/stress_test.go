@@ -15,29 +15,28 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// TestMain lets many tests run at once: the parallel ones mostly wait.
+// TestMain raises the parallelism, because the parallel tests mostly wait.
 func TestMain(m *testing.M) {
-	flag.Set("test.parallel", "16") //nolint:errcheck // a number; the command line comes later and wins
+	flag.Set("test.parallel", "16") //nolint:errcheck // only a default: the command line is parsed later
 	membershiptest.Main(m)
 }
 
-// quick makes a profile that ends after a number of messages.
+// quick returns a profile that ends after the given number of messages.
 func quick(messages int) Profile {
 	return Profile{Name: "quick", Rooms: 2, Sessions: 6, Joins: 1, Senders: 2, Window: 3, Size: 21, Messages: messages, Duration: time.Minute}
 }
 
-// patient lets all messages come, however late they are on a busy machine.
+// patient waits long enough for every message to arrive on a busy machine.
 var patient = Options{DrainTimeout: 2 * time.Minute}
 
-// wrongAt names the delivery that the tests spoil: one of a message in the middle. The reader is not the message's
-// sender, for which it is the acknowledgement: the run ends once all messages are acknowledged.
+// wrongAt selects the delivery that the tests corrupt: a message in the middle of the run. The recipient is not the
+// sender, whose copy is the acknowledgement, because the run ends only once all messages are acknowledged.
 func wrongAt(d delivery) bool { return d.line.Seq == 7+20 && d.member == (d.sender+1)%2 }
 
-// TestWrongAnswersAreFound: a server answers wrong once, in each possible way, and the
-// run finds it.
+// TestWrongAnswersAreFound has the server make each possible delivery error once.
 func TestWrongAnswersAreFound(t *testing.T) {
-	var held *delivery                    // of the test that swaps two messages
-	var before, doubled comms.UserMessage // number 26, of the tests that send it again
+	var held *delivery                    // for the case that swaps two messages
+	var before, doubled comms.UserMessage // message 26, for the cases that resend it
 	tests := []struct {
 		name    string
 		deliver func(delivery) [][]byte
@@ -88,7 +87,7 @@ func TestWrongAnswersAreFound(t *testing.T) {
 				doubled = d.line
 				return honest(d)
 			}
-			d.line.Seq++ // 27 is the message before once more
+			d.line.Seq++ // 27 becomes a repeat of the previous message
 			if d.line.Seq > 7+21 {
 				return honest(d)
 			}
@@ -117,7 +116,7 @@ func TestWrongAnswersAreFound(t *testing.T) {
 	}
 }
 
-// TestLostAtTheEnd: no later message shows that the last one is missing.
+// TestLostAtTheEnd covers a loss that no later message reveals.
 func TestLostAtTheEnd(t *testing.T) {
 	t.Parallel()
 	const messages = 200
@@ -135,7 +134,6 @@ func TestLostAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestHonestServerPasses: the same server without wrong answers.
 func TestHonestServerPasses(t *testing.T) {
 	s := serve(t, listen(t), honest)
 	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quick(500), patient)
@@ -150,8 +148,7 @@ func TestHonestServerPasses(t *testing.T) {
 	}
 }
 
-// TestOthersMessagesAreNoFault: other users may send messages in the rooms during a
-// run, and change topics.
+// TestOthersMessagesAreNoFault checks that other users may post and change topics during a run.
 func TestOthersMessagesAreNoFault(t *testing.T) {
 	s := serve(t, listen(t), honest)
 	s.deliver = func(d delivery) [][]byte {
@@ -170,8 +167,7 @@ func TestOthersMessagesAreNoFault(t *testing.T) {
 	}
 }
 
-// TestJoinsAreRedirectedAndRetried: a join is tried again later, or at another shard,
-// when the server says so.
+// TestJoinsAreRedirectedAndRetried checks that a join is retried later, or at another shard, as the server directs.
 func TestJoinsAreRedirectedAndRetried(t *testing.T) {
 	s := serve(t, listen(t), honest)
 	other := serve(t, listen(t), honest)
@@ -195,7 +191,6 @@ func TestJoinsAreRedirectedAndRetried(t *testing.T) {
 	}
 }
 
-// TestRunsThatCannotGoOn: the error says what ended the run.
 func TestRunsThatCannotGoOn(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -245,7 +240,6 @@ func TestRunsThatCannotGoOn(t *testing.T) {
 	}
 }
 
-// TestPingIsAnswered: sessions answer pings.
 func TestPingIsAnswered(t *testing.T) {
 	s := serve(t, listen(t), func(d delivery) [][]byte {
 		return [][]byte{comms.AppendEvent(nil, comms.PingEvent{N: d.line.Seq}), d.bytes()}
@@ -267,7 +261,7 @@ func TestPingIsAnswered(t *testing.T) {
 	}
 }
 
-// TestEveryKindOfLoad runs each kind of load on a server without wrong answers.
+// TestEveryKindOfLoad runs each kind of load against a correct server.
 func TestEveryKindOfLoad(t *testing.T) {
 	t.Parallel()
 	base := Profile{Rooms: 4, Sessions: 12, Joins: 2, Senders: All, Size: 40, Duration: 300 * time.Millisecond}
@@ -316,9 +310,8 @@ func runLoad(t *testing.T, p Profile) Result {
 	return r
 }
 
-// timeSufficed tells whether a load by the clock sent anything, and in open loop about as
-// many messages as it should. On a busy machine the beginning and the end are late, which
-// matters less the longer the run is.
+// timeSufficed reports whether a timed load sent anything and, in open loop, about the expected number of messages.
+// On a busy machine the start and end are late, which matters less in a longer run.
 func timeSufficed(r Result) bool {
 	p := r.Profile
 	if p.Talk > 0 {
@@ -330,8 +323,6 @@ func timeSufficed(r Result) bool {
 	return r.Sent > 0 || p.silent()
 }
 
-// TestInterruptedRunTellsWhatItSaw: a run whose context ends returns what it has
-// counted.
 func TestInterruptedRunTellsWhatItSaw(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// TestRealCluster runs a smaller form of the profiles that need more of a cluster than others. A test of
-// cmd/px runs those.
+// TestRealCluster runs smaller versions of the profiles that demand most of a cluster. A test in cmd/px runs the
+// others.
 func TestRealCluster(t *testing.T) {
 	t.Parallel()
 	up, err := app.NewUp(app.Config{Name: "r1", Data: t.TempDir(), Listen: "127.0.0.1:0", HTTP: "127.0.0.1:0", Gossip: "127.0.0.1:0", RateLimit: -1}, 3)
@@ -22,7 +22,7 @@ func TestRealCluster(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		done <- up.Run(ctx)
-		cancel() // else Ready would wait for ever
+		cancel() // otherwise Ready would block forever
 	}()
 	defer func() {
 		cancel()
@@ -51,7 +51,7 @@ func TestRealCluster(t *testing.T) {
 				came := r.Arrivals >= int64(p.Sessions) || p.Talk > 0 && r.Arrivals > 0
 				return came && r.Sent > 0
 			}
-			// On a busy machine sessions come late, and a shard that stands still loses its rooms.
+			// On a busy machine sessions join late, and a stalled shard loses its rooms.
 			for tries := 1; tries < 6 && (errors.Is(err, stress.ErrMoved) || err == nil && !timeSufficed()); tries++ {
 				if err == nil {
 					p.Duration *= 2

@@ -10,13 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestUsageIsWhatProcTells: the CPU time of a process equals that in /proc/PID/stat.
+// TestUsageIsWhatProcTells checks that UsageOf reports plausible CPU time and memory for this process.
 func TestUsageIsWhatProcTells(t *testing.T) {
 	before, err := UsageOf([]int{os.Getpid()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Until a certain CPU time is used: on a busy machine that takes longer.
+	// Spin for a fixed amount of CPU time, which takes longer on a busy machine.
 	for start := ownCPU(t); ownCPU(t)-start < 100*time.Millisecond; {
 	}
 	after, err := UsageOf([]int{os.Getpid()})
@@ -35,7 +35,7 @@ func TestUsageIsWhatProcTells(t *testing.T) {
 	}
 }
 
-// ownCPU is the CPU time of this process by another system call.
+// ownCPU returns this process's CPU time from getrusage, independently of UsageOf.
 func ownCPU(t *testing.T) time.Duration {
 	t.Helper()
 	var u unix.Rusage
@@ -45,7 +45,7 @@ func ownCPU(t *testing.T) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// TestListenerIsFound: the address at which this process listens leads to this process.
+// TestListenerIsFound checks that Listeners maps a listening address to this process.
 func TestListenerIsFound(t *testing.T) {
 	ln, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// victimEnv makes the test's binary mount a disk, freeze it and wait to be killed.
+// victimEnv makes the test binary mount a disk, freeze it and wait to be killed.
 const victimEnv = "PX_DISK_VICTIM"
 
 func TestMain(m *testing.M) {
@@ -125,7 +125,7 @@ func TestFrozenDiskHoldsUpWritersAlone(t *testing.T) {
 
 // TestKilledTestLeavesNothing kills a process that has frozen its disk.
 func TestKilledTestLeavesNothing(t *testing.T) {
-	d, _ := mount(t, 32<<20, Freezable) // or skip
+	d, _ := mount(t, 32<<20, Freezable) // skips the test if disks are unavailable
 	if err := d.Thaw(); err != nil {
 		t.Errorf("of one that is not frozen: %v", err)
 	}

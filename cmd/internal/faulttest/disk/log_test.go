@@ -10,9 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestRoomLogOnAFullDisk: an append that finds no room is refused, for certain,
-// at once; nothing of it is in; and once there is room the next one goes in.
-// It fails in the middle of a commit as often as before one.
+// TestRoomLogOnAFullDisk checks that an append to a full disk fails immediately with a definite error and stores
+// nothing, and that the next append succeeds once space is freed. The disk fills up both before and during commits.
 func TestRoomLogOnAFullDisk(t *testing.T) {
 	for _, sync := range []string{"normal", "full"} {
 		t.Run(sync, func(t *testing.T) { fullDisk(t, sync) })

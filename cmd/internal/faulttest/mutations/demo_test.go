@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestTheDemoSaysThatMessagesWereLost when its shards have a defect that always shows. PX_DEMO_DEFECT names another mutation:
-// "ack before append" loses a message only if a kill comes at the right moment.
+// TestTheDemoSaysThatMessagesWereLost builds the shards with a defect that always shows. PX_DEMO_DEFECT selects
+// another mutation; "ack before append", for example, loses a message only if a kill comes at the right moment.
 func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("takes long: set PX_LONG=1")
@@ -26,7 +26,7 @@ func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 	program := buildWith(t, cmp.Or(os.Getenv("PX_DEMO_DEFECT"), "history read off by one"))
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	said := make(chan string, 100) // with a defect, ada may miss an answer
+	said := make(chan string, 100) // with a defect, ada may miss a reply in the room
 	d, err := demo.Start(ctx, program, demo.Options{OnReport: func(text string) { said <- text }})
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 	}
 	answer, lost := "", regexp.MustCompile(`^🔴 .*\*[1-9][\d,]* of [\d,]+ messages lost`)
 	for n := 0; !lost.MatchString(answer); n++ {
-		ada.Post(demo.Room, []string{"kill", "add"}[n%2]) //nolint:errcheck // without an answer the test fails
+		ada.Post(demo.Room, []string{"kill", "add"}[n%2]) //nolint:errcheck // the test fails if there is no reply
 		select {
 		case answer = <-said:
 			t.Log(answer)
@@ -66,7 +66,7 @@ func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
 	}
 }
 
-// buildWith builds px with the mutation of a name.
+// buildWith builds px with the named mutation.
 func buildWith(t *testing.T, name string) (program string) {
 	t.Helper()
 	root, err := moduleRoot()

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestMutationsApplyAndCompile: what is listed fits the source of today. Those
-// that can be in the source together are compiled together, with PX_LONG=1.
+// TestMutationsApplyAndCompile checks that every listed mutation applies to the current source. With PX_LONG=1 it
+// also compiles them, in batches of mutations that do not conflict.
 func TestMutationsApplyAndCompile(t *testing.T) {
 	root, err := moduleRoot()
 	if err != nil {

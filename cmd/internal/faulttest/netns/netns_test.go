@@ -22,7 +22,7 @@ const (
 	gossipPort = 7946
 )
 
-// newNetwork is a network of machines that answer on both ports, by TCP and UDP.
+// newNetwork returns a network of machines that echo TCP and UDP on both ports.
 func newNetwork(t *testing.T, names ...string) (*Network, []*Machine) {
 	t.Helper()
 	n, err := New()
@@ -53,7 +53,7 @@ func newNetwork(t *testing.T, names ...string) (*Network, []*Machine) {
 	return n, machines
 }
 
-// serve sends back what it is sent.
+// serve runs a TCP and UDP echo server.
 func serve(t *testing.T, addr string, port int) error {
 	at := net.JoinHostPort(addr, strconv.Itoa(port))
 	l, err := net.Listen("tcp", at)
@@ -85,13 +85,14 @@ func serve(t *testing.T, addr string, port int) error {
 			if err != nil {
 				return
 			}
-			p.WriteTo(b[:size], from) //nolint:errcheck // it may be lost anyhow
+			p.WriteTo(b[:size], from) //nolint:errcheck // UDP may be lost anyway
 		}
 	}()
 	return nil
 }
 
-// within bounds the wait for a packet: who is to hear it may have much else to do.
+// within returns how long to wait for a packet. The wait for an expected packet is long, because the receiver may be
+// busy.
 func within(passes bool) time.Duration {
 	if passes {
 		return 10 * time.Second
@@ -99,7 +100,7 @@ func within(passes bool) time.Duration {
 	return 300 * time.Millisecond
 }
 
-// answers tells whether a word from a place is answered, as is expected or not.
+// answers reports whether a probe sent through from is echoed. expected only selects the timeout.
 func answers(t *testing.T, from func(func() error) error, network, addr string, port int, expected bool) bool {
 	t.Helper()
 	var got string
@@ -120,7 +121,7 @@ func answers(t *testing.T, from func(func() error) error, network, addr string, 
 	})
 	var timeout net.Error
 	silence := errors.As(err, &timeout) && timeout.Timeout() ||
-		errors.Is(err, syscall.EHOSTUNREACH) // from this machine's own kernel, three seconds after it first looked for the other
+		errors.Is(err, syscall.EHOSTUNREACH) // from the sender's own kernel, once neighbour discovery fails after 3 s
 	if err != nil && !silence {
 		t.Errorf("%s to %s:%d: %v; a packet that is dropped is nobody's error", network, addr, port, err)
 	}
@@ -164,8 +165,8 @@ func TestFaultsStopWhatTheySay(t *testing.T) {
 		}, func(w way) bool { return w.from == a || w.to == a }},
 		{"halves", cut(Cut{From: []string{a.Addr()}, To: []string{b.Addr(), c.Addr()}, Both: true}),
 			func(w way) bool { return between(w, a, b) || between(w, a, c) }},
-		// A question and its answer need both directions, so a one-way cut costs
-		// both ends theirs; what is dropped is shown below.
+		// An echo needs both directions, so a one-way cut breaks it for both ends. TestOneWayCutPassesOtherDirection
+		// checks which packets are dropped.
 		{"one way", cut(Cut{From: []string{a.Addr()}, To: []string{b.Addr()}}), func(w way) bool { return between(w, a, b) }},
 		{"one port", cut(Cut{From: []string{a.Addr()}, To: []string{b.Addr()}, Both: true, Ports: []int{logPort}}),
 			func(w way) bool { return between(w, a, b) && w.port == logPort }},
@@ -214,7 +215,7 @@ func TestFaultsStopWhatTheySay(t *testing.T) {
 	}
 }
 
-// TestOneWayCutLetsTheOtherWayPass sends single packets, which need no answer.
+// TestOneWayCutLetsTheOtherWayPass sends single packets, which need no reply.
 func TestOneWayCutLetsTheOtherWayPass(t *testing.T) {
 	n, m := newNetwork(t, "a", "b")
 	socket := func(m *Machine) net.PacketConn {

@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// order tells a child process what to run.
+// order specifies the run of a child process.
 type order struct {
 	Seed   uint64
 	Defect Defect
@@ -27,9 +27,8 @@ type order struct {
 	Start  uint64 // run only if whereItStarts returns this; 0: always
 }
 
-// String returns the text that parseOrder reads. It has the same length for all orders,
-// since it is in the child's heap: the heap's layout decides the order of maps with
-// pointers.
+// String returns the text that parseOrder reads. Its length is fixed because it is stored on the child's heap, whose
+// layout determines the iteration order of maps with pointer keys.
 func (o order) String() string {
 	return fmt.Sprintf("%020d %016x %-30s %-5t %-5t", o.Seed, o.Start, cmp.Or(string(o.Defect), "-"), o.Lines, o.Log)
 }
@@ -42,7 +41,7 @@ func parseOrder(text string) (o order, err error) {
 	return o, err
 }
 
-// TestChild runs one seed. runSeed starts a process for it.
+// TestChild runs one seed, in a process started by runSeed.
 func TestChild(t *testing.T) {
 	text := os.Getenv("PX_SIM_CHILD")
 	if text == "" {
@@ -69,7 +68,7 @@ func TestChild(t *testing.T) {
 	synctest.Test(t, func(*testing.T) { res = Run(o.Seed, opts) })
 	res.Start = at
 	if !o.Lines {
-		res.Lines = nil // recorded in any case, so that the run is the same
+		res.Lines = nil // always recorded, so that the option does not change the run
 	}
 	out, err := json.Marshal(res)
 	if err != nil {
@@ -78,10 +77,9 @@ func TestChild(t *testing.T) {
 	fmt.Printf("%s%s\n", resultMark, out)
 }
 
-// whereItStarts returns a number that is equal for processes whose runs of a seed are
-// equal. The runtime's first threads run at the same time for a moment. That decides
-// how many random numbers were drawn, and which parts of the heap are in use, and so
-// the order of maps whose keys are pointers.
+// whereItStarts returns a number that is equal for processes that will run a seed identically. The runtime's first
+// threads briefly run concurrently. That determines how many random numbers were consumed and which parts of the heap
+// are in use, and thus the iteration order of maps with pointer keys.
 func whereItStarts() uint64 {
 	text := fmt.Sprint(rand.Uint64())
 	for size := 8; size <= 8<<10; size *= 2 {
@@ -107,16 +105,15 @@ func needsTime(t *testing.T) {
 // errOtherStart means that no process had the wanted start.
 var errOtherStart = errors.New("the run began elsewhere")
 
-// runSeed runs one seed in a process of its own, so that nothing of an earlier run can
-// change it.
+// runSeed runs one seed in its own process, so that earlier runs cannot affect it.
 func runSeed(o order) (*Result, error) {
 	err := errOtherStart
 	for range 300 {
 		res, failed := runOnce(o)
 		switch {
 		case failed != nil && o.Start != 0:
-			err = failed // it may have had another start, and failed before it could say so
-		case failed == nil && res.Start == 0: // it had another start
+			err = failed // it may have had a different start and failed before reporting it
+		case failed == nil && res.Start == 0: // it had a different start
 		default:
 			return res, failed
 		}
@@ -124,7 +121,7 @@ func runSeed(o order) (*Result, error) {
 	return nil, err
 }
 
-// runOnce starts one process for an order and returns its result.
+// runOnce runs one child process and returns its result.
 func runOnce(o order) (*Result, error) {
 	exe, err := os.Executable()
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestPlantedDefectsAreCaught shows that runs can fail: each defect in the log is found
-// within a few seeds, mostly by the invariant that it breaks.
+// TestPlantedDefectsAreCaught shows that the simulation can fail: each defect planted in the log is found within a
+// few seeds, usually by the invariant that it breaks.
 func TestPlantedDefectsAreCaught(t *testing.T) {
 	needsTime(t)
 	if os.Getenv("PX_LONG") == "" {

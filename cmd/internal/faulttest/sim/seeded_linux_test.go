@@ -16,14 +16,12 @@ import (
 // from them: the order of maps and selects, math/rand, and the scheduler's choices.
 const auxRandom = 25
 
-// runSeeded runs a process whose Go runtime takes its randomness from the seed. It
-// traces the process from its first instruction on, overwrites the random bytes of the
-// kernel, and keeps the first thread that the process makes from running. That is the
-// runtime's monitor thread, which watches the real clock and interrupts goroutines that
-// run for long. If the kernel does not allow tracing, seeded is false and the process
-// runs as usual.
+// runSeeded runs a process whose Go runtime derives its randomness from the seed. It traces the process from its
+// first instruction, overwrites the kernel's random bytes, and keeps the first thread that the process creates
+// stopped. That is the runtime's monitor thread, which preempts long-running goroutines by the real clock. If the
+// kernel does not allow tracing, seeded is false and the process runs normally.
 func runSeeded(cmd *exec.Cmd, seed uint64) (seeded bool, err error) {
-	runtime.LockOSThread() // the kernel takes a single thread for the tracer
+	runtime.LockOSThread() // the tracer is a thread, not a process
 	defer runtime.UnlockOSThread()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Ptrace: true}
 	if err := cmd.Start(); err != nil { // tracing is not allowed
@@ -36,7 +34,7 @@ func runSeeded(cmd *exec.Cmd, seed uint64) (seeded bool, err error) {
 	watcher, err := settle(cmd.Process.Pid, seed)
 	syscall.PtraceDetach(cmd.Process.Pid) //nolint:errcheck // lets it run, seeded or not
 	if watcher != 0 {
-		// The process ends with this thread, which only its tracer can wait for.
+		// The process cannot exit until this thread is reaped, which only its tracer can do.
 		for {
 			var status syscall.WaitStatus
 			if _, err := syscall.Wait4(watcher, &status, syscall.WALL, nil); err != syscall.EINTR && !status.Stopped() {
@@ -104,11 +102,9 @@ func pokeRandom(pid int, seed uint64) error {
 	return fmt.Errorf("process %d has no random bytes", pid)
 }
 
-// freshThread makes the caller continue on the process's 16th thread. Each thread has
-// random numbers of its own, and chance decides on which of the first few threads the
-// start ended. Goroutines that do nothing keep the others. The newest thread is found
-// by comparing the lists of threads: its id need not be the highest, since ids start
-// again from low numbers now and then.
+// freshThread moves the caller to the process's 16th thread. Each thread has its own random number generator, and
+// startup may end on any of the first few threads. Idle goroutines occupy the other threads. The newest thread is
+// found by comparing thread lists, because IDs wrap around and its ID need not be the highest.
 func freshThread() error {
 	known, last := make([]int, 0, 64), 0
 	for {

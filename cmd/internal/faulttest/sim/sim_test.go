@@ -122,8 +122,8 @@ func run(o order, from, n uint64, took func(order, *Result, error) bool) {
 	workers.Wait()
 }
 
-// TestReplay runs one seed until two processes have started equally. These must have the same
-// history, to the byte and the nanosecond.
+// TestReplay runs one seed until two processes have the same start. Their histories must then be identical, to the
+// byte and the nanosecond.
 func TestReplay(t *testing.T) {
 	needsTime(t)
 	seed := number(t, "PX_SIM_SEED", 7)
