@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestServersAreKeptApart checks that a server shares no CPU with any thread of this program, or with the other
+// TestServersRunOnSeparateCPUs checks that a server shares no CPU with any thread of this program, or with the other
 // processes that it starts.
-func TestServersAreKeptApart(t *testing.T) {
+func TestServersRunOnSeparateCPUs(t *testing.T) {
 	var all unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil || all.Count() < 2 {
 		t.Skipf("%d processors, %v", all.Count(), err)

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestTLSBesidePlain runs the tls command briefly.
-func TestTLSBesidePlain(t *testing.T) {
+// TestTLSScenarioRuns runs the tls command briefly.
+func TestTLSScenarioRuns(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("builds px and starts it four times: set PX_LONG=1")
 	}

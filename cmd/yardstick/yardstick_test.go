@@ -61,8 +61,8 @@ func TestSameLoadOnNATS(t *testing.T) {
 	}
 }
 
-// TestRatiosAreOfTheSameTurn checks that each px figure is divided by the other target's figure from the same round.
-func TestRatiosAreOfTheSameTurn(t *testing.T) {
+// TestRatiosPairResultsOfSameRound checks that each px figure is divided by the other target's figure from the same round.
+func TestRatiosPairResultsOfSameRound(t *testing.T) {
 	var f findings
 	for turn, cpu := range []float64{1, 4, 3} {
 		f.addRatios(map[string]*stress.Result{"px": {CPU: cpu}, "nats": {CPU: float64(turn + 1)}})
@@ -75,8 +75,8 @@ func TestRatiosAreOfTheSameTurn(t *testing.T) {
 	}
 }
 
-// TestFilledStoreIsAStore checks that the data written by fill opens as a valid room log.
-func TestFilledStoreIsAStore(t *testing.T) {
+// TestFillWritesValidStore checks that the data written by fill opens as a valid room log.
+func TestFillWritesValidStore(t *testing.T) {
 	rooms := roomPerPartition()
 	seen := map[int]bool{}
 	for _, room := range rooms {

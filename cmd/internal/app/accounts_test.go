@@ -29,9 +29,9 @@ func (l *countedLog) Read(ctx context.Context, partition int, room string, from 
 	return page, err
 }
 
-// TestNamesAreReadOnce checks that account records are not reread on every start, or by every node of a process. Each
+// TestAccountRecordsAreReadOnce checks that account records are not reread on every start, or by every node of a process. Each
 // account change is a permanent record, so a full read keeps getting slower.
-func TestNamesAreReadOnce(t *testing.T) {
+func TestAccountRecordsAreReadOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, partition := &countedLog{Log: memlog.NewStore().Open()}, membership.Partition(accounts.Room)
 		own, err := log.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestRoomsOfAFileAreThoseThatCouldBeCreated checks that a rooms file is subject to the same rules as the create
+// TestRoomsFileIsValidated checks that a rooms file is subject to the same rules as the create
 // command.
-func TestRoomsOfAFileAreThoseThatCouldBeCreated(t *testing.T) {
+func TestRoomsFileIsValidated(t *testing.T) {
 	for name, c := range map[string]struct{ file, want string }{
 		"a name":      {`[{"name":"A b"}]`, `"A b" is no room name`},
 		"two lines":   {`[{"name":"a","description":"one\ntwo"}]`, `room "a": a topic, or description, is one line`},
@@ -29,9 +29,9 @@ func TestRoomsOfAFileAreThoseThatCouldBeCreated(t *testing.T) {
 	}
 }
 
-// TestDefaultDataFollowsTheSpecification includes the rule of the XDG Base Directory Specification that a relative
+// TestDefaultDataFollowsXDG includes the rule of the XDG Base Directory Specification that a relative
 // path is ignored.
-func TestDefaultDataFollowsTheSpecification(t *testing.T) {
+func TestDefaultDataFollowsXDG(t *testing.T) {
 	t.Setenv("HOME", "/home/ada")
 	for dir, want := range map[string]string{
 		"":           "/home/ada/.local/share/positivity-exchange",

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestFoldersImportWhatTheyMay enforces the architecture: dependencies point one way, and each third-party library is
+// TestImportsFollowArchitecture enforces the architecture: dependencies point one way, and each third-party library is
 // imported only by the folder that owns it.
-func TestFoldersImportWhatTheyMay(t *testing.T) {
+func TestImportsFollowArchitecture(t *testing.T) {
 	t.Parallel()
 	const module = "positivity-exchange/"
 	may := map[string][]string{

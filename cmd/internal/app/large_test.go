@@ -23,10 +23,10 @@ import (
 
 // logCalls counts a cluster's reads from storage.
 type logCalls struct {
-	rolls, entries atomic.Int64 // heartbeat registry reads (heartbeats included), and the entries returned
-	owners         atomic.Int64 // owner records
-	pages          atomic.Int64 // pages of records; in an idle cluster, all are account records
-	lists          atomic.Int64 // listings of a partition's rooms
+	registryReads, entries atomic.Int64 // heartbeat registry reads (heartbeats included), and the entries returned
+	owners                 atomic.Int64 // owner records
+	pages                  atomic.Int64 // pages of records; in an idle cluster, all are account records
+	lists                  atomic.Int64 // listings of a partition's rooms
 }
 
 // tallyingLog is a log that counts its reads in calls.
@@ -35,20 +35,20 @@ type tallyingLog struct {
 	calls *logCalls
 }
 
-func (l tallyingLog) countRoll(entries []roomlog.Entry, err error) ([]roomlog.Entry, error) {
+func (l tallyingLog) countRegistryRead(entries []roomlog.Entry, err error) ([]roomlog.Entry, error) {
 	if err == nil { // a killed node keeps calling until it has stopped
-		l.calls.rolls.Add(1)
+		l.calls.registryReads.Add(1)
 		l.calls.entries.Add(int64(len(entries)))
 	}
 	return entries, err
 }
 
 func (l tallyingLog) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	return l.countRoll(l.Log.Beat(ctx, boot, wants))
+	return l.countRegistryRead(l.Log.Beat(ctx, boot, wants))
 }
 
 func (l tallyingLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
-	return l.countRoll(l.Log.Entries(ctx))
+	return l.countRegistryRead(l.Log.Entries(ctx))
 }
 
 func (l tallyingLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
@@ -67,28 +67,28 @@ func (l tallyingLog) Rooms(ctx context.Context, partition int, after string, lim
 }
 
 // The number of rooms in TestLargeCluster, and how many of them each user joins.
-const largeRooms, roomsOfPerson = 1000, 5
+const largeRooms, roomsPerUser = 1000, 5
 
-// large is a simulated cluster with many idle users.
-type large struct {
+// largeCluster is a simulated cluster with many idle users.
+type largeCluster struct {
 	*cluster
 	shards, routers []string // names of the live nodes
 
-	mu      sync.Mutex
-	returns int       // reconnects to a room or router
-	lastAt  time.Time // time of the latest reconnect
-	missing int       // room and router links that are currently down
+	mu         sync.Mutex
+	reconnects int       // reconnects to a room or router
+	lastAt     time.Time // time of the latest reconnect
+	missing    int       // room and router links that are currently down
 }
 
 // simulateLarge runs f once a cluster of PX_SIM_MEMBERS nodes has settled. One node in 25 is a router, with a minimum
 // of two.
-func simulateLarge(t *testing.T, f func(*large)) {
+func simulateLarge(t *testing.T, f func(*largeCluster)) {
 	size, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS"))
 	if err != nil || size < 5 {
 		t.Skip("set PX_SIM_MEMBERS to 5 or more; 200 take 7 minutes and 4 GB")
 	}
 	simulate(t, func(t *testing.T, c *cluster) {
-		l := &large{cluster: c}
+		l := &largeCluster{cluster: c}
 		defer func() {
 			for _, s := range c.clients {
 				s.Close()
@@ -110,17 +110,17 @@ func simulateLarge(t *testing.T, f func(*large)) {
 
 // TestLargeCluster prints the simulated figures in cmd/LARGE-CLUSTERS.md, for PX_SIM_PEOPLE users.
 func TestLargeCluster(t *testing.T) {
-	people, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
-	if err != nil || people < 1 {
+	users, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
+	if err != nil || users < 1 {
 		t.Fatal("PX_SIM_PEOPLE must be 1 or more")
 	}
-	simulateLarge(t, func(l *large) {
+	simulateLarge(t, func(l *largeCluster) {
 		t, c := l.t, l.cluster
 		links := c.network.OpenConnections()
 		t.Logf("at rest: %d connections between members; a second: %s", links, l.count(time.Second, func() { time.Sleep(comms.PingAfter) }))
 
-		l.admit(people)
-		t.Logf("%d people in %d rooms each have %.2f connections each", people, roomsOfPerson, float64(c.network.OpenConnections()-links)/float64(people))
+		l.connectUsers(users)
+		t.Logf("%d people in %d rooms each have %.2f connections each", users, roomsPerUser, float64(c.network.OpenConnections()-links)/float64(users))
 		status, err := c.clients[len(c.clients)-1].Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -138,7 +138,7 @@ func TestLargeCluster(t *testing.T) {
 }
 
 // boot starts a seed node, and then all other nodes at once.
-func (l *large) boot(size int) {
+func (l *largeCluster) boot(size int) {
 	l.shards = []string{"s0"}
 	l.start("s0")
 	routers := max(2, size/25)
@@ -149,40 +149,40 @@ func (l *large) boot(size int) {
 	for i := 1; i < size-routers; i++ {
 		l.add(fmt.Sprint("s", i))
 	}
-	took := membershiptest.Within(l.t, "one table", 5*time.Minute, l.agree)
+	took := membershiptest.Within(l.t, "one table", 5*time.Minute, l.tablesAgree)
 	l.t.Logf("%d shards and %d routers start at once: one table after %s", len(l.shards), routers, took)
 }
 
-func (l *large) add(shard string) {
+func (l *largeCluster) add(shard string) {
 	l.shards = append(l.shards, shard)
 	l.launch(shard)
 }
 
 // takeShard removes the owner of room-0 from the live shards and returns its name. An arbitrary shard might own no
 // room.
-func (l *large) takeShard() string {
+func (l *largeCluster) takeShard() string {
 	owner, _ := l.members[l.routers[0]].cluster.Table().Owner(membership.Partition("room-0"))
 	l.shards = slices.DeleteFunc(l.shards, func(name string) bool { return name == owner.Name })
 	return owner.Name
 }
 
 // end is like cluster.kill, but does not wait, because waiting would advance the simulated clock.
-func (l *large) end(name string, how func(*membershiptest.Host)) {
+func (l *largeCluster) end(name string, how func(*membershiptest.Host)) {
 	m := l.members[name]
 	how(m.host)
 	m.log.CutOff(true)
 	m.cancel()
 }
 
-// agree reports whether all live nodes have the same table, with as many shards as are live.
-func (l *large) agree() bool {
+// tablesAgree reports whether all live nodes have the same table, with as many shards as are live.
+func (l *largeCluster) tablesAgree() bool {
 	table := l.members[l.shards[0]].cluster.Table()
 	return len(table.Shards()) == min(len(l.shards), membership.Partitions) &&
 		!slices.ContainsFunc(slices.Concat(l.shards, l.routers), func(name string) bool { return l.members[name].cluster.Table().Version() != table.Version() })
 }
 
 // createRooms creates the rooms from several addresses, because each address may create only 100 an hour.
-func (l *large) createRooms() {
+func (l *largeCluster) createRooms() {
 	for first := 0; first < largeRooms; first += 100 {
 		s := l.connect(fmt.Sprint("maker-", first), l.routers...)
 		drain(s)
@@ -195,13 +195,13 @@ func (l *large) createRooms() {
 	}
 }
 
-// admit logs users in, all with the same router list, and joins them to uniformly random rooms.
-func (l *large) admit(people int) {
+// connectUsers logs users in, all with the same router list, and joins them to uniformly random rooms.
+func (l *largeCluster) connectUsers(users int) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	for i := range people {
+	for i := range users {
 		s := l.connect(fmt.Sprint("person-", i), l.routers...)
 		go l.follow(s)
-		for _, room := range rng.Perm(largeRooms)[:roomsOfPerson] {
+		for _, room := range rng.Perm(largeRooms)[:roomsPerUser] {
 			if err := s.Join(l.t.Context(), fmt.Sprint("room-", room), nil); err != nil {
 				l.t.Fatal(err)
 			}
@@ -211,7 +211,7 @@ func (l *large) admit(people int) {
 }
 
 // follow records when a session loses and regains its link to a room or router.
-func (l *large) follow(s *client.Session) {
+func (l *largeCluster) follow(s *client.Session) {
 	lost := map[string]bool{} // by room; "" is the router
 	for e := range s.Events() {
 		var room string
@@ -228,7 +228,7 @@ func (l *large) follow(s *client.Session) {
 		l.missing -= len(lost)
 		if lost[room] = true; up {
 			delete(lost, room)
-			l.returns++
+			l.reconnects++
 			l.lastAt = time.Now()
 		}
 		l.missing += len(lost)
@@ -237,30 +237,30 @@ func (l *large) follow(s *client.Session) {
 }
 
 // event applies a change and logs its effects over the next 20 s.
-func (l *large) event(what string, change func()) {
+func (l *largeCluster) event(what string, change func()) {
 	start := time.Now()
 	l.mu.Lock()
-	l.returns, l.lastAt = 0, start
+	l.reconnects, l.lastAt = 0, start
 	l.mu.Unlock()
 	var agreed time.Duration
 	const watchFor = 20 * time.Second
 	counts := l.count(watchFor, func() {
 		change()
-		agreed = membershiptest.Within(l.t, "one table", watchFor, l.agree)
+		agreed = membershiptest.Within(l.t, "one table", watchFor, l.tablesAgree)
 		time.Sleep(watchFor - agreed)
 	})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.t.Logf("%s: one table after %s; %d rooms or routers of people are back, the last after %s; in %s: %s",
-		what, agreed, l.returns, l.lastAt.Sub(start).Round(time.Millisecond), watchFor, counts)
+		what, agreed, l.reconnects, l.lastAt.Sub(start).Round(time.Millisecond), watchFor, counts)
 	if l.missing > 0 {
 		l.t.Errorf("%d are not back", l.missing)
 	}
 }
 
 // count describes the cluster's storage and network activity while f runs, per unit of time.
-func (l *large) count(unit time.Duration, f func()) string {
-	counters := []*atomic.Int64{&l.calls.rolls, &l.calls.entries, &l.calls.owners, &l.calls.pages, &l.calls.lists}
+func (l *largeCluster) count(unit time.Duration, f func()) string {
+	counters := []*atomic.Int64{&l.calls.registryReads, &l.calls.entries, &l.calls.owners, &l.calls.pages, &l.calls.lists}
 	for _, c := range counters {
 		c.Store(0)
 	}

@@ -14,9 +14,9 @@ import (
 	"positivity-exchange/comms/server/peer"
 )
 
-// TestClocksThatDifferAreToldOfOnce checks that a node whose tickets are rejected logs one error, however often it
+// TestClockSkewIsLoggedOnce checks that a node whose tickets are rejected logs one error, however often it
 // retries.
-func TestClocksThatDifferAreToldOfOnce(t *testing.T) {
+func TestClockSkewIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // virtual time, so that a busy machine causes no timeouts
 		keys := comms.NewKeys(make([]byte, 32))
 		ahead := 12 * time.Minute

@@ -13,9 +13,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestReach checks that a node is reported once its address has been failing for a while, and forgotten when it
+// TestUnreachableNodesAreReported checks that a node is reported once its address has been failing for a while, and forgotten when it
 // leaves.
-func TestReach(t *testing.T) {
+func TestUnreachableNodesAreReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s1 := membership.Member{Name: "s1", Role: membership.RoleShard, Client: "10.0.0.1:7000"}
 		refused := fmt.Errorf("link: %w", &net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)})
@@ -47,7 +47,7 @@ func TestReach(t *testing.T) {
 	})
 }
 
-func TestRoutersForOutsideAreNotTried(t *testing.T) {
+func TestIsExternalOnly(t *testing.T) {
 	for _, c := range []struct {
 		client, gossip string
 		public         bool

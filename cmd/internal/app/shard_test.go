@@ -8,17 +8,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// spoiltLog is a room log that fails CheckWritable.
-type spoiltLog struct{ roomlog.Log }
+// unwritableLog is a room log that fails CheckWritable.
+type unwritableLog struct{ roomlog.Log }
 
-var errSpoilt = errors.New("the room files cannot be written")
+var errUnwritable = errors.New("the room files cannot be written")
 
-func (spoiltLog) CheckWritable(context.Context) error { return errSpoilt }
+func (unwritableLog) CheckWritable(context.Context) error { return errUnwritable }
 
-// TestAShardDoesNotStartOnALogThatCannotBeWritten matters because the shard would become ready and then reject every
+// TestShardRequiresWritableLog matters because the shard would become ready and then reject every
 // message.
-func TestAShardDoesNotStartOnALogThatCannotBeWritten(t *testing.T) {
-	if _, err := NewShard(Config{Name: "s1", Listen: "127.0.0.1:0", Data: t.TempDir()}, spoiltLog{}); !errors.Is(err, errSpoilt) {
+func TestShardRequiresWritableLog(t *testing.T) {
+	if _, err := NewShard(Config{Name: "s1", Listen: "127.0.0.1:0", Data: t.TempDir()}, unwritableLog{}); !errors.Is(err, errUnwritable) {
 		t.Error(err)
 	}
 }

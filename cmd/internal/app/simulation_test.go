@@ -27,14 +27,14 @@ type cluster struct {
 	t       *testing.T
 	network *membershiptest.Network
 	store   *memlog.Store
-	members map[string]*simulated
+	members map[string]*simulatedNode
 	seeds   []string
 	clients []*client.Session
 	calls   logCalls
 }
 
-// simulated is one simulated shard or router process.
-type simulated struct {
+// simulatedNode is one simulated shard or router process.
+type simulatedNode struct {
 	*node
 	host   *membershiptest.Host
 	log    *memlog.Log
@@ -49,7 +49,7 @@ func simulate(t *testing.T, f func(t *testing.T, c *cluster)) {
 		t.Skip("the race detector's runtime crashes in large bubbles (golang/go issue 78156)")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{t: t, network: membershiptest.New(1), store: memlog.NewStore(), members: map[string]*simulated{}}
+		c := &cluster{t: t, network: membershiptest.New(1), store: memlog.NewStore(), members: map[string]*simulatedNode{}}
 		defer func() {
 			c.network.Heal()
 			for _, s := range c.clients {
@@ -64,13 +64,13 @@ func simulate(t *testing.T, f func(t *testing.T, c *cluster)) {
 	})
 }
 
-func (m *simulated) stop() {
+func (m *simulatedNode) stop() {
 	m.cancel()
 	m.ended.Wait()
 }
 
 // start starts a shard (if name begins with "s") or a router, and waits until it is ready.
-func (c *cluster) start(name string) *simulated {
+func (c *cluster) start(name string) *simulatedNode {
 	c.t.Helper()
 	m := c.launch(name)
 	select {
@@ -83,10 +83,10 @@ func (c *cluster) start(name string) *simulated {
 }
 
 // launch is like start, but does not wait or make the node a seed.
-func (c *cluster) launch(name string) *simulated {
+func (c *cluster) launch(name string) *simulatedNode {
 	c.t.Helper()
 	host := c.network.Host()
-	m := &simulated{host: host, log: c.store.Open()}
+	m := &simulatedNode{host: host, log: c.store.Open()}
 	cfg := Config{Name: name, Secret: hex.EncodeToString(make([]byte, 32)), Listen: host.IP() + ":0", HTTP: host.IP() + ":0", Gossip: host.GossipAddr(), Join: c.seeds, ShardsOnly: true, Network: host}
 	log := tallyingLog{m.log, &c.calls}
 	var run func(context.Context) error
@@ -160,16 +160,16 @@ func (c *cluster) acquisitions(rooms []string) map[int]int {
 	return times
 }
 
-// speaker holds the results of a client that sends each message after the previous one is acknowledged, at most ten
+// senderStats holds the results of a client that sends each message after the previous one is acknowledged, at most ten
 // per second.
-type speaker struct {
+type senderStats struct {
 	sent    int
 	slowest time.Duration
 	err     error
 }
 
-func speak(ctx context.Context, s *client.Session, room string) *speaker {
-	sp := &speaker{}
+func sendUntilDone(ctx context.Context, s *client.Session, room string) *senderStats {
+	sp := &senderStats{}
 	var events sync.WaitGroup
 	stop, cancel := context.WithCancel(ctx)
 	events.Go(func() {
@@ -212,15 +212,15 @@ func TestSplitGossipSharedLog(t *testing.T) {
 		talking, stop := context.WithCancel(context.Background())
 		defer stop()
 		var wg sync.WaitGroup
-		speakers := map[string]*speaker{}
+		senders := map[string]*senderStats{}
 		var mu sync.Mutex
 		for i, room := range rooms {
 			for n, router := range []string{"r1", "r2"} {
 				s := c.connect(fmt.Sprintf("u%d-%d", i, n), router)
 				wg.Go(func() {
-					sp := speak(talking, s, room)
+					sp := sendUntilDone(talking, s, room)
 					mu.Lock()
-					speakers[room+" at "+router] = sp
+					senders[room+" at "+router] = sp
 					mu.Unlock()
 				})
 			}
@@ -240,10 +240,10 @@ func TestSplitGossipSharedLog(t *testing.T) {
 					visiting, leave := context.WithTimeout(talking, 3*time.Second)
 					wg.Go(func() {
 						defer leave()
-						sp := speak(visiting, s, room)
+						sp := sendUntilDone(visiting, s, room)
 						s.Close()
 						mu.Lock()
-						speakers[fmt.Sprintf("visitor %d of %s at %s", round, room, router)] = sp
+						senders[fmt.Sprintf("visitor %d of %s at %s", round, room, router)] = sp
 						mu.Unlock()
 					})
 				}
@@ -267,7 +267,7 @@ func TestSplitGossipSharedLog(t *testing.T) {
 		wg.Wait()
 		sent := 0
 		var slowest time.Duration
-		for who, sp := range speakers {
+		for who, sp := range senders {
 			sent += sp.sent
 			slowest = max(slowest, sp.slowest)
 			if sp.err != nil || sp.sent == 0 || sp.slowest > 5*time.Second {
@@ -278,9 +278,9 @@ func TestSplitGossipSharedLog(t *testing.T) {
 	})
 }
 
-// TestShardKilledBeforeAnybodySawIt covers a shard that acquired a partition and died, and that no remaining node has
+// TestFailoverFromShardUnknownToGossip covers a shard that acquired a partition and died, and that no remaining node has
 // seen in gossip.
-func TestShardKilledBeforeAnybodySawIt(t *testing.T) {
+func TestFailoverFromShardUnknownToGossip(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
 		c.start("s1")
 		c.start("r1")
@@ -317,8 +317,8 @@ func TestShardKilledBeforeAnybodySawIt(t *testing.T) {
 	})
 }
 
-// TestAcquireWhoseAnswerWasLost covers an owner record that names a shard which does not know that it is the owner.
-func TestAcquireWhoseAnswerWasLost(t *testing.T) {
+// TestAcquireWithLostResponse covers an owner record that names a shard which does not know that it is the owner.
+func TestAcquireWithLostResponse(t *testing.T) {
 	simulate(t, func(t *testing.T, c *cluster) {
 		for _, name := range []string{"s1", "s2", "r1"} {
 			c.start(name)

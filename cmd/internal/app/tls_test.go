@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestMembersTrustANewAuthority checks that replacing the CA file takes effect without a restart.
-func TestMembersTrustANewAuthority(t *testing.T) {
+// TestNodesReloadCAFile checks that replacing the CA file takes effect without a restart.
+func TestNodesReloadCAFile(t *testing.T) {
 	t.Parallel()
 	files := func() testcert.Files {
 		a, err := testcert.NewAuthority(t.TempDir())
@@ -83,9 +83,9 @@ func TestMembersTrustANewAuthority(t *testing.T) {
 	}
 }
 
-// TestWhatIsWrongWithTLSFiles checks that the status reports bad replacement files, and their effect, while clients
+// TestBadTLSReloadIsReported checks that the status reports bad replacement files, and their effect, while clients
 // can still connect.
-func TestWhatIsWrongWithTLSFiles(t *testing.T) {
+func TestBadTLSReloadIsReported(t *testing.T) {
 	soon := time.Now().Add(time.Hour)
 	for name, c := range map[string]struct {
 		role   membership.Role
@@ -133,18 +133,18 @@ func TestWhatIsWrongWithTLSFiles(t *testing.T) {
 	}
 }
 
-// TestRouterWhoseCertificateNobodyKnows checks that the router starts, because its clients may trust the CA. The
+// TestRouterStartsWithUnverifiableCertificate checks that the router starts, because its clients may trust the CA. The
 // status warns that they may not, or that the chain is missing.
-func TestRouterWhoseCertificateNobodyKnows(t *testing.T) {
+func TestRouterStartsWithUnverifiableCertificate(t *testing.T) {
 	root, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	between, err := root.Intermediate(time.Now().Add(time.Hour))
+	intermediate, err := root.Intermediate(time.Now().Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := between.Sign(time.Now().Add(time.Hour), "px.test")
+	files, err := intermediate.Sign(time.Now().Add(time.Hour), "px.test")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,8 +171,8 @@ func TestRouterWhoseCertificateNobodyKnows(t *testing.T) {
 	}
 }
 
-// TestCertificateThatHasExpired checks that the fault is reported from the moment of expiry, and not before.
-func TestCertificateThatHasExpired(t *testing.T) {
+// TestExpiredCertificateIsReported checks that the fault is reported from the moment of expiry, and not before.
+func TestExpiredCertificateIsReported(t *testing.T) {
 	t.Parallel()
 	a, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 // including that of px top. One refresh costs less than the noise, so every second interval has many refreshes and
 // the difference is divided by their number.
 func TestCostOfTop(t *testing.T) {
-	const turns, looks = 5, 50
-	simulateLarge(t, func(l *large) {
-		l.admit(200)
+	const turns, refreshes = 5, 50
+	simulateLarge(t, func(l *largeCluster) {
+		l.connectUsers(200)
 		host, router := l.network.Host(), l.members[l.routers[0]].client
 		dial := func(ctx context.Context, addr string) (net.Conn, error) { return host.Dial(ctx, addr) }
 		var report comms.StatusReport
@@ -28,18 +28,18 @@ func TestCostOfTop(t *testing.T) {
 			report, _ = answer.(comms.StatusReport)
 			return report, err
 		}}
-		look := func() {
+		refresh := func() {
 			if err := top.Print(context.Background(), opts, io.Discard, 160); err != nil || len(report.Activity.Shards) != len(l.shards) {
 				l.t.Fatalf("not all shards are shown: %v", err)
 			}
 		}
-		look()
+		refresh()
 		pause := top.RefreshInterval(report)
-		spend := func(looks int) time.Duration {
+		spend := func(refreshes int) time.Duration {
 			end := time.Now().Add(pause)
 			before, _ := stress.UsageOf([]int{os.Getpid()})
-			for range looks {
-				look()
+			for range refreshes {
+				refresh()
 			}
 			if time.Now().After(end) {
 				l.t.Fatal("the looks do not fit into a turn")
@@ -53,10 +53,10 @@ func TestCostOfTop(t *testing.T) {
 		}
 		var without, with time.Duration // sums, because a garbage collection doubles an interval's cost
 		for range turns {
-			closed, open := spend(0), spend(looks)
+			closed, open := spend(0), spend(refreshes)
 			without, with = without+closed, with+open
-			l.t.Logf("%s of the cluster take %s, and with %d looks %s", pause, closed, looks, open)
+			l.t.Logf("%s of the cluster take %s, and with %d looks %s", pause, closed, refreshes, open)
 		}
-		l.t.Logf("%d shards: a look takes %s, and px top costs %.1f %% more", len(l.shards), (with-without)/turns/looks, 100*float64(with-without)/looks/float64(without))
+		l.t.Logf("%d shards: a look takes %s, and px top costs %.1f %% more", len(l.shards), (with-without)/turns/refreshes, 100*float64(with-without)/refreshes/float64(without))
 	})
 }

@@ -13,20 +13,20 @@ import (
 // slowLog is a room log that returns its heartbeat registry once, and then times out.
 type slowLog struct {
 	roomlog.Log
-	roll []roomlog.Entry
+	entries []roomlog.Entry
 }
 
-func (l *slowLog) Entries(ctx context.Context) (roll []roomlog.Entry, err error) {
-	if roll, l.roll = l.roll, nil; roll != nil {
-		return roll, nil
+func (l *slowLog) Entries(ctx context.Context) (entries []roomlog.Entry, err error) {
+	if entries, l.entries = l.entries, nil; entries != nil {
+		return entries, nil
 	}
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
-// TestASlowLogHidesNoOtherUp checks that the last successful read of the heartbeat registry is used when later reads
+// TestRunningUpIsDetectedDespiteSlowLog checks that the last successful read of the heartbeat registry is used when later reads
 // time out.
-func TestASlowLogHidesNoOtherUp(t *testing.T) {
+func TestRunningUpIsDetectedDespiteSlowLog(t *testing.T) {
 	t.Parallel()
 	_, start, err := roomlog.ProcessStat(os.Getppid())
 	if err != nil {
@@ -34,7 +34,7 @@ func TestASlowLogHidesNoOtherUp(t *testing.T) {
 	}
 	other := roomlog.ThisProcess()
 	other.PID, other.Start = os.Getppid(), start
-	log := &slowLog{roll: []roomlog.Entry{
+	log := &slowLog{entries: []roomlog.Entry{
 		{Process: roomlog.Process{Name: "s1", Role: string(membership.RoleShard), OS: other}},
 		{Process: roomlog.Process{Name: "router-1", Role: string(membership.RoleRouter), OS: other, Client: "10.0.0.7:8080"}},
 	}}

@@ -205,7 +205,7 @@ func TestABreachQuotesItsLines(t *testing.T) {
 	}
 }
 
-func TestPauseIsWhatTheEventAdds(t *testing.T) {
+func TestPauseExcludesBaselineLatency(t *testing.T) {
 	c := New(Options{MinMoves: -1})
 	ms := int64(time.Millisecond)
 	// 20 messages a second for 20 s, each acknowledged after 5 ms. Those due between 10 s and 10.4 s are acknowledged

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestReadBacksWhilePeopleTalk uses a room in which a real, unsimulated user also posts.
-func TestReadBacksWhilePeopleTalk(t *testing.T) {
+// TestReadBackDuringTraffic uses a room in which a real, unsimulated user also posts.
+func TestReadBackDuringTraffic(t *testing.T) {
 	talk := []string{
 		"joined go eve seq=0 epoch=1 owner=s1",
 		"send go ann id=a1 hash=a1",
@@ -63,9 +63,9 @@ func TestReadBacksWhilePeopleTalk(t *testing.T) {
 	}
 }
 
-// TestNothingIsKeptOfWhatIsForgotten checks that the checker's memory does not grow with the number of messages,
+// TestForgetReleasesState checks that the checker's memory does not grow with the number of messages,
 // faults and moves.
-func TestNothingIsKeptOfWhatIsForgotten(t *testing.T) {
+func TestForgetReleasesState(t *testing.T) {
 	c := New(Options{})
 	for n := uint64(1); n <= 100; n++ {
 		id := fmt.Sprint("a", n)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestOnlyWhatIsOldMayBeMissing uses a room with a retention of two seconds.
-func TestOnlyWhatIsOldMayBeMissing(t *testing.T) {
+// TestOnlyExpiredMessagesMayBeMissing uses a room with a retention of two seconds.
+func TestOnlyExpiredMessagesMayBeMissing(t *testing.T) {
 	type at struct {
 		second float64
 		line   string

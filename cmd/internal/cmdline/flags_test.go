@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// TestTimesAreTypedAsPeopleDo also checks that the printed value is accepted by time.ParseDuration, which has no days
+// TestDurationFlagAcceptsDaysAndWeeks also checks that the printed value is accepted by time.ParseDuration, which has no days
 // or weeks.
-func TestTimesAreTypedAsPeopleDo(t *testing.T) {
+func TestDurationFlagAcceptsDaysAndWeeks(t *testing.T) {
 	t.Parallel()
 	for typed, want := range map[string]string{"2d": "48h", "1w": "168h", "10m": "10m", "1h30m": "1h30m", "90s": "1m30s", "100ms": "100ms", "20h0m10s": "20h0m10s", "0s": ""} {
 		var value durationValue

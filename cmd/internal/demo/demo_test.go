@@ -22,15 +22,15 @@ import (
 	"positivity-exchange/cmd/internal/simuser"
 )
 
-// running is a running demo, with the user ada in its room.
-type running struct {
+// testDemo is a running demo, with the user ada in its room.
+type testDemo struct {
 	*Demo
 	ada  *client.Session
 	stop func() // ends Run
 }
 
 // startDemo builds px and runs a demo until the test ends.
-func startDemo(t *testing.T, opts Options) *running {
+func startDemo(t *testing.T, opts Options) *testDemo {
 	t.Helper()
 	program, err := faulttest.Build(t.TempDir())
 	if err != nil {
@@ -43,7 +43,7 @@ func startDemo(t *testing.T, opts Options) *running {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- d.Run(ctx) }()
-	r := &running{Demo: d, stop: sync.OnceFunc(func() {
+	r := &testDemo{Demo: d, stop: sync.OnceFunc(func() {
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -65,15 +65,15 @@ func startDemo(t *testing.T, opts Options) *running {
 	return r
 }
 
-func (r *running) say(t *testing.T, text string) {
+func (r *testDemo) post(t *testing.T, text string) {
 	t.Helper()
 	if _, err := r.ada.Post(Room, text); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// hostSays waits for the host's next message and returns it.
-func (r *running) hostSays() string {
+// nextHostMessage waits for the host's next message and returns it.
+func (r *testDemo) nextHostMessage() string {
 	for e := range r.ada.Events() {
 		if m, ok := e.(client.Message); ok && m.User == HostName {
 			return m.Content
@@ -96,12 +96,12 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	t.Logf("PX_DEMO_SEED=%d", seed)
 	var history strings.Builder
 	r := startDemo(t, Options{history: &history, checkInterval: 3 * time.Second})
-	r.hostSays() // the help text
-	answers := r.attack(t, rand.New(rand.NewPCG(seed, 0)), cmp.Or(commands, 50))
+	r.nextHostMessage() // the help text
+	answers := r.runRandomCommands(t, rand.New(rand.NewPCG(seed, 0)), cmp.Or(commands, 50))
 	r.stop()
 	r.host.users.leave()
 
-	second, acknowledged := replay(t, history.String()+r.readBackAnew(t))
+	second, acknowledged := replay(t, history.String()+r.readBackAfterRestart(t))
 	if second.Breached > 0 || second.Wrong() > 0 {
 		t.Errorf("the checker finds %v", second.Breaches)
 	}
@@ -120,9 +120,9 @@ func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
 	t.Logf("%d answers agree; the checker has %d messages, %d moves and %d breaches", len(answers), second.Acknowledged, second.Moves, second.Breached)
 }
 
-// attack kills, freezes or drains shards the given number of times, adding and thawing some in between. It returns
+// runRandomCommands kills, freezes or drains shards the given number of times, adding and thawing some in between. It returns
 // every reply that contains figures.
-func (r *running) attack(t *testing.T, rng *rand.Rand, commands int) (answers []string) {
+func (r *testDemo) runRandomCommands(t *testing.T, rng *rand.Rand, commands int) (answers []string) {
 	for done := 0; done < commands; {
 		// Freezes are rare because they take longest. The host rejects commands for a missing shard or the last one.
 		what := []verb{kill, kill, kill, drain, drain, drain, freeze, thaw, thaw, add, add, add, add, add, add}[rng.IntN(15)]
@@ -130,9 +130,9 @@ func (r *running) attack(t *testing.T, rng *rand.Rand, commands int) (answers []
 		if what != add && what != thaw && rng.IntN(2) == 0 {
 			text += " " + shardName(1+rng.IntN(initialShards))
 		}
-		r.say(t, text)
+		r.post(t, text)
 		for isForAda := false; !isForAda; {
-			answer := r.hostSays()
+			answer := r.nextHostMessage()
 			if strings.HasPrefix(answer, redMark) {
 				t.Fatalf("%s: %s", text, answer)
 			}
@@ -149,8 +149,8 @@ func (r *running) attack(t *testing.T, rng *rand.Rand, commands int) (answers []
 	return answers
 }
 
-// readBackAnew kills all processes, and returns the history of a read-back through a new shard and a new router.
-func (r *running) readBackAnew(t *testing.T) string {
+// readBackAfterRestart kills all processes, and returns the history of a read-back through a new shard and a new router.
+func (r *testDemo) readBackAfterRestart(t *testing.T) string {
 	c := r.host.cluster
 	for _, s := range c.shards {
 		s.Kill()
@@ -186,7 +186,7 @@ func replay(t *testing.T, history string) (_ *checker.Report, acknowledged map[i
 	c, acks := checker.New(checkerOptions()), 0
 	acknowledged = map[int64]int{}
 	for line := range strings.Lines(history) {
-		e := eventOf(t, line)
+		e := parseEvent(t, line)
 		switch e.Kind {
 		case checker.Reread, checker.Forget, checker.Final, checker.Read:
 			if e.Who != lastReader {
@@ -202,8 +202,8 @@ func replay(t *testing.T, history string) (_ *checker.Report, acknowledged map[i
 	return c.Finish(), acknowledged
 }
 
-// eventOf parses a line of a history.
-func eventOf(t *testing.T, line string) (e checker.Event) {
+// parseEvent parses a line of a history.
+func parseEvent(t *testing.T, line string) (e checker.Event) {
 	fields := map[string]any{"id": &e.ID, "seq": &e.Seq, "epoch": &e.Epoch, "author": &e.Author, "hash": &e.Hash, "owner": &e.Owner}
 	_, err := fmt.Sscan(line, &e.Time, &e.Kind, &e.Room, &e.Who)
 	for _, word := range strings.Fields(line)[4:] {

@@ -44,7 +44,7 @@ func TestEachShardHasRooms(t *testing.T) {
 	}
 }
 
-func TestRoomsAreAtRestOnceAllHaveMoved(t *testing.T) {
+func TestPlacementSettlesAfterLastMove(t *testing.T) {
 	before, after := placedOn(t, "s1", "s2"), placedOn(t, "s1", "s2", "s3")
 	now, moved := maps.Clone(before), 0
 	for room, owner := range after {

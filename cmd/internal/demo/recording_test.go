@@ -38,9 +38,9 @@ type moment struct {
 	Outcome *outcome `json:"outcome,omitempty"` // the outcome that the host's message describes
 }
 
-// TestTheRecordingHasThePresentWords ensures that the README's animation shows the demo's current text. Run
+// TestRecordingIsUpToDate ensures that the README's animation shows the demo's current text. Run
 // scripts/picture to record it again.
-func TestTheRecordingHasThePresentWords(t *testing.T) {
+func TestRecordingIsUpToDate(t *testing.T) {
 	if *record {
 		text, err := json.MarshalIndent(recordDemo(t), "", "\t")
 		if err == nil {
@@ -122,7 +122,7 @@ func recordDemo(t *testing.T) recording {
 	}
 	says := func(text string, then time.Duration) {
 		note(moment{Posts: text})
-		r.say(t, text)
+		r.post(t, text)
 		watch(then)
 	}
 	watch(3 * time.Second)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestTheHostsWords(t *testing.T) {
+func TestOutcomeText(t *testing.T) {
 	now := clusterState{Running: []string{"s1", "s3", "s4"}, Frozen: []string{"s5"}, Here: "s4"}
 	well := checkResult{Messages: 12408}
 	bad := checkResult{Messages: 1234567, Lost: 3, Doubled: 1, OutOfOrder: 1200, Breaches: 9, First: "#go: 7 is gone"}

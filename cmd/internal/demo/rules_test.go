@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestWhatIsACommand(t *testing.T) {
+func TestParseCommand(t *testing.T) {
 	for text, want := range map[string]string{
 		"kill s2": "kill s2", "KILL S2!": "kill s2", "  kill   2 ": "kill s2", "`kill s2`": "kill s2", "kill -9 s2": "kill s2",
 		"@host please kill shard s2": "kill s2", "kill": "kill", "kill all": "kill all", "kill the router": "kill router",
@@ -35,7 +35,7 @@ func TestWhatIsACommand(t *testing.T) {
 	}
 }
 
-func TestWhatIsAllowedWhen(t *testing.T) {
+func TestDecideChoosesShardOrRejects(t *testing.T) {
 	three := clusterState{Running: []string{"s1", "s3", "s4"}, Here: "s3"}
 	last := clusterState{Running: []string{"s2"}, Frozen: []string{"s1"}, Here: "s2"}
 	full := clusterState{Running: strings.Fields("s1 s2 s3 s4 s5 s6 s7 s8"), Frozen: []string{"s9"}, Here: "s1"}
@@ -76,9 +76,9 @@ func TestWhatIsAllowedWhen(t *testing.T) {
 	}
 }
 
-// FuzzTalk checks that after any sequence of messages at least one shard is running, there are at most maxShards, and
+// FuzzCommands checks that after any sequence of messages at least one shard is running, there are at most maxShards, and
 // all have the demo's own names.
-func FuzzTalk(f *testing.F) {
+func FuzzCommands(f *testing.F) {
 	f.Add("kill\nkill\nfreeze\ndrain\nkill\nkill s5\nthaw")
 	f.Add("add\nadd s9\nadd 0\nadd\nadd\nadd\nadd all\nkill --data")
 	f.Fuzz(func(t *testing.T, talk string) {
@@ -117,7 +117,7 @@ func (s clusterState) after(c command) clusterState {
 	return s
 }
 
-func TestWhatTheHostHears(t *testing.T) {
+func TestListenerTurnsEventsIntoCommands(t *testing.T) {
 	says := func(text string) client.Message {
 		return client.Message{Room: Room, Record: comms.Record{Kind: comms.KindMessage, User: "ada", Content: text}}
 	}

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestTheGuardLeavesNothing closes the guard's standard input, as happens when the demo is killed.
-func TestTheGuardLeavesNothing(t *testing.T) {
+// TestGuardRemovesProcessesAndDirectory closes the guard's standard input, as happens when the demo is killed.
+func TestGuardRemovesProcessesAndDirectory(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	p, err := newWorkDir()
 	if err != nil {
@@ -31,7 +31,7 @@ func TestTheGuardLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestOnlyDirectoriesOfDeadDemosAreClearedAway(t *testing.T) {
+func TestOnlyStaleDemoDirectoriesAreRemoved(t *testing.T) {
 	tmp, elsewhere := t.TempDir(), t.TempDir()
 	t.Setenv("TMPDIR", tmp)
 	running, err := newWorkDir()

@@ -33,14 +33,14 @@ func testMain(m *testing.M) int {
 	return m.Run()
 }
 
-// small is a load that two CPUs handle easily.
-var small = LoadOptions{Rooms: 8, HotWriters: 8, Every: 150 * time.Millisecond}
+// smallLoad is a load that two CPUs handle easily.
+var smallLoad = LoadOptions{Rooms: 8, HotWriters: 8, Every: 150 * time.Millisecond}
 
 // fast runs the named nemeses one after another in one cluster.
 func fast(t *testing.T, plan Plan, nemeses ...string) {
 	t.Helper()
 	if plan.Load == (LoadOptions{}) {
-		plan.Load = small
+		plan.Load = smallLoad
 	}
 	plan.Between = 2 * time.Second
 	plan.SkipLimits = raceEnabled // the race detector slows the writers, not the cluster
@@ -56,8 +56,8 @@ func fast(t *testing.T, plan Plan, nemeses ...string) {
 // runs only on request (PX_FAULTS=1), as in .ci/run.
 func brief() bool { return testing.Short() || os.Getenv("PX_FAULTS") == "" }
 
-// few is a smaller load, which leaves CPU time for network and disk faults.
-var few = LoadOptions{Rooms: 6, HotWriters: 6, Every: 150 * time.Millisecond}
+// minimalLoad is a smaller load, which leaves CPU time for network and disk faults.
+var minimalLoad = LoadOptions{Rooms: 6, HotWriters: 6, Every: 150 * time.Millisecond}
 
 // TestFast runs most nemeses once, with fixed seeds, and skips those that this machine or user cannot run. With
 // -parallel 3 it takes about four minutes on two CPUs. Under the race detector it runs one nemesis, to check the
@@ -101,11 +101,11 @@ func TestFast(t *testing.T) {
 		})
 		t.Run("disk", func(t *testing.T) {
 			t.Parallel()
-			fast(t, Plan{Seed: 6, Load: few, Cluster: Options{Site: newSite(t), DiskSize: diskSize}}, "disk-full", "disk-stall", "alone", "gossip-cut")
+			fast(t, Plan{Seed: 6, Load: minimalLoad, Cluster: Options{Site: newSite(t), DiskSize: diskSize}}, "disk-full", "disk-stall", "alone", "gossip-cut")
 		})
 		t.Run("log", func(t *testing.T) {
 			t.Parallel()
-			fast(t, Plan{Seed: 7, Load: few, NATS: 1, Cluster: Options{Site: newSite(t)}}, "log-cut", "slow-link", "slow-log", "swizzle")
+			fast(t, Plan{Seed: 7, Load: minimalLoad, NATS: 1, Cluster: Options{Site: newSite(t)}}, "log-cut", "slow-link", "slow-log", "swizzle")
 		})
 		t.Run("up", func(t *testing.T) {
 			t.Parallel()

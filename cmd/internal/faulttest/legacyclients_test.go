@@ -14,22 +14,22 @@ import (
 	"positivity-exchange/comms"
 )
 
-// originals is a group of legacy clients that post to a room through the routers. They get a new name on each
+// legacyClients is a group of legacy clients that post to a room through the routers. They get a new name on each
 // connection and never resend.
-type originals struct {
+type legacyClients struct {
 	t    testing.TB
 	room string
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 
-	mu   sync.Mutex
-	said map[string]int // by user name: the last number that was echoed
+	mu     sync.Mutex
+	echoed map[string]int // by user name: the last number that was echoed
 }
 
-// startOriginals starts four clients, which post until end is called.
-func startOriginals(t testing.TB, room string, routers []string) *originals {
+// startLegacyClients starts four clients, which post until end is called.
+func startLegacyClients(t testing.TB, room string, routers []string) *legacyClients {
 	ctx, stop := context.WithCancel(t.Context())
-	o := &originals{t: t, room: room, stop: stop, said: map[string]int{}}
+	o := &legacyClients{t: t, room: room, stop: stop, echoed: map[string]int{}}
 	for i := range 4 {
 		o.wg.Go(func() {
 			for n := i; ctx.Err() == nil; n++ {
@@ -43,7 +43,7 @@ func startOriginals(t testing.TB, room string, routers []string) *originals {
 
 // talk sends 1, 2, 3 and so on, each after the previous one is echoed, until the connection ends. It also checks the
 // other users' numbers for gaps and duplicates.
-func (o *originals) talk(ctx context.Context, router string) {
+func (o *legacyClients) talk(ctx context.Context, router string) {
 	nc, err := (&net.Dialer{}).DialContext(ctx, "tcp", router)
 	if err != nil {
 		return // the router is being replaced
@@ -75,7 +75,7 @@ func (o *originals) talk(ctx context.Context, router string) {
 		heard[m.User] = n
 		if m.User == greeting.User {
 			o.mu.Lock()
-			o.said[m.User] = n
+			o.echoed[m.User] = n
 			o.mu.Unlock()
 			sleep(ctx, 50*time.Millisecond)
 			err = say(n + 1)
@@ -84,7 +84,7 @@ func (o *originals) talk(ctx context.Context, router string) {
 }
 
 // end stops the clients and compares the echoed messages with the stored ones.
-func (o *originals) end(session *client.Session) {
+func (o *legacyClients) end(session *client.Session) {
 	o.t.Helper()
 	o.stop()
 	o.wg.Wait()
@@ -94,7 +94,7 @@ func (o *originals) end(session *client.Session) {
 	}
 	stored, total := map[string]int{}, 0
 	for _, record := range all {
-		if _, one := o.said[record.User]; !one {
+		if _, one := o.echoed[record.User]; !one {
 			continue
 		}
 		total++
@@ -103,10 +103,10 @@ func (o *originals) end(session *client.Session) {
 			o.t.Errorf("record %d: %s says %s instead of %s", record.Seq, record.User, record.Content, want)
 		}
 	}
-	for name, n := range o.said {
+	for name, n := range o.echoed {
 		if stored[name] != n && stored[name] != n+1 { // the last one may not have been echoed
 			o.t.Errorf("%s heard itself say %d messages, and %d are stored", name, n, stored[name])
 		}
 	}
-	o.t.Logf("clients of the original had %d connections, and said %d messages", len(o.said), total)
+	o.t.Logf("clients of the original had %d connections, and said %d messages", len(o.echoed), total)
 }

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestDoorsAreChecked checks that accessTest.check detects each kind of invalid room history.
-func TestDoorsAreChecked(t *testing.T) {
+// TestAccessCheckDetectsViolations checks that accessTest.check detects each kind of invalid room history.
+func TestAccessCheckDetectsViolations(t *testing.T) {
 	role := func(value string) comms.Record {
 		return comms.Record{Fields: comms.Fact{Key: "role.eve", Value: value}.Fields()}
 	}

@@ -32,7 +32,7 @@ func onePort(t *testing.T, servers int) {
 	}
 	opts := Options{Dir: t.TempDir(), Binary: binary, Shards: 2, Site: newSite(t), Public: true}
 	t.Cleanup(func() { opts.Site.Close() })
-	program := released.Build(t, releasedPeople)
+	program := released.Build(t, releasedClientSource)
 	if servers > 0 {
 		opts.NATS = natstest.StartClusterAt(t, opts.Site.Net.Host(), servers)
 	}
@@ -50,7 +50,7 @@ func onePort(t *testing.T, servers int) {
 			}
 		}
 	}()
-	r := &port{t: t, cluster: cluster}
+	r := &onePortRun{t: t, cluster: cluster}
 	r.session, err = client.Connect(t.Context(), client.Options{Routers: cluster.Routers(), EventBuffer: -1})
 	if err != nil {
 		t.Fatal(err)
@@ -59,56 +59,56 @@ func onePort(t *testing.T, servers int) {
 	if err := createRoom(t.Context(), r.session, "port"); err != nil {
 		t.Fatal(err)
 	}
-	people := r.open(program)
+	users := r.startClients(program)
 
-	r.goesOn(100)
+	r.awaitMessages(100)
 	r.during("a killed owner", func() {
 		owner := r.owner()
 		owner.Kill()
-		r.goesOn(100)
-		r.start(owner)
+		r.awaitMessages(100)
+		r.restart(owner)
 	})
 	r.during("a drained shard", func() {
 		owner := r.owner()
 		if err := owner.Terminate(drainTimeout); err != nil {
 			t.Error(err)
 		}
-		r.goesOn(100)
-		r.start(owner)
+		r.awaitMessages(100)
+		r.restart(owner)
 	})
 	r.during("a killed router", func() {
 		router := cluster.Named("r1")
 		router.Kill()
-		r.goesOn(1000)
-		r.start(router)
+		r.awaitMessages(1000)
+		r.restart(router)
 	})
 	r.during("a frozen router", func() { r.freeze("r2", func() {}) })
 	r.during("a frozen router, and a killed owner meanwhile", func() {
 		r.freeze("r1", func() {
 			owner := r.owner()
 			owner.Kill()
-			r.start(owner)
+			r.restart(owner)
 		})
 	})
 	r.during("a new secret", func() {
 		if err := errors.Join(cluster.command(t.Context(), "secret", cluster.operatorFlags(), "change"), cluster.readSecret()); err != nil {
 			t.Error(err)
 		}
-		r.goesOn(100)
-		r.allSpeak()
+		r.awaitMessages(100)
+		r.awaitAllAuthors()
 	})
-	r.during("the check", func() { r.check(people) })
+	r.during("the check", func() { r.check(users) })
 }
 
-// port is one run of TestOnePort.
-type port struct {
+// onePortRun is one run of TestOnePort.
+type onePortRun struct {
 	t       *testing.T
 	cluster *Cluster
 	session *client.Session // an observer that can reach every node
 }
 
-// open starts the client program on a machine that cannot reach any shard.
-func (r *port) open(program string) *releasedTalk {
+// startClients starts the client program on a machine that cannot reach any shard.
+func (r *onePortRun) startClients(program string) *releasedClients {
 	site := r.cluster.opts.Site
 	machine, err := site.Machine("people")
 	if err != nil {
@@ -117,11 +117,11 @@ func (r *port) open(program string) *releasedTalk {
 	if _, err := site.Net.Cut(netns.Cut{From: []string{machine.Addr()}, To: site.addrs(r.cluster.Live("shard")...), Both: true}); err != nil {
 		r.t.Fatal(err)
 	}
-	return startPeople(r.t, program, r.cluster.Routers(), 10*time.Millisecond, machine.Start)
+	return startReleasedClients(r.t, program, r.cluster.Routers(), 10*time.Millisecond, machine.Start)
 }
 
 // during runs a part of the test and logs how long it took.
-func (r *port) during(what string, part func()) {
+func (r *onePortRun) during(what string, part func()) {
 	r.t.Helper()
 	start := time.Now()
 	part()
@@ -129,22 +129,22 @@ func (r *port) during(what string, part func()) {
 }
 
 // freeze freezes a router while 4000 messages are stored.
-func (r *port) freeze(name string, meanwhile func()) {
+func (r *onePortRun) freeze(name string, meanwhile func()) {
 	r.t.Helper()
 	router := r.cluster.Named(name)
 	if err := router.Freeze(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
-	r.goesOn(500)
-	r.allSpeak() // its clients have moved to the other router and resent their pending messages
+	r.awaitMessages(500)
+	r.awaitAllAuthors() // its clients have moved to the other router and resent their pending messages
 	meanwhile()
-	r.goesOn(4000) // more than a shard deduplicates unless a message is marked as a resend
+	r.awaitMessages(4000) // more than a shard deduplicates unless a message is marked as a resend
 	router.Thaw()
-	r.goesOn(1000)
+	r.awaitMessages(1000)
 }
 
-// start restarts a process that has exited.
-func (r *port) start(p *Process) {
+// restart restarts a process that has exited.
+func (r *onePortRun) restart(p *Process) {
 	r.t.Helper()
 	var err error
 	if p.Kind == "router" {
@@ -158,7 +158,7 @@ func (r *port) start(p *Process) {
 }
 
 // owner returns the shard that serves the test's room, which is the only loaded room.
-func (r *port) owner() (p *Process) {
+func (r *onePortRun) owner() (p *Process) {
 	r.t.Helper()
 	err := waitFor(r.t.Context(), convergeTimeout, "owner of the room", func() bool {
 		for _, router := range r.cluster.Live("router") {
@@ -180,8 +180,8 @@ func (r *port) owner() (p *Process) {
 	return p
 }
 
-// goesOn waits until the given number of further messages is stored.
-func (r *port) goesOn(messages uint64) {
+// awaitMessages waits until the given number of further messages is stored.
+func (r *onePortRun) awaitMessages(messages uint64) {
 	r.t.Helper()
 	first, head := uint64(0), uint64(0)
 	err := waitFor(r.t.Context(), time.Minute, fmt.Sprint(messages, " more messages"), func() bool {
@@ -201,8 +201,8 @@ func (r *port) goesOn(messages uint64) {
 	}
 }
 
-// allSpeak waits until every user is among the authors of the latest messages.
-func (r *port) allSpeak() {
+// awaitAllAuthors waits until every user is among the authors of the latest messages.
+func (r *onePortRun) awaitAllAuthors() {
 	r.t.Helper()
 	err := waitFor(r.t.Context(), time.Minute, "message of everybody", func() bool {
 		page, err := r.session.History(r.t.Context(), comms.History{Room: "port", Before: comms.MaxSeq, Limit: 256})
@@ -210,7 +210,7 @@ func (r *port) allSpeak() {
 		for _, record := range page.Records {
 			authors[record.User] = true
 		}
-		return err == nil && len(authors) == portPeople
+		return err == nil && len(authors) == releasedUserCount
 	})
 	if err != nil {
 		r.t.Fatal(err)
@@ -218,8 +218,8 @@ func (r *port) allSpeak() {
 }
 
 // check stops the clients, verifies their messages and checks that only routers served them.
-func (r *port) check(people *releasedTalk) {
-	for _, addr := range people.end(r.session) {
+func (r *onePortRun) check(users *releasedClients) {
+	for _, addr := range users.end(r.session) {
 		if !slices.Contains(r.cluster.Routers(), addr) {
 			r.t.Errorf("people were served at %s, which is no router", addr)
 		}

@@ -15,13 +15,13 @@ import (
 	"positivity-exchange/cmd/internal/simuser"
 )
 
-// portPeople is the number of users that releasedClientSource runs.
-const portPeople = 12
+// releasedUserCount is the number of users that releasedClientSource runs.
+const releasedUserCount = 12
 
-// releasedPeople is a program built against the released client. Its users post 1, 2, 3 and so on to one room at a
+// releasedClientSource is a program built against the released client. Its users post 1, 2, 3 and so on to one room at a
 // fixed interval until standard input closes, and then read until the message "the end". Each checks that every
 // record arrives once and in order.
-const releasedPeople = `package main
+const releasedClientSource = `package main
 
 import (
 	"context"
@@ -113,16 +113,16 @@ func talk(name string, every time.Duration, silence <-chan struct{}) {
 }
 `
 
-// releasedTalk is a running instance of releasedClientSource.
-type releasedTalk struct {
+// releasedClients is a running instance of releasedClientSource.
+type releasedClients struct {
 	t     testing.TB
 	stdin io.WriteCloser
 	lines *bufio.Scanner // the program's output
 	kill  func() error
 }
 
-// startPeople starts the program with start (nil: cmd.Start). every is the interval between a user's messages.
-func startPeople(t testing.TB, program string, routers []string, every time.Duration, start func(*exec.Cmd) error) *releasedTalk {
+// startReleasedClients starts the program with start (nil: cmd.Start). every is the interval between a user's messages.
+func startReleasedClients(t testing.TB, program string, routers []string, every time.Duration, start func(*exec.Cmd) error) *releasedClients {
 	t.Helper()
 	cmd := exec.Command(program, strings.Join(routers, ","), every.String())
 	child.EndWithParent(cmd)
@@ -145,11 +145,11 @@ func startPeople(t testing.TB, program string, routers []string, every time.Dura
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
-	return &releasedTalk{t: t, stdin: stdin, lines: bufio.NewScanner(out), kill: cmd.Process.Kill}
+	return &releasedClients{t: t, stdin: stdin, lines: bufio.NewScanner(out), kill: cmd.Process.Kill}
 }
 
 // end stops the users and compares what they sent with what is stored. It returns the addresses that served them.
-func (p *releasedTalk) end(session *client.Session) (served []string) {
+func (p *releasedClients) end(session *client.Session) (served []string) {
 	p.t.Helper()
 	p.stdin.Close()
 	defer time.AfterFunc(time.Minute, func() { p.kill() }).Stop() //nolint:errcheck // a user that has not finished by then has lost a message
@@ -168,7 +168,7 @@ func (p *releasedTalk) end(session *client.Session) (served []string) {
 			}
 		}
 	}
-	read(func() bool { return len(said) < portPeople })
+	read(func() bool { return len(said) < releasedUserCount })
 	if err := session.Join(p.t.Context(), "port", nil); err != nil {
 		p.t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func (p *releasedTalk) end(session *client.Session) (served []string) {
 		p.t.Fatal(err)
 	}
 	read(func() bool { return true })
-	if len(said) < portPeople {
+	if len(said) < releasedUserCount {
 		p.t.Errorf("after a minute only %d people have answers to all that they said", len(said))
 	}
 	all, err := simuser.ReadRoom(p.t.Context(), session, "port")

@@ -47,7 +47,7 @@ func TestAScheduleHasEveryNemesisAndOverlapsInItsSecondHalf(t *testing.T) {
 	}
 }
 
-func TestNemesesAreWellMade(t *testing.T) {
+func TestNemesisDefinitionsAreValid(t *testing.T) {
 	seen := map[string]bool{}
 	for _, n := range Nemeses() {
 		if seen[n.Name] || n.Run == nil || n.MinLength <= 0 || n.MaxLength < n.MinLength {
@@ -60,9 +60,9 @@ func TestNemesesAreWellMade(t *testing.T) {
 	}
 }
 
-// TestAShardThatIsStartedAgainStaysClaimed checks that the claim lasts until the episode that stopped the shard is
+// TestRestartedShardStaysClaimed checks that the claim lasts until the episode that stopped the shard is
 // over.
-func TestAShardThatIsStartedAgainStaysClaimed(t *testing.T) {
+func TestRestartedShardStaysClaimed(t *testing.T) {
 	c := &Cluster{claimed: map[string]bool{}}
 	starts := func(name string) *Process {
 		sleeper, err := child.Start(exec.Command("sleep", "3600"), child.Options{Name: name, Log: os.DevNull})

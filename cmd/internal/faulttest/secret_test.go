@@ -13,7 +13,7 @@ func TestNewSecret(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
-	program := released.Build(t, releasedPeople)
+	program := released.Build(t, releasedClientSource)
 	Execute(t, Plan{
 		Seed: 1, Build: px, SkipLimits: raceEnabled, MinMoves: -1,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 50, Every: 300 * time.Millisecond},
@@ -28,7 +28,7 @@ func TestNewSecret(t *testing.T) {
 			if err := createRoom(ctx, session, "port"); err != nil {
 				t.Fatal(err)
 			}
-			people := startPeople(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
+			users := startReleasedClients(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
 			for _, step := range []string{"new", "use", "drop", "change"} {
 				r.step(ctx, step, func() error {
 					err := r.cluster.command(ctx, "secret", r.cluster.operatorFlags(), step)
@@ -39,7 +39,7 @@ func TestNewSecret(t *testing.T) {
 					return err
 				})
 			}
-			people.end(session)
+			users.end(session)
 		},
 	})
 }

@@ -18,7 +18,7 @@ func TestUpgrade(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
-	program := released.Build(t, releasedPeople)
+	program := released.Build(t, releasedClientSource)
 	for _, commit := range []string{released.Commit, "da6bd1e"} {
 		t.Run(commit, func(t *testing.T) {
 			old := released.Px(t, commit)
@@ -38,7 +38,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
 		Replay: "PX_FAULTS=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
 		Course: func(ctx context.Context, r *run) {
-			today, err := px()
+			current, err := px()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,32 +51,32 @@ func upgrade(t *testing.T, old, program string, servers int) {
 			if err := createRoom(ctx, session, "port"); err != nil {
 				t.Fatal(err)
 			}
-			people := startPeople(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
-			originals := startOriginals(t, "port", r.cluster.Routers())
-			u := upgrading{r}
-			u.replaceShards(ctx, today)
-			u.restart(ctx, "upgrade", today, "router")
+			users := startReleasedClients(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
+			legacy := startLegacyClients(t, "port", r.cluster.Routers())
+			u := upgradeRun{r}
+			u.replaceShards(ctx, current)
+			u.restart(ctx, "upgrade", current, "router")
 			u.restart(ctx, "go back:", old, "router")
 			u.restart(ctx, "go back:", old, "shard")
-			u.restart(ctx, "upgrade", today, "shard")
+			u.restart(ctx, "upgrade", current, "shard")
 			early := regexp.MustCompile("px: router r[12] is of an earlier version")
 			if err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on"); err == nil || !early.MatchString(err.Error()) {
 				t.Errorf("names are turned on beside routers of the earlier px: %v", err)
 			}
-			u.restart(ctx, "upgrade", today, "router")
-			u.turnNamesOn(ctx, old)
-			originals.end(session)
-			people.end(session)
+			u.restart(ctx, "upgrade", current, "router")
+			u.enableAccounts(ctx, old)
+			legacy.end(session)
+			users.end(session)
 		},
 	})
 }
 
-// upgrading is a run in which an operator upgrades the cluster.
-type upgrading struct{ *run }
+// upgradeRun is a run in which an operator upgrades the cluster.
+type upgradeRun struct{ *run }
 
 // replaceShards replaces the shards one at a time, by starting a shard from the binary px and draining an existing
 // one.
-func (u upgrading) replaceShards(ctx context.Context, px string) {
+func (u upgradeRun) replaceShards(ctx context.Context, px string) {
 	u.cluster.opts.Binary = px
 	for i, before := range u.cluster.Live("shard") {
 		name := fmt.Sprint("n", i+1)
@@ -89,7 +89,7 @@ func (u upgrading) replaceShards(ctx context.Context, px string) {
 }
 
 // restart gracefully stops each process of a kind, and restarts it under the same name from the binary px.
-func (u upgrading) restart(ctx context.Context, what, px, kind string) {
+func (u upgradeRun) restart(ctx context.Context, what, px, kind string) {
 	u.cluster.opts.Binary = px
 	for _, before := range u.cluster.Live(kind) {
 		u.step(ctx, what+" "+before.Name, func() error {
@@ -102,8 +102,8 @@ func (u upgrading) restart(ctx context.Context, what, px, kind string) {
 	}
 }
 
-// turnNamesOn enables accounts, uses them, and checks that a shard of the old version no longer starts.
-func (u upgrading) turnNamesOn(ctx context.Context, old string) {
+// enableAccounts enables accounts, uses them, and checks that a shard of the old version no longer starts.
+func (u upgradeRun) enableAccounts(ctx context.Context, old string) {
 	u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
 	u.step(ctx, "names and roles", func() error {
 		px, operator := u.cluster.command, u.cluster.operatorFlags()
@@ -117,8 +117,8 @@ func (u upgrading) turnNamesOn(ctx context.Context, old string) {
 		return errors.Join(err, u.load.startAccountUsers(ctx))
 	})
 	u.step(ctx, "a downgrade", func() error {
-		today := u.cluster.opts.Binary
-		defer func() { u.cluster.opts.Binary = today }()
+		current := u.cluster.opts.Binary
+		defer func() { u.cluster.opts.Binary = current }()
 		u.cluster.opts.Binary = old
 		_, err := u.cluster.StartShard("old")
 		if err == nil || !strings.Contains(err.Error(), ", this program knows 1") && !strings.Contains(err.Error(), "px-schema is ") {

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// TestReadAheadChangesNothing covers input that fits in memory and input that spills to the file, with reads both
+// TestSpoolPreservesData covers input that fits in memory and input that spills to the file, with reads both
 // during and after spooling.
-func TestReadAheadChangesNothing(t *testing.T) {
+func TestSpoolPreservesData(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, size := range []int{0, 1, spoolMemoryLimit, 3*spoolMemoryLimit + 7} {
@@ -33,9 +33,9 @@ func TestReadAheadChangesNothing(t *testing.T) {
 	}
 }
 
-// TestReadAheadWithoutAFile checks that the writer blocks and no data is lost if the temporary file cannot be
+// TestSpoolWithoutTempFile checks that the writer blocks and no data is lost if the temporary file cannot be
 // created.
-func TestReadAheadWithoutAFile(t *testing.T) {
+func TestSpoolWithoutTempFile(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir()+"/missing")
 	want := bytes.Repeat([]byte("a line\n"), spoolMemoryLimit/3)
 	got, err := io.ReadAll(newSpool(bytes.NewReader(want), spoolFileLimit))
@@ -44,8 +44,8 @@ func TestReadAheadWithoutAFile(t *testing.T) {
 	}
 }
 
-// TestReadAheadIsClosed closes a spool whose input exceeds its capacity. The rest of the input is read and discarded.
-func TestReadAheadIsClosed(t *testing.T) {
+// TestClosedSpoolDiscardsInput closes a spool whose input exceeds its capacity. The rest of the input is read and discarded.
+func TestClosedSpoolDiscardsInput(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []int64{0, spoolMemoryLimit} {
 		r := newSpool(bytes.NewReader(make([]byte, 3*spoolMemoryLimit)), limit)

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestALogFileDoesNotGrowForEver checks that the limit holds across restarts and that the newest records are kept.
-func TestALogFileDoesNotGrowForEver(t *testing.T) {
+// TestLogFileIsRotated checks that the limit holds across restarts and that the newest records are kept.
+func TestLogFileIsRotated(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "px.log")
 	const limit, records = 1000, 500
 	for i := range records {
@@ -41,8 +41,8 @@ func TestALogFileDoesNotGrowForEver(t *testing.T) {
 	}
 }
 
-// TestADeviceIsNoLogFileThatGrows checks that a device is never renamed, and that a symbolic link remains a link.
-func TestADeviceIsNoLogFileThatGrows(t *testing.T) {
+// TestLogRotationPreservesDevicesAndSymlinks checks that a device is never renamed, and that a symbolic link remains a link.
+func TestLogRotationPreservesDevicesAndSymlinks(t *testing.T) {
 	for name, files := range map[string]int{os.DevNull: 1, "elsewhere": 3} {
 		dir := t.TempDir()
 		link, target := filepath.Join(dir, "px.log"), name

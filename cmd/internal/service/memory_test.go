@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestMemoryIsGivenBackOnceQuiet(t *testing.T) {
+func TestMemoryIsReleasedWhenIdle(t *testing.T) {
 	// Disable automatic collection. One that finished after the allocation would count it as live, and the monitor
 	// would then see too little to release.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
@@ -37,9 +37,9 @@ func TestMemoryIsGivenBackOnceQuiet(t *testing.T) {
 	}
 }
 
-// TestStacksAreGivenBackOnceQuiet covers the exit of many goroutines, which leaves their stacks behind but allocates
+// TestStacksAreReleasedWhenIdle covers the exit of many goroutines, which leaves their stacks behind but allocates
 // almost nothing.
-func TestStacksAreGivenBackOnceQuiet(t *testing.T) {
+func TestStacksAreReleasedWhenIdle(t *testing.T) {
 	m := newMemoryMonitor()
 	const crowd = 4000
 	var wg, running sync.WaitGroup

@@ -2,7 +2,7 @@ package service
 
 import "testing"
 
-func TestStartOfAService(t *testing.T) {
+func TestSystemdStartCommand(t *testing.T) {
 	t.Parallel()
 	for groups, want := range map[string]string{
 		"0::/system.slice/system-px\\x2dshard.slice/px-shard@s1.service\n":        "systemctl start px-shard@s1",

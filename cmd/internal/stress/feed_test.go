@@ -16,8 +16,8 @@ type silentPipe struct{ bytes.Buffer }
 
 func (*silentPipe) Close() error { return nil }
 
-// sitting returns an engine with a sender and a reader in one room, and the reader's link.
-func sitting(d Dialect) (*engine, *link) {
+// newTestEngine returns an engine with a sender and a reader in one room, and the reader's link.
+func newTestEngine(d Dialect) (*engine, *link) {
 	e := newEngine(context.Background(), d, Profile{Rooms: 1, Sessions: 2, Joins: 1, Senders: 1, Window: 1, Size: 21}, "abcdef01")
 	r := e.rooms[0]
 	speaking := &seat{room: r, link: &link{engine: e, pipe: &silentPipe{}}}
@@ -43,9 +43,9 @@ func stream(e *engine, n int) []byte {
 	return b
 }
 
-func TestFeedTakesAnyPieces(t *testing.T) {
+func TestFeedHandlesAnyChunkSize(t *testing.T) {
 	for size := 1; size < 400; size += 13 {
-		e, l := sitting(NewPx(nil, nil))
+		e, l := newTestEngine(NewPx(nil, nil))
 		for data := stream(e, 40); len(data) > 0; {
 			piece := data[:min(size, len(data))]
 			data = data[len(piece):]
@@ -59,7 +59,7 @@ func TestFeedTakesAnyPieces(t *testing.T) {
 
 // TestFeedDoesNotAllocate matters because the generator must not consume the CPU time that it measures.
 func TestFeedDoesNotAllocate(t *testing.T) {
-	e, l := sitting(NewPx(nil, nil))
+	e, l := newTestEngine(NewPx(nil, nil))
 	data := stream(e, 1000)
 	e.rooms[0].origins = make([]origin, 0, 1000)
 	e.recording = true
@@ -73,7 +73,7 @@ func TestFeedDoesNotAllocate(t *testing.T) {
 }
 
 func BenchmarkFeed(b *testing.B) {
-	e, l := sitting(NewPx(nil, nil))
+	e, l := newTestEngine(NewPx(nil, nil))
 	data := stream(e, 1000)
 	e.recording = true
 	b.ReportAllocs()
@@ -84,8 +84,8 @@ func BenchmarkFeed(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/1000, "ns/message")
 }
 
-// TestNextReadsWhatShardsWrite checks that Px.Next decodes each event as package comms does.
-func TestNextReadsWhatShardsWrite(t *testing.T) {
+// TestNextDecodesShardEvents checks that Px.Next decodes each event as package comms does.
+func TestNextDecodesShardEvents(t *testing.T) {
 	message := func(content string) comms.Event {
 		return comms.UserMessage{Room: "go", User: "ada", Content: content, ID: "x.1", Seq: 12, Epoch: 3, Time: 4}
 	}
@@ -125,7 +125,7 @@ func TestNextReadsWhatShardsWrite(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, got := range []Frame{quick, slow} {
-				if !same(got, test.want) {
+				if !sameFrame(got, test.want) {
 					t.Errorf("got %+v, want %+v", got, test.want)
 				}
 			}
@@ -133,14 +133,14 @@ func TestNextReadsWhatShardsWrite(t *testing.T) {
 	}
 }
 
-// same compares the fields that the tested kinds of frame use.
-func same(a, b Frame) bool {
+// sameFrame compares the fields that the tested kinds of frame use.
+func sameFrame(a, b Frame) bool {
 	return a.Kind == b.Kind && bytes.Equal(a.Room, b.Room) && bytes.Equal(a.ID, b.ID) && bytes.Equal(a.Content, b.Content) &&
 		a.Seq == b.Seq && a.N == b.N && a.Addr == b.Addr && a.Text == b.Text && a.Retry == b.Retry
 }
 
-// TestNextReadsWhatRoutersWrite checks Legacy.Next against the events that routers send to legacy clients.
-func TestNextReadsWhatRoutersWrite(t *testing.T) {
+// TestNextDecodesLegacyEvents checks Legacy.Next against the events that routers send to legacy clients.
+func TestNextDecodesLegacyEvents(t *testing.T) {
 	message := func(content string) comms.Event {
 		return comms.UserMessage{Room: "go", User: "ada", Content: content}
 	}
@@ -163,14 +163,14 @@ func TestNextReadsWhatRoutersWrite(t *testing.T) {
 				}
 			}
 			var got Frame
-			if n, err := d.Next(append(bytes.Clone(line), "more"...), &got); n != len(line) || err != nil || !same(got, test.want) {
+			if n, err := d.Next(append(bytes.Clone(line), "more"...), &got); n != len(line) || err != nil || !sameFrame(got, test.want) {
 				t.Errorf("got %d of %d, %v, %+v; want %+v", n, len(line), err, got, test.want)
 			}
 		})
 	}
 }
 
-func TestNextRefusesWhatIsNoProtocol(t *testing.T) {
+func TestNextRejectsInvalidData(t *testing.T) {
 	for _, line := range []string{"HTTP/1.1 400 Bad Request\r\n", "{}\r\n", "{\"_et\":\"user_message\",\"r\":\"go\r\n", "\n", strings.Repeat("x", comms.MaxEventFrame+1)} {
 		var f Frame
 		if n, err := NewPx(nil, nil).Next([]byte(line), &f); err == nil {
@@ -184,9 +184,9 @@ type unnumbered struct{ *Px }
 
 func (unnumbered) Numbered() bool { return false }
 
-// TestReadersWhoseAnswersComeLate covers a busy machine, on which the join response of a late reader may be processed
+// TestJoinResponsesProcessedOutOfOrder covers a busy machine, on which the join response of a late reader may be processed
 // before those of earlier readers. That must cause no false alarm, and real errors must still be found.
-func TestReadersWhoseAnswersComeLate(t *testing.T) {
+func TestJoinResponsesProcessedOutOfOrder(t *testing.T) {
 	for name, test := range map[string]struct {
 		numbers []uint32 // the sender's message numbers, in stored order
 		want    checker.Tally
@@ -196,7 +196,7 @@ func TestReadersWhoseAnswersComeLate(t *testing.T) {
 		"one twice": {[]uint32{1, 2, 2, 4, 5}, checker.Tally{Delivered: 7, Doubled: 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, l := sitting(NewPx(nil, nil))
+			e, l := newTestEngine(NewPx(nil, nil))
 			stream(e, 5)
 			early := l.seats[0]
 			early.joined, early.room.hasBase = false, false
@@ -218,10 +218,10 @@ func TestReadersWhoseAnswersComeLate(t *testing.T) {
 	}
 }
 
-// TestJoinBesideTheLastWords checks that a session that joins while the senders stop is expected to receive only
+// TestJoinWhileSendersStop checks that a session that joins while the senders stop is expected to receive only
 // later messages.
-func TestJoinBesideTheLastWords(t *testing.T) {
-	e, l := sitting(unnumbered{NewPx(nil, nil)})
+func TestJoinWhileSendersStop(t *testing.T) {
+	e, l := newTestEngine(unnumbered{NewPx(nil, nil)})
 	stream(e, 2)
 	late := l.seats[0]
 	late.joined = false

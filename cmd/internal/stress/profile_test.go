@@ -35,7 +35,7 @@ func TestProfilesAreAsDocumented(t *testing.T) {
 	}
 }
 
-func TestProfileThatCannotBeIsRefused(t *testing.T) {
+func TestInvalidProfileIsRejected(t *testing.T) {
 	tests := map[string]func(*Profile){
 		"no rooms":              func(p *Profile) { p.Rooms = 0 },
 		"no sessions":           func(p *Profile) { p.Sessions = 0 },

@@ -16,13 +16,13 @@ type server struct {
 
 	mu      sync.Mutex
 	conns   []net.Conn
-	rooms   map[string]*scripted
+	rooms   map[string]*fakeRoom
 	deliver func(m delivery) [][]byte // returns the lines to send for it
 	refuse  func(c comms.Command) comms.Event
 }
 
-// scripted is a room on the fake server.
-type scripted struct {
+// fakeRoom is a room on the fake server.
+type fakeRoom struct {
 	seq     uint64
 	members []net.Conn
 }
@@ -36,11 +36,11 @@ type delivery struct {
 
 func (d delivery) bytes() []byte { return comms.AppendEvent(nil, d.line) }
 
-// honest delivers messages unchanged.
-func honest(d delivery) [][]byte { return [][]byte{d.bytes()} }
+// deliverUnchanged delivers messages unchanged.
+func deliverUnchanged(d delivery) [][]byte { return [][]byte{d.bytes()} }
 
 func serve(t *testing.T, ln net.Listener, deliver func(delivery) [][]byte) *server {
-	s := &server{ln: ln, rooms: map[string]*scripted{}, deliver: deliver}
+	s := &server{ln: ln, rooms: map[string]*fakeRoom{}, deliver: deliver}
 	s.wg.Go(func() {
 		for {
 			nc, err := ln.Accept()
@@ -50,7 +50,7 @@ func serve(t *testing.T, ln net.Listener, deliver func(delivery) [][]byte) *serv
 			s.mu.Lock()
 			s.conns = append(s.conns, nc)
 			s.mu.Unlock()
-			s.wg.Go(func() { s.speak(nc) })
+			s.wg.Go(func() { s.handle(nc) })
 		}
 	})
 	t.Cleanup(func() {
@@ -67,7 +67,7 @@ func serve(t *testing.T, ln net.Listener, deliver func(delivery) [][]byte) *serv
 
 func (s *server) addr() string { return s.ln.Addr().String() }
 
-func (s *server) speak(nc net.Conn) {
+func (s *server) handle(nc net.Conn) {
 	defer nc.Close()
 	conn := comms.NewServerConn(nc, 0)
 	for {
@@ -92,7 +92,7 @@ func (s *server) speak(nc net.Conn) {
 		case comms.Locate:
 			conn.WriteEvent(comms.Located{Room: c.Room, Addr: s.addr()})
 		case comms.CreateRoom:
-			s.rooms[c.Room] = &scripted{seq: 7} // the room has messages already
+			s.rooms[c.Room] = &fakeRoom{seq: 7} // the room has messages already
 			conn.WriteEvent(comms.RoomCreated{Room: c.Room, Epoch: 1})
 		case comms.JoinRoom:
 			r := s.rooms[c.Room]

@@ -21,20 +21,20 @@ func TestMain(m *testing.M) {
 	membershiptest.Main(m)
 }
 
-// quick returns a profile that ends after the given number of messages.
-func quick(messages int) Profile {
+// quickProfile returns a profile that ends after the given number of messages.
+func quickProfile(messages int) Profile {
 	return Profile{Name: "quick", Rooms: 2, Sessions: 6, Joins: 1, Senders: 2, Window: 3, Size: 21, Messages: messages, Duration: time.Minute}
 }
 
-// patient waits long enough for every message to arrive on a busy machine.
-var patient = Options{DrainTimeout: 2 * time.Minute}
+// longDrain waits long enough for every message to arrive on a busy machine.
+var longDrain = Options{DrainTimeout: 2 * time.Minute}
 
-// wrongAt selects the delivery that the tests corrupt: a message in the middle of the run. The recipient is not the
+// isCorrupted selects the delivery that the tests corrupt: a message in the middle of the run. The recipient is not the
 // sender, whose copy is the acknowledgement, because the run ends only once all messages are acknowledged.
-func wrongAt(d delivery) bool { return d.line.Seq == 7+20 && d.member == (d.sender+1)%2 }
+func isCorrupted(d delivery) bool { return d.line.Seq == 7+20 && d.member == (d.sender+1)%2 }
 
-// TestWrongAnswersAreFound has the server make each possible delivery error once.
-func TestWrongAnswersAreFound(t *testing.T) {
+// TestDeliveryErrorsAreDetected has the server make each possible delivery error once.
+func TestDeliveryErrorsAreDetected(t *testing.T) {
 	var held *delivery                    // for the case that swaps two messages
 	var before, doubled comms.UserMessage // message 26, for the cases that resend it
 	tests := []struct {
@@ -44,19 +44,19 @@ func TestWrongAnswersAreFound(t *testing.T) {
 		says    string
 	}{
 		{"lost in the middle", func(d delivery) [][]byte {
-			if wrongAt(d) {
+			if isCorrupted(d) {
 				return nil
 			}
-			return honest(d)
+			return deliverUnchanged(d)
 		}, func(t checker.Tally) int64 { return t.Lost }, "1 lost or overtaken: number 28 after 26"},
 		{"doubled", func(d delivery) [][]byte {
-			if wrongAt(d) {
+			if isCorrupted(d) {
 				return [][]byte{d.bytes(), d.bytes()}
 			}
-			return honest(d)
+			return deliverUnchanged(d)
 		}, func(t checker.Tally) int64 { return t.Doubled }, "doubled: number 27 after 27"},
 		{"two messages swapped", func(d delivery) [][]byte {
-			if wrongAt(d) {
+			if isCorrupted(d) {
 				held = &d
 				return nil
 			}
@@ -65,31 +65,31 @@ func TestWrongAnswersAreFound(t *testing.T) {
 				held = nil
 				return out
 			}
-			return honest(d)
+			return deliverUnchanged(d)
 		}, func(t checker.Tally) int64 { return t.OutOfOrder }, "number 28 after 26"},
 		{"content altered", func(d delivery) [][]byte {
-			if wrongAt(d) {
+			if isCorrupted(d) {
 				d.line.Content = d.line.Content[:18] + "#" + d.line.Content[19:]
 			}
-			return honest(d)
+			return deliverUnchanged(d)
 		}, func(t checker.Tally) int64 { return t.Altered }, "content that nobody sent"},
 		{"another message under the number for one reader", func(d delivery) [][]byte {
 			if d.line.Seq == 7+19 {
 				before = d.line
 			}
-			if wrongAt(d) {
+			if isCorrupted(d) {
 				d.line.ID, d.line.Content = before.ID, before.Content
 			}
-			return honest(d)
+			return deliverUnchanged(d)
 		}, func(t checker.Tally) int64 { return t.OutOfOrder }, "is not the same message for all readers"},
 		{"the same message twice for all, under two numbers", func(d delivery) [][]byte {
 			if d.line.Seq < 7+20 {
 				doubled = d.line
-				return honest(d)
+				return deliverUnchanged(d)
 			}
 			d.line.Seq++ // 27 becomes a repeat of the previous message
 			if d.line.Seq > 7+21 {
-				return honest(d)
+				return deliverUnchanged(d)
 			}
 			again := doubled
 			again.Seq++
@@ -100,9 +100,9 @@ func TestWrongAnswersAreFound(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			s := serve(t, listen(t), test.deliver)
-			p := quick(200)
+			p := quickProfile(200)
 			p.Rooms = 1 // so that the numbers above are reached
-			result, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, patient)
+			result, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, longDrain)
 			if !errors.Is(err, ErrWrong) {
 				t.Fatalf("got %v, want %v", err, ErrWrong)
 			}
@@ -116,17 +116,17 @@ func TestWrongAnswersAreFound(t *testing.T) {
 	}
 }
 
-// TestLostAtTheEnd covers a loss that no later message reveals.
-func TestLostAtTheEnd(t *testing.T) {
+// TestLostLastMessageIsDetected covers a loss that no later message reveals.
+func TestLostLastMessageIsDetected(t *testing.T) {
 	t.Parallel()
 	const messages = 200
 	s := serve(t, listen(t), func(d delivery) [][]byte {
 		if d.line.Seq == 7+messages && d.member == (d.sender+1)%2 {
 			return nil
 		}
-		return honest(d)
+		return deliverUnchanged(d)
 	})
-	p := quick(messages)
+	p := quickProfile(messages)
 	p.Rooms = 1
 	result, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{DrainTimeout: 200 * time.Millisecond})
 	if said := strings.Join(result.Faults, "\n"); !errors.Is(err, ErrWrong) || result.Lost < 1 || !strings.Contains(said, "did not come within") {
@@ -134,9 +134,9 @@ func TestLostAtTheEnd(t *testing.T) {
 	}
 }
 
-func TestHonestServerPasses(t *testing.T) {
-	s := serve(t, listen(t), honest)
-	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quick(500), patient)
+func TestCorrectServerPasses(t *testing.T) {
+	s := serve(t, listen(t), deliverUnchanged)
+	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quickProfile(500), longDrain)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,9 +148,9 @@ func TestHonestServerPasses(t *testing.T) {
 	}
 }
 
-// TestOthersMessagesAreNoFault checks that other users may post and change topics during a run.
-func TestOthersMessagesAreNoFault(t *testing.T) {
-	s := serve(t, listen(t), honest)
+// TestForeignMessagesAreNotErrors checks that other users may post and change topics during a run.
+func TestForeignMessagesAreNotErrors(t *testing.T) {
+	s := serve(t, listen(t), deliverUnchanged)
 	s.deliver = func(d delivery) [][]byte {
 		d.line.Seq = d.line.Seq*3 - 16 // 8, 9, 10 become 8, 11, 14
 		d.line.Time = 2
@@ -158,7 +158,7 @@ func TestOthersMessagesAreNoFault(t *testing.T) {
 		topic := comms.TopicChanged{Room: d.line.Room, User: "bob", Topic: "t", ID: "x.2", Seq: d.line.Seq + 2, Epoch: 1, Time: 1}
 		return [][]byte{d.bytes(), comms.AppendEvent(nil, other), comms.AppendEvent(nil, topic), comms.AppendEvent(nil, comms.Presence{Room: d.line.Room, Joined: []string{"bob"}, Count: 2})}
 	}
-	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quick(100), patient)
+	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quickProfile(100), longDrain)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,9 +169,9 @@ func TestOthersMessagesAreNoFault(t *testing.T) {
 
 // TestJoinsAreRedirectedAndRetried checks that a join is retried later, or at another shard, as the server directs.
 func TestJoinsAreRedirectedAndRetried(t *testing.T) {
-	s := serve(t, listen(t), honest)
-	other := serve(t, listen(t), honest)
-	other.rooms["stress-0"] = &scripted{}
+	s := serve(t, listen(t), deliverUnchanged)
+	other := serve(t, listen(t), deliverUnchanged)
+	other.rooms["stress-0"] = &fakeRoom{}
 	later := 0
 	s.refuse = func(c comms.Command) comms.Event {
 		j, ok := c.(comms.JoinRoom)
@@ -185,13 +185,13 @@ func TestJoinsAreRedirectedAndRetried(t *testing.T) {
 		}
 		return nil
 	}
-	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quick(100), patient)
+	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quickProfile(100), longDrain)
 	if err != nil || r.Delivered != 300 || later != 5 {
 		t.Errorf("%d delivered, %d times later, %v", r.Delivered, later, err)
 	}
 }
 
-func TestRunsThatCannotGoOn(t *testing.T) {
+func TestAbortedRunReportsCause(t *testing.T) {
 	tests := []struct {
 		name   string
 		refuse func(comms.Command) comms.Event
@@ -230,9 +230,9 @@ func TestRunsThatCannotGoOn(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			s := serve(t, listen(t), honest)
+			s := serve(t, listen(t), deliverUnchanged)
 			s.refuse = test.refuse
-			_, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quick(100), patient)
+			_, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quickProfile(100), longDrain)
 			if err == nil || !strings.Contains(err.Error(), test.says) {
 				t.Errorf("got %v, want an error that says %q", err, test.says)
 			}
@@ -251,7 +251,7 @@ func TestPingIsAnswered(t *testing.T) {
 		}
 		return nil
 	}
-	if _, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quick(50), patient); err != nil {
+	if _, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), quickProfile(50), longDrain); err != nil {
 		t.Fatal(err)
 	}
 	s.mu.Lock()
@@ -302,8 +302,8 @@ func TestEveryKindOfLoad(t *testing.T) {
 
 func runLoad(t *testing.T, p Profile) Result {
 	t.Helper()
-	s := serve(t, listen(t), honest)
-	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{Pids: []int{os.Getpid()}, DrainTimeout: patient.DrainTimeout})
+	s := serve(t, listen(t), deliverUnchanged)
+	r, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{Pids: []int{os.Getpid()}, DrainTimeout: longDrain.DrainTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,11 +323,11 @@ func timeSufficed(r Result) bool {
 	return r.Sent > 0 || p.silent()
 }
 
-func TestInterruptedRunTellsWhatItSaw(t *testing.T) {
+func TestInterruptedRunReturnsPartialResult(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
-	s := serve(t, listen(t), honest)
-	p := quick(0)
+	s := serve(t, listen(t), deliverUnchanged)
+	p := quickProfile(0)
 	p.Window, p.Rate = 0, 100
 	r, err := Run(ctx, NewPx([]string{s.addr()}, nil), p, Options{Progress: func(p Progress) {
 		if p.Phase == "measure" && p.Tally.Delivered > 0 {

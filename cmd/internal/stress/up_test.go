@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// TestRealCluster runs smaller versions of the profiles that demand most of a cluster. A test in cmd/px runs the
+// TestRealCluster runs smaller versions of the profiles that demand most of a cluster. A test in cmd/systemtest runs the
 // others.
 func TestRealCluster(t *testing.T) {
 	t.Parallel()

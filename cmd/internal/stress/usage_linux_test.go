@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestUsageIsWhatProcTells checks that UsageOf reports plausible CPU time and memory for this process.
-func TestUsageIsWhatProcTells(t *testing.T) {
+// TestUsageOfOwnProcess checks that UsageOf reports plausible CPU time and memory for this process.
+func TestUsageOfOwnProcess(t *testing.T) {
 	before, err := UsageOf([]int{os.Getpid()})
 	if err != nil {
 		t.Fatal(err)

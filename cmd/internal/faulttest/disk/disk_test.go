@@ -93,7 +93,7 @@ func TestFullAndFreed(t *testing.T) {
 	}
 }
 
-func TestFrozenDiskHoldsUpWritersAlone(t *testing.T) {
+func TestFrozenDiskBlocksOnlyWriters(t *testing.T) {
 	d, dir := mount(t, 32<<20, Freezable)
 	file := filepath.Join(dir, "file")
 	if err := os.WriteFile(file, []byte("before"), 0o600); err != nil {
@@ -123,8 +123,8 @@ func TestFrozenDiskHoldsUpWritersAlone(t *testing.T) {
 	}
 }
 
-// TestKilledTestLeavesNothing kills a process that has frozen its disk.
-func TestKilledTestLeavesNothing(t *testing.T) {
+// TestDiskIsUnmountedWhenOwnerIsKilled kills a process that has frozen its disk.
+func TestDiskIsUnmountedWhenOwnerIsKilled(t *testing.T) {
 	d, _ := mount(t, 32<<20, Freezable) // skips the test if disks are unavailable
 	if err := d.Thaw(); err != nil {
 		t.Errorf("of one that is not frozen: %v", err)

@@ -17,9 +17,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestTheDemoSaysThatMessagesWereLost builds the shards with a defect that always shows. PX_DEMO_DEFECT selects
+// TestDemoReportsLostMessages builds the shards with a defect that always shows. PX_DEMO_DEFECT selects
 // another mutation; "ack before append", for example, loses a message only if a kill comes at the right moment.
-func TestTheDemoSaysThatMessagesWereLost(t *testing.T) {
+func TestDemoReportsLostMessages(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("takes long: set PX_LONG=1")
 	}

@@ -59,7 +59,7 @@ func TestMutationThatDoesNotApplyIsAnError(t *testing.T) {
 	}
 }
 
-func TestFindingNamesWhatWasBroken(t *testing.T) {
+func TestFailureCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"    run.go:1: BREACH I2 once: #hot: 3 is there twice (lines 1 2)\n    run.go:1: BREACH I1 kept: x\n    run.go:1: BREACH I2 once: y": "I2 once, I1 kept",
 		"    twin_test.go:9: seed 3: I12 converges: an answer to every message\n":                                                            "I12 converges",

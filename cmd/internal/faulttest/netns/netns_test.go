@@ -91,26 +91,26 @@ func serve(t *testing.T, addr string, port int) error {
 	return nil
 }
 
-// within returns how long to wait for a packet. The wait for an expected packet is long, because the receiver may be
+// packetTimeout returns how long to wait for a packet. The wait for an expected packet is long, because the receiver may be
 // busy.
-func within(passes bool) time.Duration {
+func packetTimeout(passes bool) time.Duration {
 	if passes {
 		return 10 * time.Second
 	}
 	return 300 * time.Millisecond
 }
 
-// answers reports whether a probe sent through from is echoed. expected only selects the timeout.
-func answers(t *testing.T, from func(func() error) error, network, addr string, port int, expected bool) bool {
+// echoes reports whether a probe sent through from is echoed. expected only selects the timeout.
+func echoes(t *testing.T, from func(func() error) error, network, addr string, port int, expected bool) bool {
 	t.Helper()
 	var got string
 	err := from(func() error {
-		c, err := net.DialTimeout(network, net.JoinHostPort(addr, strconv.Itoa(port)), within(expected))
+		c, err := net.DialTimeout(network, net.JoinHostPort(addr, strconv.Itoa(port)), packetTimeout(expected))
 		if err != nil {
 			return err
 		}
 		defer c.Close()
-		c.SetDeadline(time.Now().Add(within(expected)))
+		c.SetDeadline(time.Now().Add(packetTimeout(expected)))
 		if _, err := io.WriteString(c, "word"); err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func answers(t *testing.T, from func(func() error) error, network, addr string, 
 
 func here(f func() error) error { return f() }
 
-func TestFaultsStopWhatTheySay(t *testing.T) {
+func TestFaultsBlockOnlyTheirTraffic(t *testing.T) {
 	t.Parallel()
 	n, m := newNetwork(t, "a", "b", "c")
 	a, b, c := m[0], m[1], m[2]
@@ -189,7 +189,7 @@ func TestFaultsStopWhatTheySay(t *testing.T) {
 						from, name = w.from.Do, w.from.Name
 					}
 					want := !test.gone(w)
-					if got := answers(t, from, w.network, w.to.Addr(), w.port, want); got != want {
+					if got := echoes(t, from, w.network, w.to.Addr(), w.port, want); got != want {
 						wrong <- fmt.Sprintf("%s from %s to %s:%d: answered %t, want %t", w.network, name, w.to.Name, w.port, got, want)
 						return
 					}
@@ -206,7 +206,7 @@ func TestFaultsStopWhatTheySay(t *testing.T) {
 			}
 			for _, to := range m {
 				for _, network := range []string{"tcp", "udp"} {
-					if !answers(t, here, network, to.Addr(), logPort, true) {
+					if !echoes(t, here, network, to.Addr(), logPort, true) {
 						t.Errorf("%s to %s does not pass after the heal", network, to.Name)
 					}
 				}
@@ -215,8 +215,8 @@ func TestFaultsStopWhatTheySay(t *testing.T) {
 	}
 }
 
-// TestOneWayCutLetsTheOtherWayPass sends single packets, which need no reply.
-func TestOneWayCutLetsTheOtherWayPass(t *testing.T) {
+// TestOneWayCutPassesOtherDirection sends single packets, which need no reply.
+func TestOneWayCutPassesOtherDirection(t *testing.T) {
 	n, m := newNetwork(t, "a", "b")
 	socket := func(m *Machine) net.PacketConn {
 		var p net.PacketConn
@@ -238,7 +238,7 @@ func TestOneWayCutLetsTheOtherWayPass(t *testing.T) {
 		if _, err := from.WriteTo([]byte("word"), to.LocalAddr()); err != nil {
 			t.Fatal(err)
 		}
-		to.SetReadDeadline(time.Now().Add(within(expected)))
+		to.SetReadDeadline(time.Now().Add(packetTimeout(expected)))
 		_, _, err := to.ReadFrom(make([]byte, 10))
 		return err == nil
 	}
@@ -250,7 +250,7 @@ func TestOneWayCutLetsTheOtherWayPass(t *testing.T) {
 	}
 }
 
-func TestHealEndsAllAndCloseLeavesNothing(t *testing.T) {
+func TestHealClearsFaultsAndCloseRemovesNetwork(t *testing.T) {
 	n, m := newNetwork(t, "a", "b")
 	if _, err := n.Cut(Cut{From: []string{n.Host()}, To: []string{m[0].Addr()}}); err != nil {
 		t.Fatal(err)
@@ -264,7 +264,7 @@ func TestHealEndsAllAndCloseLeavesNothing(t *testing.T) {
 		}
 	}
 	for _, to := range m {
-		if !answers(t, here, "udp", to.Addr(), logPort, true) {
+		if !echoes(t, here, "udp", to.Addr(), logPort, true) {
 			t.Errorf("%s does not answer", to.Name)
 		}
 	}

@@ -18,22 +18,22 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// order specifies the run of a child process.
-type order struct {
+// childSpec specifies the run of a child process.
+type childSpec struct {
 	Seed   uint64
 	Defect Defect
 	Lines  bool
 	Log    bool
-	Start  uint64 // run only if whereItStarts returns this; 0: always
+	Start  uint64 // run only if startFingerprint returns this; 0: always
 }
 
-// String returns the text that parseOrder reads. Its length is fixed because it is stored on the child's heap, whose
+// String returns the text that parseChildSpec reads. Its length is fixed because it is stored on the child's heap, whose
 // layout determines the iteration order of maps with pointer keys.
-func (o order) String() string {
+func (o childSpec) String() string {
 	return fmt.Sprintf("%020d %016x %-30s %-5t %-5t", o.Seed, o.Start, cmp.Or(string(o.Defect), "-"), o.Lines, o.Log)
 }
 
-func parseOrder(text string) (o order, err error) {
+func parseChildSpec(text string) (o childSpec, err error) {
 	_, err = fmt.Sscanf(text, "%d %x %s %t %t", &o.Seed, &o.Start, &o.Defect, &o.Lines, &o.Log)
 	if o.Defect == "-" {
 		o.Defect = ""
@@ -47,7 +47,7 @@ func TestChild(t *testing.T) {
 	if text == "" {
 		t.Skip("it is run by the other tests")
 	}
-	o, err := parseOrder(text)
+	o, err := parseChildSpec(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func TestChild(t *testing.T) {
 	if err := freshThread(); err != nil {
 		t.Fatal(err)
 	}
-	at := whereItStarts()
+	at := startFingerprint()
 	if o.Start != 0 && o.Start != at {
 		fmt.Println(resultMark + "{}")
 		return
@@ -77,10 +77,10 @@ func TestChild(t *testing.T) {
 	fmt.Printf("%s%s\n", resultMark, out)
 }
 
-// whereItStarts returns a number that is equal for processes that will run a seed identically. The runtime's first
+// startFingerprint returns a number that is equal for processes that will run a seed identically. The runtime's first
 // threads briefly run concurrently. That determines how many random numbers were consumed and which parts of the heap
 // are in use, and thus the iteration order of maps with pointer keys.
-func whereItStarts() uint64 {
+func startFingerprint() uint64 {
 	text := fmt.Sprint(rand.Uint64())
 	for size := 8; size <= 8<<10; size *= 2 {
 		text += fmt.Sprintf(" %p %p", make([]byte, size), make([]*byte, size/8))
@@ -90,9 +90,9 @@ func whereItStarts() uint64 {
 
 const resultMark = "twin result "
 
-// needsTime skips a test that runs many seeds, if tests are to be short or the race
+// skipIfShortOrRace skips a test that runs many seeds, if tests are to be short or the race
 // detector is on.
-func needsTime(t *testing.T) {
+func skipIfShortOrRace(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("many runs take their time")
@@ -106,7 +106,7 @@ func needsTime(t *testing.T) {
 var errOtherStart = errors.New("the run began elsewhere")
 
 // runSeed runs one seed in its own process, so that earlier runs cannot affect it.
-func runSeed(o order) (*Result, error) {
+func runSeed(o childSpec) (*Result, error) {
 	err := errOtherStart
 	for range 300 {
 		res, failed := runOnce(o)
@@ -122,7 +122,7 @@ func runSeed(o order) (*Result, error) {
 }
 
 // runOnce runs one child process and returns its result.
-func runOnce(o order) (*Result, error) {
+func runOnce(o childSpec) (*Result, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return nil, err

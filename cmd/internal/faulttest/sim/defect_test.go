@@ -9,13 +9,13 @@ import (
 // TestPlantedDefectsAreCaught shows that the simulation can fail: each defect planted in the log is found within a
 // few seeds, usually by the invariant that it breaks.
 func TestPlantedDefectsAreCaught(t *testing.T) {
-	needsTime(t)
+	skipIfShortOrRace(t)
 	if os.Getenv("PX_LONG") == "" {
 		t.Skip("runs some hundred seeds: set PX_LONG=1")
 	}
 	for _, d := range allDefects {
 		caught := false
-		run(order{Defect: d}, 1, 40, func(o order, res *Result, err error) bool {
+		runSeeds(childSpec{Defect: d}, 1, 40, func(o childSpec, res *Result, err error) bool {
 			if err != nil {
 				t.Error(err)
 				return false

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// number reads a number from an environment variable.
-func number(t *testing.T, name string, or uint64) uint64 {
+// envUint reads a number from an environment variable.
+func envUint(t *testing.T, name string, or uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(name)
 	if text == "" {
@@ -29,33 +29,33 @@ func number(t *testing.T, name string, or uint64) uint64 {
 // PX_SIM_SEED replays one, with its schedule and history in the log;
 // PX_SIM_LOG=1 adds what all processes log.
 func TestSimulation(t *testing.T) {
-	needsTime(t)
+	skipIfShortOrRace(t)
 	if os.Getenv("PX_SIM_SEED") != "" {
-		seed := number(t, "PX_SIM_SEED", 0)
-		res, err := runSeed(order{Seed: seed, Start: start(t), Lines: true, Log: os.Getenv("PX_SIM_LOG") != ""})
+		seed := envUint(t, "PX_SIM_SEED", 0)
+		res, err := runSeed(childSpec{Seed: seed, Start: envStart(t), Lines: true, Log: os.Getenv("PX_SIM_LOG") != ""})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, line := range append(res.Schedule, res.Lines...) {
 			t.Log(line)
 		}
-		show(t, res)
+		reportResult(t, res)
 		return
 	}
 	seeds := uint64(20)
 	if os.Getenv("PX_LONG") != "" {
 		seeds = 100
 	}
-	from, n := number(t, "PX_SIM_FROM", 1), number(t, "PX_SIM_SEEDS", seeds)
+	from, n := envUint(t, "PX_SIM_FROM", 1), envUint(t, "PX_SIM_SEEDS", seeds)
 	began := time.Now()
 	var total Result
-	run(order{}, from, n, func(o order, res *Result, err error) bool {
+	runSeeds(childSpec{}, from, n, func(o childSpec, res *Result, err error) bool {
 		if err != nil {
 			t.Error(err)
 			return true
 		}
 		if len(res.Breaches) > 0 {
-			show(t, res)
+			reportResult(t, res)
 		}
 		total.add(res)
 		return true
@@ -64,8 +64,8 @@ func TestSimulation(t *testing.T) {
 	t.Logf("%+v", total)
 }
 
-// start reads the start of the run to be replayed, see whereItStarts.
-func start(t *testing.T) uint64 {
+// envStart reads the start of the run to be replayed, see startFingerprint.
+func envStart(t *testing.T) uint64 {
 	t.Helper()
 	text := os.Getenv("PX_SIM_START")
 	if text == "" {
@@ -78,8 +78,8 @@ func start(t *testing.T) uint64 {
 	return n
 }
 
-// show fails the test for each breach, and logs the command that replays the run.
-func show(t *testing.T, res *Result) {
+// reportResult fails the test for each breach, and logs the command that replays the run.
+func reportResult(t *testing.T, res *Result) {
 	t.Helper()
 	for _, b := range res.Breaches {
 		t.Errorf("seed %d: %s", res.Seed, b)
@@ -91,9 +91,9 @@ func show(t *testing.T, res *Result) {
 	t.Logf("seed %d: history %016x, %d sent, %d moves. Replay: %s", res.Seed, res.Digest, res.Sent, res.Moves, replay)
 }
 
-// run runs n seeds, as many at a time as there are processors, until took returns
+// runSeeds runs n seeds, as many at a time as there are processors, until took returns
 // false. took gets each result, one at a time and in any order.
-func run(o order, from, n uint64, took func(order, *Result, error) bool) {
+func runSeeds(o childSpec, from, n uint64, onResult func(childSpec, *Result, error) bool) {
 	var mu sync.Mutex
 	next, over := from, false
 	var workers sync.WaitGroup
@@ -112,7 +112,7 @@ func run(o order, from, n uint64, took func(order, *Result, error) bool) {
 				o.Seed = seed
 				res, err := runSeed(o)
 				mu.Lock()
-				if !over && !took(o, res, err) {
+				if !over && !onResult(o, res, err) {
 					over = true
 				}
 				mu.Unlock()
@@ -125,11 +125,11 @@ func run(o order, from, n uint64, took func(order, *Result, error) bool) {
 // TestReplay runs one seed until two processes have the same start. Their histories must then be identical, to the
 // byte and the nanosecond.
 func TestReplay(t *testing.T) {
-	needsTime(t)
-	seed := number(t, "PX_SIM_SEED", 7)
+	skipIfShortOrRace(t)
+	seed := envUint(t, "PX_SIM_SEED", 7)
 	digests := map[uint64]uint64{} // by start
-	for run := range number(t, "PX_SIM_TIMES", 20) {
-		res, err := runSeed(order{Seed: seed})
+	for run := range envUint(t, "PX_SIM_TIMES", 20) {
+		res, err := runSeed(childSpec{Seed: seed})
 		if err != nil {
 			t.Fatal(err)
 		}
