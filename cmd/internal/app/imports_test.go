@@ -8,6 +8,9 @@ import (
 	"testing"
 )
 
+// sharedHelpers lists the small packages that any package may import.
+var sharedHelpers = []string{"resources/atomicfile", "resources/ctxtime", "resources/textfile"}
+
 // TestImportsFollowArchitecture enforces the architecture: dependencies point one way, and each third-party library is
 // imported only by the folder that owns it.
 func TestImportsFollowArchitecture(t *testing.T) {
@@ -38,7 +41,6 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"golang.org/x/crypto/ssh":          "cmd",
 		"modernc.org/libc":                 "shard/roomlog/sqlitelog",
 	}
-	const textFiles = "resources/textfile" // any package may read user-edited files
 	// The client's state package is pure: events reach it as actions.
 	pure := "client/state"
 	effects := []string{"os", "os/", "net", "net/", "github.com/gdamore/tcell/", module + "client/profile", module + "client/tui"}
@@ -58,7 +60,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		top, _, _ := strings.Cut(pkg, "/")
 		for _, imported := range fields[1:] {
 			if own, ok := strings.CutPrefix(imported, module); ok && top != "cmd" {
-				if folder, _, _ := strings.Cut(own, "/"); own != textFiles && !slices.Contains(may[top], folder) {
+				if folder, _, _ := strings.Cut(own, "/"); !slices.Contains(sharedHelpers, own) && !slices.Contains(may[top], folder) {
 					t.Errorf("%s may not import %s", pkg, own)
 				}
 			}
@@ -94,7 +96,7 @@ func TestDirectImportsMatchTheTable(t *testing.T) {
 	allowed := map[string][]string{}
 	for line := range strings.Lines(string(table)) {
 		if pkg, imports, ok := strings.Cut(line, ":"); ok && !strings.HasPrefix(line, "#") {
-			allowed[pkg] = append(strings.Fields(imports), "comms", "resources/textfile")
+			allowed[pkg] = slices.Concat(strings.Fields(imports), []string{"comms"}, sharedHelpers)
 		}
 	}
 	frontEnds := []string{"github.com/gdamore/tcell", "github.com/urfave/cli", "client/tui", "cmd/internal/cmdline"}
