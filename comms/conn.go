@@ -34,7 +34,7 @@ func NewServerConn(nc net.Conn, idle time.Duration) *Conn {
 
 func newConn(nc net.Conn, max int, idle time.Duration) *Conn {
 	if tcp, ok := nc.(*net.TCPConn); ok {
-		tcp.SetNoDelay(true) //nolint:errcheck // a hint; the write below reports a dead connection
+		tcp.SetNoDelay(true) //nolint:errcheck // only an optimisation; a later write reports a dead connection
 	}
 	return &Conn{nc: nc, reader: NewReader(nc, max, idle)}
 }

@@ -45,7 +45,7 @@ func (a *announcer) announce() {
 
 func (a *announcer) update(wait time.Duration) {
 	a.call(func() {
-		a.list.UpdateNode(wait) //nolint:errcheck // its one error is that wait is over
+		a.list.UpdateNode(wait) //nolint:errcheck // the only possible error is a timeout
 	})
 }
 
@@ -70,7 +70,7 @@ func (a *announcer) repeatLoop(ctx context.Context) {
 // leave announces that this node is leaving, and waits up to propagationDelay for that to spread.
 func (a *announcer) leave() {
 	a.call(func() {
-		a.list.Leave(propagationDelay) //nolint:errcheck // its one error is that the time is over
+		a.list.Leave(propagationDelay) //nolint:errcheck // the only possible error is a timeout
 	})
 }
 

@@ -56,7 +56,7 @@ func NewTable(shards []Member) *Table {
 	digest := xxhash.New()
 	for _, s := range shards {
 		digest.WriteString(s.Name) //nolint:errcheck // never fails
-		digest.Write([]byte{0})    //nolint:errcheck // likewise
+		digest.Write([]byte{0})    //nolint:errcheck // never fails
 	}
 	t.version ^= digest.Sum64()
 	if len(shards) == 0 {

@@ -19,7 +19,7 @@ func (r *Router) serveOps(ctx context.Context) {
 	mux.HandleFunc("GET /readyz", r.serveReady)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(r.Status(req.Context())) //nolint:errcheck // the client went away
+		json.NewEncoder(w).Encode(r.Status(req.Context())) //nolint:errcheck // fails only if the client has disconnected
 	})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")

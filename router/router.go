@@ -164,7 +164,7 @@ func (r *Router) Run(ctx context.Context) error {
 func (r *Router) runPool() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { r.pool.Run(ctx) }) //nolint:errcheck // ends with ctx
+	running.Go(func() { r.pool.Run(ctx) }) //nolint:errcheck // returns only when ctx is done
 	return func() {
 		cancel()
 		running.Wait()

@@ -92,7 +92,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 // awaitUnlisted waits until the router no longer lists a node that has left, so that the next command does not show
 // it. boot is the ID of the node's process.
 func awaitUnlisted(c *cli.Context, boot string) {
-	runQuery(c, nil, "", func(ctx context.Context, s *client.Session) error { //nolint:errcheck // the member has left all the same
+	runQuery(c, nil, "", func(ctx context.Context, s *client.Session) error { //nolint:errcheck // the node has left even if this wait fails
 		for {
 			report, err := s.Status(ctx)
 			if err != nil || !slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool { return m.Boot == boot }) {

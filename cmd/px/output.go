@@ -15,7 +15,7 @@ func printTable(to io.Writer, rows func(io.Writer)) error {
 	var text, trimmed strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	rows(w)
-	w.Flush()                                                     //nolint:errcheck // to a text it never fails
+	w.Flush()                                                     //nolint:errcheck // writing to a strings.Builder cannot fail
 	for row := range strings.Lines(markup.Clean(text.String())) { // An empty last cell leaves spaces, which a terminal would wrap.
 		trimmed.WriteString(strings.TrimRight(row, " \n") + "\n")
 	}

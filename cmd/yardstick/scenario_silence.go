@@ -116,7 +116,7 @@ func enterAsReader(ctx context.Context, router, name string) (*client.Session, e
 	if err != nil {
 		return nil, err
 	}
-	s.Create(ctx, readRoom, "") //nolint:errcheck // the first reader makes it
+	s.Create(ctx, readRoom, "") //nolint:errcheck // the room already exists for all but the first reader
 	if err = s.Join(ctx, comms.PersonalRoom(name), nil); err == nil {
 		err = s.Join(ctx, readRoom, nil)
 	}
@@ -133,6 +133,6 @@ func readAlong(ctx context.Context, s *client.Session, tells bool) {
 			continue
 		}
 		toldAt = time.Now()
-		s.TellRead(ctx, comms.Marks{readRoom: {Read: m.Seq}}) //nolint:errcheck // the next message tells more
+		s.TellRead(ctx, comms.Marks{readRoom: {Read: m.Seq}}) //nolint:errcheck // a later message sends a newer read mark
 	}
 }

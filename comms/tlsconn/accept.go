@@ -62,6 +62,6 @@ func rejectPlaintext(nc net.Conn, role string) {
 		return
 	}
 	if half, ok := nc.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
-		io.Copy(io.Discard, io.LimitReader(nc, comms.MaxCommandFrame)) //nolint:errcheck // the event is sent
+		io.Copy(io.Discard, io.LimitReader(nc, comms.MaxCommandFrame)) //nolint:errcheck // the error event has already been sent
 	}
 }

@@ -78,7 +78,7 @@ func NewReader(r io.Reader) io.Reader {
 	var decoder transform.Transformer = encoding.UTF8Validator
 	switch {
 	case bytes.HasPrefix(start, []byte("\xef\xbb\xbf")):
-		first.Discard(3) //nolint:errcheck // they are in the buffer
+		first.Discard(3) //nolint:errcheck // the bytes are already buffered
 	case bytes.HasPrefix(start, []byte("\xff\xfe")), len(start) > 1 && start[0] != 0 && start[1] == 0:
 		decoder = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
 	case bytes.HasPrefix(start, []byte("\xfe\xff")), len(start) > 1 && start[0] == 0 && start[1] != 0:

@@ -77,7 +77,7 @@ func (n *accountCache) refresh(ctx context.Context) error {
 	seq, gone := n.LastApplied().Seq, n.DeletedCount()
 	if err == nil && n.file != "" && (seq < n.savedSeq || seq >= n.savedSeq+snapshotAfter || gone != n.deleted) {
 		n.savedSeq, n.deleted = seq, gone
-		os.WriteFile(n.file, n.Save(n.log.Identity()), 0o600) //nolint:errcheck // the file only saves time, and Load refuses half of one
+		os.WriteFile(n.file, n.Save(n.log.Identity()), 0o600) //nolint:errcheck // the snapshot is only a cache, and Load rejects a partial file
 	}
 	return err
 }

@@ -120,7 +120,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 	if err := m.awaitStoreCheck(ctx, g); err != nil {
 		return err
 	}
-	m.accounts.refresh(ctx) //nolint:errcheck // watchAccounts logs it. Until it succeeds, nobody is let in under a name
+	m.accounts.refresh(ctx) //nolint:errcheck // watchAccounts logs the error; named logins are rejected until a refresh succeeds
 	if err := m.followSecret(ctx); err != nil {
 		return err
 	}

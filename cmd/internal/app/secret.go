@@ -80,7 +80,7 @@ func (m *node) followSecret(ctx context.Context) error {
 func (m *node) isRotationRecorded(ctx context.Context, secrets string) bool {
 	knows := func() bool { return m.accounts.Cluster(secrets) != "" && !m.accounts.HasMissedSecret(secrets) }
 	if !knows() {
-		m.accounts.read(ctx) //nolint:errcheck // watchAccounts logs it
+		m.accounts.read(ctx) //nolint:errcheck // watchAccounts logs the error
 	}
 	return knows()
 }

@@ -102,7 +102,7 @@ func (c Config) checkCertificate(s security, role membership.Role, public string
 		if c.BehindProxy {
 			hosts = nil // The proxy has the certificate for the public host.
 		}
-		s.certificate.Check(append(trusted, system), hosts...) //nolint:errcheck // faults has the answer
+		s.certificate.Check(append(trusted, system), hosts...) //nolint:errcheck // the result is reported later as a fault
 		return nil
 	}
 	host, _, err := net.SplitHostPort(public)

@@ -151,10 +151,10 @@ func (u *Up) abandon() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if u.Router != nil {
-		u.Router.Run(ctx) //nolint:errcheck // it only closes what was bound
+		u.Router.Run(ctx) //nolint:errcheck // with a cancelled context, Run only closes the listeners
 	}
 	for _, s := range u.Shards {
-		s.Run(ctx) //nolint:errcheck // likewise
+		s.Run(ctx) //nolint:errcheck // with a cancelled context, Run only closes the listeners
 	}
 	return u.log.Close()
 }

@@ -52,7 +52,7 @@ func (h *host) listen() {
 }
 
 func (h *host) post(text string) {
-	h.session.Post(Room, text) //nolint:errcheck // it fails once the demo ends, or an operator has put the host out
+	h.session.Post(Room, text) //nolint:errcheck // fails only if the demo is ending or an operator has disconnected the host
 }
 
 // serve executes commands one at a time until ctx is done or a router or the gateway exits.

@@ -79,7 +79,7 @@ func (p *workDir) include(cmd *exec.Cmd) {
 func (p *workDir) close() error {
 	if p.guard != nil {
 		p.guardStdin.Close()
-		p.guard.Wait() //nolint:errcheck // it kills itself
+		p.guard.Wait() //nolint:errcheck // the guard process exits by killing itself
 	}
 	defer p.lock.Close()
 	return os.RemoveAll(p.dir)

@@ -207,7 +207,7 @@ func (l *Load) startWriter(w *simuser.Person, room string, beat simuser.Schedule
 // as faults prevent it.
 func (l *Load) startReconnecting(p *simuser.Person, stay simuser.Stay, rng *rand.Rand, enter func() error) {
 	l.writers.Go(func() {
-		p.ReconnectLoop(l.writeCtx, stay, rng, func() error { //nolint:errcheck // the run has ended
+		p.ReconnectLoop(l.writeCtx, stay, rng, func() error { //nolint:errcheck // fails only when the run ends
 			for {
 				err := enter()
 				if err == nil || l.readCtx.Err() != nil {

@@ -120,7 +120,7 @@ func (d *accessTest) postLoop(ctx context.Context, s *client.Session) {
 				in = err == nil || errors.As(err, &refused) && refused.Code == comms.CodeJoined
 				continue
 			}
-			s.Post(d.room, "x") //nolint:errcheck // fails while she is out
+			s.Post(d.room, "x") //nolint:errcheck // expected to fail while the user has no access
 		case e := <-s.Events():
 			switch e := e.(type) {
 			case client.Left:

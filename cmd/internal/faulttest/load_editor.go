@@ -80,7 +80,7 @@ func (e *editor) start(ctx context.Context) error {
 			e.newcomer(e.load.writeCtx)
 		}
 	})
-	go reader.Join(e.load.readCtx, editRoom, client.FromStart) //nolint:errcheck // it ends with the run
+	go reader.Join(e.load.readCtx, editRoom, client.FromStart) //nolint:errcheck // fails only when the run ends
 	e.load.readers.Go(func() {
 		defer reader.Close()
 		e.follow(e.load.readCtx, reader)

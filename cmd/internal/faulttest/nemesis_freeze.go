@@ -149,7 +149,7 @@ func burnCPU(ctx context.Context, e *Episode) error {
 	defer func() {
 		for _, b := range burners {
 			b.Process.Kill()
-			b.Wait() //nolint:errcheck // killed
+			b.Wait() //nolint:errcheck // the process was just killed
 		}
 	}()
 	for range runtime.NumCPU() {

@@ -33,7 +33,7 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	if err != nil {
 		return e.Missed(err)
 	}
-	defer reader.leave() //nolint:errcheck // read below
+	defer reader.leave() //nolint:errcheck // only cleanup
 	if err := p.Freeze(ctx); err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (w *pinnedSession) watch() {
 			w.err = movedError{addr: e.Addr}
 			return
 		case comms.PingEvent:
-			w.conn.WriteCommand(comms.Pong(e)) //nolint:errcheck // the read above reports it
+			w.conn.WriteCommand(comms.Pong(e)) //nolint:errcheck // the next read reports a broken connection
 		}
 	}
 }

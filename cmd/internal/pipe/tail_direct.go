@@ -105,7 +105,7 @@ func (d *directTail) forgetRoom(ctx context.Context, room string) {
 		return // While accounts cannot be verified, all private rooms are inaccessible.
 	}
 	for _, fact := range d.st.Personal.About(room) {
-		go d.session.SetFact(ctx, comms.PersonalRoom(d.opts.User), comms.Fact{Key: fact.Key}) //nolint:errcheck // px client does the same
+		go d.session.SetFact(ctx, comms.PersonalRoom(d.opts.User), comms.Fact{Key: fact.Key}) //nolint:errcheck // best effort, as in px client
 	}
 }
 

@@ -13,7 +13,7 @@ func NotifySystemd() {
 		return
 	}
 	if conn, err := net.Dial("unixgram", socket); err == nil {
-		conn.Write([]byte("READY=1")) //nolint:errcheck // without it, systemd says that the unit did not start
+		conn.Write([]byte("READY=1")) //nolint:errcheck // on failure, systemd reports that the unit did not start
 		conn.Close()
 	}
 }

@@ -39,11 +39,11 @@ func RelaxTimers() {
 		return
 	}
 	// For real-time threads this call has no effect and returns no error.
-	unix.Prctl(unix.PR_SET_TIMERSLACK, TimerSlack, 0, 0, 0) //nolint:errcheck // it is read again
+	unix.Prctl(unix.PR_SET_TIMERSLACK, TimerSlack, 0, 0, 0) //nolint:errcheck // the next line checks the result
 	if now, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); err == nil && now >= TimerSlack {
-		syscall.Exec(program, os.Args, append(os.Environ(), reexecVariable+"=1")) //nolint:errcheck // if it fails, this program goes on as it is
+		syscall.Exec(program, os.Args, append(os.Environ(), reexecVariable+"=1")) //nolint:errcheck // on failure, the current process continues
 	}
-	unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(before), 0, 0, 0) //nolint:errcheck // as above
+	unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(before), 0, 0, 0) //nolint:errcheck // best effort; timer slack is only an optimisation
 }
 
 // isRunningExecutable reports whether file is the running program.

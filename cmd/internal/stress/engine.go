@@ -84,7 +84,7 @@ func histogram() *hdrhistogram.Histogram {
 
 // record adds a time to a histogram.
 func record(h *hdrhistogram.Histogram, d time.Duration) {
-	h.RecordValue(int64(d / time.Microsecond)) //nolint:errcheck // it fails above ten minutes, and then the value is not counted
+	h.RecordValue(int64(d / time.Microsecond)) //nolint:errcheck // values above ten minutes are not counted
 }
 
 // resetTimes resets all histograms except joinTimes.

@@ -78,7 +78,7 @@ func (r *run) startFlood(ctx context.Context) error {
 		return fmt.Errorf("the flood does not begin: %w", err)
 	}
 	context.AfterFunc(r.ctx, func() { nc.Close() })
-	r.wg.Go(func() { io.Copy(io.Discard, nc) }) //nolint:errcheck // it ends with the connection
+	r.wg.Go(func() { io.Copy(io.Discard, nc) }) //nolint:errcheck // returns when the connection closes
 	r.wg.Go(func() { f.sendLoop(nc) })
 	for i := range silentConnsPerSession * r.profile.Sessions {
 		r.wg.Go(func() { f.holdSilentConn(r.ctx, i) })
@@ -122,20 +122,20 @@ func (f *flooder) sendLoop(nc net.Conn) {
 // holdSilentConn keeps one silent connection open, moving to the next server each time it is closed. Start times are
 // staggered to 1,000 per second, because opening all at once would distort the measurement.
 func (f *flooder) holdSilentConn(ctx context.Context, i int) {
-	sleep(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop looks at ctx
+	sleep(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop condition checks ctx
 	servers := append(f.px.Addrs(), f.px.routers...)
 	for ; ctx.Err() == nil; i++ {
 		if nc, err := (&net.Dialer{Timeout: comms.DialTimeout}).DialContext(ctx, "tcp", servers[i%len(servers)]); err == nil {
 			f.connected.Add(1)
 			f.open.Add(1)
 			stop := context.AfterFunc(ctx, func() { nc.Close() })
-			io.Copy(io.Discard, nc) //nolint:errcheck // it ends with the connection
+			io.Copy(io.Discard, nc) //nolint:errcheck // returns when the connection closes
 			if stop() {
 				f.open.Add(-1)
 			}
 			nc.Close()
 		}
-		sleep(ctx, silentRedialDelay) //nolint:errcheck // the loop looks at ctx
+		sleep(ctx, silentRedialDelay) //nolint:errcheck // the loop condition checks ctx
 	}
 }
 
@@ -179,5 +179,5 @@ func (f *flooder) registerOne(ctx context.Context) {
 	if session.Own() {
 		f.claimed.Add(1)
 	}
-	session.Join(ctx, f.rooms[rand.IntN(len(f.rooms))], nil) //nolint:errcheck // whoever is refused goes, too
+	session.Join(ctx, f.rooms[rand.IntN(len(f.rooms))], nil) //nolint:errcheck // the session is closed whether or not it joined
 }

@@ -162,7 +162,7 @@ func (r *run) snapshot(recording bool) (m snapshot, err error) {
 func (r *run) runFor(ctx context.Context, d time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
-	r.await(limited, func() bool { //nolint:errcheck // only the end of ctx matters
+	r.await(limited, func() bool { //nolint:errcheck // a timeout is not an error here
 		return r.profile.Messages > 0 && r.tally.Acknowledged >= int64(r.profile.Messages)
 	})
 	return context.Cause(ctx)

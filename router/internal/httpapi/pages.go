@@ -30,7 +30,7 @@ var errNoPage error = &client.RefusedError{Code: comms.CodeNoRoom, Message: "the
 func serveStyle(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/css; charset=utf-8")
 	w.Header().Set("Cache-Control", "max-age=600")
-	w.Write(page.Style()) //nolint:errcheck // the browser went away
+	w.Write(page.Style()) //nolint:errcheck // fails only if the browser has disconnected
 }
 
 // ServeHTTP serves a room's newest messages, the messages of one day, or a redirect to a single message.
@@ -54,7 +54,7 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("X-Content-Type-Options", "nosniff")
 		http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout))
-		w.Write(text) //nolint:errcheck // the browser went away
+		w.Write(text) //nolint:errcheck // fails only if the browser has disconnected
 	}
 }
 

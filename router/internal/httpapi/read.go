@@ -79,7 +79,7 @@ func hijackStream(w http.ResponseWriter, first []byte) net.Conn {
 	h.Write(&head) //nolint:errcheck // never fails
 	head.WriteString("\r\n")
 	head.Write(first)
-	nc.Write(head.Bytes()) //nolint:errcheck // then the next write fails, too
+	nc.Write(head.Bytes()) //nolint:errcheck // the next write reports a broken connection
 	return nc
 }
 
@@ -200,5 +200,5 @@ func (l *streamReader) copyTo(ctx context.Context, w http.ResponseWriter) {
 		}
 		lines = lines[:0]
 	}
-	w.Write(lines) //nolint:errcheck // the reader has hung up
+	w.Write(lines) //nolint:errcheck // fails only if the reader has disconnected
 }

@@ -56,7 +56,7 @@ func (l *streamReader) follow(nc net.Conn) {
 	s.readersMu.Lock()
 	s.readers[l] = struct{}{}
 	s.readersMu.Unlock()
-	l.relay.Join(&l.seat) //nolint:errcheck // fails if the router ends
+	l.relay.Join(&l.seat) //nolint:errcheck // fails only if the router is stopping
 	if s.ctx.Err() != nil {
 		l.HangUp()
 	}
@@ -82,7 +82,7 @@ func (l *streamReader) waitForClose() {
 		l.canPark = false
 	}
 	l.HangUp()
-	l.relay.Leave(&l.seat) //nolint:errcheck // it may have ended
+	l.relay.Leave(&l.seat) //nolint:errcheck // the seat may already have ended
 	s.readersMu.Lock()
 	delete(s.readers, l)
 	s.readersMu.Unlock()

@@ -67,7 +67,7 @@ func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, o
 	s = &webhookSeat{granted: make(chan comms.UserJoinedRoom, 1), result: make(chan error, 1), onRecord: onRecord}
 	seat = &client.Seat{Room: room, User: who.User, Key: who.Key, Data: s}
 	session := t.server.opts.Relay().Session()
-	session.Join(seat) //nolint:errcheck // fails if the router ends
+	session.Join(seat) //nolint:errcheck // fails only if the router is stopping
 	select {
 	case joined = <-s.granted:
 		return s, seat, joined, nil
@@ -75,7 +75,7 @@ func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, o
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	session.Leave(seat) //nolint:errcheck // it may have ended
+	session.Leave(seat) //nolint:errcheck // the seat may already have ended
 	return nil, nil, joined, err
 }
 
@@ -107,7 +107,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 		return 0, err
 	}
 	session := t.server.opts.Relay().Session()
-	defer session.Leave(seat) //nolint:errcheck // it may have ended
+	defer session.Leave(seat) //nolint:errcheck // the seat may already have ended
 	for i, p := range parts {
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
 		if strings.HasPrefix(p.ID, webhook.DeliveryPrefix) {
@@ -156,7 +156,7 @@ func (t webhookRooms) Follow(ctx context.Context, who comms.Person, room string,
 		select {
 		case <-s.result:
 		case <-ctx.Done():
-			t.server.opts.Relay().Session().Leave(seat) //nolint:errcheck // it may have ended
+			t.server.opts.Relay().Session().Leave(seat) //nolint:errcheck // the seat may already have ended
 		}
 	})
 	return ended, nil

@@ -82,7 +82,7 @@ func (o *Legacy) join(room string) {
 		o.reject(room, err)
 		return
 	}
-	o.relay.session.Join(s.seat) //nolint:errcheck // fails if the router ends
+	o.relay.session.Join(s.seat) //nolint:errcheck // fails only if the router is stopping
 }
 
 // leave leaves a room, once the client's messages there are stored.
@@ -96,7 +96,7 @@ func (o *Legacy) leave(room string) {
 	}
 	o.mu.Await(o.relay.ctx, progressTimeout, func() bool { return s.messages == 0 })
 	if s.remove() {
-		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended, or the router ends
+		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may already have ended, or the router is stopping
 	}
 }
 
@@ -148,13 +148,13 @@ func (o *Legacy) Close() {
 	o.mu.Await(o.relay.ctx, progressTimeout, func() bool { return o.backlog == 0 })
 	ctx, cancel := context.WithTimeout(o.relay.ctx, progressTimeout)
 	defer cancel()
-	o.conn.Writer().WaitWritten(ctx) //nolint:errcheck // the connection ends in any case
+	o.conn.Writer().WaitWritten(ctx) //nolint:errcheck // the connection is closed either way
 	o.mu.Lock()
 	rooms := o.rooms
 	o.rooms = nil
 	o.mu.Unlock()
 	for _, s := range rooms {
-		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended, or the router ends
+		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may already have ended, or the router is stopping
 	}
 }
 

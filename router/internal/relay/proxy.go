@@ -139,7 +139,7 @@ func (v *Proxy) join(c comms.JoinRoom, tag string) {
 	case comms.RoomPeople(c.Room) != nil:
 		v.relay.opts.Go(s.joinPrivate)
 	default:
-		v.relay.session.Join(s.seat) //nolint:errcheck // fails if the router ends
+		v.relay.session.Join(s.seat) //nolint:errcheck // fails only if the router is stopping
 	}
 }
 
@@ -156,7 +156,7 @@ func (v *Proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 	if same := after == c.After || after != nil && c.After != nil && *after == *c.After; !same {
 		delete(v.rooms, c.Room)
 		v.mu.Unlock()
-		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
+		v.relay.session.Leave(s.seat) //nolint:errcheck // the join may just have been rejected
 		return false
 	}
 	s.timedOut, s.tag = false, tag
@@ -178,7 +178,7 @@ func (v *Proxy) awaitAcks() {
 	ctx, cancel := context.WithTimeout(v.conn.Context(), progressTimeout)
 	defer cancel()
 	if v.mu.Await(ctx, progressTimeout, func() bool { return v.backlog == 0 }) {
-		v.conn.Writer().WaitWritten(ctx) //nolint:errcheck // the client may not read
+		v.conn.Writer().WaitWritten(ctx) //nolint:errcheck // times out if the client is not reading
 	}
 }
 
@@ -200,7 +200,7 @@ func (v *Proxy) leave(c comms.LeaveRoom, tag string) {
 		v.conn.reply(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: c.Room}, tag)
 	}
 	if s != nil {
-		v.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended, which unseated answers, too
+		v.relay.session.Leave(s.seat) //nolint:errcheck // if the seat has already ended, Left still sends the reply
 	}
 }
 
@@ -244,7 +244,7 @@ func (v *Proxy) Close(connLost bool) {
 	v.mu.Unlock()
 	leave := func() {
 		for _, s := range rooms {
-			v.relay.session.Leave(s.seat) //nolint:errcheck // the seat may have ended
+			v.relay.session.Leave(s.seat) //nolint:errcheck // the seat may already have ended
 		}
 	}
 	if connLost {

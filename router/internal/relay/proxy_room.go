@@ -55,7 +55,7 @@ func (s *proxyRoom) onJoinTimeout() {
 	v.mu.Unlock()
 	switch {
 	case waits && timedOut:
-		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
+		v.relay.session.Leave(s.seat) //nolint:errcheck // the join may just have been rejected
 	case waits:
 		v.conn.reply(errorEvent(nil, comms.CodeNotReady, s.seat.Room), s.tag)
 	}
@@ -81,12 +81,12 @@ func (s *proxyRoom) joinPrivate() {
 		s.charged = true
 		v.mu.Unlock()
 	}
-	v.relay.session.Join(s.seat) //nolint:errcheck // fails if the router ends
+	v.relay.session.Join(s.seat) //nolint:errcheck // fails only if the router is stopping
 	v.mu.Lock()
 	in := v.rooms[s.seat.Room] == s
 	v.mu.Unlock()
 	if !in { // the client left before there was a seat to release
-		v.relay.session.Leave(s.seat) //nolint:errcheck // it may just have been refused
+		v.relay.session.Leave(s.seat) //nolint:errcheck // the join may just have been rejected
 	}
 }
 

@@ -143,10 +143,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "not stored yet; send it again", http.StatusServiceUnavailable)
 	case n.AsJSON:
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(map[string]any{"id": comms.NewSessionID(), "time": time.Now().Unix(), "event": "message", "topic": "px", "message": answer}) //nolint:errcheck // the tool went away
+		json.NewEncoder(w).Encode(map[string]any{"id": comms.NewSessionID(), "time": time.Now().Unix(), "event": "message", "topic": "px", "message": answer}) //nolint:errcheck // fails only if the caller has disconnected
 	default:
 		w.Header().Set("Content-Type", "text/plain")
-		io.WriteString(w, answer) //nolint:errcheck // the tool went away
+		io.WriteString(w, answer) //nolint:errcheck // fails only if the caller has disconnected
 	}
 }
 

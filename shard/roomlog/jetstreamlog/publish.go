@@ -147,7 +147,7 @@ func (l *Log) nothingStored(ctx context.Context, a ack, msgs []*nats.Msg) bool {
 // conflictingSeq parses N from the error "wrong last sequence: N". It returns 0 if N is missing.
 func conflictingSeq(e *jetstream.APIError) uint64 {
 	var at uint64
-	fmt.Sscanf(e.Description, "wrong last sequence: %d", &at) //nolint:errcheck // 0 where it does not say
+	fmt.Sscanf(e.Description, "wrong last sequence: %d", &at) //nolint:errcheck // at stays 0 if the description has no sequence
 	return at
 }
 

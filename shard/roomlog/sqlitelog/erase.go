@@ -148,7 +148,7 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 	if err != nil {
 		return err
 	}
-	defer tx.Rollback() //nolint:errcheck // without effect after the commit
+	defer tx.Rollback() //nolint:errcheck // no effect after a commit
 	var name string
 	if err := tx.QueryRowContext(ctx, "SELECT name FROM rooms WHERE id = ?", room).Scan(&name); err != nil {
 		return err
@@ -199,7 +199,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 		if _, err := conn.ExecContext(ctx, set); err != nil {
 			return err
 		}
-		defer conn.ExecContext(context.Background(), "PRAGMA temp_store=2") //nolint:errcheck // then other copies are made there, too
+		defer conn.ExecContext(context.Background(), "PRAGMA temp_store=2") //nolint:errcheck // on failure, later temporary files also go to disk
 	}
 	_, err := conn.ExecContext(ctx, "VACUUM")
 	return err

@@ -45,7 +45,7 @@ func (i *importer) register(ctx context.Context) (leave func() error, err error)
 			case <-beating.Done():
 				return
 			case <-tick.C:
-				i.log.Beat(beating, i.boot, nil) //nolint:errcheck // the next one may succeed
+				i.log.Beat(beating, i.boot, nil) //nolint:errcheck // the next heartbeat may succeed
 			}
 		}
 	})

@@ -90,7 +90,7 @@ func (l *defectiveLog) Append(ctx context.Context, partition int, epoch uint64, 
 		}
 		l.cluster.late.Go(func() {
 			time.Sleep(20 * time.Millisecond)
-			l.Log.Append(ctx, partition, epoch, records) //nolint:errcheck // that is the defect
+			l.Log.Append(ctx, partition, epoch, records) //nolint:errcheck // ignoring the result is part of the injected defect
 		})
 		return nil
 	case NoFence:
@@ -104,7 +104,7 @@ func (l *defectiveLog) Append(ctx context.Context, partition int, epoch uint64, 
 	case Twice:
 		err := l.Log.Append(ctx, partition, epoch, records)
 		if err == nil && now {
-			l.Log.Append(ctx, partition, epoch, l.renumber(partition, records)) //nolint:errcheck // that is the defect
+			l.Log.Append(ctx, partition, epoch, l.renumber(partition, records)) //nolint:errcheck // ignoring the result is part of the injected defect
 		}
 		return err
 	case FalseRefusal:

@@ -159,11 +159,11 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 		if f == storedLater {
 			l.late.Go(func() {
 				time.Sleep(wait + 100*before)
-				effect(ctx) //nolint:errcheck // likewise
+				effect(ctx) //nolint:errcheck // the caller does not learn the outcome
 			})
 		}
 		time.Sleep(wait)
-		l.host.WaitThawed() //nolint:errcheck // the outcome is not known either way
+		l.host.WaitThawed() //nolint:errcheck // the outcome is reported as unknown in any case
 		return unknown
 	}
 	err := effect(ctx)

@@ -91,7 +91,7 @@ var outcomeFormats = map[string]string{
 // readEvent describes a repository event in n.Text. It returns false if the request is not such an event.
 func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	var e event
-	json.Unmarshal(body, &e) //nolint:errcheck // fields of another type than expected stay empty
+	json.Unmarshal(body, &e) //nolint:errcheck // fields with an unexpected type stay empty
 	kind := cmp.Or(e.ObjectKind, req.Header.Get("X-GitHub-Event"), req.Header.Get("X-Gitea-Event"), req.Header.Get("X-Forgejo-Event"))
 	if strings.HasPrefix(kind, "action_run") && e.Run.WorkflowID+e.Run.HTMLURL != "" || e.PriorStatus != "" && e.Run.WorkflowID != "" {
 		n.Text = e.actionRun()
@@ -101,7 +101,7 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	if kind == "" || where == "" && e.Sender.Login == "" { // Gitea also sends the header with Slack-formatted bodies
 		return false
 	}
-	json.Unmarshal(body, &e.fields) //nolint:errcheck // the same
+	json.Unmarshal(body, &e.fields) //nolint:errcheck // fields with an unexpected type stay empty
 	if text := e.describe(kind); text != "" {
 		n.Text = join(" ", bold(oneLine(where)), markdown(displayed(text)))
 	}
