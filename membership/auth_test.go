@@ -41,10 +41,10 @@ func stillTalk(t *testing.T, a, b *Cluster) {
 	}
 }
 
-// TestNoiseAtTheGossipPort sends invalid packets and streams to a member: random bytes,
+// TestClusterSurvivesMalformedGossip sends invalid packets and streams to a member: random bytes,
 // valid beginnings, lengths of 4 GiB, and streams that stop half way. The cluster keeps
 // working. No other test runs beside it, since their memory would count, too.
-func TestNoiseAtTheGossipPort(t *testing.T) {
+func TestClusterSurvivesMalformedGossip(t *testing.T) {
 	a, b := two(t)
 	addr := a.Self().Gossip
 	seed := uint64(time.Now().UnixNano())
@@ -109,9 +109,9 @@ func TestNoiseAtTheGossipPort(t *testing.T) {
 	}
 }
 
-// TestStrangersAreNotLetIn: a process without the secret, with another secret or with
+// TestJoinRequiresSecretAndClusterName: a process without the secret, with another secret or with
 // another cluster name cannot become a member.
-func TestStrangersAreNotLetIn(t *testing.T) {
+func TestJoinRequiresSecretAndClusterName(t *testing.T) {
 	t.Parallel()
 	a, b := two(t)
 	for name, opts := range map[string]Options{

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestClusterDoesNotShowTheGossipLibrary: Cluster's methods use no types of the gossip
+// TestClusterAPIHidesMemberlist: Cluster's methods use no types of the gossip
 // library, and its callbacks are not among them.
-func TestClusterDoesNotShowTheGossipLibrary(t *testing.T) {
+func TestClusterAPIHidesMemberlist(t *testing.T) {
 	cluster := reflect.TypeFor[*Cluster]()
 	for i := range cluster.NumMethod() {
 		m := cluster.Method(i)

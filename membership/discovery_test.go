@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// TestNoticesOfOthersAreJudgedWhereTheirNumbersCount: containers can share a data
+// TestStaleDiscoveryFileCleanupRespectsPIDNamespaces: containers can share a data
 // directory, but a process id means something else in each. A member must not remove
 // another container's notice because it has no process with that id itself.
-func TestNoticesOfOthersAreJudgedWhereTheirNumbersCount(t *testing.T) {
+func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 	kernel, pidns := pidScope()
 	if kernel == "" {
 		t.Skip("no process here can be told from another")
@@ -68,9 +68,9 @@ func TestNoticesOfOthersAreJudgedWhereTheirNumbersCount(t *testing.T) {
 	}
 }
 
-// TestANoticeTakenAwayIsWrittenAgain: a member also writes an old notice again, and
+// TestDiscoveryFileIsRenewedUntilShutdown: a member also writes an old notice again, and
 // removes its notice when Run ends.
-func TestANoticeTakenAwayIsWrittenAgain(t *testing.T) {
+func TestDiscoveryFileIsRenewedUntilShutdown(t *testing.T) {
 	dir := t.TempDir()
 	c, err := New(Options{Name: "s1", Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir})
 	if err != nil {
@@ -103,9 +103,9 @@ func TestANoticeTakenAwayIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// TestNoticesAreFoundInADirectoryOfAnyName: the name may contain characters that are
+// TestDiscoveryInDirectoryWithGlobCharacters: the name may contain characters that are
 // special in file patterns.
-func TestNoticesAreFoundInADirectoryOfAnyName(t *testing.T) {
+func TestDiscoveryInDirectoryWithGlobCharacters(t *testing.T) {
 	for _, name := range []string{"plain", "a[b]c", "[", `back\slash`, "wha?*t", "a#b"} {
 		dir := filepath.Join(t.TempDir(), name)
 		var gossip []string

@@ -42,9 +42,9 @@ func (r *record) in(o *membership.Options) {
 
 func secret(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
 
-// TestWhoIsNotLetInIsToldOnce: a member that others answer but refuse logs another
+// TestRejectedJoinWarnsOnce: a member that others answer but refuse logs another
 // warning than one that found no member, and logs it once.
-func TestWhoIsNotLetInIsToldOnce(t *testing.T) {
+func TestRejectedJoinWarnsOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*membership.Options)
 		atStart int // warnings until the member is ready; the first hang-up gives none, since the other side may just have been killed
@@ -70,9 +70,9 @@ func TestWhoIsNotLetInIsToldOnce(t *testing.T) {
 	}
 }
 
-// TestOneThatDoesNotFitIsNamedOnBothSides: two members that do not fit meet when both
+// TestIncompatibleRunningNodesBothWarn: two members that do not fit meet when both
 // are ready. Both warn and go on.
-func TestOneThatDoesNotFitIsNamedOnBothSides(t *testing.T) {
+func TestIncompatibleRunningNodesBothWarn(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		late := s.network.Host()
 		var first, second record
@@ -93,9 +93,9 @@ func TestOneThatDoesNotFitIsNamedOnBothSides(t *testing.T) {
 	})
 }
 
-// TestMemberWithAnotherLogIsRefusedAndToldWhy: it ends with an error that names both logs, and does not say
+// TestJoinWithDifferentLogFails: it ends with an error that names both logs, and does not say
 // that nobody answers.
-func TestMemberWithAnotherLogIsRefusedAndToldWhy(t *testing.T) {
+func TestJoinWithDifferentLogFails(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1", func(o *membership.Options) { o.LogID = "log-one" })
 		var said record
@@ -113,10 +113,10 @@ func TestMemberWithAnotherLogIsRefusedAndToldWhy(t *testing.T) {
 	})
 }
 
-// TestSilentAddressesDoNotHoldUp: a member starts and leaves quickly although an
+// TestUnresponsiveSeedsDoNotBlockStartOrStop: a member starts and leaves quickly although an
 // address to join leads nowhere, and another belongs to a frozen process, whose kernel
 // accepts connections.
-func TestSilentAddressesDoNotHoldUp(t *testing.T) {
+func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")
 		var silent []string

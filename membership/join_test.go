@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestGossipAtALoopbackIsNotForMembersElsewhere: others could not come back, and
+// TestLoopbackGossipRejectsRemoteSeeds: others could not come back, and
 // each side would take the other for dead and serve all rooms itself.
-func TestGossipAtALoopbackIsNotForMembersElsewhere(t *testing.T) {
+func TestLoopbackGossipRejectsRemoteSeeds(t *testing.T) {
 	for name, c := range map[string]struct {
 		bind, join string
 		refused    bool
@@ -35,7 +35,7 @@ func TestGossipAtALoopbackIsNotForMembersElsewhere(t *testing.T) {
 	}
 }
 
-func TestAddressesToJoin(t *testing.T) {
+func TestParseSeeds(t *testing.T) {
 	for addr, want := range map[string]string{
 		"10.0.0.1:7000": "10.0.0.1:7000", "10.0.0.1": "10.0.0.1:7946", "chat.example": "chat.example:7946",
 		"::1": "[::1]:7946", "[::1]": "[::1]:7946", "[::1]:7000": "[::1]:7000",
@@ -54,9 +54,9 @@ func TestAddressesToJoin(t *testing.T) {
 	}
 }
 
-// TestSeedsByNameAreJoinedOnce: a member is known by its number, and one that was
+// TestHostnameSeedIsJoinedOnce: a member is known by its number, and one that was
 // given by name must not cost a full exchange every two seconds.
-func TestSeedsByNameAreJoinedOnce(t *testing.T) {
+func TestHostnameSeedIsJoinedOnce(t *testing.T) {
 	a := start(t, Options{Name: "s1", LogID: "log"})
 	_, port, err := net.SplitHostPort(a.Self().Gossip)
 	if err != nil {

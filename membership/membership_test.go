@@ -22,8 +22,8 @@ func shards(names ...string) []Member {
 	return list
 }
 
-// TestGossipAtAName: gossip at a host name listens at the name's address alone.
-func TestGossipAtAName(t *testing.T) {
+// TestGossipAddressResolvesHostnames: gossip at a host name listens at the name's address alone.
+func TestGossipAddressResolvesHostnames(t *testing.T) {
 	for _, opts := range []Options{
 		{Bind: "localhost:0"},
 		{Bind: "127.0.0.1:0", Advertise: "chat..example"}, // not used with a loopback
@@ -62,9 +62,9 @@ func TestGossipAtAName(t *testing.T) {
 	}
 }
 
-// TestRebuildsBesideEachOther: two goroutines report a change and rebuild at the same
+// TestConcurrentRebuildsKeepAllChanges: two goroutines report a change and rebuild at the same
 // time. After both, the list of members has both changes.
-func TestRebuildsBesideEachOther(t *testing.T) {
+func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 	t.Parallel()
 	c := &Cluster{nodes: &nodeSet{live: map[string]node{}}, refused: map[string]bool{}}
 	c.members.Store(&[]Member{})
@@ -96,10 +96,10 @@ func TestRebuildsBesideEachOther(t *testing.T) {
 	}
 }
 
-// TestJoinsAndLeavesMoveLittle builds tables for 100 sets of names of 1 to 20 shards.
+// TestJoinsAndLeavesMoveFewPartitions builds tables for 100 sets of names of 1 to 20 shards.
 // It limits how full the fullest shard is, and how many partitions move between two
 // shards that both stay.
-func TestJoinsAndLeavesMoveLittle(t *testing.T) {
+func TestJoinsAndLeavesMoveFewPartitions(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	var sum, worst, fullest float64
@@ -161,7 +161,7 @@ func TestJoinsAndLeavesMoveLittle(t *testing.T) {
 	}
 }
 
-func TestTableDependsOnItsMembersAlone(t *testing.T) {
+func TestTableIgnoresShardOrderAndDuplicates(t *testing.T) {
 	a := NewTable(shards("s1", "s2", "s3"))
 	twice := append(shards("s3", "s1"), shards("s2", "s1")...)
 	b := NewTable(twice)
@@ -180,7 +180,7 @@ func TestTableDependsOnItsMembersAlone(t *testing.T) {
 	}
 }
 
-func TestTableOfNobodyAndOfTooMany(t *testing.T) {
+func TestTableWithNoShardsOrTooMany(t *testing.T) {
 	if _, ok := NewTable(nil).Owner(0); ok {
 		t.Error("an empty table has an owner")
 	}
@@ -212,7 +212,7 @@ func FuzzParseMeta(f *testing.F) {
 	})
 }
 
-func TestSecretIsMadeOnceByRacers(t *testing.T) {
+func TestConcurrentLoadSecretCreatesOneSecret(t *testing.T) {
 	dir := t.TempDir()
 	var wg sync.WaitGroup
 	got := make([][]byte, 8)
@@ -297,9 +297,9 @@ func TestMembersAgreeAfterJoinDrainAndLeave(t *testing.T) {
 	await(t, a, "the leave", func() bool { return !a.Alive(b.Self().Boot) })
 }
 
-// TestStateChangedFromTwoSidesIsTheLastSaid: several goroutines change the state at the
+// TestLastConcurrentStateChangeWins: several goroutines change the state at the
 // same time, as a drain and a lost room log may. The last change wins.
-func TestStateChangedFromTwoSidesIsTheLastSaid(t *testing.T) {
+func TestLastConcurrentStateChangeWins(t *testing.T) {
 	secret := bytes.Repeat([]byte{7}, 32)
 	a := start(t, Options{Name: "s1", Secret: secret, LogID: "log"})
 	var wg sync.WaitGroup
@@ -326,9 +326,9 @@ func TestGossipBeyondLoopbackNeedsASecret(t *testing.T) {
 	}
 }
 
-// TestMembersThatDoNotFitAreNamed: the error of a refused member names the values of
+// TestIncompatibilityErrorNamesBothSides: the error of a refused member names the values of
 // both sides.
-func TestMembersThatDoNotFitAreNamed(t *testing.T) {
+func TestIncompatibilityErrorNamesBothSides(t *testing.T) {
 	mine := meta{version: 1, constants: 0xaa, logID: "log-a", Member: Member{Name: "s1", Role: RoleShard, State: StateActive}}
 	for name, c := range map[string]struct {
 		change func(*meta)

@@ -34,9 +34,9 @@ func (r *roster) set(members ...membership.Member) {
 	r.changed <- struct{}{}
 }
 
-// TestEachShardRunsWhileItIsAMember: EachShard calls run once for each boot of a shard,
+// TestEachShardFollowsMembershipChanges: EachShard calls run once for each boot of a shard,
 // never for a router, and all calls have ended when it returns.
-func TestEachShardRunsWhileItIsAMember(t *testing.T) {
+func TestEachShardFollowsMembershipChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &roster{changed: make(chan struct{}, 1)}
 		ctx, cancel := context.WithCancel(t.Context())

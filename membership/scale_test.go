@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// scaleSizes returns the sizes of the clusters that TestManyMembersAgree starts.
+// scaleSizes returns the sizes of the clusters that TestLargeClusterConverges starts.
 // PX_SIM_MEMBERS sets another size; large ones take minutes.
 func scaleSizes() []int {
 	if n, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS")); err == nil && n > 1 {
@@ -25,10 +25,10 @@ func scaleSizes() []int {
 	return []int{20, 50}
 }
 
-// TestManyMembersAgree starts all members of a cluster at once, as after a power cut.
+// TestLargeClusterConverges starts all members of a cluster at once, as after a power cut.
 // It prints how long all members take to agree after the start, a join, a drain and a
 // death, how much they gossip at rest, and how many of 100,000 rooms a join moves.
-func TestManyMembersAgree(t *testing.T) {
+func TestLargeClusterConverges(t *testing.T) {
 	for _, size := range scaleSizes() {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *simulation) { manyMembers(t, s, size) })

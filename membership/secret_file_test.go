@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestSecretAsPeopleSaveIt(t *testing.T) {
+func TestSecretFileEncodings(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secret")
 	digits := strings.Repeat("5a", 32)
 	for name, saved := range map[string]string{

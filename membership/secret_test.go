@@ -24,8 +24,8 @@ func FuzzSecret(f *testing.F) {
 	})
 }
 
-// TestASavedSecretKeepsItsMode, also where the file is a link, as Kubernetes and some people have it.
-func TestASavedSecretKeepsItsMode(t *testing.T) {
+// TestSaveSecretPreservesFileMode, also where the file is a link, as Kubernetes and some people have it.
+func TestSaveSecretPreservesFileMode(t *testing.T) {
 	dir := t.TempDir()
 	if _, _, err := LoadSecret(dir, "", ""); err != nil {
 		t.Fatal(err)
@@ -50,8 +50,8 @@ func TestASavedSecretKeepsItsMode(t *testing.T) {
 	}
 }
 
-// TestMembersStayTogetherWhileTheirSecretChanges, one after the other. Then nobody joins with the former one.
-func TestMembersStayTogetherWhileTheirSecretChanges(t *testing.T) {
+// TestClusterStaysConnectedDuringSecretRotation, one after the other. Then nobody joins with the former one.
+func TestClusterStaysConnectedDuringSecretRotation(t *testing.T) {
 	t.Parallel()
 	a, b := two(t)
 	former, present := a.opts.Secret, NewSecret()

@@ -111,7 +111,7 @@ func agree(n int, members ...*simulated) func() bool {
 	}
 }
 
-func TestStatesInAndOutOfTheTable(t *testing.T) {
+func TestOnlyActiveShardsAreInTable(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")
 		b := s.launch("s2")
@@ -139,9 +139,9 @@ func TestStatesInAndOutOfTheTable(t *testing.T) {
 	})
 }
 
-// TestLeaveBesideTheEndOfRun: Run may end while another goroutine calls Leave, for
+// TestLeaveConcurrentWithShutdown: Run may end while another goroutine calls Leave, for
 // example when a draining member loses its name on the roll.
-func TestLeaveBesideTheEndOfRun(t *testing.T) {
+func TestLeaveConcurrentWithShutdown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {
 		a, b, c := s.start("s1"), s.start("s2"), s.start("s3")
@@ -161,8 +161,8 @@ func TestLeaveBesideTheEndOfRun(t *testing.T) {
 	})
 }
 
-// TestAnyTransportOfTheLibraryJoins: one without DialContext, too.
-func TestAnyTransportOfTheLibraryJoins(t *testing.T) {
+// TestJoinWithPlainMemberlistTransport: one without DialContext, too.
+func TestJoinWithPlainMemberlistTransport(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")
 		b := s.start("s2", func(o *membership.Options) { o.Transport = struct{ memberlist.Transport }{o.Transport} })
@@ -170,7 +170,7 @@ func TestAnyTransportOfTheLibraryJoins(t *testing.T) {
 	})
 }
 
-func TestKilledMemberIsKnownDead(t *testing.T) {
+func TestKilledNodeIsDetected(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		var all []*simulated
 		for i := range 5 {
@@ -186,8 +186,8 @@ func TestKilledMemberIsKnownDead(t *testing.T) {
 	})
 }
 
-// TestPartitionHeals: the gossip library alone never joins two halves again.
-func TestPartitionHeals(t *testing.T) {
+// TestNetworkPartitionHeals: the gossip library alone never joins two halves again.
+func TestNetworkPartitionHeals(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {
 		var all []*simulated
@@ -208,9 +208,9 @@ func TestPartitionHeals(t *testing.T) {
 	})
 }
 
-// TestPartitionHealsWithoutItsSeed: two halves join again after more than a minute,
+// TestNetworkPartitionHealsWithoutSeed: two halves join again after more than a minute,
 // although the member that both know as a seed is gone.
-func TestPartitionHealsWithoutItsSeed(t *testing.T) {
+func TestNetworkPartitionHealsWithoutSeed(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		seed, a := s.start("s1"), s.start("s2")
 		s.seeds = s.seeds[:1]
@@ -226,7 +226,7 @@ func TestPartitionHealsWithoutItsSeed(t *testing.T) {
 	})
 }
 
-func TestLossKillsNobody(t *testing.T) {
+func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		var all []*simulated
 		for i := range 5 {
@@ -242,10 +242,10 @@ func TestLossKillsNobody(t *testing.T) {
 	})
 }
 
-// TestAShortSilenceIsNoDeathForAnybody: a member that is suspected after a short
+// TestBriefOutageCausesNoFalseFailures: a member that is suspected after a short
 // silence denies it. The denial must reach all members; one that misses it would take
 // the member for dead.
-func TestAShortSilenceIsNoDeathForAnybody(t *testing.T) {
+func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
 	silences := 100
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		silences = 5
@@ -302,7 +302,7 @@ func TestFastRestartIsALeaveAndAJoin(t *testing.T) {
 	})
 }
 
-func TestCutShardsLeaveTheTableUnlessAllAre(t *testing.T) {
+func TestShardsWithoutStorageLeaveTableUnlessAllLostIt(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a, b := s.start("s1"), s.start("s2")
 		membershiptest.Within(t, "one table", time.Second, agree(2, a, b))
@@ -353,7 +353,7 @@ func (l *links) set(err error) {
 	l.links = nil
 }
 
-func TestRefusedConnectionMeansDeadAtOnce(t *testing.T) {
+func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		l := &links{}
 		a := s.start("s1", func(o *membership.Options) { o.Linker = l })
@@ -392,7 +392,7 @@ func TestShardThatWasNeverReachedGetsNoRooms(t *testing.T) {
 	})
 }
 
-func TestTwoBootsOfOneNameTheNewestCounts(t *testing.T) {
+func TestNewestBootOfDuplicateNameWins(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")
 		older := s.start("s2", func(o *membership.Options) { o.Boot = "0001-a" })
@@ -406,7 +406,7 @@ func TestTwoBootsOfOneNameTheNewestCounts(t *testing.T) {
 	})
 }
 
-func TestNobodyAtTheAddressToJoinIsAWarning(t *testing.T) {
+func TestNodeJoinsSeedThatStartsLater(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		late := s.network.Host()
 		s.seeds = []string{late.GossipAddr()}

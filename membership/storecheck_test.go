@@ -27,9 +27,9 @@ func (r *roll) Uses(_ context.Context, boot string) (uses, known bool) {
 	return slices.Contains(r.boots, boot), true
 }
 
-// TestMembersOfACopyAreNoMembers, although gossip knows them. Once one turns out to use the same
+// TestNodesOnCopiedStoreAreExcluded, although gossip knows them. Once one turns out to use the same
 // log, it is a member like all others.
-func TestMembersOfACopyAreNoMembers(t *testing.T) {
+func TestNodesOnCopiedStoreAreExcluded(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	var original, copied roll
@@ -59,9 +59,9 @@ func TestMembersOfACopyAreNoMembers(t *testing.T) {
 	await(t, a, "a third shard", has(a, 3, 3))
 }
 
-// TestACopyBesideMembersThatCannotTellIsRefused, as those of earlier releases. The next members of
+// TestCopiedStoreIsRejectedWhenPeersLackStoreCheck, as those of earlier releases. The next members of
 // the log that runs are welcome.
-func TestACopyBesideMembersThatCannotTellIsRefused(t *testing.T) {
+func TestCopiedStoreIsRejectedWhenPeersLackStoreCheck(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	old := start(t, Options{Name: "old", Dir: dir, Secret: secret, LogID: "log"})
@@ -88,8 +88,8 @@ func TestACopyBesideMembersThatCannotTellIsRefused(t *testing.T) {
 	}
 }
 
-// TestAMemberThatGossipLostForAMomentIsBack: loops that follow the members may not have noticed.
-func TestAMemberThatGossipLostForAMomentIsBack(t *testing.T) {
+// TestStoreCheckReadmitsBrieflyLostNode: loops that follow the members may not have noticed.
+func TestStoreCheckReadmitsBrieflyLostNode(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	var log roll

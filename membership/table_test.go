@@ -18,9 +18,9 @@ func named(prefix string, n int) []Member {
 	return shards(names...)
 }
 
-// TestPlacementIsTheLibrarys: both builders give the same table. Otherwise most
+// TestPlacementMatchesLibrary: both builders give the same table. Otherwise most
 // partitions would move when a cluster grows beyond libraryShards.
-func TestPlacementIsTheLibrarys(t *testing.T) {
+func TestPlacementMatchesLibrary(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	sizes := []int{1, 2, 3, 5, 8, 13, 20, 21, libraryShards, libraryShards + 1, 270, 271}
 	if testing.Short() || os.Getenv("PX_LONG") == "" {

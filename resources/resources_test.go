@@ -16,7 +16,7 @@ func TestEmbeddedRooms(t *testing.T) {
 	}
 }
 
-func TestBadRoomsFilesSayWhatIsWrong(t *testing.T) {
+func TestInvalidRoomsFileErrors(t *testing.T) {
 	for name, c := range map[string]struct{ file, want string }{
 		"empty":       {"", "JSON"},
 		"no rooms":    {"[]", "no room"},
@@ -38,7 +38,7 @@ func TestBadRoomsFilesSayWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestRoomsFileAsPeopleSaveIt(t *testing.T) {
+func TestRoomsFileEncodings(t *testing.T) {
 	const file = "[\r\n  {\"name\": \"#tea\", \"description\": \"Grüner, schwarzer\"}\r\n]"
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(file)
 	if err != nil {

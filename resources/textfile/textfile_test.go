@@ -44,7 +44,7 @@ func TestTextIsTheSameInEveryEncoding(t *testing.T) {
 	}
 }
 
-func TestOtherEncodingsAreRefusedWithTheirLine(t *testing.T) {
+func TestEncodingErrorReportsLine(t *testing.T) {
 	_, err := io.ReadAll(NewReader(strings.NewReader("one\ntwo\nZeile in Latin-1: \xe4\n")))
 	var refused *EncodingError
 	if !errors.As(err, &refused) || refused.Line != 3 {
@@ -52,7 +52,7 @@ func TestOtherEncodingsAreRefusedWithTheirLine(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoTextIsNamed(t *testing.T) {
+func TestCompressedInputErrorNamesFormat(t *testing.T) {
 	var packed strings.Builder
 	w := gzip.NewWriter(&packed)
 	if _, err := io.WriteString(w, text); err != nil {
@@ -68,7 +68,7 @@ func TestWhatIsNoTextIsNamed(t *testing.T) {
 	}
 }
 
-func TestCutCharacterIsToldApart(t *testing.T) {
+func TestEncodingErrorReportsTruncatedCharacter(t *testing.T) {
 	for text, cut := range map[string]bool{"one\n\xe6\x97": true, "\xe4\n": false, "\xe6\x97\n": false} {
 		_, err := io.ReadAll(NewReader(iotest.DataErrReader(strings.NewReader(text))))
 		var refused *EncodingError
@@ -78,7 +78,7 @@ func TestCutCharacterIsToldApart(t *testing.T) {
 	}
 }
 
-func TestErrorOfTheFileComesThrough(t *testing.T) {
+func TestReaderPropagatesReadError(t *testing.T) {
 	broken := errors.New("broken")
 	if _, err := io.ReadAll(NewReader(iotest.ErrReader(broken))); !errors.Is(err, broken) {
 		t.Errorf("got %v", err)

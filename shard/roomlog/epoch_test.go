@@ -33,9 +33,9 @@ func TestEpochsOnlyGrow(t *testing.T) {
 	}
 }
 
-// TestEpochsAfterALossAreNew: a log was put back to an earlier state, in which its newest epoch is
+// TestEpochsAreNotReusedAfterDataLoss: a log was put back to an earlier state, in which its newest epoch is
 // `kept`. Those that it has lost were issued before the new ones.
-func TestEpochsAfterALossAreNew(t *testing.T) {
+func TestEpochsAreNotReusedAfterDataLoss(t *testing.T) {
 	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	for name, kept := range map[string]uint64{
 		"of an earlier px": 7, "of today": uint64(now.UnixMilli()), "of a clock that was 20 years ahead": uint64(now.AddDate(20, 0, 0).UnixMilli()),

@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestOutageThatLasts needs a person, who may read errors alone, and may look late. So it is
+// TestLongOutageIsLoggedEveryMinute needs a person, who may read errors alone, and may look late. So it is
 // logged again each minute, and not in between.
-func TestOutageThatLasts(t *testing.T) {
+func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said bytes.Buffer
 		away := roomlog.NewOutage(slog.New(slog.NewTextHandler(&said, nil)), "cut off", "back")
@@ -45,8 +45,8 @@ func TestOutageThatLasts(t *testing.T) {
 	})
 }
 
-// TestAnOutageIsOngoing until it is over, or nobody asks the log any more.
-func TestAnOutageIsOngoing(t *testing.T) {
+// TestOutageEndsOnSuccessOrInactivity until it is over, or nobody asks the log any more.
+func TestOutageEndsOnSuccessOrInactivity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := roomlog.NewOutage(slog.New(slog.DiscardHandler), "", "")
 		first, began := errors.New("disk full"), time.Now()

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestRoomsAreCutOnceAllMembersKnowOfIt: earlier programs would delete the wrong messages there.
-func TestRoomsAreCutOnceAllMembersKnowOfIt(t *testing.T) {
+// TestTruncationRequiresSupportOnAllNodes: earlier programs would delete the wrong messages there.
+func TestTruncationRequiresSupportOnAllNodes(t *testing.T) {
 	for name, c := range map[string]struct {
 		stored, member int // versions
 		room           string

@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestServerThatIsGoneIsNotWaitedFor: a request that a server had when it died
+// TestDisconnectCancelsPendingRequest: a request that a server had when it died
 // is made again at once, not when its time is over.
-func TestServerThatIsGoneIsNotWaitedFor(t *testing.T) {
+func TestDisconnectCancelsPendingRequest(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	l := held(t, s.URL())

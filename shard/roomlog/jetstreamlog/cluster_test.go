@@ -61,10 +61,10 @@ func killLeaders(ctx context.Context, t *testing.T, l *Log, stream string, serve
 	return killed
 }
 
-// TestConformanceOnThree runs the suite on three servers. PX_NATS_THREE=1 asks
+// TestConformanceOnThreeServers runs the suite on three servers. PX_NATS_THREE=1 asks
 // for it; PX_NATS_KILL_EVERY=5 has the leader of the suite's first partition
 // killed every 5 s meanwhile; PX_NATS_SHARE=1 runs all of the suite.
-func TestConformanceOnThree(t *testing.T) {
+func TestConformanceOnThreeServers(t *testing.T) {
 	if setting("PX_NATS_THREE", 0) == 0 {
 		t.Skip("takes minutes: PX_NATS_THREE=1 asks for it, PX_NATS_KILL_EVERY=5 kills the leader every 5 s besides")
 	}
@@ -243,11 +243,11 @@ func aloneIsNotBelieved(t *testing.T, l *Log, servers []*natstest.Server) {
 	t.Logf("alone, the leader is not believed any more after %s", time.Since(start))
 }
 
-// TestLeadersKilledUnderTakeOvers lets two contenders each fight for two
+// TestLeaderFailureDuringTakeoversLosesNothing lets two contenders each fight for two
 // partitions while the leader of one's stream is killed, once or PX_NATS_KILLS
 // times, at most every PX_NATS_KILL_EVERY seconds, with an append every
 // PX_NATS_PACE milliseconds.
-func TestLeadersKilledUnderTakeOvers(t *testing.T) {
+func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	t.Parallel()
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("an election takes up to 9 s: set PX_LONG=1")

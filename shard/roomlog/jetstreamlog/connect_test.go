@@ -15,9 +15,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestCredentialsThatAreRefusedForAWhile: a server that is set up wrong, and
+// TestReconnectsAfterAuthorizationFailures: a server that is set up wrong, and
 // right again, is no reason to start everything anew.
-func TestCredentialsThatAreRefusedForAWhile(t *testing.T) {
+func TestReconnectsAfterAuthorizationFailures(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{User: "px", Password: "right"})
 	refused := make(chan error, 1000)
@@ -44,8 +44,8 @@ func TestCredentialsThatAreRefusedForAWhile(t *testing.T) {
 	}
 }
 
-// TestServerThatGreetsLate: a busy one may not get to the first connection in time. The next one works.
-func TestServerThatGreetsLate(t *testing.T) {
+// TestOpenRetriesAfterHandshakeTimeout: a busy one may not get to the first connection in time. The next one works.
+func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -93,8 +93,8 @@ func TestServerThatGreetsLate(t *testing.T) {
 	}
 }
 
-// TestServerThatStartsLate, as it may when machines boot together.
-func TestServerThatStartsLate(t *testing.T) {
+// TestOpenWaitsForServerToStart, as it may when machines boot together.
+func TestOpenWaitsForServerToStart(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	s.Stop()

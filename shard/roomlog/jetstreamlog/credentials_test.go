@@ -10,9 +10,9 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// TestFilesAsPeopleSaveThem: PowerShell writes UTF-16, and some editors put a byte-order
+// TestCredentialFileEncodings: PowerShell writes UTF-16, and some editors put a byte-order
 // mark before the text.
-func TestFilesAsPeopleSaveThem(t *testing.T) {
+func TestCredentialFileEncodings(t *testing.T) {
 	user, err := nkeys.CreateUser()
 	if err != nil {
 		t.Fatal(err)

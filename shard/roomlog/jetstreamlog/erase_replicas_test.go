@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-func TestWhenAllCopiesAreThere(t *testing.T) {
+func TestCheckReplicas(t *testing.T) {
 	here := replica{Name: "n2", Active: time.Second}
 	for name, c := range map[string]struct {
 		replicas int // that the stream is to have
@@ -135,8 +135,8 @@ func (e *erased) finish(servers []*natstest.Server) {
 	}
 }
 
-// TestTextIsErasedOnceAllServersAreBack, and not from some of them alone: one that was away would keep it for good.
-func TestTextIsErasedOnceAllServersAreBack(t *testing.T) {
+// TestEraseWaitsForOfflineReplica, and not from some of them alone: one that was away would keep it for good.
+func TestEraseWaitsForOfflineReplica(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("PX_LONG") == "" {
 		t.Skip("takes 20 s; PX_LONG=1 runs it")
@@ -147,8 +147,8 @@ func TestTextIsErasedOnceAllServersAreBack(t *testing.T) {
 	e.finish(servers)
 }
 
-// TestTextIsErasedOnceAServerIsReplaced, as the page on three machines says.
-func TestTextIsErasedOnceAServerIsReplaced(t *testing.T) {
+// TestEraseSucceedsAfterReplicaIsReplaced, as the page on three machines says.
+func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 	if os.Getenv("PX_LONG") == "" {
 		t.Skip("takes half a minute; PX_LONG=1 runs it")
 	}
@@ -169,8 +169,8 @@ func TestTextIsErasedOnceAServerIsReplaced(t *testing.T) {
 	e.finish(e.here)
 }
 
-// TestAnAdministratorBesidePx: px needs no user all the same.
-func TestAnAdministratorBesidePx(t *testing.T) {
+// TestSystemAccountDoesNotRequireClientCredentials: px needs no user all the same.
+func TestSystemAccountDoesNotRequireClientCredentials(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{Conf: withAdmin})
 	mustOpen(t, Options{URL: server.URL(), Cluster: "px", Partitions: 1})

@@ -60,8 +60,8 @@ func deleteFirst(t *testing.T, l patient) {
 	}
 }
 
-// TestErasingGoesOnAfterALateWrite: one that had no answer may enter after the erasing has begun.
-func TestErasingGoesOnAfterALateWrite(t *testing.T) {
+// TestEraseContinuesAfterLateWrite: one that had no answer may enter after the erasing has begun.
+func TestEraseContinuesAfterLateWrite(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	l := held(t, url)
 	deleteFirst(t, l)
@@ -77,8 +77,8 @@ func TestErasingGoesOnAfterALateWrite(t *testing.T) {
 	}
 }
 
-// TestAMessageThatWasChangedVeryOften is erased while others are stored, in bursts.
-func TestAMessageThatWasChangedVeryOften(t *testing.T) {
+// TestManyOldVersionsAreErasedInSteps is erased while others are stored, in bursts.
+func TestManyOldVersionsAreErasedInSteps(t *testing.T) {
 	l := held(t, natstest.Start(t, natstest.Config{}).URL())
 	deleteFirst(t, l)
 	for seq := uint64(3); seq < 103; seq++ {
@@ -101,9 +101,9 @@ func TestAMessageThatWasChangedVeryOften(t *testing.T) {
 	}
 }
 
-// TestStreamsThatEraseNothing: those of the first release let no message be erased. What has
+// TestDenyDeleteStreamsHideDeletedText: those of the first release let no message be erased. What has
 // changed is hidden there.
-func TestStreamsThatEraseNothing(t *testing.T) {
+func TestDenyDeleteStreamsHideDeletedText(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
 	options := Options{URL: server.URL(), Cluster: "px", Partitions: membership.Partitions}

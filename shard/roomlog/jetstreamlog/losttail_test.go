@@ -25,9 +25,9 @@ func setBack(t *testing.T, s *natstest.Server, between func()) {
 	s.Start(t)
 }
 
-// TestStreamThatLostItsEndUnderItsOwner: the owner gets an error, and goes on after it has
+// TestLostTailFailsAppendsUntilReacquired: the owner gets an error, and goes on after it has
 // acquired again. Readers get what is left.
-func TestStreamThatLostItsEndUnderItsOwner(t *testing.T) {
+func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	l, ctx := held(t, s.URL()), t.Context()
@@ -80,8 +80,8 @@ func TestStreamThatLostItsEndUnderItsOwner(t *testing.T) {
 	}
 }
 
-// TestErasingHidesNoLostEnd: the owner must hear of it with its next message, whatever was erased before.
-func TestErasingHidesNoLostEnd(t *testing.T) {
+// TestEraseDoesNotMaskLostTail: the owner must hear of it with its next message, whatever was erased before.
+func TestEraseDoesNotMaskLostTail(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	l := held(t, s.URL())
@@ -99,9 +99,9 @@ func TestErasingHidesNoLostEnd(t *testing.T) {
 	}
 }
 
-// TestReadersWaitForNothingThatIsGone: a process that only read, or whose owner
+// TestReadsStopWaitingForLostTail: a process that only read, or whose owner
 // says nothing, must not wait for ever for a replica with what it once wrote.
-func TestReadersWaitForNothingThatIsGone(t *testing.T) {
+func TestReadsStopWaitingForLostTail(t *testing.T) {
 	t.Parallel()
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	l.partitions[0].minReadSeq.Store(1000)

@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestAcquireIsOnePlainMessage if the owner record is the partition's newest message: a batch
+// TestAcquireAvoidsBatchWhenPossible if the owner record is the partition's newest message: a batch
 // takes JetStream several times as long, and people wait for a move.
-func TestAcquireIsOnePlainMessage(t *testing.T) {
+func TestAcquireAvoidsBatchWhenPossible(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p := l.partitions[0]
 	batched := func() bool {

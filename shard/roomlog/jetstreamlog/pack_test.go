@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-func TestPacksKeepRoomsInOrderWithinTheirBounds(t *testing.T) {
+func TestPackByRoomKeepsOrderAndSizeLimits(t *testing.T) {
 	var records []roomlog.Record
 	for seq := uint64(1); seq <= packRecords+10; seq++ {
 		records = append(records, record("go", seq), record("tea", seq))
@@ -46,7 +46,7 @@ func TestPacksKeepRoomsInOrderWithinTheirBounds(t *testing.T) {
 	}
 }
 
-func TestDamagedMessagesAreRefused(t *testing.T) {
+func TestDecodeRejectsCorruptMessages(t *testing.T) {
 	p := &partitionState{filter: "px.0.>"}
 	a, b := record("go", 3), record("go", 4)
 	for what, harm := range map[string]func(*message){

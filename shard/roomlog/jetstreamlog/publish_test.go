@@ -30,9 +30,9 @@ func held(t *testing.T, url string) patient {
 	return l
 }
 
-// TestWritesThatComeLate sends again, byte for byte, what was sent before: the
+// TestReplayedAndStaleWritesAreRejected sends again, byte for byte, what was sent before: the
 // owner's own message, and one of an owner that has been deposed since.
-func TestWritesThatComeLate(t *testing.T) {
+func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	watch, err := l.nc.SubscribeSync(l.partitions[0].filter)
 	if err != nil {
@@ -92,9 +92,9 @@ func TestWritesThatComeLate(t *testing.T) {
 	}
 }
 
-// TestAnswersThatDoNotCome freezes the server for longer than an attempt is
+// TestRetriesAfterTimeoutAreIdempotent freezes the server for longer than an attempt is
 // waited for: the append is sent again, both arrive, and it is in once.
-func TestAnswersThatDoNotCome(t *testing.T) {
+func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	l, ctx := held(t, s.URL()), t.Context()
@@ -166,9 +166,9 @@ func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
 	}
 }
 
-// TestStreamAtItsLimit refuses at once, and takes again what is written once it
+// TestFullStreamRejectsAppendsUntilLimitIsRaised refuses at once, and takes again what is written once it
 // may be larger.
-func TestStreamAtItsLimit(t *testing.T) {
+func TestFullStreamRejectsAppendsUntilLimitIsRaised(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	limit := func(bytes int64) {
 		t.Helper()
@@ -205,8 +205,8 @@ func TestStreamAtItsLimit(t *testing.T) {
 	}
 }
 
-// TestServerThatIsFull refuses at once whatever is written to it.
-func TestServerThatIsFull(t *testing.T) {
+// TestFullServerRejectsWritesImmediately refuses at once whatever is written to it.
+func TestFullServerRejectsWritesImmediately(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{MaxStore: 64 << 10}).URL()), t.Context()
 	seq := uint64(0)
 	write := func(more ...roomlog.Record) error {
@@ -254,9 +254,9 @@ func frozen(t *testing.T, s *natstest.Server, f func()) {
 	}
 }
 
-// TestNothingIsThereToAnswer: a server that is gone refuses in bounded time,
+// TestCallsFailInBoundedTimeWithoutServer: a server that is gone refuses in bounded time,
 // and what was refused is not in when it is back.
-func TestNothingIsThereToAnswer(t *testing.T) {
+func TestCallsFailInBoundedTimeWithoutServer(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	l, ctx := held(t, s.URL()), t.Context()
@@ -291,9 +291,9 @@ func TestNothingIsThereToAnswer(t *testing.T) {
 	}
 }
 
-// TestPagesOfARoomThatSpeaksInBursts reads from everywhere in a room whose
+// TestReadSeeksInUnevenlyInterleavedRoom reads from everywhere in a room whose
 // records lie unevenly between others'.
-func TestPagesOfARoomThatSpeaksInBursts(t *testing.T) {
+func TestReadSeeksInUnevenlyInterleavedRoom(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	rng := rand.New(rand.NewPCG(1, 2))
 	heads := map[string]uint64{"go": 0}

@@ -64,7 +64,7 @@ func checkBegins(t *testing.T, l patient, epoch, first, head uint64) {
 	}
 }
 
-func TestCutFreesAFullStream(t *testing.T) {
+func TestTruncationFreesFullStream(t *testing.T) {
 	t.Parallel()
 	url := natstest.Start(t, natstest.Config{}).URL()
 	open := func(cluster string) patient {

@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestRollOfThousands: routers that are killed stay on the roll for a day, each
+// TestRegistryWithThousandsOfEntries: routers that are killed stay on the roll for a day, each
 // under a name of its own, and a server answers for 1,024 subjects at a time.
-func TestRollOfThousands(t *testing.T) {
+func TestRegistryWithThousandsOfEntries(t *testing.T) {
 	l := mustOpen(t, Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1})
 	boot := func(i int) string { return fmt.Sprintf("b%04d", i) }
 	written := 0
@@ -62,10 +62,10 @@ func TestRollOfThousands(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsWithoutAMajority: while most replicas of the roll stand still a
+// TestHeartbeatsRecoverAfterQuorumLoss: while most replicas of the roll stand still a
 // heartbeat is given up, and enters once they go on, ahead of the next one. The
 // name has not been taken by anybody, and the process must not end for it.
-func TestHeartbeatsWithoutAMajority(t *testing.T) {
+func TestHeartbeatsRecoverAfterQuorumLoss(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes three servers, and seconds")

@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestOneHostOfThreeIsEnough to open a log that has three replicas. How many a new log gets is
+// TestOpenThroughOneServerKeepsReplicaCount to open a log that has three replicas. How many a new log gets is
 // another matter. A number that was asked for counts, and no error advises to remove replicas.
-func TestOneHostOfThreeIsEnough(t *testing.T) {
+func TestOpenThroughOneServerKeepsReplicaCount(t *testing.T) {
 	t.Parallel()
 	servers := natstest.StartCluster(t, 3)
 	l := mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: 3})

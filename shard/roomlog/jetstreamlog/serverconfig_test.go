@@ -93,9 +93,9 @@ func (l *Log) streamSeqs(t *testing.T) string {
 	return fmt.Sprint(newest(registryStream(l.cluster)), newest(l.partitions[0].stream))
 }
 
-// TestAUserWhoMayNotWriteIsNoticed before a shard serves, also if only some subjects are
+// TestCheckWritableDetectsMissingPublishPermission before a shard serves, also if only some subjects are
 // closed. An export, which only reads, needs no more.
-func TestAUserWhoMayNotWriteIsNoticed(t *testing.T) {
+func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 	t.Parallel()
 	rights := func(publish string) string {
 		return `authorization { users: [{user: all, password: p}, {user: px, password: p, permissions { publish: [` + publish + `, "$JS.API.>"], subscribe: "_INBOX.>" } }] }`
@@ -124,7 +124,7 @@ const leastRights = `permissions {
 	subscribe: ["_INBOX_px.>"]
 }`
 
-func TestAUserMayHaveFewRightsAndAPrivateInbox(t *testing.T) {
+func TestMinimalPermissionsWithInboxPrefix(t *testing.T) {
 	s := natstest.Start(t, natstest.Config{Conf: `authorization { users: [{user: px, password: p, ` + leastRights + `}] }`})
 	at := strings.Replace(s.URL(), "//", "//px:p@", 1)
 	use(t, Options{URL: at, InboxPrefix: "_INBOX_px"})
@@ -149,9 +149,9 @@ func openWithout(t *testing.T, right string) patient {
 	return mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 1, InboxPrefix: "_INBOX_px"})
 }
 
-// TestAUserWhoMayNotErase anything is noticed before a shard serves. One that serves already, as the
+// TestMissingDeletePermissionIsDetectedAndBlocksNoAppends anything is noticed before a shard serves. One that serves already, as the
 // right was taken away since, goes on: appends do not wait for what cannot be erased.
-func TestAUserWhoMayNotErase(t *testing.T) {
+func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	t.Parallel()
 	var l patient
 	for _, c := range []struct {
@@ -198,8 +198,8 @@ func TestAUserWhoMayNotErase(t *testing.T) {
 	}
 }
 
-// TestAUserWhoMayNotChangeStreams, as by the first release's list of rights, is told so by px people on.
-func TestAUserWhoMayNotChangeStreams(t *testing.T) {
+// TestSetVersionReportsMissingUpdatePermission, as by the first release's list of rights, is told so by px people on.
+func TestSetVersionReportsMissingUpdatePermission(t *testing.T) {
 	t.Parallel()
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)
 	var err error
@@ -209,7 +209,7 @@ func TestAUserWhoMayNotChangeStreams(t *testing.T) {
 	}
 }
 
-func TestAnAccountMayRequireASizeOfEachStream(t *testing.T) {
+func TestAccountThatRequiresStreamSize(t *testing.T) {
 	s := natstest.Start(t, natstest.Config{Conf: `accounts { A: { users: [{user: px, password: p}], jetstream { max_bytes_required: true, max_store: 600MB, store_max_stream_bytes: 100MB } } }`})
 	o := Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9}
 	for _, c := range []struct{ size, says string }{
@@ -226,7 +226,7 @@ func TestAnAccountMayRequireASizeOfEachStream(t *testing.T) {
 	use(t, o)
 }
 
-func TestSizes(t *testing.T) {
+func TestParseSize(t *testing.T) {
 	for text, want := range map[string]int64{"1": 1, "500MB": 500 << 20, "10g": 10 << 30, "1 TiB": 1 << 40, "3kb": 3 << 10, "7B": 7, "": 0, "-1": 0, "0": 0, "1.5GB": 0, "GB": 0, "9999999999TB": 0, "1MM": 0} {
 		if got, err := ParseSize(text); got != want || (err == nil) != (want > 0) {
 			t.Errorf("%q is %d, %v; want %d", text, got, err, want)
@@ -234,7 +234,7 @@ func TestSizes(t *testing.T) {
 	}
 }
 
-func TestServersThatBeginWithTLS(t *testing.T) {
+func TestTLSHandshakeFirst(t *testing.T) {
 	t.Parallel()
 	cert, key := certificate(t)
 	s := natstest.Start(t, natstest.Config{Conf: fmt.Sprintf("tls { cert_file: %q, key_file: %q, handshake_first: true }", cert, key)})
@@ -249,8 +249,8 @@ func TestServersThatBeginWithTLS(t *testing.T) {
 	}
 }
 
-// TestAJetStreamDomain: the servers that px connects to may be leaves of those that store.
-func TestAJetStreamDomain(t *testing.T) {
+// TestJetStreamDomain: the servers that px connects to may be leaves of those that store.
+func TestJetStreamDomain(t *testing.T) {
 	t.Parallel()
 	port := natstest.FreePort(t)
 	hub := natstest.Start(t, natstest.Config{Name: "hub", Conf: fmt.Sprintf(`jetstream { domain: hub }
@@ -272,8 +272,8 @@ leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 	}
 }
 
-// TestAWebSocketBelowAPath goes through a proxy, as people have it in front of a server.
-func TestAWebSocketBelowAPath(t *testing.T) {
+// TestWebSocketBehindReverseProxy goes through a proxy, as people have it in front of a server.
+func TestWebSocketBehindReverseProxy(t *testing.T) {
 	port := natstest.FreePort(t)
 	natstest.Start(t, natstest.Config{Conf: fmt.Sprintf("websocket { host: 127.0.0.1, port: %d, no_tls: true }", port)})
 	to := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)})
@@ -325,8 +325,8 @@ func secureGreeter(t *testing.T, secure *tls.Config, version string, others ...s
 	return ln.Addr().String()
 }
 
-// TestAnOldServerIsFoundWhereverItIs in the cluster: it would lead some stream one day.
-func TestAnOldServerIsFoundWhereverItIs(t *testing.T) {
+// TestOldServerAnywhereInClusterIsRejected in the cluster: it would lead some stream one day.
+func TestOldServerAnywhereInClusterIsRejected(t *testing.T) {
 	old := greeter(t, "2.12.0")
 	fine := natstest.Start(t, natstest.Config{})
 	open := func(o Options) (err error) {

@@ -26,7 +26,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-func TestHostsOfAnAddress(t *testing.T) {
+func TestServerURLs(t *testing.T) {
 	for text, want := range map[string]string{
 		"nats://a":                          "nats://a",
 		"nats://a,b:4223, c":                "nats://a nats://b:4223 nats://c",
@@ -51,7 +51,7 @@ func TestHostsOfAnAddress(t *testing.T) {
 	}
 }
 
-func TestPasswordsAreNotForPeoplesEyes(t *testing.T) {
+func TestRedactedHidesCredentials(t *testing.T) {
 	for list, want := range map[string]string{
 		"nats://a,b:4223":       "nats://a,nats://b:4223",
 		"nats://px:hunter2@a,b": "nats://px:xxxxx@a,nats://px:xxxxx@b",
@@ -65,7 +65,7 @@ func TestPasswordsAreNotForPeoplesEyes(t *testing.T) {
 	}
 }
 
-func TestVersionsThatCannotTakeOverAreRefused(t *testing.T) {
+func TestCheckVersionRejectsOldServers(t *testing.T) {
 	for version, ok := range map[string]bool{
 		"2.11.9": false, "2.12.0": false, "2.12.0-RC.3": false, "v2.12.0": false, "2.12.0+build5": false, "1.4.1": false, "2.9.0-beta.1": false,
 		"2.12.1": true, "2.12.1-RC.1": true, "2.12.10": true, "2.13.0-dev": true, "2.15.2": true, "3.0.0": true, "": true, "hidden": true,
@@ -76,7 +76,7 @@ func TestVersionsThatCannotTakeOverAreRefused(t *testing.T) {
 	}
 }
 
-func TestVersionsThatMayCrashWhenTheyErase(t *testing.T) {
+func TestDetectsServerVersionsWithEraseCrash(t *testing.T) {
 	for version, old := range map[string]bool{"2.12.15": true, "2.14.6": true, "2.14.7": false, "2.15.2": false, "hidden": false} {
 		if got := isOlder(version, 2, 14, 7); got != old {
 			t.Errorf("%s: %t", version, got)
@@ -84,8 +84,8 @@ func TestVersionsThatMayCrashWhenTheyErase(t *testing.T) {
 	}
 }
 
-// TestStreamsThatDifferAreNamed changes what px relies on, one thing at a time.
-func TestStreamsThatDifferAreNamed(t *testing.T) {
+// TestOpenReportsStreamConfigMismatch changes what px relies on, one thing at a time.
+func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	opts := Options{URL: url, Cluster: "px", Partitions: 3}
 	l := mustOpen(t, opts)
@@ -141,7 +141,7 @@ func TestStreamsThatDifferAreNamed(t *testing.T) {
 	}
 }
 
-func TestSeveralThatStartAtOnceAgree(t *testing.T) {
+func TestConcurrentOpensShareIdentity(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	ids := make([]string, 5)
 	var wg sync.WaitGroup
@@ -162,7 +162,7 @@ func TestSeveralThatStartAtOnceAgree(t *testing.T) {
 	}
 }
 
-func TestExistingIsOpenedAndNothingMade(t *testing.T) {
+func TestExistingOptionCreatesNoStreams(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	l := mustOpen(t, Options{URL: url, Cluster: "px", Partitions: 3})
 	if l, err := Open(Options{URL: url, Cluster: "pz", Partitions: 3, Existing: true}); err == nil || !strings.Contains(err.Error(), `no room log of a cluster "pz"`) {
@@ -176,7 +176,7 @@ func TestExistingIsOpenedAndNothingMade(t *testing.T) {
 	mustOpen(t, Options{URL: url + "," + url + "," + url, Cluster: "px", Partitions: 3, Existing: true}) // it has 1 replica
 }
 
-func TestSyncFullIsLookedAt(t *testing.T) {
+func TestSyncFullVerifiesServerSettings(t *testing.T) {
 	slow := natstest.Start(t, natstest.Config{})
 	always := natstest.Start(t, natstest.Config{SyncAlways: true})
 	open := func(url string, monitor ...string) (err error) {
@@ -207,8 +207,8 @@ func TestSyncFullIsLookedAt(t *testing.T) {
 	}
 }
 
-// TestSyncFullLooksAtAll servers: one that is not named in the options may not sync.
-func TestSyncFullLooksAtAll(t *testing.T) {
+// TestSyncFullRequiresAllMonitorURLs servers: one that is not named in the options may not sync.
+func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	told := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"server_name": "n1", "jetstream": {"config": {"sync_always": true}, "meta": {"cluster_size": 3}}}`)
 	}))

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestCutMost of a large room: servers look every two minutes which files they can shorten.
-func TestCutMost(t *testing.T) {
+// TestTruncateLargeRoom of a large room: servers look every two minutes which files they can shorten.
+func TestTruncateLargeRoom(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	l := mustOpen(t, Options{URL: server.URL(), Cluster: "px", Partitions: membership.Partitions})
 	roomlogtest.TruncateLargeRoom(t, l, 5*time.Minute, server.Config.Dir)

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) { roomlogtest.Main(m, implementation()) }
 
 func TestConformance(t *testing.T) { roomlogtest.Test(t, implementation()) }
 
-func TestCutAndLostAnswers(t *testing.T) {
+func TestCutOffAndLostResponses(t *testing.T) {
 	store, ctx := memlog.NewStore(), t.Context()
 	a, b := store.Open(), store.Open()
 	a.CutOff(true)

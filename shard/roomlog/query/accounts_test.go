@@ -25,9 +25,9 @@ func (l *readsFail) Read(ctx context.Context, partition int, room string, from u
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-// TestNamesAreNeverForgotten: while the names are read again, since the log has lost its end, they
+// TestFailedReloadKeepsAccounts: while the names are read again, since the log has lost its end, they
 // belong to the same people, even if it fails.
-func TestNamesAreNeverForgotten(t *testing.T) {
+func TestFailedReloadKeepsAccounts(t *testing.T) {
 	ctx, known := t.Context(), accounts.New()
 	store := func(epoch uint64, users ...string) roomlog.Log {
 		log := memlog.NewStore().Open()

@@ -55,9 +55,9 @@ func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
 	}
 }
 
-// TestAuthorsInAnExportOfAnEarlierVersion: such an export names no creator, and its import has the newest topic as the
+// TestTopicAuthorsFromOldExport: such an export names no creator, and its import has the newest topic as the
 // first description.
-func TestAuthorsInAnExportOfAnEarlierVersion(t *testing.T) {
+func TestTopicAuthorsFromOldExport(t *testing.T) {
 	now := time.Now()
 	made := roomlog.Record{Kind: roomlog.KindSet, User: "ada", Time: now.UnixMilli(), Content: roomlog.SetContent(roomlog.RoomCreatedText, comms.Fact{Key: "role.ada", Value: comms.RoleOwner})}
 	log := logWith(t, "go", roomlog.Record{Content: "ada's"}, made)

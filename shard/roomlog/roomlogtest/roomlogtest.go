@@ -49,20 +49,20 @@ func Test(t *testing.T, impl Implementation) {
 	t.Run("PrivateRooms", func(t *testing.T) { testPrivateRooms(t, impl) })
 	t.Run("Facts", func(t *testing.T) { testFacts(t, impl) })
 	t.Run("ManyFacts", func(t *testing.T) { testManyFacts(t, impl) })
-	t.Run("Changes", func(t *testing.T) { testChanges(t, impl) })
-	t.Run("CutRooms", func(t *testing.T) { testTruncation(t, impl) })
+	t.Run("EditsAndDeletions", func(t *testing.T) { testChanges(t, impl) })
+	t.Run("Truncation", func(t *testing.T) { testTruncation(t, impl) })
 	t.Run("ClosedRooms", func(t *testing.T) { testClosedRooms(t, impl) })
 	t.Run("ClosedPersonalRoom", func(t *testing.T) { testClosedPersonalRoom(t, impl) })
 	t.Run("Versions", func(t *testing.T) { testVersions(t, impl) })
 	t.Run("RacingAcquires", func(t *testing.T) { testRacingAcquires(t, impl) })
-	t.Run("Roll", func(t *testing.T) { testRegistry(t, impl) })
-	t.Run("PagesOfRooms", func(t *testing.T) { testRoomPaging(t, impl) })
+	t.Run("Registry", func(t *testing.T) { testRegistry(t, impl) })
+	t.Run("RoomPaging", func(t *testing.T) { testRoomPaging(t, impl) })
 	t.Run("Search", func(t *testing.T) { testSearch(t, impl) })
-	t.Run("AgainstTheModel", func(t *testing.T) { testAgainstModel(t, impl) })
-	t.Run("ClosedAndOpenedAgain", func(t *testing.T) { testReopen(t, impl) })
+	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })
+	t.Run("Reopen", func(t *testing.T) { testReopen(t, impl) })
 	if impl.Processes {
-		t.Run("TakeOvers", func(t *testing.T) { testTakeovers(t, impl) })
-		t.Run("KilledWhileCutting", func(t *testing.T) { testKilledWhileTruncating(t, impl) })
+		t.Run("Takeovers", func(t *testing.T) { testTakeovers(t, impl) })
+		t.Run("KilledWhileTruncating", func(t *testing.T) { testKilledWhileTruncating(t, impl) })
 	}
 }
 

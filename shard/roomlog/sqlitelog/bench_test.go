@@ -50,8 +50,8 @@ func BenchmarkHeadWithFacts(b *testing.B) {
 	}
 }
 
-// BenchmarkReadNames is what 100,000 names cost each member at its start, in time and memory.
-func BenchmarkReadNames(b *testing.B) {
+// BenchmarkReadAccounts is what 100,000 names cost each member at its start, in time and memory.
+func BenchmarkReadAccounts(b *testing.B) {
 	l := fillRoom(b, people.Room, roomlog.KindName, 100_000, func(i int) comms.Fact {
 		seed := sha256.Sum256(fmt.Append(nil, i))
 		return comms.Fact{Key: fmt.Sprint("person-", i), Value: comms.PublicKey(ed25519.NewKeyFromSeed(seed[:]))}

@@ -29,7 +29,7 @@ func names(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestCheckingLeavesNothingBehind(t *testing.T) {
+func TestCheckWritableLeavesNoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // on a clock that stands still, so that no file is closed for being idle
 		for _, sync := range []string{roomlog.SyncNormal, roomlog.SyncFull} {
 			l, err := Open(filepath.Join(t.TempDir(), "what? 50%"), Options{Sync: sync})
@@ -59,9 +59,9 @@ func TestCheckingLeavesNothingBehind(t *testing.T) {
 	})
 }
 
-// TestRoomsThatCannotBeWrittenAreNamed, as after a backup was restored by another user. They
+// TestCheckWritableNamesUnwritableFiles, as after a backup was restored by another user. They
 // can still be read, which an export needs.
-func TestRoomsThatCannotBeWrittenAreNamed(t *testing.T) {
+func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 	const there = "/partitions/003.db"
 	for name, c := range map[string]struct {
 		spoil func(dir string) error
@@ -116,8 +116,8 @@ func ownDisk(t *testing.T, dir string, flags uintptr, size string) (unmount func
 	return unmount
 }
 
-// TestRoomsOnADiskOfTheirOwn, which is mounted for reading only.
-func TestRoomsOnADiskOfTheirOwn(t *testing.T) {
+// TestCheckWritableDetectsReadOnlyMount, which is mounted for reading only.
+func TestCheckWritableDetectsReadOnlyMount(t *testing.T) {
 	l := open(t, t.TempDir())
 	dir := l.dir + "/partitions"
 	ownDisk(t, dir, unix.MS_RDONLY, "1m")
@@ -126,7 +126,7 @@ func TestRoomsOnADiskOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestADirectoryWithoutSharedMemory(t *testing.T) {
+func TestProbeDetectsMissingSharedMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.db")
 	if err := os.Mkdir(path+"-shm", 0o700); err != nil { // SQLite cannot open it
 		t.Fatal(err)
@@ -136,8 +136,8 @@ func TestADirectoryWithoutSharedMemory(t *testing.T) {
 	}
 }
 
-// TestAFullDiskStopsNoShard: it waits for space, as one does that has been running.
-func TestAFullDiskStopsNoShard(t *testing.T) {
+// TestCheckWritableToleratesFullDisk: it waits for space, as one does that has been running.
+func TestCheckWritableToleratesFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	ownDisk(t, dir, 0, "1m")
 	l := open(t, dir)
@@ -162,7 +162,7 @@ func TestAFullDiskStopsNoShard(t *testing.T) {
 	}
 }
 
-func TestADirectoryThatHasLostItsRoomsIsRefused(t *testing.T) {
+func TestOpenRejectsMissingPartitionsDirectory(t *testing.T) {
 	l := open(t, t.TempDir())
 	if err := os.Remove(l.dir + "/partitions"); err != nil {
 		t.Fatal(err)

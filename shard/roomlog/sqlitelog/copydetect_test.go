@@ -68,7 +68,7 @@ func command(t *testing.T, name string, args ...string) {
 	}
 }
 
-func TestADirectoryKeepsItsIdentityAndACopyGetsAnother(t *testing.T) {
+func TestOnlyCopiedDirectoryGetsNewIdentity(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		place func(t *testing.T, dir string) string // puts the directory, or a copy, somewhere
@@ -111,9 +111,9 @@ func TestADirectoryKeepsItsIdentityAndACopyGetsAnother(t *testing.T) {
 	}
 }
 
-// TestADirectoryIsTheSameUnderAnotherDeviceNumber: systems number disks anew when they start, and containers do so
+// TestFingerprintIgnoresDeviceNumber: systems number disks anew when they start, and containers do so
 // at each start of their own.
-func TestADirectoryIsTheSameUnderAnotherDeviceNumber(t *testing.T) {
+func TestFingerprintIgnoresDeviceNumber(t *testing.T) {
 	dir, empty, again := t.TempDir(), t.TempDir(), t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "roll"), 0o700); err != nil {
 		t.Fatal(err)
@@ -128,8 +128,8 @@ func TestADirectoryIsTheSameUnderAnotherDeviceNumber(t *testing.T) {
 	}
 }
 
-// TestAllWhoStartOnACopyAtOnceAgree, else they would refuse each other.
-func TestAllWhoStartOnACopyAtOnceAgree(t *testing.T) {
+// TestConcurrentOpensOfCopyShareIdentity, else they would refuse each other.
+func TestConcurrentOpensOfCopyShareIdentity(t *testing.T) {
 	dir, _ := original(t)
 	command(t, "cp", "-a", dir, dir+"-copy")
 	var got [8]string
@@ -145,9 +145,9 @@ func TestAllWhoStartOnACopyAtOnceAgree(t *testing.T) {
 	}
 }
 
-// TestACopyInUseKeepsItsIdentity: an earlier release has started on it, whose members would refuse
+// TestCopyInUseKeepsItsIdentity: an earlier release has started on it, whose members would refuse
 // all others.
-func TestACopyInUseKeepsItsIdentity(t *testing.T) {
+func TestCopyInUseKeepsItsIdentity(t *testing.T) {
 	dir, was := original(t)
 	command(t, "cp", "-a", dir, dir+"-copy")
 	l, boot := open(t, dir+"-copy"), membership.NewBoot()
@@ -174,9 +174,9 @@ func TestACopyInUseKeepsItsIdentity(t *testing.T) {
 	}
 }
 
-// TestACopyOfHardLinksIsRefused: both directories would write to the same files, each with a
+// TestOpenRejectsHardLinkedCopy: both directories would write to the same files, each with a
 // write-ahead log of its own.
-func TestACopyOfHardLinksIsRefused(t *testing.T) {
+func TestOpenRejectsHardLinkedCopy(t *testing.T) {
 	dir, _ := original(t)
 	command(t, "cp", "-al", dir, dir+"-copy")
 	if l, err := Open(dir+"-copy", Options{Cluster: "px"}); err == nil {

@@ -10,10 +10,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestDamagedFilesHarmOnlyThemselves: a damaged file is an error of its partition alone, and a
+// TestCorruptFilesDoNotAffectOthers: a damaged file is an error of its partition alone, and a
 // damaged entry of the roll is skipped. An empty file, as a power cut may leave it, is a
 // partition that was never used.
-func TestDamagedFilesHarmOnlyThemselves(t *testing.T) {
+func TestCorruptFilesDoNotAffectOthers(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
 	if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "1"}); err != nil {

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestADirectoryHasOneCluster: two that share it would share rooms, though each
+// TestDirectoryRejectsSecondCluster: two that share it would share rooms, though each
 // has members, tickets and gossip of its own.
-func TestADirectoryHasOneCluster(t *testing.T) {
+func TestDirectoryRejectsSecondCluster(t *testing.T) {
 	before := t.TempDir()
 	open(t, before) // as an earlier version did, or an import: it names no cluster
 	for name, dir := range map[string]string{"a new directory": t.TempDir(), "that of an earlier version": before} {
@@ -55,7 +55,7 @@ func TestADirectoryHasOneCluster(t *testing.T) {
 	}
 }
 
-func TestWhyTheFirstFileCannotBeMade(t *testing.T) {
+func TestExplainCreateError(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		says string

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestErasingLeavesADiskAloneThatIsAlmostFull, since other partitions need what is left.
-func TestErasingLeavesADiskAloneThatIsAlmostFull(t *testing.T) {
+// TestEraseIsRefusedOnAlmostFullDisk, since other partitions need what is left.
+func TestEraseIsRefusedOnAlmostFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	ownDisk(t, dir, 0, "16m")
 	l := open(t, dir)

@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestWhetherAnyRoomTakesMessages: those that have messages count, and if there are none, any
+// TestInspectReportsWhetherStoreIsWritable: those that have messages count, and if there are none, any
 // room that could take a first one.
-func TestWhetherAnyRoomTakesMessages(t *testing.T) {
+func TestInspectReportsWhetherStoreIsWritable(t *testing.T) {
 	const talk, quiet = "/partitions/003.db", "/partitions/004.db" // the files of a room with a message, and of one without
 	readOnly := func(paths ...string) func(string) error {
 		return func(dir string) error {
@@ -88,9 +88,9 @@ func openAgain(t *testing.T, dir string) *Log {
 	return l
 }
 
-// TestInspectingDisturbsNobody who writes, and leaves nothing behind. But a file that was taken
+// TestInspectIsHarmlessAndDetectsMissingFile who writes, and leaves nothing behind. But a file that was taken
 // away takes no messages, and no new one is made in its place.
-func TestInspectingDisturbsNobody(t *testing.T) {
+func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // on a clock that stands still, so that no file is closed for being idle
 		l := open(t, t.TempDir())
 		own := hold(t, l, 3)

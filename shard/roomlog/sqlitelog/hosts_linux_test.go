@@ -42,7 +42,7 @@ func beatUntil(t *testing.T, l *Log, boot string, p roomlog.OSProcess) {
 	t.Cleanup(func() { close(stop); <-done })
 }
 
-func TestADirectoryIsForOneMachine(t *testing.T) {
+func TestDirectoryUsedByAnotherHostIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // where heartbeats come in time on a busy machine, too
 		first := open(t, t.TempDir())
 		second := open(t, first.dir) // both were opened before either was on the roll
@@ -62,9 +62,9 @@ func TestADirectoryIsForOneMachine(t *testing.T) {
 	})
 }
 
-// TestEntriesOfBeforeARestartStopNobody: the machine has another boot id since, and the roll
+// TestRegistryEntriesFromBeforeRebootDoNotBlockOpen: the machine has another boot id since, and the roll
 // still has who ran before.
-func TestEntriesOfBeforeARestartStopNobody(t *testing.T) {
+func TestRegistryEntriesFromBeforeRebootDoNotBlockOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // where time passes only if something is waited for
 		l := open(t, t.TempDir())
 		for i := range 3 {
@@ -94,7 +94,7 @@ func TestEntriesOfBeforeARestartStopNobody(t *testing.T) {
 	})
 }
 
-func TestContainersOfOneHostAreOneMachine(t *testing.T) {
+func TestSameHostRecognizesContainers(t *testing.T) {
 	me := roomlog.ThisProcess()
 	up, known := uptime()
 	if !known {
@@ -121,7 +121,7 @@ func TestContainersOfOneHostAreOneMachine(t *testing.T) {
 	}
 }
 
-func TestNetworkFileSystemsByTheirMounts(t *testing.T) {
+func TestDetectsNetworkFileSystems(t *testing.T) {
 	const mounts = `22 1 254:0 / / rw,relatime shared:1 - ext4 /dev/vda rw
 40 22 0:31 / /mnt/ssh rw,nosuid shared:2 master:3 - fuse.sshfs ada@10.0.0.2:/home rw,user_id=0
 41 22 0:32 / /mnt/old rw - fuse sshfs#ada@10.0.0.2:/home rw

@@ -68,9 +68,9 @@ func TestListingAllRoomsKeepsNoFileOpen(t *testing.T) {
 	})
 }
 
-// TestTheListAfterACrashWaitsForNoCheckpoint: closing what was not closed in order
+// TestListingRoomsAfterCrashDefersCheckpoint: closing what was not closed in order
 // checkpoints it, and people wait for the list.
-func TestTheListAfterACrashWaitsForNoCheckpoint(t *testing.T) {
+func TestListingRoomsAfterCrashDefersCheckpoint(t *testing.T) {
 	crashed, dir := open(t, t.TempDir()), t.TempDir()
 	hold(t, crashed, 3)
 	keepOpen(t, crashed.fileOf(3))

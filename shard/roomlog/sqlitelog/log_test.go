@@ -41,7 +41,7 @@ func open(t *testing.T, dir string) *Log {
 	return l
 }
 
-func TestReadingMakesNoFile(t *testing.T) {
+func TestReadingCreatesNoFile(t *testing.T) {
 	l := open(t, t.TempDir())
 	if _, err := l.Owner(t.Context(), 3); err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestReadingMakesNoFile(t *testing.T) {
 	}
 }
 
-func TestDirectoriesThatAreRefused(t *testing.T) {
+func TestOpenRejectsNewerSchemaAndNonDirectory(t *testing.T) {
 	dir := t.TempDir()
 	open(t, dir)
 	if err := os.WriteFile(dir+"/cluster.json", []byte(`{"identity":"x","schema":99}`), 0o600); err != nil {
@@ -79,10 +79,10 @@ func BenchmarkAppend(b *testing.B) {
 	}, nil)
 }
 
-// TestAppendOfADeposedOwnerIsFencedThoughItsFileWasClosed: the goroutine that first finds out
+// TestFormerOwnerIsFencedAfterFileIsClosed: the goroutine that first finds out
 // that the shard was deposed closes the file. An append that had begun before must still
 // return why nothing was stored.
-func TestAppendOfADeposedOwnerIsFencedThoughItsFileWasClosed(t *testing.T) {
+func TestFormerOwnerIsFencedAfterFileIsClosed(t *testing.T) {
 	l, err := Open(t.TempDir(), Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -106,9 +106,9 @@ func TestAppendOfADeposedOwnerIsFencedThoughItsFileWasClosed(t *testing.T) {
 	}
 }
 
-// TestDirectoriesOfAnyName: a name may hold what means something in an address
+// TestDirectoryNamesWithURICharacters: a name may hold what means something in an address
 // of SQLite's; the rooms must be kept in it, and nothing beside it.
-func TestDirectoriesOfAnyName(t *testing.T) {
+func TestDirectoryNamesWithURICharacters(t *testing.T) {
 	for _, name := range []string{"a#b", "what?", "p%41q", "[1] c\\d", "file:x", "ü & 1=2;"} {
 		t.Run(name, func(t *testing.T) {
 			around := t.TempDir()

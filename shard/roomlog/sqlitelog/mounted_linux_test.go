@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestRoomsWhoseDiskIsNotMounted are not begun anew in the empty directory that is in its place.
-func TestRoomsWhoseDiskIsNotMounted(t *testing.T) {
+// TestOpenRejectsUnmountedPartitionsDisk are not begun anew in the empty directory that is in its place.
+func TestOpenRejectsUnmountedPartitionsDisk(t *testing.T) {
 	for name, at := range map[string]func(dir, disk string) error{
 		"a mount point":            func(dir, _ string) error { return os.Mkdir(filepath.Join(dir, "partitions"), 0o700) },
 		"a link to a mounted disk": func(dir, disk string) error { return os.Symlink(disk, filepath.Join(dir, "partitions")) },
@@ -50,8 +50,8 @@ func TestRoomsWhoseDiskIsNotMounted(t *testing.T) {
 	}
 }
 
-// TestRoomsThatWereMovedFromTheirDisk need it no more.
-func TestRoomsThatWereMovedFromTheirDisk(t *testing.T) {
+// TestMountMarkerIsRemovedAfterPartitionsMove need it no more.
+func TestMountMarkerIsRemovedAfterPartitionsMove(t *testing.T) {
 	l := open(t, t.TempDir())
 	hold(t, l, 3)
 	mark := l.dir + "/partitions.mounted"
@@ -64,8 +64,8 @@ func TestRoomsThatWereMovedFromTheirDisk(t *testing.T) {
 	}
 }
 
-// TestRoomsThatCannotBeListed are no reason to forget that they have a disk of their own.
-func TestRoomsThatCannotBeListed(t *testing.T) {
+// TestMountMarkerSurvivesListingError are no reason to forget that they have a disk of their own.
+func TestMountMarkerSurvivesListingError(t *testing.T) {
 	dir := t.TempDir()
 	mark := dir + "/partitions.mounted"
 	for _, file := range []string{mark, dir + "/partitions"} {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestNoOtherUserReadsTheRooms, whoever has made their directory, and whatever umask px has.
-func TestNoOtherUserReadsTheRooms(t *testing.T) {
+// TestPartitionFilesAreNotWorldAccessible, whoever has made their directory, and whatever umask px has.
+func TestPartitionFilesAreNotWorldAccessible(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0))
 	for name, rights := range map[string]fs.FileMode{"a new directory": 0, "made by mkdir": 0o755, "made for everybody": 0o777} {
 		t.Run(name, func(t *testing.T) {
@@ -41,8 +41,8 @@ func TestNoOtherUserReadsTheRooms(t *testing.T) {
 	}
 }
 
-// TestAGroupGoesOnReadingTheRooms, such as that of a backup job, new files included.
-func TestAGroupGoesOnReadingTheRooms(t *testing.T) {
+// TestGroupKeepsReadAccess, such as that of a backup job, new files included.
+func TestGroupKeepsReadAccess(t *testing.T) {
 	dir := t.TempDir()
 	rooms := filepath.Join(dir, "partitions")
 	const rights = fs.ModeSetgid | 0o755

@@ -174,11 +174,11 @@ func checkLeft(t *testing.T, dir, sync string, was acknowledged) (lost int) {
 	return lost
 }
 
-// TestPowerCut lets one log work, cuts the power at many moments of what it did
+// TestPowerFailureKeepsSyncedData lets one log work, cuts the power at many moments of what it did
 // to the disk, and opens what is left. Whatever was not synced is lost whole, or
 // each sector of it by chance. No epoch that was issued may be forgotten and no
 // room have a hole; with Sync "full" all that was acknowledged is there.
-func TestPowerCut(t *testing.T) {
+func TestPowerFailureKeepsSyncedData(t *testing.T) {
 	t.Parallel()
 	const partitions = 3
 	cuts := 20 // PX_POWER_CUTS makes it more
@@ -250,10 +250,10 @@ func TestPowerCut(t *testing.T) {
 	}
 }
 
-// TestEpochIsSyncedThoughTheFileIsClosedMeanwhile: members of one process share
+// TestEpochIsSyncedDespiteConcurrentClose: members of one process share
 // a log, and one that learns that it was deposed closes the file while another
 // acquires. That epoch must reach the disk none the less.
-func TestEpochIsSyncedThoughTheFileIsClosedMeanwhile(t *testing.T) {
+func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
 	own, err := l.Acquire(t.Context(), 0, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})
@@ -292,9 +292,9 @@ func TestEpochIsSyncedThoughTheFileIsClosedMeanwhile(t *testing.T) {
 	}
 }
 
-// TestWritesThatFail: a quota that is used up, unlike a full disk, is an error of
+// TestWriteErrorsAreRetryable: a quota that is used up, unlike a full disk, is an error of
 // writing to SQLite. Nothing entered then, and it may be tried again.
-func TestWritesThatFail(t *testing.T) {
+func TestWriteErrorsAreRetryable(t *testing.T) {
 	dir := t.TempDir()
 	r := record(t, filepath.Join(dir, "partitions"))
 	l := open(t, dir)
@@ -320,8 +320,8 @@ func TestWritesThatFail(t *testing.T) {
 	}
 }
 
-// TestEverySyncGoesThroughTheDisksOwnMemory, which macOS leaves out unless it is told.
-func TestEverySyncGoesThroughTheDisksOwnMemory(t *testing.T) {
+// TestEverySyncFlushesDiskCache, which macOS leaves out unless it is told.
+func TestEverySyncFlushesDiskCache(t *testing.T) {
 	for _, mode := range []string{roomlog.SyncNormal, roomlog.SyncFull} {
 		dir := t.TempDir()
 		r := record(t, filepath.Join(dir, "partitions"))

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestSQLiteIsTriedWhereThereIsDoubt: a trial writes new files, and shards look at their store every
+// TestInspectProbesOnlyPeriodicallyOrAfterErrors: a trial writes new files, and shards look at their store every
 // 2 s, for ever.
-func TestSQLiteIsTriedWhereThereIsDoubt(t *testing.T) {
+func TestInspectProbesOnlyPeriodicallyOrAfterErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, t.TempDir())
 		dir := l.partitionsDir()

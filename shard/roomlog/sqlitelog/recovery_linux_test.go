@@ -62,10 +62,10 @@ func init() {
 	os.Exit(0)
 }
 
-// TestStoppedInARecovery: the first process to open a partition after its owner was killed
+// TestDetectsProcessSuspendedInWALRecovery: the first process to open a partition after its owner was killed
 // rebuilds its index. If it is stopped meanwhile it blocks every reader. The error must name
 // it, like one stopped in a write.
-func TestStoppedInARecovery(t *testing.T) {
+func TestDetectsProcessSuspendedInWALRecovery(t *testing.T) {
 	t.Parallel()
 	t.Run("on a disk", func(t *testing.T) { stoppedInARecovery(t, t.TempDir()) })
 	t.Run("where files and locks have different devices", func(t *testing.T) { stoppedInARecovery(t, layered(t)) })
@@ -119,9 +119,9 @@ func keepOpen(t *testing.T, p *partitionFile) {
 	t.Cleanup(p.mu.RUnlock)
 }
 
-// TestStoppedWhileItWritesTheHeader of the index: readers see that it is not whole, and wait. After
+// TestDetectsProcessSuspendedWritingWALIndexHeader of the index: readers see that it is not whole, and wait. After
 // 10 s SQLite calls that an error of the locking protocol.
-func TestStoppedWhileItWritesTheHeader(t *testing.T) {
+func TestDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("takes 20 s: set PX_LONG=1")
 	}
@@ -132,10 +132,10 @@ func TestStoppedWhileItWritesTheHeader(t *testing.T) {
 	_ = awaitBlocked(t, open(t, l.dir), lock(t, halfWritten+l.fileOf(3).path+"-shm"))
 }
 
-// TestStoppedWhileClosing: the last process to close a partition checkpoints it, and no other
+// TestKillsProcessSuspendedWhileClosing: the last process to close a partition checkpoints it, and no other
 // can open it meanwhile. If it is stopped then, the error must name it, and it can be ended
 // like one stopped in a write.
-func TestStoppedWhileClosing(t *testing.T) {
+func TestKillsProcessSuspendedWhileClosing(t *testing.T) {
 	l := open(t, t.TempDir())
 	hold(t, l, 3)
 	l.CloseIdle(3)
@@ -198,9 +198,9 @@ func awaitBlocked(t *testing.T, l *Log, pid int) (blocked *roomlog.BlockedError)
 	return blocked
 }
 
-// TestLockHolderThatCannotBeNamed, as one in another container: the error still says for how
+// TestUnknownLockHolderReportsDuration, as one in another container: the error still says for how
 // long it has held the lock, so that a person can look for it.
-func TestLockHolderThatCannotBeNamed(t *testing.T) {
+func TestUnknownLockHolderReportsDuration(t *testing.T) {
 	l := open(t, t.TempDir())
 	own := hold(t, l, 3)
 	f, err := os.OpenFile(l.fileOf(3).path+"-shm", os.O_RDWR, 0)

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestHeartbeatsAreWrittenOver: what replaces a file is put on the disk at once.
-func TestHeartbeatsAreWrittenOver(t *testing.T) {
+// TestHeartbeatsAreWrittenInPlace: what replaces a file is put on the disk at once.
+func TestHeartbeatsAreWrittenInPlace(t *testing.T) {
 	l := open(t, t.TempDir())
 	if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "1"}); err != nil {
 		t.Fatal(err)
@@ -47,9 +47,9 @@ func TestHeartbeatsAreWrittenOver(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsFindAFullDisk: each of them, or the rooms of those that found it
+// TestEveryHeartbeatFailsOnFullDisk: each of them, or the rooms of those that found it
 // move to those that did not.
-func TestHeartbeatsFindAFullDisk(t *testing.T) {
+func TestEveryHeartbeatFailsOnFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	ownDisk(t, dir, 0, "4m")
 	l := open(t, dir)

@@ -9,10 +9,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestRoomFileIsReplacedWhileItIsOpen by a copy that lacks its newest record: readers get what the copy
+// TestReplacedPartitionFileIsDetected by a copy that lacks its newest record: readers get what the copy
 // has, though nobody asks for the store's health, as in a router. The owner can append nothing until
 // it has acquired the partition again.
-func TestRoomFileIsReplacedWhileItIsOpen(t *testing.T) {
+func TestReplacedPartitionFileIsDetected(t *testing.T) {
 	t.Parallel()
 	l, ctx := open(t, t.TempDir()), t.Context()
 	path := l.fileOf(7).path

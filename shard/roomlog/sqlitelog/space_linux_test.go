@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestBlocksThatStatfsCounts(t *testing.T) {
+func TestBlockSize(t *testing.T) {
 	for name, c := range map[string]struct {
 		st   unix.Statfs_t
 		want uint64
@@ -25,9 +25,9 @@ func TestBlocksThatStatfsCounts(t *testing.T) {
 	}
 }
 
-// TestLargeFilesAreCopiedBesideTheRooms while they are erased: the system's temporary directory may be small,
+// TestLargeVacuumUsesPartitionsDirectory while they are erased: the system's temporary directory may be small,
 // read-only, or missing.
-func TestLargeFilesAreCopiedBesideTheRooms(t *testing.T) {
+func TestLargeVacuumUsesPartitionsDirectory(t *testing.T) {
 	t.Parallel()
 	l := open(t, filepath.Join(t.TempDir(), "o'clock"))
 	hold(t, l, 7)

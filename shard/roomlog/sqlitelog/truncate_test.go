@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestCutMost of a large room: talk may wait twice as long as for VACUUM of what is left.
-func TestCutMost(t *testing.T) {
+// TestTruncateLargeRoom of a large room: talk may wait twice as long as for VACUUM of what is left.
+func TestTruncateLargeRoom(t *testing.T) {
 	dir := t.TempDir()
 	longest, alone := roomlogtest.TruncateLargeRoom(t, open(t, dir), 5*time.Second, dir)
 	if longest > 2*alone {

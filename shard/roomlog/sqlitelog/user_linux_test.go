@@ -60,9 +60,9 @@ func give(t *testing.T, dir string, uid int) {
 	}
 }
 
-// TestAnEntryOfAnotherUserIsSkipped: a process that another user started in the directory must
+// TestUnreadableRegistryEntryIsSkipped: a process that another user started in the directory must
 // not cut off those that serve there, nor block them once it is gone.
-func TestAnEntryOfAnotherUserIsSkipped(t *testing.T) {
+func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
 	l := open(t, commonDir(t))
 	give(t, l.dir, nobody)
 	asNobody(t, func() {
@@ -89,9 +89,9 @@ func TestAnEntryOfAnotherUserIsSkipped(t *testing.T) {
 	})
 }
 
-// TestTheDirectoryOfAnotherUserIsRefused: the owner of the directory could not read what this
+// TestOpenRejectsDirectoryOfAnotherUser: the owner of the directory could not read what this
 // process makes there. Root is refused too: it may write everywhere, and so would do most harm.
-func TestTheDirectoryOfAnotherUserIsRefused(t *testing.T) {
+func TestOpenRejectsDirectoryOfAnotherUser(t *testing.T) {
 	dir := commonDir(t)
 	open(t, dir)
 	asNobody(t, func() {
@@ -123,9 +123,9 @@ func TestTheDirectoryOfAnotherUserIsRefused(t *testing.T) {
 	open(t, given)
 }
 
-// TestAFileThatWasNotWritableForAWhile: once its permissions are mended appends
+// TestWritesResumeAfterPermissionsAreFixed: once its permissions are mended appends
 // and acquisitions go on, without a restart.
-func TestAFileThatWasNotWritableForAWhile(t *testing.T) {
+func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
 	dir := commonDir(t)
 	give(t, dir, nobody)
 	me := roomlog.Owner{Name: "s1", Boot: "1"}

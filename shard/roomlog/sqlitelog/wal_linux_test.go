@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestTheWriteAheadLogOfABusyPartitionIsCut with the next message after a checkpoint, though
+// TestWALOfBusyPartitionIsTruncated with the next message after a checkpoint, though
 // the owner keeps the file open.
-func TestTheWriteAheadLogOfABusyPartitionIsCut(t *testing.T) {
+func TestWALOfBusyPartitionIsTruncated(t *testing.T) {
 	t.Parallel()
 	l := open(t, t.TempDir())
 	own := hold(t, l, 3)

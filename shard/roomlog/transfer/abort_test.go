@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestHalfAnImportIsNotServed, wherever the export is cut: nobody can open the log to serve it until
+// TestIncompleteImportIsNotServed, wherever the export is cut: nobody can open the log to serve it until
 // the import has gone on to its end, or was ended without the rest.
-func TestHalfAnImportIsNotServed(t *testing.T) {
+func TestIncompleteImportIsNotServed(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, 600, 5)

@@ -54,8 +54,8 @@ func TestClosedRoomsAreExportedWithoutText(t *testing.T) {
 	}
 }
 
-// TestAnOldExportWithTheTextOfAClosedRoom can be imported. The text is erased there.
-func TestAnOldExportWithTheTextOfAClosedRoom(t *testing.T) {
+// TestImportMarksClosedRoomTextForErasure can be imported. The text is erased there.
+func TestImportMarksClosedRoomTextForErasure(t *testing.T) {
 	from := newTalked(t)
 	closed := comms.Fact{Key: comms.FactClosed, Value: "yes"}
 	var file bytes.Buffer

@@ -81,9 +81,9 @@ func (l *talked) Head(ctx context.Context, partition int, room string) (roomlog.
 	return at, now, err
 }
 
-// TestTopicsAreSetDuringAnExport: a file whose description is not that of its
+// TestExportWithConcurrentTopicChanges: a file whose description is not that of its
 // records cannot be imported, ever.
-func TestTopicsAreSetDuringAnExport(t *testing.T) {
+func TestExportWithConcurrentTopicChanges(t *testing.T) {
 	for name, set := range map[string]func(*talked){
 		"between the list and the head":            func(l *talked) { l.rooms = true },
 		"within Head, which reads the text first":  func(l *talked) { l.head, l.textFirst = true, true },
@@ -128,8 +128,8 @@ func (l *cutWhileRead) Read(ctx context.Context, partition int, room string, fro
 	return page, err
 }
 
-// TestRoomsAreCutDuringAnExport: the file has them as they are in the end.
-func TestRoomsAreCutDuringAnExport(t *testing.T) {
+// TestExportWithConcurrentTruncation: the file has them as they are in the end.
+func TestExportWithConcurrentTruncation(t *testing.T) {
 	from := &cutWhileRead{talked: newTalked(t), reads: map[int]uint64{1: 600, 2: 601, 4: 900}}
 	for range 999 {
 		from.say()

@@ -24,9 +24,9 @@ func (l *refusesOneStrike) Deregister(ctx context.Context, boot string) error {
 	return l.Log.Deregister(ctx, boot)
 }
 
-// TestImportLeavesTheRollPatiently: everything is stored by then, so a log that is away for
+// TestImportRetriesDeregistration: everything is stored by then, so a log that is away for
 // a moment must not make the import fail.
-func TestImportLeavesTheRollPatiently(t *testing.T) {
+func TestImportRetriesDeregistration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := memlog.NewStore().Open()
 		add(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})

@@ -234,8 +234,8 @@ func (c *cutShort) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// TestInterruptedTransfersGoOn interrupts an export and imports at many places.
-func TestInterruptedTransfersGoOn(t *testing.T) {
+// TestInterruptedTransfersResume interrupts an export and imports at many places.
+func TestInterruptedTransfersResume(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, shorter(2000), 6)
@@ -336,9 +336,9 @@ func deleteFirst(t testing.TB, log roomlog.Log, partition int, room string) {
 	add(t, log, partition, deletion, page[first].WithText(""))
 }
 
-// TestResumedExportHasWhatWasStoredSince: what it finds finished may not be all
+// TestResumedExportIncludesLaterChanges: what it finds finished may not be all
 // there is by now.
-func TestResumedExportHasWhatWasStoredSince(t *testing.T) {
+func TestResumedExportIncludesLaterChanges(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after []int // partitions left out
 		since         func(*testing.T, roomlog.Log)
@@ -392,9 +392,9 @@ func TestResumedExportHasWhatWasStoredSince(t *testing.T) {
 	}
 }
 
-// TestNoEpochIsUsedAgainAfterARestore: a reader that has seen more of the lost cluster than the
+// TestEpochsAreNotReusedAfterRestore: a reader that has seen more of the lost cluster than the
 // backup has would take new messages for those.
-func TestNoEpochIsUsedAgainAfterARestore(t *testing.T) {
+func TestEpochsAreNotReusedAfterRestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := memlog.NewStore().Open()
 		add(t, cluster, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
@@ -426,8 +426,8 @@ func TestNoEpochIsUsedAgainAfterARestore(t *testing.T) {
 	})
 }
 
-// TestAnswersLostByAnImport: appends and acquires that take effect without an answer.
-func TestAnswersLostByAnImport(t *testing.T) {
+// TestImportSurvivesLostResponses: appends and acquires that take effect without an answer.
+func TestImportSurvivesLostResponses(t *testing.T) {
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, 500, 3)
 	var whole bytes.Buffer
@@ -444,7 +444,7 @@ func TestAnswersLostByAnImport(t *testing.T) {
 	}
 }
 
-func TestImportsThatAreRefused(t *testing.T) {
+func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, 300, 3)
@@ -500,8 +500,8 @@ func TestImportsThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestExportsAsPeopleSaveThem: copied through a shell or an editor, an export is as whole as before.
-func TestExportsAsPeopleSaveThem(t *testing.T) {
+// TestImportAcceptsReencodedExports: copied through a shell or an editor, an export is as whole as before.
+func TestImportAcceptsReencodedExports(t *testing.T) {
 	from := memlog.NewStore().Open()
 	add(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "Grün 日本"})
 	var file bytes.Buffer
@@ -524,9 +524,9 @@ func TestExportsAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-// TestImportIntoAUsedLog leaves it as it is, wherever it was used, even if nothing
+// TestImportRejectsNonEmptyLog leaves it as it is, wherever it was used, even if nothing
 // of the export is there.
-func TestImportIntoAUsedLog(t *testing.T) {
+func TestImportRejectsNonEmptyLog(t *testing.T) {
 	from := memlog.NewStore().Open()
 	for _, p := range []int{3, 5} {
 		add(t, from, p, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
@@ -548,7 +548,7 @@ func TestImportIntoAUsedLog(t *testing.T) {
 	}
 }
 
-func TestExportIsCancelled(t *testing.T) {
+func TestCancelledExportLeavesNoFinalFile(t *testing.T) {
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, 300, 3)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -567,9 +567,9 @@ func TestExportIsCancelled(t *testing.T) {
 	}
 }
 
-// TestTwoExportsToOneFile: the second would go on with the first one's file, and
+// TestConcurrentExportToSameFileIsRejected: the second would go on with the first one's file, and
 // cut off what the first is about to call whole.
-func TestTwoExportsToOneFile(t *testing.T) {
+func TestConcurrentExportToSameFileIsRejected(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, 300, 3)

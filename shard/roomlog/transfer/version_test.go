@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestALogGetsTheVersionOfTheExport: so the program that has made the export can open it. A used log keeps its own.
-func TestALogGetsTheVersionOfTheExport(t *testing.T) {
+// TestImportSetsLogVersionFromExport: so the program that has made the export can open it. A used log keeps its own.
+func TestImportSetsLogVersionFromExport(t *testing.T) {
 	t.Parallel()
 	url := natstest.Start(t, natstest.Config{}).URL()
 	for _, exported := range []int{roomlog.VersionFirst, roomlog.VersionFacts, roomlog.VersionCuts} {

@@ -2,8 +2,8 @@ package natstest
 
 import "testing"
 
-// TestNoPortIsGivenTwice: a server that is started again must find its ports free.
-func TestNoPortIsGivenTwice(t *testing.T) {
+// TestFreePortsAreUnique: a server that is started again must find its ports free.
+func TestFreePortsAreUnique(t *testing.T) {
 	given := map[int]bool{}
 	for range 400 {
 		for _, port := range freePorts(t, 3) {

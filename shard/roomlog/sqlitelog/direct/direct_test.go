@@ -57,7 +57,7 @@ func code(err error) int {
 	return e.Code() & 0xff
 }
 
-func TestTextComesBackAsItWas(t *testing.T) {
+func TestTextRoundTrip(t *testing.T) {
 	c, db := open(t)
 	insert := prepare(t, c, "INSERT INTO t (a, b) VALUES (?, ?)")
 	for i, want := range []string{"", "hello", "a\x00b", "grüße 🙂", strings.Repeat("x", 511), strings.Repeat("long ", 10_000), ""} {
@@ -88,7 +88,7 @@ func TestTextComesBackAsItWas(t *testing.T) {
 	rows.Reset()
 }
 
-func TestTextBeyondWhatWasReservedIsRefused(t *testing.T) {
+func TestBindTextRejectsMoreThanReserved(t *testing.T) {
 	c, _ := open(t)
 	insert := prepare(t, c, "INSERT INTO t (a, b) VALUES (?, ?)")
 	if err := insert.BindText(1, "x"); err == nil {
@@ -105,7 +105,7 @@ func TestTextBeyondWhatWasReservedIsRefused(t *testing.T) {
 	}
 }
 
-func TestErrorsSayWhatSQLiteSaid(t *testing.T) {
+func TestErrorsCarrySQLiteCodeAndMessage(t *testing.T) {
 	c, db := open(t)
 	if _, err := Open(filepath.Join(t.TempDir(), "none.db")); code(err) != sqlite3.SQLITE_CANTOPEN {
 		t.Errorf("a file that is not there: %v", err)
@@ -143,7 +143,7 @@ func TestErrorsSayWhatSQLiteSaid(t *testing.T) {
 	}
 }
 
-func TestARunAllocatesNothing(t *testing.T) {
+func TestRunAllocatesNothing(t *testing.T) {
 	c, _ := open(t)
 	insert := prepare(t, c, "INSERT INTO t (a, b) VALUES (?, ?)")
 	n := testing.AllocsPerRun(100, func() {
