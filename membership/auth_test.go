@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// two starts two members of one cluster that have found each other.
+// two starts two nodes and waits until they have formed a cluster.
 func two(t *testing.T) (a, b *Cluster) {
 	t.Helper()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
@@ -22,8 +22,7 @@ func two(t *testing.T) (a, b *Cluster) {
 	return a, b
 }
 
-// stillTalk checks that each of the two sees the other's changes, and that there is no
-// third member.
+// stillTalk checks that a and b see each other's state changes, and that there is no third node.
 func stillTalk(t *testing.T, a, b *Cluster) {
 	t.Helper()
 	for _, c := range [][2]*Cluster{{a, b}, {b, a}} {
@@ -36,14 +35,13 @@ func stillTalk(t *testing.T, a, b *Cluster) {
 				t.Errorf("a third member: %+v", m)
 			}
 		}
-		// On a busy machine, one may take the other for dead for a moment.
+		// On a busy machine, one node may briefly consider the other dead.
 		await(t, c[0], "a cluster of two", func() bool { return len(c[0].Members()) == 2 })
 	}
 }
 
-// TestClusterSurvivesMalformedGossip sends invalid packets and streams to a member: random bytes,
-// valid beginnings, lengths of 4 GiB, and streams that stop half way. The cluster keeps
-// working. No other test runs beside it, since their memory would count, too.
+// TestClusterSurvivesMalformedGossip sends invalid packets and streams to a node: random bytes, valid prefixes,
+// lengths of 4 GiB, and truncated streams. It measures memory use, so it must not run in parallel with other tests.
 func TestClusterSurvivesMalformedGossip(t *testing.T) {
 	a, b := two(t)
 	addr := a.Self().Gossip
@@ -69,7 +67,7 @@ func TestClusterSurvivesMalformedGossip(t *testing.T) {
 		p := noise(1 + random.IntN(1400))
 		switch i % 4 {
 		case 1:
-			p[0] = byte(random.UintN(16)) // a kind of message
+			p[0] = byte(random.UintN(16)) // a valid message type
 		case 2:
 			p = append(bytes.Clone(label), p...)
 		}
@@ -109,8 +107,6 @@ func TestClusterSurvivesMalformedGossip(t *testing.T) {
 	}
 }
 
-// TestJoinRequiresSecretAndClusterName: a process without the secret, with another secret or with
-// another cluster name cannot become a member.
 func TestJoinRequiresSecretAndClusterName(t *testing.T) {
 	t.Parallel()
 	a, b := two(t)
@@ -125,7 +121,7 @@ func TestJoinRequiresSecretAndClusterName(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer stranger.list.Shutdown() //nolint:errcheck // it has run nothing
+		defer stranger.list.Shutdown() //nolint:errcheck // Run was never called
 		rejoinUntil(t, stranger, 2, 2)
 		if n := len(stranger.nodes.known()); n != 1 {
 			t.Errorf("%s: the stranger knows %d members", name, n)

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestClusterAPIHidesMemberlist: Cluster's methods use no types of the gossip
-// library, and its callbacks are not among them.
+// TestClusterAPIHidesMemberlist checks that Cluster exports neither memberlist's types nor its callbacks.
 func TestClusterAPIHidesMemberlist(t *testing.T) {
 	cluster := reflect.TypeFor[*Cluster]()
 	for i := range cluster.NumMethod() {

@@ -11,21 +11,20 @@ import (
 	"time"
 )
 
-// TestStaleDiscoveryFileCleanupRespectsPIDNamespaces: containers can share a data
-// directory, but a process id means something else in each. A member must not remove
-// another container's notice because it has no process with that id itself.
+// Containers can share a data directory, but each has its own process IDs. A node must not remove another container's
+// discovery file just because that PID does not exist locally.
 func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 	kernel, pidns := pidScope()
 	if kernel == "" {
 		t.Skip("no process here can be told from another")
 	}
-	const nobody = math.MaxInt32 // no process has this number
+	const nobody = math.MaxInt32 // no process has this PID
 	dir := t.TempDir()
 	c, err := New(Options{Name: "s1", Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.list.Shutdown() //nolint:errcheck // it has run nothing
+	defer c.list.Shutdown() //nolint:errcheck // Run was never called
 	if err := c.publish(); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +45,7 @@ func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 		"half-a-notice#10": {discoveryFile{PID: os.Getpid()}, 0, false},
 	} {
 		if n.Kernel != "" {
-			n.Gossip = "127.0.0.1:" + name // not to be dialled here
+			n.Gossip = "127.0.0.1:" + name // unique; never dialled
 		}
 		b, err := json.Marshal(n.discoveryFile)
 		if err != nil {
@@ -68,8 +67,7 @@ func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 	}
 }
 
-// TestDiscoveryFileIsRenewedUntilShutdown: a member also writes an old notice again, and
-// removes its notice when Run ends.
+// A node rewrites its discovery file if the file is missing or old, and removes it when Run returns.
 func TestDiscoveryFileIsRenewedUntilShutdown(t *testing.T) {
 	dir := t.TempDir()
 	c, err := New(Options{Name: "s1", Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir})
@@ -103,8 +101,6 @@ func TestDiscoveryFileIsRenewedUntilShutdown(t *testing.T) {
 	}
 }
 
-// TestDiscoveryInDirectoryWithGlobCharacters: the name may contain characters that are
-// special in file patterns.
 func TestDiscoveryInDirectoryWithGlobCharacters(t *testing.T) {
 	for _, name := range []string{"plain", "a[b]c", "[", `back\slash`, "wha?*t", "a#b"} {
 		dir := filepath.Join(t.TempDir(), name)
@@ -115,7 +111,7 @@ func TestDiscoveryInDirectoryWithGlobCharacters(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer c.list.Shutdown() //nolint:errcheck // it has run nothing
+			defer c.list.Shutdown() //nolint:errcheck // Run was never called
 			if err := c.publish(); err != nil {
 				t.Fatal(err)
 			}

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// record holds what a member logs at Warn and above.
+// record captures a node's log output at level Warn and above.
 type record struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -35,19 +35,18 @@ func (r *record) warnings(text string) (lines []string) {
 	return lines
 }
 
-// in is an option that makes a member log to r.
+// in is an option that makes a node log to r.
 func (r *record) in(o *membership.Options) {
 	o.Logger = slog.New(slog.NewTextHandler(r, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
 
 func secret(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
 
-// TestRejectedJoinWarnsOnce: a member that others answer but refuse logs another
-// warning than one that found no member, and logs it once.
+// A node whose seeds respond but reject it logs one warning, which differs from the warning for unreachable seeds.
 func TestRejectedJoinWarnsOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*membership.Options)
-		atStart int // warnings until the member is ready; the first hang-up gives none, since the other side may just have been killed
+		atStart int // warnings before Ready; the first hang-up causes none, as the peer may have just crashed
 	}{
 		"another secret":  {func(o *membership.Options) { o.Secret = secret(8) }, 1},
 		"no secret":       {func(o *membership.Options) { o.Secret = nil }, 1},
@@ -70,8 +69,7 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 	}
 }
 
-// TestIncompatibleRunningNodesBothWarn: two members that do not fit meet when both
-// are ready. Both warn and go on.
+// If two incompatible nodes meet after both are ready, each logs a warning and keeps running.
 func TestIncompatibleRunningNodesBothWarn(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		late := s.network.Host()
@@ -93,8 +91,7 @@ func TestIncompatibleRunningNodesBothWarn(t *testing.T) {
 	})
 }
 
-// TestJoinWithDifferentLogFails: it ends with an error that names both logs, and does not say
-// that nobody answers.
+// Run must return an error that names both logs, and must not warn about unreachable seeds.
 func TestJoinWithDifferentLogFails(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1", func(o *membership.Options) { o.LogID = "log-one" })
@@ -113,9 +110,8 @@ func TestJoinWithDifferentLogFails(t *testing.T) {
 	})
 }
 
-// TestUnresponsiveSeedsDoNotBlockStartOrStop: a member starts and leaves quickly although an
-// address to join leads nowhere, and another belongs to a frozen process, whose kernel
-// accepts connections.
+// A node starts and leaves quickly even if some seeds are unreachable, and others are suspended processes whose
+// kernel still accepts connections.
 func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestLoopbackGossipRejectsRemoteSeeds: others could not come back, and
-// each side would take the other for dead and serve all rooms itself.
+// Remote nodes cannot reach a loopback address, so each side would consider the other dead and serve all rooms
+// itself.
 func TestLoopbackGossipRejectsRemoteSeeds(t *testing.T) {
 	for name, c := range map[string]struct {
 		bind, join string
@@ -30,7 +30,7 @@ func TestLoopbackGossipRejectsRemoteSeeds(t *testing.T) {
 			t.Errorf("%s: %q does not say what to give", name, err)
 		}
 		if m != nil {
-			m.list.Shutdown() //nolint:errcheck // it has run nothing
+			m.list.Shutdown() //nolint:errcheck // Run was never called
 		}
 	}
 }
@@ -54,8 +54,8 @@ func TestParseSeeds(t *testing.T) {
 	}
 }
 
-// TestHostnameSeedIsJoinedOnce: a member is known by its number, and one that was
-// given by name must not cost a full exchange every two seconds.
+// Nodes are known by IP address. A seed given by hostname must be matched to its node, or it would cost a full state
+// exchange every two seconds.
 func TestHostnameSeedIsJoinedOnce(t *testing.T) {
 	a := start(t, Options{Name: "s1", LogID: "log"})
 	_, port, err := net.SplitHostPort(a.Self().Gossip)
@@ -63,7 +63,7 @@ func TestHostnameSeedIsJoinedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	var b *Cluster
-	for tries := 0; b == nil; tries++ { // somebody may have the port that was free, or have it for UDP
+	for tries := 0; b == nil; tries++ { // the free port may be taken meanwhile, or be in use for UDP
 		free, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -76,16 +76,16 @@ func TestHostnameSeedIsJoinedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	defer b.list.Shutdown() //nolint:errcheck // it has run nothing
-	rejoinUntil(t, b, 1, 1) // the other alone
+	defer b.list.Shutdown() //nolint:errcheck // Run was never called
+	rejoinUntil(t, b, 1, 1) // only a, not b itself
 	if !slices.ContainsFunc(b.nodes.known(), func(n node) bool { return n.addr == a.Self().Gossip }) {
 		t.Fatalf("it knows %+v", b.nodes.known())
 	}
 	rejoinUntil(t, b, 0, 0)
 }
 
-// rejoinUntil tries to join others until so many are tried and so many answer. An answer must come within two
-// seconds, which pass easily on a busy machine, and even a member may then be taken for lost.
+// rejoinUntil calls rejoin until it returns the wanted counts. On a busy machine, a response can miss its two-second
+// timeout, and even a live node can be considered lost.
 func rejoinUntil(t *testing.T, c *Cluster, wantTried, wantAnswered int) {
 	t.Helper()
 	for end := time.Now().Add(time.Minute); ; {

@@ -22,11 +22,11 @@ func shards(names ...string) []Member {
 	return list
 }
 
-// TestGossipAddressResolvesHostnames: gossip at a host name listens at the name's address alone.
+// A node bound to a hostname listens only on the address that the name resolves to.
 func TestGossipAddressResolvesHostnames(t *testing.T) {
 	for _, opts := range []Options{
 		{Bind: "localhost:0"},
-		{Bind: "127.0.0.1:0", Advertise: "chat..example"}, // not used with a loopback
+		{Bind: "127.0.0.1:0", Advertise: "chat..example"}, // ignored when bound to loopback
 		{Bind: "127.0.0.1:0", Advertise: "10.0.0.5"},
 	} {
 		opts.Name, opts.Role, opts.Client = "s1", RoleShard, "127.0.0.1:1"
@@ -62,8 +62,6 @@ func TestGossipAddressResolvesHostnames(t *testing.T) {
 	}
 }
 
-// TestConcurrentRebuildsKeepAllChanges: two goroutines report a change and rebuild at the same
-// time. After both, the list of members has both changes.
 func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 	t.Parallel()
 	c := &Cluster{nodes: &nodeSet{live: map[string]node{}}, refused: map[string]bool{}}
@@ -72,7 +70,7 @@ func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 		m := meta{version: Version, Member: Member{Name: name, Boot: name + "-boot", Role: RoleRouter, State: StateActive}}
 		return node{"127.0.0.1:1", m.encode()}
 	}
-	for i := range 100 { // the more to copy, the longer a rebuild takes
+	for i := range 100 { // more nodes make a rebuild slower, and a race likelier
 		name := fmt.Sprint("old", i)
 		c.nodes.live[name] = entry(name)
 	}
@@ -96,9 +94,8 @@ func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 	}
 }
 
-// TestJoinsAndLeavesMoveFewPartitions builds tables for 100 sets of names of 1 to 20 shards.
-// It limits how full the fullest shard is, and how many partitions move between two
-// shards that both stay.
+// TestJoinsAndLeavesMoveFewPartitions builds tables of 1 to 20 shards for up to 100 sets of names. It bounds the load
+// of the fullest shard, and the number of partitions that move between two remaining shards.
 func TestJoinsAndLeavesMoveFewPartitions(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -236,7 +233,7 @@ func TestConcurrentLoadSecretCreatesOneSecret(t *testing.T) {
 	}
 }
 
-// start runs a member on a loopback port until the test ends.
+// start runs a node on a loopback port until the test ends.
 func start(t *testing.T, opts Options) *Cluster {
 	t.Helper()
 	opts.Bind, opts.Client = "127.0.0.1:0", "127.0.0.1:1"
@@ -297,8 +294,7 @@ func TestMembersAgreeAfterJoinDrainAndLeave(t *testing.T) {
 	await(t, a, "the leave", func() bool { return !a.Alive(b.Self().Boot) })
 }
 
-// TestLastConcurrentStateChangeWins: several goroutines change the state at the
-// same time, as a drain and a lost room log may. The last change wins.
+// Several goroutines can change the state at once, for example during a drain and a storage outage.
 func TestLastConcurrentStateChangeWins(t *testing.T) {
 	secret := bytes.Repeat([]byte{7}, 32)
 	a := start(t, Options{Name: "s1", Secret: secret, LogID: "log"})
@@ -326,8 +322,6 @@ func TestGossipBeyondLoopbackNeedsASecret(t *testing.T) {
 	}
 }
 
-// TestIncompatibilityErrorNamesBothSides: the error of a refused member names the values of
-// both sides.
 func TestIncompatibilityErrorNamesBothSides(t *testing.T) {
 	mine := meta{version: 1, constants: 0xaa, logID: "log-a", Member: Member{Name: "s1", Role: RoleShard, State: StateActive}}
 	for name, c := range map[string]struct {

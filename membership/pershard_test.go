@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// roster is a list of members that a test changes.
+// roster is a node list that the test controls.
 type roster struct {
 	mu      sync.Mutex
 	members []membership.Member
@@ -34,8 +34,8 @@ func (r *roster) set(members ...membership.Member) {
 	r.changed <- struct{}{}
 }
 
-// TestEachShardFollowsMembershipChanges: EachShard calls run once for each boot of a shard,
-// never for a router, and all calls have ended when it returns.
+// EachShard calls run once for each boot of a shard and never for a router, and returns only after all calls have
+// ended.
 func TestEachShardFollowsMembershipChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &roster{changed: make(chan struct{}, 1)}

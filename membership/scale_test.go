@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// scaleSizes returns the sizes of the clusters that TestLargeClusterConverges starts.
-// PX_SIM_MEMBERS sets another size; large ones take minutes.
+// scaleSizes returns the cluster sizes for TestLargeClusterConverges. PX_SIM_MEMBERS overrides them; large sizes take
+// minutes.
 func scaleSizes() []int {
 	if n, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS")); err == nil && n > 1 {
 		return []int{n}
@@ -25,9 +25,8 @@ func scaleSizes() []int {
 	return []int{20, 50}
 }
 
-// TestLargeClusterConverges starts all members of a cluster at once, as after a power cut.
-// It prints how long all members take to agree after the start, a join, a drain and a
-// death, how much they gossip at rest, and how many of 100,000 rooms a join moves.
+// TestLargeClusterConverges starts all nodes at once, as after a power failure. It logs the time to converge after
+// the start, a join, a drain and a crash, the idle gossip traffic, and how many of 100,000 rooms a join moves.
 func TestLargeClusterConverges(t *testing.T) {
 	for _, size := range scaleSizes() {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
@@ -48,7 +47,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 	t.Logf("%d members boot at once: one table after %s", size, time.Since(start))
 	active.Wait()
 
-	told := time.Now() // members pass the news of the start on for long after all have it
+	told := time.Now() // nodes keep gossiping about the start long after they have converged
 	each := func(n int64, in time.Duration) float64 { return float64(n) / in.Seconds() / float64(size) }
 	traffic := func(in time.Duration) (packets, sent, streamed float64) {
 		was := s.network.Traffic()
@@ -56,7 +55,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 		is := s.network.Traffic()
 		return each(is.Packets-was.Packets, in), each(is.PacketBytes-was.PacketBytes, in), each(is.StreamBytes-was.StreamBytes, in)
 	}
-	const atRest = 2 << 10 // bytes a second and member
+	const atRest = 2 << 10 // bytes per second per node
 	membershiptest.Within(t, "rest", 15*time.Minute, func() bool { _, sent, _ := traffic(time.Second); return sent < atRest })
 	t.Logf("what the boot had to tell is told %s later", time.Since(told).Round(time.Second))
 	packets, sent, streamed := traffic(30 * time.Second)
@@ -91,8 +90,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 	t.Logf("one is killed, known by gossip alone: one table after %s", took)
 }
 
-// activate makes members active once they are ready. Wait on the result until they have
-// gossiped it.
+// activate makes nodes active once they are ready. The returned WaitGroup is done when they have gossiped the change.
 func activate(members ...*simulated) *sync.WaitGroup {
 	all := &sync.WaitGroup{}
 	for _, m := range members {

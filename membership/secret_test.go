@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// FuzzSecret: what is read of a secret is written as it was read.
+// FuzzSecret checks that a parsed secret survives formatting and parsing again.
 func FuzzSecret(f *testing.F) {
 	one, other := strings.Repeat("5a", 32), strings.Repeat("07", 32)
 	for _, text := range []string{one, one + "\nnext " + other, one + " former " + other, one + " " + other, one + " later " + other, "next", ""} {
@@ -24,7 +24,7 @@ func FuzzSecret(f *testing.F) {
 	})
 }
 
-// TestSaveSecretPreservesFileMode, also where the file is a link, as Kubernetes and some people have it.
+// The secret is saved through a symbolic link, because Kubernetes and some operators use one.
 func TestSaveSecretPreservesFileMode(t *testing.T) {
 	dir := t.TempDir()
 	if _, _, err := LoadSecret(dir, "", ""); err != nil {
@@ -50,7 +50,7 @@ func TestSaveSecretPreservesFileMode(t *testing.T) {
 	}
 }
 
-// TestClusterStaysConnectedDuringSecretRotation, one after the other. Then nobody joins with the former one.
+// The nodes rotate the secret one at a time. Afterwards, a node with the old secret cannot join.
 func TestClusterStaysConnectedDuringSecretRotation(t *testing.T) {
 	t.Parallel()
 	a, b := two(t)
@@ -67,7 +67,7 @@ func TestClusterStaysConnectedDuringSecretRotation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer late.list.Shutdown() //nolint:errcheck // it has run nothing
+	defer late.list.Shutdown() //nolint:errcheck // Run was never called
 	rejoinUntil(t, late, 1, 1)
 	if n := len(late.nodes.known()); n != 1 {
 		t.Errorf("with the former secret one knows %d members", n)

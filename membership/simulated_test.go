@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { membershiptest.Main(m) }
 
-// simulation is a cluster on a network in memory, with a simulated clock.
+// simulation is a cluster on an in-memory network with a fake clock.
 type simulation struct {
 	t       *testing.T
 	network *membershiptest.Network
@@ -35,7 +35,7 @@ type simulated struct {
 	err    error
 }
 
-// simulate runs f in a testing/synctest bubble, and then ends the cluster.
+// simulate runs f in a testing/synctest bubble, and then stops the cluster.
 func simulate(t *testing.T, f func(t *testing.T, s *simulation)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &simulation{t: t, network: membershiptest.New(1)}
@@ -43,13 +43,13 @@ func simulate(t *testing.T, f func(t *testing.T, s *simulation)) {
 			for _, m := range s.members {
 				m.stop()
 			}
-			time.Sleep(10 * time.Second) // the library does not end its probes and dials: they time out
+			time.Sleep(10 * time.Second) // lets memberlist's probes and dials time out; it does not cancel them
 		}()
 		f(t, s)
 	})
 }
 
-// start runs a member and waits until it is active.
+// start runs a node and waits until it is active.
 func (s *simulation) start(name string, change ...func(*membership.Options)) *simulated {
 	s.t.Helper()
 	m := s.launch(name, change...)
@@ -87,7 +87,7 @@ func (s *simulation) launch(name string, change ...func(*membership.Options)) *s
 	return m
 }
 
-// stop ends a member as the end of its process does.
+// stop stops a node as a process shutdown does.
 func (m *simulated) stop() {
 	m.cancel()
 	m.ended.Wait()
@@ -98,8 +98,7 @@ func (m *simulated) kill() {
 	m.stop()
 }
 
-// agree returns a function that tells whether all members have the same table, with n
-// shards.
+// agree returns a function that reports whether all nodes have the same table, with n shards.
 func agree(n int, members ...*simulated) func() bool {
 	return func() bool {
 		for _, m := range members {
@@ -139,8 +138,8 @@ func TestOnlyActiveShardsAreInTable(t *testing.T) {
 	})
 }
 
-// TestLeaveConcurrentWithShutdown: Run may end while another goroutine calls Leave, for
-// example when a draining member loses its name on the roll.
+// Run may return while another goroutine calls Leave, for example when a draining node loses its name in the
+// heartbeat registry.
 func TestLeaveConcurrentWithShutdown(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {
@@ -161,7 +160,7 @@ func TestLeaveConcurrentWithShutdown(t *testing.T) {
 	})
 }
 
-// TestJoinWithPlainMemberlistTransport: one without DialContext, too.
+// A transport does not have to implement DialContext.
 func TestJoinWithPlainMemberlistTransport(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1")
@@ -186,7 +185,7 @@ func TestKilledNodeIsDetected(t *testing.T) {
 	})
 }
 
-// TestNetworkPartitionHeals: the gossip library alone never joins two halves again.
+// By itself, memberlist never reunites the two halves of a split cluster.
 func TestNetworkPartitionHeals(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {
@@ -208,8 +207,7 @@ func TestNetworkPartitionHeals(t *testing.T) {
 	})
 }
 
-// TestNetworkPartitionHealsWithoutSeed: two halves join again after more than a minute,
-// although the member that both know as a seed is gone.
+// The two halves must reunite after more than a minute apart, even though their only seed is gone.
 func TestNetworkPartitionHealsWithoutSeed(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		seed, a := s.start("s1"), s.start("s2")
@@ -242,9 +240,8 @@ func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 	})
 }
 
-// TestBriefOutageCausesNoFalseFailures: a member that is suspected after a short
-// silence denies it. The denial must reach all members; one that misses it would take
-// the member for dead.
+// A node that is suspected after a brief outage refutes the suspicion. The refutation must reach all nodes, because
+// one that misses it would declare the node dead.
 func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
 	silences := 100
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
@@ -259,7 +256,7 @@ func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
 					all = append(all, s.start(fmt.Sprint("s", i)))
 				}
 				membershiptest.Within(t, "one table", 2*time.Second, agree(size, all...))
-				time.Sleep(3 * time.Second) // the news of the start competes with a denial for a while
+				time.Sleep(3 * time.Second) // gossip about the start would compete with the refutation
 				for n := range silences {
 					for _, m := range all {
 						if silent := all[n%size]; m != silent {
@@ -319,7 +316,7 @@ func TestShardsWithoutStorageLeaveTableUnlessAllLostIt(t *testing.T) {
 	})
 }
 
-// links is a Linker whose result a test sets.
+// links is a Linker whose result the test controls.
 type links struct {
 	mu    sync.Mutex
 	err   error
@@ -377,9 +374,8 @@ func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 	})
 }
 
-// TestShardThatWasNeverReachedGetsNoRooms: a shard's client address may be wrong.
-// Gossip takes the shard for alive, and without this rule clients would be sent there
-// again and again.
+// A shard's client address may be wrong while its gossip works. If it got rooms, clients would be redirected to that
+// address again and again.
 func TestShardThatWasNeverReachedGetsNoRooms(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		l := &links{err: errors.New("no such host")}

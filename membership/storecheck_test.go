@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// roll is a Witness for tests: the boots that use a log.
+// roll is a StoreCheck backed by a list of the boot IDs that use the store.
 type roll struct {
 	mu    sync.Mutex
 	boots []string
@@ -27,8 +27,8 @@ func (r *roll) Uses(_ context.Context, boot string) (uses, known bool) {
 	return slices.Contains(r.boots, boot), true
 }
 
-// TestNodesOnCopiedStoreAreExcluded, although gossip knows them. Once one turns out to use the same
-// log, it is a member like all others.
+// Nodes that run on a copy of the store are excluded even though they take part in gossip. A node is admitted once it
+// turns out to use the same store.
 func TestNodesOnCopiedStoreAreExcluded(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
@@ -59,8 +59,8 @@ func TestNodesOnCopiedStoreAreExcluded(t *testing.T) {
 	await(t, a, "a third shard", has(a, 3, 3))
 }
 
-// TestCopiedStoreIsRejectedWhenPeersLackStoreCheck, as those of earlier releases. The next members of
-// the log that runs are welcome.
+// Nodes of earlier releases have no store check. A new node must refuse to join them from a copy of the store, but
+// may join from the original.
 func TestCopiedStoreIsRejectedWhenPeersLackStoreCheck(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
@@ -88,7 +88,7 @@ func TestCopiedStoreIsRejectedWhenPeersLackStoreCheck(t *testing.T) {
 	}
 }
 
-// TestStoreCheckReadmitsBrieflyLostNode: loops that follow the members may not have noticed.
+// The node is removed and restored so quickly that the goroutines watching the membership may miss the change.
 func TestStoreCheckReadmitsBrieflyLostNode(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)

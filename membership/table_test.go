@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// named makes n shards whose names begin with prefix.
+// named returns n shards whose names begin with prefix.
 func named(prefix string, n int) []Member {
 	names := make([]string, n)
 	for i := range names {
@@ -18,8 +18,8 @@ func named(prefix string, n int) []Member {
 	return shards(names...)
 }
 
-// TestPlacementMatchesLibrary: both builders give the same table. Otherwise most
-// partitions would move when a cluster grows beyond libraryShards.
+// Both placement implementations must produce the same table. Otherwise most partitions would move when a cluster
+// grows beyond libraryShards.
 func TestPlacementMatchesLibrary(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	sizes := []int{1, 2, 3, 5, 8, 13, 20, 21, libraryShards, libraryShards + 1, 270, 271}
@@ -37,8 +37,7 @@ func TestPlacementMatchesLibrary(t *testing.T) {
 	}
 }
 
-// TestLookupsAllocateNothing: each command of a client looks up the owner of a
-// partition.
+// Every client command looks up the owner of a partition.
 func TestLookupsAllocateNothing(t *testing.T) {
 	table := NewTable(named("s", 20))
 	var owner Member
@@ -50,14 +49,14 @@ func TestLookupsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestPartitionCountsOfAThousandShards prints why cmd/LARGE-CLUSTERS.md recommends 16
-// partitions a shard: for several partition counts, how full the fullest of 1,000 shards
-// is, and how many partitions a join moves.
+// TestPartitionCountsOfAThousandShards logs the figures behind the recommendation of 16 partitions per shard in
+// cmd/LARGE-CLUSTERS.md. For several partition counts, it shows the load of the fullest of 1,000 shards and how many
+// partitions a join moves.
 func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	const size = 1000
 	counts := []int{1009, 2053, 4093, 8191, 16381, 32749}
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		counts = counts[4:5] // the one that the page recommends
+		counts = counts[4:5] // the recommended count
 	}
 	rng := rand.New(rand.NewPCG(5, 6))
 	list := named("shard-", size+1)
@@ -88,12 +87,12 @@ func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	}
 }
 
-// TestBalanceOfManyShards prints how many partitions the shards of large clusters have.
+// TestBalanceOfManyShards logs how evenly partitions are spread in large clusters.
 func TestBalanceOfManyShards(t *testing.T) {
 	if os.Getenv("PX_LONG") == "" {
 		t.Skip("prints figures; set PX_LONG=1")
 	}
-	for _, size := range []int{48, 192, Partitions, 960} { // of 50, 200 and 1,000 members, one in 25 is a router
+	for _, size := range []int{48, 192, Partitions, 960} { // 48, 192, 960: clusters of 50, 200 and 1,000 nodes with 4% routers
 		table := NewTable(named("s", size))
 		load := map[string]int{}
 		for p := range Partitions {

@@ -13,7 +13,7 @@ import (
 
 const text = "erste Zeile: äöü\r\nsecond: 日本 👩‍👩‍👧\nlast, without an end"
 
-// encodings are the ways in which editors, shells and spreadsheets save a text.
+// encodings returns text in each encoding that editors, shells and spreadsheets produce, by name.
 func encodings(t testing.TB, text string) map[string]string {
 	encode := func(order unicode.Endianness, mark unicode.BOMPolicy) string {
 		s, err := unicode.UTF16(order, mark).NewEncoder().String(text)

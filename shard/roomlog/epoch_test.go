@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestEpochsOnlyGrow, whatever the clock says.
+// Epochs must increase even if the clock is wrong.
 func TestEpochsOnlyGrow(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	today := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
@@ -33,8 +33,7 @@ func TestEpochsOnlyGrow(t *testing.T) {
 	}
 }
 
-// TestEpochsAreNotReusedAfterDataLoss: a log was put back to an earlier state, in which its newest epoch is
-// `kept`. Those that it has lost were issued before the new ones.
+// A log is restored to an earlier state whose newest epoch is kept. New epochs must exceed those that were lost.
 func TestEpochsAreNotReusedAfterDataLoss(t *testing.T) {
 	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	for name, kept := range map[string]uint64{

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestLongOutageIsLoggedEveryMinute needs a person, who may read errors alone, and may look late. So it is
-// logged again each minute, and not in between.
+// A long outage needs an operator, who may read only errors, and only recent ones. It is therefore logged as an error
+// once a minute, and not in between.
 func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said bytes.Buffer
@@ -45,7 +45,6 @@ func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 	})
 }
 
-// TestOutageEndsOnSuccessOrInactivity until it is over, or nobody asks the log any more.
 func TestOutageEndsOnSuccessOrInactivity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := roomlog.NewOutage(slog.New(slog.DiscardHandler), "", "")

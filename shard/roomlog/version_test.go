@@ -8,12 +8,12 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestTruncationRequiresSupportOnAllNodes: earlier programs would delete the wrong messages there.
+// Earlier releases would delete the wrong messages in a truncated room.
 func TestTruncationRequiresSupportOnAllNodes(t *testing.T) {
 	for name, c := range map[string]struct {
-		stored, member int // versions
+		stored, member int // versions of the store and of the node
 		room           string
-		want           int // version; 0: refused
+		want           int // resulting version; 0 if refused
 	}{
 		"a new cluster":                  {roomlog.VersionFacts, roomlog.VersionCuts, "go", roomlog.VersionCuts},
 		"again":                          {roomlog.VersionCuts, roomlog.VersionCuts, "go", roomlog.VersionCuts},

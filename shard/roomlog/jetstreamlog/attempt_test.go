@@ -9,14 +9,14 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestDisconnectCancelsPendingRequest: a request that a server had when it died
-// is made again at once, not when its time is over.
+// A request that is in flight when its server dies must be cancelled at once, so that the retry does not wait for the
+// timeout.
 func TestDisconnectCancelsPendingRequest(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
 	l := held(t, s.URL())
 	var err error
-	for range 5 { // this process may stand still until the request's time is over
+	for range 5 { // this process may stall until the request times out
 		s.Freeze(t)
 		before := l.nc.Stats().OutMsgs
 		asked := make(chan error, 1)
@@ -24,13 +24,13 @@ func TestDisconnectCancelsPendingRequest(t *testing.T) {
 			_, err := l.getFromLeaderOnce(t.Context(), l.partitions[0].stream, []byte(`{"last_by_subj":">"}`))
 			asked <- err
 		}()
-		for l.nc.Stats().OutMsgs == before { // it is under way
+		for l.nc.Stats().OutMsgs == before { // wait until the request is sent
 			if pause(t.Context(), time.Millisecond) != nil {
 				return
 			}
 		}
 		s.Kill()
-		if err = <-asked; errors.Is(err, context.Canceled) { // its time being over is another error
+		if err = <-asked; errors.Is(err, context.Canceled) { // a timeout returns a different error
 			return
 		}
 		s.Start(t)

@@ -14,8 +14,8 @@ func record(room string, seq uint64) roomlog.Record {
 	return roomlog.Record{Room: room, Seq: seq, Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprint(seq), Time: 1, Content: fmt.Sprintf("message %d", seq)}
 }
 
-// BenchmarkAppend is sqlitelog's, on one server and on three, whose processor
-// time counts.
+// BenchmarkAppend runs the shared append benchmark on one server and on three. The reported CPU time includes the
+// servers'.
 func BenchmarkAppend(b *testing.B) {
 	for _, n := range []int{1, 3} {
 		b.Run(fmt.Sprintf("servers=%d", n), func(b *testing.B) {

@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// setting is a number from the environment: tests that take minutes are asked for.
+// setting returns the positive integer in an environment variable, or a default.
 func setting(name string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil && n > 0 {
 		return n
@@ -25,7 +25,7 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// leaderOf is the server that leads a stream, nil if none does now.
+// leaderOf returns the server that leads a stream, or nil if there is no leader.
 func leaderOf(ctx context.Context, l *Log, stream string, servers []*natstest.Server) *natstest.Server {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
@@ -40,8 +40,8 @@ func leaderOf(ctx context.Context, l *Log, stream string, servers []*natstest.Se
 	return servers[i]
 }
 
-// killLeaders kills a stream's leader n times, at most one in every so often,
-// and starts it again at once. It returns how many it killed.
+// killLeaders kills and restarts a stream's leader n times, pausing for every before each kill. It returns the number
+// of kills.
 func killLeaders(ctx context.Context, t *testing.T, l *Log, stream string, servers []*natstest.Server, n int, every time.Duration) (killed int) {
 	for killed < n && ctx.Err() == nil {
 		if pause(ctx, every) != nil {
@@ -61,9 +61,8 @@ func killLeaders(ctx context.Context, t *testing.T, l *Log, stream string, serve
 	return killed
 }
 
-// TestConformanceOnThreeServers runs the suite on three servers. PX_NATS_THREE=1 asks
-// for it; PX_NATS_KILL_EVERY=5 has the leader of the suite's first partition
-// killed every 5 s meanwhile; PX_NATS_SHARE=1 runs all of the suite.
+// TestConformanceOnThreeServers runs only with PX_NATS_THREE=1. PX_NATS_KILL_EVERY=5 also kills the leader of the
+// first partition's stream every 5 s, and PX_NATS_SHARE=1 runs the suite at full size.
 func TestConformanceOnThreeServers(t *testing.T) {
 	if setting("PX_NATS_THREE", 0) == 0 {
 		t.Skip("takes minutes: PX_NATS_THREE=1 asks for it, PX_NATS_KILL_EVERY=5 kills the leader every 5 s besides")
@@ -84,15 +83,15 @@ func TestConformanceOnThreeServers(t *testing.T) {
 	roomlogtest.Test(t, impl)
 }
 
-// contest is what contenders for one partition did.
+// contest records the results of writers that compete for one partition.
 type contest struct {
-	pace time.Duration // between two appends
+	pace time.Duration // delay between appends
 
 	mu                                          sync.Mutex
 	acked                                       map[uint64]string // sequence -> content
-	never                                       map[string]bool   // certainly not in
+	never                                       map[string]bool   // content of records that must not be stored
 	takeOvers, fenced, refused, unknown, misled int
-	worst                                       time.Duration // between two acknowledgements
+	worst                                       time.Duration // longest gap between acknowledgements
 	latest                                      time.Time
 }
 
@@ -102,7 +101,7 @@ func (c *contest) note(f func()) {
 	f()
 }
 
-// contend takes the partition again and again and writes until it is deposed.
+// contend repeatedly acquires the partition and appends until it is fenced.
 func (c *contest) contend(ctx context.Context, l *Log, partition int, name string) {
 	rng := rand.New(rand.NewPCG(uint64(len(name)), 7))
 	for n := 0; ctx.Err() == nil; {
@@ -129,7 +128,7 @@ func (c *contest) contend(ctx context.Context, l *Log, partition int, name strin
 			err := l.Append(ctx, partition, own.Epoch, batch)
 			c.note(func() { c.settle(batch, err) })
 			if err != nil && !errors.Is(err, roomlog.ErrRefused) {
-				break // fenced or unknown: take it again, and read the head
+				break // fenced or unknown outcome: acquire again and reread the head
 			}
 			if err == nil {
 				seq += uint64(len(batch))
@@ -158,7 +157,7 @@ func (c *contest) settle(batch []roomlog.Record, err error) {
 	case errors.Is(err, roomlog.ErrFenced):
 		c.fenced++
 	case !errors.Is(err, roomlog.ErrNoAnswer):
-		c.misled++ // numbered from a head that was not the newest
+		c.misled++ // sequences were based on a stale head
 	default:
 		c.refused++
 	}
@@ -167,7 +166,7 @@ func (c *contest) settle(batch []roomlog.Record, err error) {
 	}
 }
 
-// check reads the room through l and holds it to what was said of it.
+// check reads the room from l and compares it with the recorded results.
 func (c *contest) check(t *testing.T, l roomlog.Log, partition int) {
 	t.Helper()
 	seen := map[string]bool{}
@@ -210,8 +209,8 @@ func (c *contest) check(t *testing.T, l roomlog.Log, partition int) {
 	}
 }
 
-// aloneIsNotBelieved freezes all servers but the leader of partition 0. Soon its answers about the
-// owner must not count any more, since the others might have a newer record.
+// aloneIsNotBelieved suspends all servers except the leader of partition 0. The log must soon stop trusting that
+// leader's owner record, because the others might have a newer one.
 func aloneIsNotBelieved(t *testing.T, l *Log, servers []*natstest.Server) {
 	t.Helper()
 	var leader *natstest.Server
@@ -228,14 +227,14 @@ func aloneIsNotBelieved(t *testing.T, l *Log, servers []*natstest.Server) {
 	start := time.Now()
 	var err error
 	for err == nil {
-		alone := time.Since(start) // before it is asked: this process may stand still meanwhile
+		alone := time.Since(start) // measured before the call, during which this process may stall
 		attempt, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		_, err = near.Log.Owner(attempt, 0)
 		cancel()
 		if err == nil && alone > ownerTimeout {
 			t.Fatalf("alone for %s, the leader is still believed", alone)
 		}
-		pause(t.Context(), 10*time.Millisecond) //nolint:errcheck // the next attempt says it, too
+		pause(t.Context(), 10*time.Millisecond) //nolint:errcheck // the next attempt returns the error, too
 	}
 	if !errors.Is(err, errNoMajority) && !errors.Is(err, roomlog.ErrNoAnswer) {
 		t.Errorf("got %v", err)
@@ -243,10 +242,9 @@ func aloneIsNotBelieved(t *testing.T, l *Log, servers []*natstest.Server) {
 	t.Logf("alone, the leader is not believed any more after %s", time.Since(start))
 }
 
-// TestLeaderFailureDuringTakeoversLosesNothing lets two contenders each fight for two
-// partitions while the leader of one's stream is killed, once or PX_NATS_KILLS
-// times, at most every PX_NATS_KILL_EVERY seconds, with an append every
-// PX_NATS_PACE milliseconds.
+// In TestLeaderFailureDuringTakeoversLosesNothing, two writers compete for each of two partitions while a stream
+// leader is killed. PX_NATS_KILLS sets the number of kills, PX_NATS_KILL_EVERY the seconds between them, and
+// PX_NATS_PACE the milliseconds between appends.
 func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	t.Parallel()
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
@@ -271,7 +269,7 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 		writers.Go(func() { contests[p].contend(ctx, l.Log, p, "ada") })
 		writers.Go(func() { contests[p].contend(ctx, other.Log, p, "hopper") })
 	}
-	for p, c := range contests { // both are fought for
+	for p, c := range contests { // wait for a fenced append in each partition
 		for fought := false; !fought; c.note(func() { fought = c.fenced > 0 }) {
 			if pause(ctx, 10*time.Millisecond) != nil {
 				t.Fatalf("partition %d is not fought for", p)
@@ -280,7 +278,7 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	}
 	every := time.Duration(setting("PX_NATS_KILL_EVERY", 1)) * time.Second
 	kills := killLeaders(ctx, t, l.Log, l.partitions[0].stream, servers, setting("PX_NATS_KILLS", 1), every)
-	// Afterwards all goes on.
+	// Both partitions must become writable again.
 	for p, c := range contests {
 		var before int
 		c.note(func() { before = len(c.acked) })

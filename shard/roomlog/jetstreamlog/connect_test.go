@@ -15,8 +15,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestReconnectsAfterAuthorizationFailures: a server that is set up wrong, and
-// right again, is no reason to start everything anew.
+// A temporary misconfiguration of the server must not require a restart of px.
 func TestReconnectsAfterAuthorizationFailures(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{User: "px", Password: "right"})
@@ -44,7 +43,7 @@ func TestReconnectsAfterAuthorizationFailures(t *testing.T) {
 	}
 }
 
-// TestOpenRetriesAfterHandshakeTimeout: a busy one may not get to the first connection in time. The next one works.
+// A busy server may not greet the first connection in time. Open must try a second one.
 func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
@@ -55,7 +54,7 @@ func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 	var conns sync.WaitGroup
 	defer conns.Wait()
 	defer ln.Close()
-	var late atomic.Bool // the next connection is not greeted
+	var late atomic.Bool // the next connection gets no greeting
 	conns.Go(func() {
 		for {
 			near, err := ln.Accept()
@@ -81,7 +80,7 @@ func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 			})
 		}
 	})
-	inTime(3*time.Second, func() { // which is enough for two attempts
+	inTime(3*time.Second, func() { // enough for two attempts
 		late.Store(true)
 		var l *Log
 		if l, err = Open(Options{URL: "nats://" + ln.Addr().String(), Cluster: "px", Partitions: 1}); err == nil {
@@ -93,7 +92,7 @@ func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 	}
 }
 
-// TestOpenWaitsForServerToStart, as it may when machines boot together.
+// px may start before NATS when their hosts boot together.
 func TestOpenWaitsForServerToStart(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})

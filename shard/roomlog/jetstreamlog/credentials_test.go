@@ -10,8 +10,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// TestCredentialFileEncodings: PowerShell writes UTF-16, and some editors put a byte-order
-// mark before the text.
+// PowerShell writes UTF-16, and some editors add a byte order mark.
 func TestCredentialFileEncodings(t *testing.T) {
 	user, err := nkeys.CreateUser()
 	if err != nil {

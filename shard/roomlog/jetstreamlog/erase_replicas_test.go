@@ -20,9 +20,9 @@ import (
 func TestCheckReplicas(t *testing.T) {
 	here := replica{Name: "n2", Active: time.Second}
 	for name, c := range map[string]struct {
-		replicas int // that the stream is to have
+		replicas int // configured number
 		others   []replica
-		want     string // in the error; empty: there is none
+		want     string // substring of the error; empty for success
 	}{
 		"one server alone":              {1, nil, ""},
 		"all three":                     {3, []replica{here, here}, ""},
@@ -41,11 +41,11 @@ func TestCheckReplicas(t *testing.T) {
 	}
 }
 
-// withAdmin is the configuration that the page on three machines gives servers for their administrator.
+// withAdmin is the system account configuration from cmd/THREE-MACHINES.md.
 const withAdmin = `accounts { $SYS { users: [{ user: admin, password: "PASSWORD" }] } }`
 
-// askAsAdmin asks a server what only its administrator may. It asks again until there is an answer: servers that are
-// choosing their leader drop such a question.
+// askAsAdmin sends a request as the system user. It retries until there is a response, because servers drop such
+// requests during a leader election.
 func askAsAdmin(t *testing.T, server *natstest.Server, subject, text string) string {
 	t.Helper()
 	admin, err := nats.Connect(server.URL(), nats.UserInfo("admin", "PASSWORD"))
@@ -64,16 +64,16 @@ func askAsAdmin(t *testing.T, server *natstest.Server, subject, text string) str
 	}
 }
 
-// erased is a log with deleted texts on some servers, one of which is away.
+// erased is a replicated log with deleted but unerased text. One of its servers is down.
 type erased struct {
 	*testing.T
 	log         patient
-	stays, goes [][]byte // texts
+	stays, goes [][]byte // texts that must remain, and that must be erased
 	away        *natstest.Server
 	here        []*natstest.Server
 }
 
-// deleteWithOneAway deletes texts, and kills a server that has them before they are erased.
+// deleteWithOneAway deletes messages, kills a server that stores them, and checks that Erase fails.
 func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
 	t.Helper()
 	e := &erased{T: t, log: mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: membership.Partitions, Replicas: 3})}
@@ -90,7 +90,7 @@ func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
 		}
 	}
 	e.away.Kill()
-	for begun := time.Now(); time.Since(begun) < 2*followerTimeout; time.Sleep(100 * time.Millisecond) { // at first it is not known to be away
+	for begun := time.Now(); time.Since(begun) < 2*followerTimeout; time.Sleep(100 * time.Millisecond) { // it takes a while to detect the failure
 		if err := e.log.Erase(t.Context(), 7, 1); err == nil {
 			t.Fatal("text is erased while a server is away")
 		}
@@ -101,8 +101,8 @@ func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
 	return e
 }
 
-// finish erases the texts, and waits until no file of these servers' streams has them. It does not look at what the
-// servers tell each other, which they keep for some minutes.
+// finish erases the texts, and waits until they are gone from the stream files of servers. It ignores the replication
+// logs, which keep them for a few minutes.
 func (e *erased) finish(servers []*natstest.Server) {
 	e.Helper()
 	deadline := time.Now().Add(2 * time.Minute)
@@ -135,7 +135,7 @@ func (e *erased) finish(servers []*natstest.Server) {
 	}
 }
 
-// TestEraseWaitsForOfflineReplica, and not from some of them alone: one that was away would keep it for good.
+// Erasing only from the online replicas would leave the text on the offline one permanently.
 func TestEraseWaitsForOfflineReplica(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("PX_LONG") == "" {
@@ -147,7 +147,7 @@ func TestEraseWaitsForOfflineReplica(t *testing.T) {
 	e.finish(servers)
 }
 
-// TestEraseSucceedsAfterReplicaIsReplaced, as the page on three machines says.
+// TestEraseSucceedsAfterReplicaIsReplaced follows the procedure in cmd/THREE-MACHINES.md.
 func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 	if os.Getenv("PX_LONG") == "" {
 		t.Skip("takes half a minute; PX_LONG=1 runs it")
@@ -163,13 +163,12 @@ func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 	}
 	e := deleteWithOneAway(t, servers)
 	answer := askAsAdmin(t, e.here[0], "$JS.API.SERVER.REMOVE", fmt.Sprintf(`{"peer":%q}`, e.away.Config.Name))
-	if !strings.Contains(answer, `"success":true`) && !strings.Contains(answer, "not a member") { // an earlier question may have removed it
+	if !strings.Contains(answer, `"success":true`) && !strings.Contains(answer, "not a member") { // an earlier attempt may have removed it
 		t.Fatal(answer)
 	}
 	e.finish(e.here)
 }
 
-// TestSystemAccountDoesNotRequireClientCredentials: px needs no user all the same.
 func TestSystemAccountDoesNotRequireClientCredentials(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{Conf: withAdmin})

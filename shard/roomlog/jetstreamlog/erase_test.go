@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestErasedTextIsInNoFile reads the servers' files byte by byte. Servers that replicate keep
-// what they told each other until they next make a snapshot, for some 4 minutes.
+// TestErasedTextIsInNoFile scans the servers' files. Clustered servers keep the text in their replication logs until
+// the next snapshot, about 4 minutes later.
 func TestErasedTextIsInNoFile(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -60,12 +60,12 @@ func deleteFirst(t *testing.T, l patient) {
 	}
 }
 
-// TestEraseContinuesAfterLateWrite: one that had no answer may enter after the erasing has begun.
+// A write that timed out may be stored after Erase has begun.
 func TestEraseContinuesAfterLateWrite(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	l := held(t, url)
 	deleteFirst(t, l)
-	late := mustOpen(t, Options{URL: url, Cluster: l.cluster, Partitions: 2}) // writes what l does not know of
+	late := mustOpen(t, Options{URL: url, Cluster: l.cluster, Partitions: 2}) // writes without l's knowledge
 	if err := late.Append(t.Context(), 0, 1, []roomlog.Record{record("go", 3)}); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestEraseContinuesAfterLateWrite(t *testing.T) {
 	}
 }
 
-// TestManyOldVersionsAreErasedInSteps is erased while others are stored, in bursts.
+// Old versions are erased in short steps, so that appends can proceed in between.
 func TestManyOldVersionsAreErasedInSteps(t *testing.T) {
 	l := held(t, natstest.Start(t, natstest.Config{}).URL())
 	deleteFirst(t, l)
@@ -101,8 +101,7 @@ func TestManyOldVersionsAreErasedInSteps(t *testing.T) {
 	}
 }
 
-// TestDenyDeleteStreamsHideDeletedText: those of the first release let no message be erased. What has
-// changed is hidden there.
+// Streams created by the first release deny message deletion, so old text can only be hidden from readers.
 func TestDenyDeleteStreamsHideDeletedText(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestFormerOwnerReadsLaterDeletions: shards read rooms that they do not own before they post a push notification.
+// Shards read rooms that they do not own before they send a push notification.
 func TestFormerOwnerReadsLaterDeletions(t *testing.T) {
 	t.Parallel()
 	ctx, url := t.Context(), natstest.Start(t, natstest.Config{}).URL()

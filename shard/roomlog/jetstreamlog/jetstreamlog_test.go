@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// fresh numbers the clusters of tests: each has streams of its own.
+// fresh numbers the test clusters, so that each has its own streams.
 var fresh atomic.Int64
 
-// on is the implementation on running servers. A spec is URL and cluster.
+// on returns the implementation backed by the servers at url. Its specs have the form "URL|cluster".
 func on(url string) roomlogtest.Implementation {
 	return roomlogtest.Implementation{
 		Fresh: func(*testing.T) string { return fmt.Sprintf("%s|t%d-%d", url, os.Getpid(), fresh.Add(1)) },
@@ -30,11 +30,11 @@ func on(url string) roomlogtest.Implementation {
 	}
 }
 
-// TestMain lets more tests run at once than there are processors: the parallel ones
-// mostly wait for servers that are frozen, gone or in an election.
+// TestMain runs more tests in parallel than there are CPUs, because they mostly wait for servers that are suspended,
+// down or electing a leader.
 func TestMain(m *testing.M) {
 	natstest.Main()
-	flag.Set("test.parallel", "8") //nolint:errcheck // a number; the command line comes later and wins
+	flag.Set("test.parallel", "8") //nolint:errcheck // a valid value; the command line overrides it
 	roomlogtest.Main(m, on(""))
 }
 

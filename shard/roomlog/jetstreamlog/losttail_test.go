@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// setBack has the server lose what between stores, as a power cut does.
+// setBack makes the server lose everything that between stores, as a power failure would.
 func setBack(t *testing.T, s *natstest.Server, between func()) {
 	t.Helper()
 	s.Stop()
@@ -25,8 +25,6 @@ func setBack(t *testing.T, s *natstest.Server, between func()) {
 	s.Start(t)
 }
 
-// TestLostTailFailsAppendsUntilReacquired: the owner gets an error, and goes on after it has
-// acquired again. Readers get what is left.
 func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
@@ -55,8 +53,8 @@ func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 	if records, err := l.ReadBack(ctx, 0, "go", 11, 10, 1<<20); err != nil || len(records) != 5 {
 		t.Errorf("%d records are left, %v", len(records), err)
 	}
-	// Until the owner acquires anew it is told of any of its rooms, of all as often
-	// as it asks: whatever it knows may be gone.
+	// Any of the owner's cached state may be stale, so every append to any room fails until it acquires the partition
+	// again.
 	for range 2 {
 		if err := write("go", 11); !errors.Is(err, roomlog.ErrLostTail) || !errors.Is(err, roomlog.ErrRefused) {
 			t.Errorf("an append behind what is gone: %v", err)
@@ -80,7 +78,7 @@ func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 	}
 }
 
-// TestEraseDoesNotMaskLostTail: the owner must hear of it with its next message, whatever was erased before.
+// The owner's next append must report the lost tail, even if Erase detected it first.
 func TestEraseDoesNotMaskLostTail(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
@@ -99,8 +97,7 @@ func TestEraseDoesNotMaskLostTail(t *testing.T) {
 	}
 }
 
-// TestReadsStopWaitingForLostTail: a process that only read, or whose owner
-// says nothing, must not wait for ever for a replica with what it once wrote.
+// A process that only reads, or an idle owner, must not wait forever for a replica to reach a sequence that was lost.
 func TestReadsStopWaitingForLostTail(t *testing.T) {
 	t.Parallel()
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()

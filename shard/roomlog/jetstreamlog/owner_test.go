@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestAcquireAvoidsBatchWhenPossible if the owner record is the partition's newest message: a batch
-// takes JetStream several times as long, and people wait for a move.
+// If the owner record is the partition's newest message, Acquire publishes a single message. An atomic batch takes
+// several times as long, and users wait while a partition moves.
 func TestAcquireAvoidsBatchWhenPossible(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p := l.partitions[0]

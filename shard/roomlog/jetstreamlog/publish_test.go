@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// held opens a log and makes room "go" in partition 0, held under epoch 1.
+// held opens a new log, acquires partition 0 under epoch 1, and creates room "go" in it.
 func held(t *testing.T, url string) patient {
 	t.Helper()
 	l := mustOpen(t, Options{URL: url, Cluster: fmt.Sprintf("f%d", fresh.Add(1)), Partitions: 2})
@@ -30,8 +30,8 @@ func held(t *testing.T, url string) patient {
 	return l
 }
 
-// TestReplayedAndStaleWritesAreRejected sends again, byte for byte, what was sent before: the
-// owner's own message, and one of an owner that has been deposed since.
+// TestReplayedAndStaleWritesAreRejected replays the owner's messages byte for byte, and then sends a delayed message
+// from a former owner.
 func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	watch, err := l.nc.SubscribeSync(l.partitions[0].filter)
@@ -70,7 +70,7 @@ func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 			t.Errorf("a copy of sequence %s: %+v", m.Header.Get(headerFirst), a)
 		}
 	}
-	// As a zombie would: numbered right, expecting what it saw last.
+	// The former owner's message has the right sequence, and expects the stream position that it last saw.
 	o, err := l.Owner(ctx, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -92,8 +92,8 @@ func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 	}
 }
 
-// TestRetriesAfterTimeoutAreIdempotent freezes the server for longer than an attempt is
-// waited for: the append is sent again, both arrive, and it is in once.
+// TestRetriesAfterTimeoutAreIdempotent suspends the server for longer than attemptTimeout. The write is sent again
+// and both copies arrive, but only one must be stored.
 func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
@@ -122,7 +122,7 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	if now, err := l.Owner(ctx, 0); err != nil || now.Boot != "b2" || now.Epoch != 2 {
 		t.Errorf("owner %+v, %v", now, err)
 	}
-	// An owner that is frozen with its append on the way, and deposed meanwhile.
+	// An owner stalls with an append in flight, and loses the partition meanwhile.
 	zombie := mustOpen(t, Options{URL: s.URL(), Cluster: l.cluster, Partitions: 2})
 	var late error
 	frozen(t, s, func() { late = l.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 4)}) })
@@ -148,13 +148,12 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	}
 }
 
-// TestLaggingReplicaDoesNotDecideAnOutcome: a replica that lags does not have a record that was
-// stored. That is no sign that it was not.
+// A record that is missing on a lagging replica may still have been stored.
 func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p, absent := l.partitions[0], record("go", 1)
 	at := p.newestSeq
-	for _, conflictSeq := range []uint64{at, 0} { // asks a replica that has it, and the leader
+	for _, conflictSeq := range []uint64{at, 0} { // asks an up-to-date replica, then the leader
 		if _, in, err := l.findStored(ctx, p, 1, &absent, conflictSeq); in || err != nil {
 			t.Errorf("with %d in the way: %v, %v", conflictSeq, in, err)
 		}
@@ -166,8 +165,6 @@ func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
 	}
 }
 
-// TestFullStreamRejectsAppendsUntilLimitIsRaised refuses at once, and takes again what is written once it
-// may be larger.
 func TestFullStreamRejectsAppendsUntilLimitIsRaised(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	limit := func(bytes int64) {
@@ -205,7 +202,6 @@ func TestFullStreamRejectsAppendsUntilLimitIsRaised(t *testing.T) {
 	}
 }
 
-// TestFullServerRejectsWritesImmediately refuses at once whatever is written to it.
 func TestFullServerRejectsWritesImmediately(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{MaxStore: 64 << 10}).URL()), t.Context()
 	seq := uint64(0)
@@ -214,7 +210,7 @@ func TestFullServerRejectsWritesImmediately(t *testing.T) {
 		r.Content = strings.Repeat("x", 8<<10)
 		before := l.nc.Stats().OutMsgs
 		err := l.Append(ctx, 0, 1, append([]roomlog.Record{r}, more...))
-		if sent := l.nc.Stats().OutMsgs - before; sent > 50 { // as long as appendTimeout, it would be tried again 200 times
+		if sent := l.nc.Stats().OutMsgs - before; sent > 50 { // retrying until appendTimeout would send about 200
 			t.Errorf("record %d took %d messages", seq+1, sent)
 		}
 		return err
@@ -241,8 +237,7 @@ func TestFullServerRejectsWritesImmediately(t *testing.T) {
 	}
 }
 
-// frozen calls f while the server stands still, which it does for longer than
-// one attempt is waited for.
+// frozen calls f while the server is suspended for longer than attemptTimeout.
 func frozen(t *testing.T, s *natstest.Server, f func()) {
 	t.Helper()
 	s.Freeze(t)
@@ -254,8 +249,8 @@ func frozen(t *testing.T, s *natstest.Server, f func()) {
 	}
 }
 
-// TestCallsFailInBoundedTimeWithoutServer: a server that is gone refuses in bounded time,
-// and what was refused is not in when it is back.
+// TestCallsFailInBoundedTimeWithoutServer also checks that the failed calls have had no effect when the server is
+// back.
 func TestCallsFailInBoundedTimeWithoutServer(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
@@ -291,8 +286,8 @@ func TestCallsFailInBoundedTimeWithoutServer(t *testing.T) {
 	}
 }
 
-// TestReadSeeksInUnevenlyInterleavedRoom reads from everywhere in a room whose
-// records lie unevenly between others'.
+// TestReadSeeksInUnevenlyInterleavedRoom reads from random positions in a room whose records come in bursts between
+// those of other rooms.
 func TestReadSeeksInUnevenlyInterleavedRoom(t *testing.T) {
 	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -21,7 +21,7 @@ func succeed(t *testing.T, err error) {
 	}
 }
 
-// adasRoom acquires partition 0 under epoch 1, and has ada create #go in it.
+// adasRoom acquires partition 0 under epoch 1, and creates #go in it as user ada.
 func adasRoom(t *testing.T, l patient) patient {
 	t.Helper()
 	_, err := l.Acquire(t.Context(), 0, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b1"})

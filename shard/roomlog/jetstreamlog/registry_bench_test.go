@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// BenchmarkBeat reports what one heartbeat costs on three servers, with rolls of several lengths: the
-// bytes that the member receives, and its own and the servers' processor time.
+// BenchmarkBeat measures one heartbeat on three servers, for several registry sizes. It reports the bytes received,
+// and the CPU time of the node and of the servers.
 func BenchmarkBeat(b *testing.B) {
 	servers := natstest.StartCluster(b, 3)
 	used := func(b *testing.B) (own, ofServers time.Duration) {

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestRegistryWithThousandsOfEntries: routers that are killed stay on the roll for a day, each
-// under a name of its own, and a server answers for 1,024 subjects at a time.
+// Killed routers stay in the registry for a day, each under a unique name, and a server returns at most 1,024
+// subjects per request.
 func TestRegistryWithThousandsOfEntries(t *testing.T) {
 	l := mustOpen(t, Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: 1})
 	boot := func(i int) string { return fmt.Sprintf("b%04d", i) }
@@ -35,7 +35,7 @@ func TestRegistryWithThousandsOfEntries(t *testing.T) {
 		}
 		var before, read []roomlog.Entry
 		var err error
-		patiently(func() error { // what had no answer may have entered: it counts from there
+		patiently(func() error { // a heartbeat that timed out may be stored, so reread the baseline
 			if before, err = l.Entries(t.Context()); err == nil {
 				read, err = l.Log.Beat(t.Context(), boot(n/2), []int{7})
 			}
@@ -62,9 +62,8 @@ func TestRegistryWithThousandsOfEntries(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsRecoverAfterQuorumLoss: while most replicas of the roll stand still a
-// heartbeat is given up, and enters once they go on, ahead of the next one. The
-// name has not been taken by anybody, and the process must not end for it.
+// Without a quorum, a heartbeat times out. It is stored once the replicas resume, ahead of the next heartbeat. That
+// must not be reported as ErrNameTaken, which would make the process exit.
 func TestHeartbeatsRecoverAfterQuorumLoss(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

@@ -7,13 +7,13 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestOpenThroughOneServerKeepsReplicaCount to open a log that has three replicas. How many a new log gets is
-// another matter. A number that was asked for counts, and no error advises to remove replicas.
+// One server's address is enough to open a log with three replicas, although a new log would get fewer. An explicit
+// replica count must match, and the error must not advise removing replicas.
 func TestOpenThroughOneServerKeepsReplicaCount(t *testing.T) {
 	t.Parallel()
 	servers := natstest.StartCluster(t, 3)
 	l := mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: 3})
-	if err := l.js.DeleteStream(t.Context(), "px-records-1"); err != nil { // as if its start had been cut short
+	if err := l.js.DeleteStream(t.Context(), "px-records-1"); err != nil { // as if its creation had been interrupted
 		t.Fatal(err)
 	}
 	mustOpen(t, Options{URL: servers[0].URL(), Cluster: "px", Partitions: 3}) // through one host

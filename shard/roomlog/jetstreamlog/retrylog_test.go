@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// patient is a log whose caller tries again what had no answer: what the conformance suite does
-// not do, and a leader's election makes necessary.
+// patient wraps a Log and retries calls that got no response. Leader elections make retries necessary, and the
+// conformance suite has none of its own.
 type patient struct{ *Log }
 
 func patiently(f func() error) {
@@ -35,7 +35,7 @@ func mustOpen(t testing.TB, o Options) patient {
 	return l
 }
 
-// openPatiently opens a log. It tries again, since this process may stand still until the time for it is over.
+// openPatiently opens a log. It retries, because this process may stall until Open times out.
 func openPatiently(o Options) (patient, error) {
 	l, err := Open(o)
 	for tries := 1; err != nil && tries < 5; tries++ {
@@ -44,8 +44,8 @@ func openPatiently(o Options) (patient, error) {
 	return patient{l}, err
 }
 
-// inTime calls f, a call that the log gives no more time than limit. It calls f again if that
-// time was over: this process, or the server's, has stood still, and the outcome says nothing.
+// inTime calls f, whose operation has the timeout limit. If f takes that long, this process or the server has stalled
+// and the result is meaningless, so f is called again.
 func inTime(limit time.Duration, f func()) {
 	for range 5 {
 		start := time.Now()
@@ -80,7 +80,7 @@ func (p patient) Owner(ctx context.Context, partition int) (o roomlog.Owner, err
 	return o, err
 }
 
-// Acquire, Release and Append look what became of it where nobody could say.
+// Acquire, Release and Append resolve an unknown outcome by reading the log.
 
 func (p patient) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (o roomlog.Owner, err error) {
 	patiently(func() error {
@@ -128,7 +128,7 @@ func (p patient) Append(ctx context.Context, partition int, epoch uint64, record
 		}
 		if unknown && (errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, roomlog.ErrRoomExists)) {
 			if _, in, storedErr := p.findStored(ctx, p.partitions[partition], epoch, &records[len(records)-1], p.partitions[partition].minReadSeq.Load()); in && storedErr == nil {
-				err = nil // the attempt before
+				err = nil // an earlier attempt stored it
 			}
 		}
 		return err
@@ -136,7 +136,7 @@ func (p patient) Append(ctx context.Context, partition int, epoch uint64, record
 	return err
 }
 
-// Cut goes on where an attempt has ended, which may have changed the version of some streams.
+// Cut resumes after a failed attempt, which may have changed the version of some streams.
 func (p patient) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) (err error) {
 	patiently(func() error {
 		err = p.Log.Cut(ctx, partition, epoch, room, before)
@@ -148,7 +148,7 @@ func (p patient) Cut(ctx context.Context, partition int, epoch uint64, room stri
 	return err
 }
 
-// Erase goes on where an attempt without an answer has ended, unless ctx has ended that.
+// Erase resumes after an attempt that got no response, unless ctx is done.
 func (p patient) Erase(ctx context.Context, partition int, epoch uint64) (err error) {
 	patiently(func() error {
 		err = p.Log.Erase(ctx, partition, epoch)
@@ -173,7 +173,7 @@ func (p patient) Version(ctx context.Context) (version int, err error) {
 	return version, err
 }
 
-// SetVersion begins anew if a server did not answer, unless it denies the right.
+// SetVersion retries after any error except a permission violation.
 func (p patient) SetVersion(ctx context.Context, version int) (err error) {
 	patiently(func() error {
 		err = p.Log.SetVersion(ctx, version)
@@ -185,7 +185,7 @@ func (p patient) SetVersion(ctx context.Context, version int) (err error) {
 	return err
 }
 
-// Search tries no more once ctx has ended.
+// Search stops retrying once ctx is done.
 func (p patient) Search(ctx context.Context, partition int, room string, q roomlog.Search) (found roomlog.Found, err error) {
 	patiently(func() error {
 		if found, err = p.Log.Search(ctx, partition, room, q); ctx.Err() != nil {

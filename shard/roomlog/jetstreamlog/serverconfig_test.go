@@ -22,7 +22,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// use does what shards do on the servers of o: all that needs a permission of its own.
+// use opens a log with o, and performs each shard operation that needs its own NATS permission.
 func use(t *testing.T, o Options) {
 	t.Helper()
 	o.Cluster, o.Partitions = "px", 9
@@ -35,7 +35,7 @@ func use(t *testing.T, o Options) {
 	}
 	var err error
 	inTime(attemptTimeout, func() {
-		attempt, done := l.attempts.begin(ctx) // an answer that is lost with the connection would be waited for
+		attempt, done := l.attempts.begin(ctx) // avoids waiting for a response that was lost with the connection
 		defer done()
 		err = l.tryWrite(attempt, l.partitions[3].ownerSubject)
 	})
@@ -63,7 +63,7 @@ func use(t *testing.T, o Options) {
 	try("append", l.Append(ctx, 3, own.Epoch, []roomlog.Record{{Room: room, Kind: roomlog.KindCreated}, said}))
 	try("delete", l.Append(ctx, 3, own.Epoch, []roomlog.Record{record(room, 2), said.WithText("")}))
 	try("erase", l.Erase(ctx, 3, own.Epoch))
-	own, err = l.Acquire(ctx, 3, own, roomlog.Owner{Name: "s2", Boot: "2"}) // as after a kill
+	own, err = l.Acquire(ctx, 3, own, roomlog.Owner{Name: "s2", Boot: "2"}) // as after a crash
 	try("take over", err)
 	found, err := l.Read(ctx, 3, room, 1, 10, 1000)
 	if try("read", err); len(found) != 2 || !found[0].IsDeleted() {
@@ -75,10 +75,10 @@ func use(t *testing.T, o Options) {
 	}
 	try("release", l.Release(ctx, 3, own.Epoch, roomlog.Release{}))
 	try("strike", l.Deregister(ctx, "1"))
-	try("set the version", l.SetVersion(ctx, roomlog.NewestVersion)) // as px people on
+	try("set the version", l.SetVersion(ctx, roomlog.NewestVersion)) // as "px people on" does
 }
 
-// streamSeqs lists the newest sequences of the roll and of partition 0's stream.
+// streamSeqs returns the last sequences of the registry stream and of partition 0's stream.
 func (l *Log) streamSeqs(t *testing.T) string {
 	t.Helper()
 	newest := func(stream string) uint64 {
@@ -93,8 +93,8 @@ func (l *Log) streamSeqs(t *testing.T) string {
 	return fmt.Sprint(newest(registryStream(l.cluster)), newest(l.partitions[0].stream))
 }
 
-// TestCheckWritableDetectsMissingPublishPermission before a shard serves, also if only some subjects are
-// closed. An export, which only reads, needs no more.
+// A shard must detect missing permissions before it serves, even if only some subjects are denied. Open still
+// succeeds, because an export only reads.
 func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 	t.Parallel()
 	rights := func(publish string) string {
@@ -117,7 +117,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 	}
 }
 
-// leastRights are the permissions that cmd/THREE-MACHINES.md lists, for the cluster px.
+// leastRights holds the permissions that cmd/THREE-MACHINES.md lists, for a cluster named px.
 const leastRights = `permissions {
 	publish: ["px.>", "px-roll.>", "$JS.API.STREAM.INFO.*", "$JS.API.STREAM.CREATE.*", "$JS.API.STREAM.UPDATE.*",
 	          "$JS.API.STREAM.PURGE.*", "$JS.API.STREAM.MSG.GET.*", "$JS.API.STREAM.MSG.DELETE.*", "$JS.API.DIRECT.GET.*"]
@@ -128,7 +128,7 @@ func TestMinimalPermissionsWithInboxPrefix(t *testing.T) {
 	s := natstest.Start(t, natstest.Config{Conf: `authorization { users: [{user: px, password: p, ` + leastRights + `}] }`})
 	at := strings.Replace(s.URL(), "//", "//px:p@", 1)
 	use(t, Options{URL: at, InboxPrefix: "_INBOX_px"})
-	use(t, Options{URL: at, InboxPrefix: "_INBOX_px."}) // as the permission has it
+	use(t, Options{URL: at, InboxPrefix: "_INBOX_px."}) // with the dot, as in the permission
 	began := time.Now()
 	if _, err := Open(Options{URL: at, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-inbox-prefix") || !strings.Contains(err.Error(), "_INBOX.") {
 		t.Errorf("without the prefix: %v", err)
@@ -141,7 +141,7 @@ func TestMinimalPermissionsWithInboxPrefix(t *testing.T) {
 	}
 }
 
-// openWithout opens the log of a server that takes one of the least rights away.
+// openWithout opens a log as a user who has all of leastRights except one.
 func openWithout(t *testing.T, right string) patient {
 	t.Helper()
 	rights := strings.Replace(leastRights, right+",", "", 1)
@@ -149,8 +149,8 @@ func openWithout(t *testing.T, right string) patient {
 	return mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 1, InboxPrefix: "_INBOX_px"})
 }
 
-// TestMissingDeletePermissionIsDetectedAndBlocksNoAppends anything is noticed before a shard serves. One that serves already, as the
-// right was taken away since, goes on: appends do not wait for what cannot be erased.
+// A shard detects the missing permission before it serves. If it is revoked later, the shard keeps running: appends
+// do not wait for the failing Erase.
 func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	t.Parallel()
 	var l patient
@@ -177,12 +177,12 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	erased := make(chan error, 1)
 	go func() {
 		err := l.Log.Erase(t.Context(), 0, 1)
-		for errors.Is(err, roomlog.ErrUnknown) { // one of its writes had no answer in time
+		for errors.Is(err, roomlog.ErrUnknown) { // one of its writes timed out
 			err = l.Log.Erase(t.Context(), 0, 1)
 		}
 		erased <- err
 	}()
-	for seq := uint64(3); ; seq++ { // until the erasing is over
+	for seq := uint64(3); ; seq++ { // until Erase returns
 		start := time.Now()
 		if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("go", seq)}); err != nil || time.Since(start) > time.Minute {
 			t.Fatalf("an append beside it took %s, %v", time.Since(start), err)
@@ -198,7 +198,7 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	}
 }
 
-// TestSetVersionReportsMissingUpdatePermission, as by the first release's list of rights, is told so by px people on.
+// The permissions listed for the first release did not include stream updates, which "px people on" needs.
 func TestSetVersionReportsMissingUpdatePermission(t *testing.T) {
 	t.Parallel()
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)
@@ -214,15 +214,15 @@ func TestAccountThatRequiresStreamSize(t *testing.T) {
 	o := Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9}
 	for _, c := range []struct{ size, says string }{
 		{"", "--nats-stream-size"}, {"much", "such as 500MB"}, {"200MB", "more than the account allows"},
-		{"90MB", "no room for stream px-records-"}, // the last one, since it makes some streams
+		{"90MB", "no room for stream px-records-"}, // must be last, because it creates some streams
 	} {
 		o.StreamSize = c.size
 		if _, err := Open(o); err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("size %q: %v; want %q", c.size, err, c.says)
 		}
 	}
-	mustOpen(t, Options{URL: o.URL, Cluster: "px", Partitions: 9, StreamSize: "20MB"}) // makes those that are missing
-	o.StreamSize = ""                                                                  // they are made
+	mustOpen(t, Options{URL: o.URL, Cluster: "px", Partitions: 9, StreamSize: "20MB"}) // creates the missing streams
+	o.StreamSize = ""                                                                  // not needed once the streams exist
 	use(t, o)
 }
 
@@ -249,7 +249,7 @@ func TestTLSHandshakeFirst(t *testing.T) {
 	}
 }
 
-// TestJetStreamDomain: the servers that px connects to may be leaves of those that store.
+// px may connect to leaf nodes of the servers that store the streams.
 func TestJetStreamDomain(t *testing.T) {
 	t.Parallel()
 	port := natstest.FreePort(t)
@@ -259,7 +259,7 @@ leafnodes { host: 127.0.0.1, port: %d }`, port)})
 	leaf := natstest.Start(t, natstest.Config{Name: "leaf", Conf: fmt.Sprintf(`jetstream { domain: leaf }
 leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 	l, err := Open(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
-	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // until the leaf has found the hub
+	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // until the leaf has connected to the hub
 		l, err = Open(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
 	}
 	if err != nil {
@@ -272,7 +272,6 @@ leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 	}
 }
 
-// TestWebSocketBehindReverseProxy goes through a proxy, as people have it in front of a server.
 func TestWebSocketBehindReverseProxy(t *testing.T) {
 	port := natstest.FreePort(t)
 	natstest.Start(t, natstest.Config{Conf: fmt.Sprintf("websocket { host: 127.0.0.1, port: %d, no_tls: true }", port)})
@@ -288,12 +287,13 @@ func TestWebSocketBehindReverseProxy(t *testing.T) {
 	use(t, Options{URL: strings.Replace(proxy.URL, "https://", "wss://", 1) + "/chat/nats", CA: ca})
 }
 
-// greeter greets as a NATS server of that version does, which knows of others, and answers nothing else.
+// greeter starts a fake NATS server that announces version and the addresses of other servers, and responds only to
+// pings.
 func greeter(t *testing.T, version string, others ...string) (address string) {
 	return secureGreeter(t, nil, version, others...)
 }
 
-// secureGreeter is a greeter that speaks TLS after its greeting, unless secure is nil.
+// secureGreeter is like greeter, but switches to TLS after its greeting, unless secure is nil.
 func secureGreeter(t *testing.T, secure *tls.Config, version string, others ...string) (address string) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -325,7 +325,7 @@ func secureGreeter(t *testing.T, secure *tls.Config, version string, others ...s
 	return ln.Addr().String()
 }
 
-// TestOldServerAnywhereInClusterIsRejected in the cluster: it would lead some stream one day.
+// Any server of the cluster may eventually lead a stream.
 func TestOldServerAnywhereInClusterIsRejected(t *testing.T) {
 	old := greeter(t, "2.12.0")
 	fine := natstest.Start(t, natstest.Config{})

@@ -84,7 +84,7 @@ func TestDetectsServerVersionsWithEraseCrash(t *testing.T) {
 	}
 }
 
-// TestOpenReportsStreamConfigMismatch changes what px relies on, one thing at a time.
+// TestOpenReportsStreamConfigMismatch changes the stream settings that px relies on, one at a time.
 func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	opts := Options{URL: url, Cluster: "px", Partitions: 3}
@@ -173,7 +173,7 @@ func TestExistingOptionCreatesNoStreams(t *testing.T) {
 			t.Errorf("it made the stream %s", name)
 		}
 	}
-	mustOpen(t, Options{URL: url + "," + url + "," + url, Cluster: "px", Partitions: 3, Existing: true}) // it has 1 replica
+	mustOpen(t, Options{URL: url + "," + url + "," + url, Cluster: "px", Partitions: 3, Existing: true}) // three URLs, but the log has 1 replica
 }
 
 func TestSyncFullVerifiesServerSettings(t *testing.T) {
@@ -207,7 +207,7 @@ func TestSyncFullVerifiesServerSettings(t *testing.T) {
 	}
 }
 
-// TestSyncFullRequiresAllMonitorURLs servers: one that is not named in the options may not sync.
+// A server whose monitoring URL is not given might not sync.
 func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	told := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"server_name": "n1", "jetstream": {"config": {"sync_always": true}, "meta": {"cluster_size": 3}}}`)
@@ -221,7 +221,8 @@ func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	}
 }
 
-// certificate makes one that vouches for itself, for names or, without any, for 127.0.0.1.
+// certificate writes a self-signed certificate for names, or for 127.0.0.1 if there are none, and returns the file
+// paths.
 func certificate(t *testing.T, names ...string) (cert, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestTruncateLargeRoom of a large room: servers look every two minutes which files they can shorten.
+// The limit is 5 minutes because servers compact their files only every two minutes.
 func TestTruncateLargeRoom(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	l := mustOpen(t, Options{URL: server.URL(), Cluster: "px", Partitions: membership.Partitions})

@@ -15,7 +15,7 @@ var stores sync.Map // spec -> *memlog.Store
 func implementation() roomlogtest.Implementation {
 	return roomlogtest.Implementation{
 		Fresh: func(t *testing.T) string {
-			t.Cleanup(func() { stores.Delete(t.Name()) }) // it may run again
+			t.Cleanup(func() { stores.Delete(t.Name()) }) // the test may run again under this name
 			return t.Name()
 		},
 		Open: func(spec string) (roomlog.Log, error) {

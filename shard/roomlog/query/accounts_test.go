@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// readsFail is a log that answers so many reads, and no more.
+// readsFail is a log whose reads fail after a given number of calls.
 type readsFail struct {
 	roomlog.Log
 	after int
@@ -25,8 +25,8 @@ func (l *readsFail) Read(ctx context.Context, partition int, room string, from u
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-// TestFailedReloadKeepsAccounts: while the names are read again, since the log has lost its end, they
-// belong to the same people, even if it fails.
+// Accounts are reloaded after the log has lost its tail. Their names must stay protected meanwhile, even if the
+// reload fails.
 func TestFailedReloadKeepsAccounts(t *testing.T) {
 	ctx, known := t.Context(), accounts.New()
 	store := func(epoch uint64, users ...string) roomlog.Log {

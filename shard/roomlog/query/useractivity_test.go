@@ -55,8 +55,8 @@ func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
 	}
 }
 
-// TestTopicAuthorsFromOldExport: such an export names no creator, and its import has the newest topic as the
-// first description.
+// An export from an earlier version does not name a room's creator, and importing it stores the newest topic as the
+// initial one.
 func TestTopicAuthorsFromOldExport(t *testing.T) {
 	now := time.Now()
 	made := roomlog.Record{Kind: roomlog.KindSet, User: "ada", Time: now.UnixMilli(), Content: roomlog.SetContent(roomlog.RoomCreatedText, comms.Fact{Key: "role.ada", Value: comms.RoleOwner})}

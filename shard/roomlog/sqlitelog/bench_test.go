@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// fillRoom opens a log and writes a room of partition 0 with n records of a kind, which set facts.
+// fillRoom opens a log and fills a room in partition 0 with n records of the given kind, each of which sets a fact.
 func fillRoom(b *testing.B, room string, kind roomlog.Kind, n int, fact func(i int) comms.Fact) *Log {
 	b.Helper()
 	l, err := Open(b.TempDir(), Options{})
@@ -37,7 +37,7 @@ func fillRoom(b *testing.B, room string, kind roomlog.Kind, n int, fact func(i i
 	return l
 }
 
-// BenchmarkHeadWithFacts is what a room with 1,000 facts costs when it is opened, with its file.
+// BenchmarkHeadWithFacts measures loading a room with 1,000 facts, including opening its file.
 func BenchmarkHeadWithFacts(b *testing.B) {
 	l := fillRoom(b, "go", roomlog.KindSet, 1000, func(i int) comms.Fact {
 		return comms.Fact{Key: fmt.Sprintf("role.a-person-with-a-long-name-%04d", i), Value: comms.RoleBanned}
@@ -50,7 +50,7 @@ func BenchmarkHeadWithFacts(b *testing.B) {
 	}
 }
 
-// BenchmarkReadAccounts is what 100,000 names cost each member at its start, in time and memory.
+// BenchmarkReadAccounts measures the time and memory that a starting node needs to load 100,000 accounts.
 func BenchmarkReadAccounts(b *testing.B) {
 	l := fillRoom(b, people.Room, roomlog.KindName, 100_000, func(i int) comms.Fact {
 		seed := sha256.Sum256(fmt.Append(nil, i))
@@ -70,7 +70,7 @@ func BenchmarkReadAccounts(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(heap()-before)/(1<<20), "MiB")
-	if all := d.All(); len(all) < 90_000 { // a few look like others
+	if all := d.All(); len(all) < 90_000 { // a few names are lookalikes of others
 		b.Errorf("%d names", len(all))
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// names lists what is in a directory.
+// names returns the names of the entries in dir.
 func names(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -30,7 +30,7 @@ func names(t *testing.T, dir string) (names []string) {
 }
 
 func TestCheckWritableLeavesNoFiles(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // on a clock that stands still, so that no file is closed for being idle
+	synctest.Test(t, func(t *testing.T) { // the fake clock keeps idle files from being closed
 		for _, sync := range []string{roomlog.SyncNormal, roomlog.SyncFull} {
 			l, err := Open(filepath.Join(t.TempDir(), "what? 50%"), Options{Sync: sync})
 			if err != nil {
@@ -59,8 +59,8 @@ func TestCheckWritableLeavesNoFiles(t *testing.T) {
 	})
 }
 
-// TestCheckWritableNamesUnwritableFiles, as after a backup was restored by another user. They
-// can still be read, which an export needs.
+// Files can be unwritable after another user has restored a backup. Open still succeeds, because an export only
+// reads.
 func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 	const there = "/partitions/003.db"
 	for name, c := range map[string]struct {
@@ -100,8 +100,8 @@ func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 	}
 }
 
-// ownDisk mounts a disk of a size at dir until the end of the test, or until unmount is called. It
-// skips the test where that is not possible.
+// ownDisk mounts a tmpfs of the given size at dir until the test ends or unmount is called. It skips the test if
+// mounting fails.
 func ownDisk(t *testing.T, dir string, flags uintptr, size string) (unmount func()) {
 	t.Helper()
 	if err := unix.Mount("px-test", dir, "tmpfs", flags, "size="+size); err != nil {
@@ -116,7 +116,6 @@ func ownDisk(t *testing.T, dir string, flags uintptr, size string) (unmount func
 	return unmount
 }
 
-// TestCheckWritableDetectsReadOnlyMount, which is mounted for reading only.
 func TestCheckWritableDetectsReadOnlyMount(t *testing.T) {
 	l := open(t, t.TempDir())
 	dir := l.dir + "/partitions"
@@ -136,7 +135,7 @@ func TestProbeDetectsMissingSharedMemory(t *testing.T) {
 	}
 }
 
-// TestCheckWritableToleratesFullDisk: it waits for space, as one does that has been running.
+// A shard that starts on a full disk waits for space, like one that is already running.
 func TestCheckWritableToleratesFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	ownDisk(t, dir, 0, "1m")
@@ -149,7 +148,7 @@ func TestCheckWritableToleratesFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for free := int64(0); free <= 30; free++ { // pages: there is space for some of SQLite's files
+	for free := int64(0); free <= 30; free++ { // free pages: enough for only some of SQLite's files
 		if err := os.Truncate(filler, info.Size()-free*4096); err != nil {
 			t.Fatal(err)
 		}

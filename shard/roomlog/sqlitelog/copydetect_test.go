@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// member opens a directory as the members of a cluster do, and returns its identity.
+// member opens a directory as a cluster node does, and returns its identity.
 func member(t *testing.T, dir string) string {
 	t.Helper()
 	l, err := Open(dir, Options{Cluster: "px", Partitions: 271})
@@ -28,7 +28,8 @@ func member(t *testing.T, dir string) string {
 	return l.Identity()
 }
 
-// original makes a directory with a room. Its shard is on the roll, as if it was killed or runs.
+// original creates a data directory with one partition. Its shard stays in the registry, as if it were running or had
+// been killed.
 func original(t *testing.T) (dir, identity string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "original")
@@ -43,7 +44,7 @@ func original(t *testing.T) (dir, identity string) {
 	return dir, identity
 }
 
-// forgetPlace makes cluster.json one of the first release, which does not name a place.
+// forgetPlace removes Place from cluster.json, as if the first release had written the file.
 func forgetPlace(t *testing.T, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "cluster.json")
@@ -71,7 +72,7 @@ func command(t *testing.T, name string, args ...string) {
 func TestOnlyCopiedDirectoryGetsNewIdentity(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		place func(t *testing.T, dir string) string // puts the directory, or a copy, somewhere
+		place func(t *testing.T, dir string) string // moves or copies dir, and returns the path to open
 		same  bool
 	}{
 		{"started again", func(_ *testing.T, dir string) string { return dir }, true},
@@ -111,8 +112,7 @@ func TestOnlyCopiedDirectoryGetsNewIdentity(t *testing.T) {
 	}
 }
 
-// TestFingerprintIgnoresDeviceNumber: systems number disks anew when they start, and containers do so
-// at each start of their own.
+// Device numbers can change at every reboot, and at every start of a container.
 func TestFingerprintIgnoresDeviceNumber(t *testing.T) {
 	dir, empty, again := t.TempDir(), t.TempDir(), t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "roll"), 0o700); err != nil {
@@ -128,7 +128,7 @@ func TestFingerprintIgnoresDeviceNumber(t *testing.T) {
 	}
 }
 
-// TestConcurrentOpensOfCopyShareIdentity, else they would refuse each other.
+// Nodes with different identities would reject each other.
 func TestConcurrentOpensOfCopyShareIdentity(t *testing.T) {
 	dir, _ := original(t)
 	command(t, "cp", "-a", dir, dir+"-copy")
@@ -145,8 +145,7 @@ func TestConcurrentOpensOfCopyShareIdentity(t *testing.T) {
 	}
 }
 
-// TestCopyInUseKeepsItsIdentity: an earlier release has started on it, whose members would refuse
-// all others.
+// Nodes of an earlier release are running on the copy, and would reject nodes with a new identity.
 func TestCopyInUseKeepsItsIdentity(t *testing.T) {
 	dir, was := original(t)
 	command(t, "cp", "-a", dir, dir+"-copy")
@@ -162,7 +161,7 @@ func TestCopyInUseKeepsItsIdentity(t *testing.T) {
 			case <-done:
 				return
 			default:
-				l.Beat(t.Context(), boot, nil) //nolint:errcheck // the next one counts
+				l.Beat(t.Context(), boot, nil) //nolint:errcheck // the next heartbeat makes up for it
 			}
 		}
 	}()
@@ -174,8 +173,7 @@ func TestCopyInUseKeepsItsIdentity(t *testing.T) {
 	}
 }
 
-// TestOpenRejectsHardLinkedCopy: both directories would write to the same files, each with a
-// write-ahead log of its own.
+// Both directories would write to the same files, each with its own write-ahead log.
 func TestOpenRejectsHardLinkedCopy(t *testing.T) {
 	dir, _ := original(t)
 	command(t, "cp", "-al", dir, dir+"-copy")

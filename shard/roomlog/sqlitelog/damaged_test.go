@@ -10,9 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestCorruptFilesDoNotAffectOthers: a damaged file is an error of its partition alone, and a
-// damaged entry of the roll is skipped. An empty file, as a power cut may leave it, is a
-// partition that was never used.
+// A corrupt database causes errors only in its own partition, and a corrupt registry entry is skipped. An empty
+// database, which a power failure can leave, is treated as an unused partition.
 func TestCorruptFilesDoNotAffectOthers(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)

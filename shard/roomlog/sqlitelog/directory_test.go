@@ -8,16 +8,15 @@ import (
 	"testing"
 )
 
-// TestDirectoryRejectsSecondCluster: two that share it would share rooms, though each
-// has members, tickets and gossip of its own.
+// Two clusters in one directory would share rooms, but have separate nodes, tickets and gossip.
 func TestDirectoryRejectsSecondCluster(t *testing.T) {
 	before := t.TempDir()
-	open(t, before) // as an earlier version did, or an import: it names no cluster
+	open(t, before) // without a cluster name, like an earlier version or an import
 	for name, dir := range map[string]string{"a new directory": t.TempDir(), "that of an earlier version": before} {
 		t.Run(name, func(t *testing.T) {
 			mine := Options{Cluster: "a", Partitions: 271}
 			var identity string
-			for range 2 { // the second finds what the first has kept
+			for range 2 { // the second Open reads what the first has stored
 				l, err := Open(dir, mine)
 				if err != nil {
 					t.Fatal(err)

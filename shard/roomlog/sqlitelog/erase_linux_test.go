@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestEraseIsRefusedOnAlmostFullDisk, since other partitions need what is left.
+// Erase needs temporary space, and other partitions need what is left.
 func TestEraseIsRefusedOnAlmostFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	ownDisk(t, dir, 0, "16m")
 	l := open(t, dir)
 	_, goes := roomlogtest.WriteAndDelete(t, l, 7)
 	p := l.fileOf(7)
-	// A write-ahead log that shrinks later, or a file that grows, would change what is left.
+	// Empty the write-ahead log first, because a later checkpoint would change the free space.
 	err := p.withDB(func(db *sql.DB) error {
 		conn, err := db.Conn(t.Context())
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestErasedTextIsInNoFile reads the files byte by byte, while they are open.
+// TestErasedTextIsInNoFile scans the files while the log is still open.
 func TestErasedTextIsInNoFile(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
@@ -21,7 +21,7 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 	}
 }
 
-// TestErasingWaitsForReaders: a read under way needs the old state of the file.
+// A read transaction in progress still needs the old contents of the file.
 func TestErasingWaitsForReaders(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)

@@ -11,10 +11,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestInspectReportsWhetherStoreIsWritable: those that have messages count, and if there are none, any
-// room that could take a first one.
+// The store is stuck if no room with messages is writable. If there are no such rooms, it is stuck if no room could
+// store a first message.
 func TestInspectReportsWhetherStoreIsWritable(t *testing.T) {
-	const talk, quiet = "/partitions/003.db", "/partitions/004.db" // the files of a room with a message, and of one without
+	const talk, quiet = "/partitions/003.db", "/partitions/004.db" // a room with a message, and one without
 	readOnly := func(paths ...string) func(string) error {
 		return func(dir string) error {
 			var errs []error
@@ -28,7 +28,7 @@ func TestInspectReportsWhetherStoreIsWritable(t *testing.T) {
 		messages, rooms bool
 		spoil           func(dir string) error
 		stuck           bool
-		says            string // part of the first fault; "": there is none
+		says            string // substring of the first fault; empty for none
 	}{
 		"all is well":                       {true, true, readOnly(), false, ""},
 		"a new cluster":                     {false, false, readOnly(), false, ""},
@@ -88,10 +88,10 @@ func openAgain(t *testing.T, dir string) *Log {
 	return l
 }
 
-// TestInspectIsHarmlessAndDetectsMissingFile who writes, and leaves nothing behind. But a file that was taken
-// away takes no messages, and no new one is made in its place.
+// Inspect does not disturb writers or leave files behind. If a partition's file is removed, appends fail, and the
+// file is not recreated.
 func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // on a clock that stands still, so that no file is closed for being idle
+	synctest.Test(t, func(t *testing.T) { // the fake clock keeps idle files from being closed
 		l := open(t, t.TempDir())
 		own := hold(t, l, 3)
 		path := l.dir + "/partitions/003.db"
@@ -127,7 +127,7 @@ func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := say(2); !errors.Is(err, roomlog.ErrLostTail) { // what was put back may be an old copy
+		if err := say(2); !errors.Is(err, roomlog.ErrLostTail) { // the restored file may be an old copy
 			t.Error(err)
 		}
 		var err error

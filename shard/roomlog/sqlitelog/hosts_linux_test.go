@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// elsewhere is this process as if another machine ran it.
+// elsewhere describes this process as if it ran on another host.
 func elsewhere() roomlog.OSProcess {
 	p := roomlog.ThisProcess()
 	p.Kernel = "another"
 	return p
 }
 
-// beatUntil has a heartbeat for boot, of a process p, each 50 ms until the test ends.
+// beatUntil writes a heartbeat for boot, as process p, every 50 ms until the test ends.
 func beatUntil(t *testing.T, l *Log, boot string, p roomlog.OSProcess) {
 	t.Helper()
 	beat := func(n uint64) {
@@ -43,9 +43,9 @@ func beatUntil(t *testing.T, l *Log, boot string, p roomlog.OSProcess) {
 }
 
 func TestDirectoryUsedByAnotherHostIsRejected(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // where heartbeats come in time on a busy machine, too
+	synctest.Test(t, func(t *testing.T) { // the fake clock keeps heartbeats punctual on a busy machine
 		first := open(t, t.TempDir())
-		second := open(t, first.dir) // both were opened before either was on the roll
+		second := open(t, first.dir) // both are opened before either registers
 		beatUntil(t, first, "1", elsewhere())
 		refused := func(what string, err error) {
 			t.Helper()
@@ -62,10 +62,9 @@ func TestDirectoryUsedByAnotherHostIsRejected(t *testing.T) {
 	})
 }
 
-// TestRegistryEntriesFromBeforeRebootDoNotBlockOpen: the machine has another boot id since, and the roll
-// still has who ran before.
+// After a reboot, the kernel has a new boot ID, so old registry entries look like those of another host.
 func TestRegistryEntriesFromBeforeRebootDoNotBlockOpen(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // where time passes only if something is waited for
+	synctest.Test(t, func(t *testing.T) { // the fake clock advances only if Open waits
 		l := open(t, t.TempDir())
 		for i := range 3 {
 			if err := l.writeEntry(roomlog.Entry{Process: roomlog.Process{Name: "r", Boot: fmt.Sprint(i), OS: elsewhere()}, Beat: 7}, false); err != nil {

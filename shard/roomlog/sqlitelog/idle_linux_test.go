@@ -28,7 +28,7 @@ func openFiles(t *testing.T, l *Log) (n int) {
 	return n
 }
 
-// hold makes a room in a partition and returns the owner record.
+// hold acquires a partition, creates room "r<partition>" in it, and returns the owner record.
 func hold(t *testing.T, l *Log, partition int) roomlog.Owner {
 	t.Helper()
 	own, err := l.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})
@@ -41,10 +41,10 @@ func hold(t *testing.T, l *Log, partition int) roomlog.Owner {
 	return own
 }
 
-// TestListingAllRoomsKeepsNoFileOpen: for each member that asks a shard for its rooms, the
-// shard looks into every partition, held or not.
+// Whenever a node asks a shard for the room list, the shard reads every partition, including those that it does not
+// own.
 func TestListingAllRoomsKeepsNoFileOpen(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // on a clock that stands still, so that no file is closed for being idle
+	synctest.Test(t, func(t *testing.T) { // the fake clock keeps idle files from being closed
 		l := open(t, t.TempDir())
 		for partition := range 20 {
 			hold(t, l, partition)
@@ -68,8 +68,7 @@ func TestListingAllRoomsKeepsNoFileOpen(t *testing.T) {
 	})
 }
 
-// TestListingRoomsAfterCrashDefersCheckpoint: closing what was not closed in order
-// checkpoints it, and people wait for the list.
+// Closing a file after a crash checkpoints it. That must not happen while users wait for the room list.
 func TestListingRoomsAfterCrashDefersCheckpoint(t *testing.T) {
 	crashed, dir := open(t, t.TempDir()), t.TempDir()
 	hold(t, crashed, 3)
@@ -102,8 +101,7 @@ func TestListingRoomsAfterCrashDefersCheckpoint(t *testing.T) {
 	})
 }
 
-// TestIdleFilesAreClosed: what is looked into once does not stay open, and what
-// is looked into all the time, as an owner does, is not opened each time.
+// A file that is used once is closed, but one that is used regularly, as by its owner, stays open.
 func TestIdleFilesAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, t.TempDir())
@@ -141,7 +139,7 @@ func database(p *partitionFile) *sql.DB {
 	return p.db
 }
 
-// TestReadingOpensNoWriter: a writer needs three more descriptors, and memory of SQLite's.
+// A writer needs three more file descriptors, and memory in SQLite.
 func TestReadingOpensNoWriter(t *testing.T) {
 	l := open(t, t.TempDir())
 	hold(t, l, 3)

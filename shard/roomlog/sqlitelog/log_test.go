@@ -79,9 +79,8 @@ func BenchmarkAppend(b *testing.B) {
 	}, nil)
 }
 
-// TestFormerOwnerIsFencedAfterFileIsClosed: the goroutine that first finds out
-// that the shard was deposed closes the file. An append that had begun before must still
-// return why nothing was stored.
+// The first goroutine to notice that the shard has lost a partition closes its file. An append that is already in
+// progress must still return ErrFenced.
 func TestFormerOwnerIsFencedAfterFileIsClosed(t *testing.T) {
 	l, err := Open(t.TempDir(), Options{})
 	if err != nil {
@@ -106,8 +105,7 @@ func TestFormerOwnerIsFencedAfterFileIsClosed(t *testing.T) {
 	}
 }
 
-// TestDirectoryNamesWithURICharacters: a name may hold what means something in an address
-// of SQLite's; the rooms must be kept in it, and nothing beside it.
+// A directory name may contain characters that are special in SQLite URIs. All files must still be created inside it.
 func TestDirectoryNamesWithURICharacters(t *testing.T) {
 	for _, name := range []string{"a#b", "what?", "p%41q", "[1] c\\d", "file:x", "ü & 1=2;"} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestOpenRejectsUnmountedPartitionsDisk are not begun anew in the empty directory that is in its place.
+// Otherwise the rooms would start again from scratch in the empty mount point.
 func TestOpenRejectsUnmountedPartitionsDisk(t *testing.T) {
 	for name, at := range map[string]func(dir, disk string) error{
 		"a mount point":            func(dir, _ string) error { return os.Mkdir(filepath.Join(dir, "partitions"), 0o700) },
@@ -50,7 +50,6 @@ func TestOpenRejectsUnmountedPartitionsDisk(t *testing.T) {
 	}
 }
 
-// TestMountMarkerIsRemovedAfterPartitionsMove need it no more.
 func TestMountMarkerIsRemovedAfterPartitionsMove(t *testing.T) {
 	l := open(t, t.TempDir())
 	hold(t, l, 3)
@@ -64,7 +63,6 @@ func TestMountMarkerIsRemovedAfterPartitionsMove(t *testing.T) {
 	}
 }
 
-// TestMountMarkerSurvivesListingError are no reason to forget that they have a disk of their own.
 func TestMountMarkerSurvivesListingError(t *testing.T) {
 	dir := t.TempDir()
 	mark := dir + "/partitions.mounted"

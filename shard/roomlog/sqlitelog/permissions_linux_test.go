@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestPartitionFilesAreNotWorldAccessible, whoever has made their directory, and whatever umask px has.
+// Permissions must not depend on who created the directory, or on the umask.
 func TestPartitionFilesAreNotWorldAccessible(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0))
 	for name, rights := range map[string]fs.FileMode{"a new directory": 0, "made by mkdir": 0o755, "made for everybody": 0o777} {
@@ -41,7 +41,7 @@ func TestPartitionFilesAreNotWorldAccessible(t *testing.T) {
 	}
 }
 
-// TestGroupKeepsReadAccess, such as that of a backup job, new files included.
+// A group, such as that of a backup job, keeps access to the directory and can read new files.
 func TestGroupKeepsReadAccess(t *testing.T) {
 	dir := t.TempDir()
 	rooms := filepath.Join(dir, "partitions")

@@ -21,7 +21,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// acquired and stored are the marks of what was acknowledged.
+// acquired and stored mark acknowledged operations in the disk recording.
 type acquired struct {
 	partition int
 	epoch     uint64
@@ -39,8 +39,8 @@ func text(room string, seq uint64) string {
 	return fmt.Sprintf("%s %d %s", room, seq, strings.Repeat("x", int(seq*37%700)))
 }
 
-// work takes a partition over and over, creates rooms, appends, releases and
-// closes, and marks all that is acknowledged.
+// work repeatedly acquires a partition, creates rooms, appends, releases and closes. It records a mark for each
+// acknowledged acquire and append.
 func work(t *testing.T, l *Log, r *recorder, partition int, seed uint64, until time.Time) {
 	random := rand.New(rand.NewPCG(seed, uint64(partition)))
 	heads := map[string]uint64{}
@@ -87,14 +87,14 @@ func work(t *testing.T, l *Log, r *recorder, partition int, seed uint64, until t
 	}
 }
 
-// acknowledged is what was promised before a cut.
+// acknowledged holds what was acknowledged before a power failure.
 type acknowledged struct {
 	epochs map[int]uint64
 	stored []stored
 }
 
-// checkLeft opens what a power cut left and holds it to what was acknowledged;
-// it returns how many acknowledged records are lost.
+// checkLeft opens the files that a power failure left, and compares them with what was acknowledged. It returns the
+// number of acknowledged appends that were lost.
 func checkLeft(t *testing.T, dir, sync string, was acknowledged) (lost int) {
 	t.Helper()
 	l, err := Open(dir, Options{Sync: sync})
@@ -165,7 +165,7 @@ func checkLeft(t *testing.T, dir, sync string, was acknowledged) (lost int) {
 			continue
 		}
 		lost++
-		// An epoch that was issued had all before it synced.
+		// Acquiring an epoch syncs everything before it.
 		if sync == "full" || s.epoch < was.epochs[s.partition] {
 			t.Errorf("partition %d, %s: stored up to %d under epoch %d of %d, there are %d", s.partition, s.room, s.upTo, s.epoch, was.epochs[s.partition], head)
 			return lost
@@ -174,14 +174,13 @@ func checkLeft(t *testing.T, dir, sync string, was acknowledged) (lost int) {
 	return lost
 }
 
-// TestPowerFailureKeepsSyncedData lets one log work, cuts the power at many moments of what it did
-// to the disk, and opens what is left. Whatever was not synced is lost whole, or
-// each sector of it by chance. No epoch that was issued may be forgotten and no
-// room have a hole; with Sync "full" all that was acknowledged is there.
+// TestPowerFailureKeepsSyncedData records the disk operations of a workload, simulates a power failure at many points
+// of the recording, and opens what is left. Unsynced data is lost entirely, or sector by sector at random. No epoch
+// may be lost and no room may have a gap. With Sync "full", nothing that was acknowledged may be lost.
 func TestPowerFailureKeepsSyncedData(t *testing.T) {
 	t.Parallel()
 	const partitions = 3
-	cuts := 20 // PX_POWER_CUTS makes it more
+	cuts := 20 // PX_POWER_CUTS overrides this
 	if n, err := strconv.Atoi(os.Getenv("PX_POWER_CUTS")); err == nil {
 		cuts = n
 	} else if testing.Short() {
@@ -242,7 +241,7 @@ func TestPowerFailureKeepsSyncedData(t *testing.T) {
 				os.RemoveAll(left)
 			}
 			t.Logf("%d events of the disk, %d appends acknowledged; %d cuts, %d lost nothing, the others %d appends", len(events), len(was.stored), len(at), whole, lost)
-			// A few cuts may all fall where nothing waits to be synced, or keep it by chance.
+			// With only a few failures, all unsynced data may survive by chance, or there may be none.
 			if mode == "normal" && lost == 0 && len(at) >= 20 {
 				t.Error("nothing was ever lost: a run without a loss shows nothing")
 			}
@@ -250,9 +249,8 @@ func TestPowerFailureKeepsSyncedData(t *testing.T) {
 	}
 }
 
-// TestEpochIsSyncedDespiteConcurrentClose: members of one process share
-// a log, and one that learns that it was deposed closes the file while another
-// acquires. That epoch must reach the disk none the less.
+// Nodes in one process share a log. One that has lost a partition may close the file while another acquires it, and
+// the new epoch must still be synced.
 func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
@@ -266,7 +264,7 @@ func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.writeMu.Lock() // the acquisition gets as far as here, and the closing waits for it
+	p.writeMu.Lock() // blocks Acquire, for which CloseIdle then waits
 	var working sync.WaitGroup
 	working.Go(func() {
 		if own, err = l.Acquire(t.Context(), 0, own, roomlog.Owner{Name: "s2", Boot: "2"}); err != nil {
@@ -292,8 +290,8 @@ func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 	}
 }
 
-// TestWriteErrorsAreRetryable: a quota that is used up, unlike a full disk, is an error of
-// writing to SQLite. Nothing entered then, and it may be tried again.
+// Unlike a full disk, an exceeded quota appears as an I/O error in SQLite. In both cases nothing is stored, and the
+// call can be retried.
 func TestWriteErrorsAreRetryable(t *testing.T) {
 	dir := t.TempDir()
 	r := record(t, filepath.Join(dir, "partitions"))
@@ -320,7 +318,7 @@ func TestWriteErrorsAreRetryable(t *testing.T) {
 	}
 }
 
-// TestEverySyncFlushesDiskCache, which macOS leaves out unless it is told.
+// macOS flushes the drive's write cache only if a full sync is requested.
 func TestEverySyncFlushesDiskCache(t *testing.T) {
 	for _, mode := range []string{roomlog.SyncNormal, roomlog.SyncFull} {
 		dir := t.TempDir()
@@ -351,7 +349,8 @@ func TestEverySyncFlushesDiskCache(t *testing.T) {
 	}
 }
 
-// unlocked and rUnlocked give back a lock that was to be had, which is not what is waited for.
+// unlocked and rUnlocked release a lock after a successful try, and return false so that await keeps waiting for
+// contention.
 func unlocked(mu *sync.RWMutex) bool { mu.Unlock(); return false }
 
 func rUnlocked(mu *sync.RWMutex) bool { mu.RUnlock(); return false }

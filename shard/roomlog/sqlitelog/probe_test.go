@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestInspectProbesOnlyPeriodicallyOrAfterErrors: a trial writes new files, and shards look at their store every
-// 2 s, for ever.
+// A probe writes new files, which is too expensive for a health check that runs every 2 s.
 func TestInspectProbesOnlyPeriodicallyOrAfterErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, t.TempDir())

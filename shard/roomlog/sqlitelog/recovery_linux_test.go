@@ -17,9 +17,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// locking names a file to a process that stands still with SQLite's locks on it:
-// a -shm file while it rebuilds the index of a write-ahead log, or with halfWritten
-// while it writes the index's header, a database while it closes it as its last user.
+// locking is the environment variable that makes the test binary hold SQLite's locks on a file, like a suspended
+// process. The value selects what that process was doing:
+//   - a -shm file: rebuilding the index of the write-ahead log
+//   - a -shm file prefixed with halfWritten: writing the header of that index
+//   - a database: closing the last connection
 const (
 	locking     = "PX_TEST_LOCKING"
 	halfWritten = "half-written:"
@@ -36,23 +38,23 @@ func init() {
 	}
 	locks := []unix.Flock_t{{Type: unix.F_WRLCK, Start: dbSharedLock - 2, Len: 1}, {Type: unix.F_WRLCK, Start: dbSharedLock, Len: 510}}
 	recovering := strings.HasSuffix(path, "-shm") && !isHalfWritten
-	switch { // the lock of processes that have the file open, then write, checkpoint, recover
+	switch { // byte 128 means "open"; the others are the write, checkpoint and recovery locks
 	case isHalfWritten:
 		locks = []unix.Flock_t{{Type: unix.F_RDLCK, Start: 128, Len: 1}, {Type: unix.F_WRLCK, Start: walWriteLock, Len: 1}}
 	case recovering:
 		locks = []unix.Flock_t{{Type: unix.F_RDLCK, Start: 128, Len: 1}, {Type: unix.F_WRLCK, Start: walWriteLock, Len: 3}}
 	}
-	for _, l := range locks { // the test's own log may be checkpointing just now
+	for _, l := range locks { // blocks, because the test's own log may be checkpointing
 		if err := unix.FcntlFlock(f.Fd(), unix.F_SETLKW, &l); err != nil {
 			panic(err)
 		}
 	}
-	if recovering { // the index is not whole meanwhile
+	if recovering { // the index is invalid during recovery
 		if _, err := f.WriteAt(make([]byte, 136), 0); err != nil {
 			panic(err)
 		}
 	}
-	if isHalfWritten { // the header stands there twice, so that readers see whether it is whole
+	if isHalfWritten { // readers detect a partial header by comparing its two copies
 		if _, err := f.WriteAt(make([]byte, 48), 48); err != nil {
 			panic(err)
 		}
@@ -62,17 +64,16 @@ func init() {
 	os.Exit(0)
 }
 
-// TestDetectsProcessSuspendedInWALRecovery: the first process to open a partition after its owner was killed
-// rebuilds its index. If it is stopped meanwhile it blocks every reader. The error must name
-// it, like one stopped in a write.
+// The first process to open a partition after its owner was killed rebuilds the index of the write-ahead log. If it
+// is suspended then, it blocks all readers. The error must identify it, as for a process suspended in a write.
 func TestDetectsProcessSuspendedInWALRecovery(t *testing.T) {
 	t.Parallel()
 	t.Run("on a disk", func(t *testing.T) { stoppedInARecovery(t, t.TempDir()) })
 	t.Run("where files and locks have different devices", func(t *testing.T) { stoppedInARecovery(t, layered(t)) })
 }
 
-// layered is a directory in which, as on btrfs, the device of a file is not the
-// one that the kernel names with a lock of it.
+// layered returns a directory in which, as on btrfs, a file's device number differs from the one that the kernel
+// lists for its locks.
 func layered(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -84,12 +85,12 @@ func layered(t *testing.T) string {
 		return path
 	}
 	lower, upper, work, merged := under("lower"), under("upper"), under("work"), under("merged")
-	mount(t, lower, "tmpfs", "size=1m") // another file system than upper's: that makes the difference
+	mount(t, lower, "tmpfs", "size=1m") // the numbers differ because upper is on another file system
 	mount(t, merged, "overlay", fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%s", lower, upper, work))
 	return merged
 }
 
-// mount mounts a file system of a kind at target until the test ends, and skips the test where that is not allowed.
+// mount mounts a file system at target until the test ends. It skips the test if mounting fails.
 func mount(t *testing.T, target, kind, options string) {
 	t.Helper()
 	if err := unix.Mount("px", target, kind, 0, options); err != nil {
@@ -108,19 +109,18 @@ func stoppedInARecovery(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	keepOpen(t, l.fileOf(3))
-	// This process's locks would not be in its own way: another log looks.
+	// Read through a second log, because a process is not blocked by its own locks.
 	_ = awaitBlocked(t, open(t, dir), lock(t, l.fileOf(3).path+"-shm"))
 }
 
-// keepOpen keeps a partition's file from being closed for being idle, which removes the files beside it. What
-// needs these may come late on a busy machine.
+// keepOpen prevents a partition's file from being closed as idle, which removes its -wal and -shm files. On a busy
+// machine, that could happen before the test uses them.
 func keepOpen(t *testing.T, p *partitionFile) {
 	p.mu.RLock()
 	t.Cleanup(p.mu.RUnlock)
 }
 
-// TestDetectsProcessSuspendedWritingWALIndexHeader of the index: readers see that it is not whole, and wait. After
-// 10 s SQLite calls that an error of the locking protocol.
+// Readers see a partial index header and wait. After 10 s, SQLite reports a locking protocol error.
 func TestDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
 	if testing.Short() || os.Getenv("PX_LONG") == "" {
 		t.Skip("takes 20 s: set PX_LONG=1")
@@ -132,16 +132,15 @@ func TestDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
 	_ = awaitBlocked(t, open(t, l.dir), lock(t, halfWritten+l.fileOf(3).path+"-shm"))
 }
 
-// TestKillsProcessSuspendedWhileClosing: the last process to close a partition checkpoints it, and no other
-// can open it meanwhile. If it is stopped then, the error must name it, and it can be ended
-// like one stopped in a write.
+// The last process to close a partition checkpoints it, and no other can open it meanwhile. If it is suspended then,
+// the error must identify it, and End must be able to kill it.
 func TestKillsProcessSuspendedWhileClosing(t *testing.T) {
 	l := open(t, t.TempDir())
 	hold(t, l, 3)
 	l.CloseIdle(3)
 	pid := lock(t, l.fileOf(3).path)
 	err := errors.New("not tried yet")
-	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // it can be missed here, too
+	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // End can miss the lock holder, too
 		err = l.End(t.Context(), awaitBlocked(t, l, pid))
 	}
 	if err != nil {
@@ -152,8 +151,7 @@ func TestKillsProcessSuspendedWhileClosing(t *testing.T) {
 	}
 }
 
-// lock starts a process that stands still with locks on the file at path, and
-// returns its number.
+// lock starts a process that holds locks on the file at path, and returns its PID.
 func lock(t *testing.T, path string) int {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
@@ -179,8 +177,8 @@ func lock(t *testing.T, path string) int {
 	return cmd.Process.Pid
 }
 
-// awaitBlocked reads partition 3 until the process in its way has been seen there
-// for long enough to be ended. It can be missed in the kernel's list now and then.
+// awaitBlocked reads partition 3 until the blocking process has been observed for long enough to be killed. The
+// kernel's lock list occasionally omits it.
 func awaitBlocked(t *testing.T, l *Log, pid int) (blocked *roomlog.BlockedError) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); blocked == nil || blocked.OS.PID == 0 || blocked.For < 500*time.Millisecond; {
@@ -198,8 +196,8 @@ func awaitBlocked(t *testing.T, l *Log, pid int) (blocked *roomlog.BlockedError)
 	return blocked
 }
 
-// TestUnknownLockHolderReportsDuration, as one in another container: the error still says for how
-// long it has held the lock, so that a person can look for it.
+// The holder may be in another container. The error still reports how long it has held the lock, so that an operator
+// can look for it.
 func TestUnknownLockHolderReportsDuration(t *testing.T) {
 	l := open(t, t.TempDir())
 	own := hold(t, l, 3)
@@ -208,7 +206,7 @@ func TestUnknownLockHolderReportsDuration(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	// A lock of the open file, not of a process: the kernel names no process for it.
+	// The kernel reports no PID for an open file description lock.
 	if err := unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Start: walWriteLock, Len: 1}); err != nil {
 		t.Fatal(err)
 	}

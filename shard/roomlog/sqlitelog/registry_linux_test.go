@@ -11,7 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestHeartbeatsAreWrittenInPlace: what replaces a file is put on the disk at once.
+// Replacing a file makes the file system write it to disk immediately, so most heartbeats overwrite the entry
+// instead.
 func TestHeartbeatsAreWrittenInPlace(t *testing.T) {
 	l := open(t, t.TempDir())
 	if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "1"}); err != nil {
@@ -47,8 +48,7 @@ func TestHeartbeatsAreWrittenInPlace(t *testing.T) {
 	}
 }
 
-// TestEveryHeartbeatFailsOnFullDisk: each of them, or the rooms of those that found it
-// move to those that did not.
+// If only some heartbeats failed, rooms would move between shards that share the same full disk.
 func TestEveryHeartbeatFailsOnFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	ownDisk(t, dir, 0, "4m")

@@ -9,9 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestReplacedPartitionFileIsDetected by a copy that lacks its newest record: readers get what the copy
-// has, though nobody asks for the store's health, as in a router. The owner can append nothing until
-// it has acquired the partition again.
+// An open file is replaced by a copy that lacks the newest record. Readers must see the copy even if Inspect is never
+// called, as in a router. The owner cannot append until it acquires the partition again.
 func TestReplacedPartitionFileIsDetected(t *testing.T) {
 	t.Parallel()
 	l, ctx := open(t, t.TempDir()), t.Context()
@@ -26,7 +25,7 @@ func TestReplacedPartitionFileIsDetected(t *testing.T) {
 	if err := errors.Join(l.Append(ctx, 7, own.Epoch, []roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}}), say(1)); err != nil {
 		t.Fatal(err)
 	}
-	l.CloseIdle(7) // moves all into the file
+	l.CloseIdle(7) // checkpoints everything into the main file
 	copied, err := os.ReadFile(path)
 	if err == nil {
 		err = say(2)
@@ -47,7 +46,7 @@ func TestReplacedPartitionFileIsDetected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at.Seq == 1 && l.fileOf(7).lostTail.Load() { // a further connection for reads may see the copy before the log looks for it
+		if at.Seq == 1 && l.fileOf(7).lostTail.Load() { // a new read connection may see the copy before the log detects it
 			break
 		}
 		if time.Now().After(deadline) {

@@ -18,30 +18,29 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// sector is what a disk writes whole or not at all.
+// sector is the number of bytes that a disk writes atomically.
 const sector = 512
 
-// recorder notes, in their order, all writes, syncs and deletions that SQLite
-// makes below one directory.
+// recorder records, in order, all writes, syncs and deletions that SQLite makes in one directory.
 type recorder struct {
 	mu     sync.Mutex
 	dir    string
 	events []event
-	fails  int32              // what SQLite's writes answer, in place of being made; 0: they are made
-	late   time.Duration      // how long the next sync of a database takes
-	open   map[uintptr]string // SQLite's files -> names
-	kept   []any              // functions that SQLite holds
+	fails  int32              // if not 0, writes fail with this SQLite error code
+	late   time.Duration      // delay of the next sync of a database
+	open   map[uintptr]string // file names, by SQLite file pointer
+	kept   []any              // keeps the callbacks given to SQLite alive
 }
 
-// event is one change of the disk, or (mark) what the test noted between two.
+// event is a disk operation, or a mark that the test inserted between operations.
 type event struct {
 	kind eventKind
 	name string
 	off  int64
-	data []byte // of a write
-	size int64  // of a truncation
+	data []byte // for a write
+	size int64  // for a truncation
 	mark any
-	full bool // of a sync: through the disk's own memory, too
+	full bool // for a sync: the drive's cache is flushed too
 }
 
 type eventKind uint8
@@ -51,22 +50,22 @@ const (
 	written
 	truncated
 	synced
-	deleted // and the directory synced
-	removed // and the directory not
+	deleted // with a sync of the directory
+	removed // without a sync of the directory
 	marked
 )
 
 func (r *recorder) add(e event) { r.events = append(r.events, e) }
 
-// note puts a mark between what was and what will be.
+// note appends a mark to the recording.
 func (r *recorder) note(mark any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.add(event{kind: marked, mark: mark})
 }
 
-// below is the name of a path in the recorded directory; "" for others, and for
-// the shared memory, of which nothing is on the disk that counts.
+// below returns the name of a file in the recorded directory. It returns "" for other paths, and for shared memory
+// files, which need not survive a power failure.
 func (r *recorder) below(path string) string {
 	if r.dir == "" || filepath.Dir(path) != r.dir || strings.HasSuffix(path, "-shm") {
 		return ""
@@ -74,11 +73,11 @@ func (r *recorder) below(path string) string {
 	return filepath.Base(path)
 }
 
-// at is the C structure that lies at p.
+// at returns the C structure at address p.
 func at[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }
 
-// function is the Go function that a translated function pointer stands for;
-// pointer the way back: r keeps f, which nothing else that Go knows of holds.
+// function converts a function pointer of the translated C code to a Go function. pointer does the reverse, and
+// stores f in r because the garbage collector cannot see the result.
 func function[F any](p uintptr) F { return *(*F)(unsafe.Pointer(&p)) }
 
 func pointer[F any](r *recorder, f F) uintptr {
@@ -86,8 +85,8 @@ func pointer[F any](r *recorder, f F) uintptr {
 	return *(*uintptr)(unsafe.Pointer(&f))
 }
 
-// newRecorder makes SQLite's default file system tell the recorder of what it
-// does. It is done once in a process: connections keep the file system.
+// newRecorder installs a default SQLite VFS that reports to the returned recorder. It runs once per process, because
+// connections keep their VFS.
 var newRecorder = sync.OnceValue(func() *recorder {
 	r := &recorder{open: map[uintptr]string{}}
 	tls := libc.NewTLS()
@@ -145,8 +144,7 @@ var newRecorder = sync.OnceValue(func() *recorder {
 	return r
 })
 
-// watched copies a table of a file's methods, of which those that change it
-// tell the recorder.
+// watched returns a copy of a file's method table, in which the methods that modify the file report to the recorder.
 func (r *recorder) watched(tls *libc.TLS, table uintptr) uintptr {
 	copied := libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(sqlite3.Tsqlite3_io_methods{})))
 	to := at[sqlite3.Tsqlite3_io_methods](copied)
@@ -189,7 +187,7 @@ func (r *recorder) watched(tls *libc.TLS, table uintptr) uintptr {
 	return copied
 }
 
-// delay returns how long a sync of a file is to take.
+// delay returns how long to delay a sync of file.
 func (r *recorder) delay(file uintptr) (late time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -199,7 +197,7 @@ func (r *recorder) delay(file uintptr) (late time.Duration) {
 	return late
 }
 
-// record has all that is done below dir recorded until the test ends.
+// record records all operations in dir until the test ends.
 func record(t *testing.T, dir string) *recorder {
 	t.Helper()
 	r := newRecorder()
@@ -219,18 +217,18 @@ func (r *recorder) stop() []event {
 	return events
 }
 
-// inode is a file's content on the disk and what is not there yet.
+// inode holds a file's durable content and its unsynced changes.
 type inode struct {
 	content []byte
 	pending []event
 }
 
-// disk is what the recorded events make of an empty one.
+// disk is a simulated disk on which recorded events are replayed.
 type disk struct {
-	names   map[string]*inode // as programs see it
-	durable map[string]*inode // as the disk has it
-	changed []event           // of names, in their order, since the directory was synced
-	inodes  []*inode          // of changed: what the name stands for after it, nil for nothing
+	names   map[string]*inode // the directory as programs see it
+	durable map[string]*inode // the directory as of its last sync
+	changed []event           // directory changes since that sync, in order
+	inodes  []*inode          // the file that each change refers to; nil for a removal
 }
 
 func newDisk() *disk { return &disk{names: map[string]*inode{}, durable: map[string]*inode{}} }
@@ -248,7 +246,7 @@ func (d *disk) apply(e event) {
 			f.settle(p)
 		}
 		f.pending = nil
-		if strings.Contains(e.name, "-") { // SQLite syncs the directory with a log or journal
+		if strings.Contains(e.name, "-") { // SQLite syncs the directory along with a WAL or journal
 			d.syncNames()
 		}
 	case removed, deleted:
@@ -265,7 +263,7 @@ func (d *disk) syncNames() {
 	d.changed, d.inodes = nil, nil
 }
 
-// settle makes one change of a file.
+// settle applies a write or truncation to the durable content.
 func (f *inode) settle(e event) {
 	if e.kind == truncated {
 		f.grow(e.size)
@@ -282,9 +280,8 @@ func (f *inode) grow(size int64) {
 	}
 }
 
-// left writes to dir what a power cut leaves: of what was not synced each
-// sector, truncation and change of a name with the probability kept, names in
-// their order.
+// left writes to dir the files that a power failure would leave. Each unsynced sector, truncation and directory
+// change survives with probability kept, but directory changes survive only in order.
 func (d *disk) left(t *testing.T, dir string, kept float64, random *rand.Rand) {
 	t.Helper()
 	lucky := func() bool { return kept > 0 && random.Float64() < kept }

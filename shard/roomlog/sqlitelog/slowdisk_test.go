@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestErasingWaitsForACheckpoint of its own process, which takes long on a slow disk.
+// Erase must wait for a checkpoint by its own process, which can take long on a slow disk.
 func TestErasingWaitsForACheckpoint(t *testing.T) {
 	dir := t.TempDir()
 	r := record(t, filepath.Join(dir, "partitions"))
@@ -32,7 +32,7 @@ func TestErasingWaitsForACheckpoint(t *testing.T) {
 	await(t, func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return r.late == 0 // it syncs
+		return r.late == 0 // the sync has begun
 	})
 	if err := l.Erase(t.Context(), 7, 1); err != nil {
 		t.Error(err)

@@ -25,8 +25,8 @@ func TestBlockSize(t *testing.T) {
 	}
 }
 
-// TestLargeVacuumUsesPartitionsDirectory while they are erased: the system's temporary directory may be small,
-// read-only, or missing.
+// VACUUM makes a temporary copy of the database, and the system's temporary directory may be small, read-only or
+// missing.
 func TestLargeVacuumUsesPartitionsDirectory(t *testing.T) {
 	t.Parallel()
 	l := open(t, filepath.Join(t.TempDir(), "o'clock"))
@@ -61,7 +61,7 @@ func TestLargeVacuumUsesPartitionsDirectory(t *testing.T) {
 				return err
 			}
 			for _, f := range files {
-				if path, _ := os.Readlink("/proc/self/fd/" + f.Name()); strings.HasSuffix(path, " (deleted)") { // a temporary file has no name. One that was closed has no link
+				if path, _ := os.Readlink("/proc/self/fd/" + f.Name()); strings.HasSuffix(path, " (deleted)") { // an open temporary file is unlinked; a closed one has no entry
 					copies[filepath.Dir(path)] = true
 				}
 			}

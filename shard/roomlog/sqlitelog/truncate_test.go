@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// TestTruncateLargeRoom of a large room: talk may wait twice as long as for VACUUM of what is left.
+// Truncation may delay appends at most twice as long as a VACUUM of the remaining data does.
 func TestTruncateLargeRoom(t *testing.T) {
 	dir := t.TempDir()
 	longest, alone := roomlogtest.TruncateLargeRoom(t, open(t, dir), 5*time.Second, dir)

@@ -14,10 +14,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// nobody is the number of a user without any rights.
+// nobody is the ID of an unprivileged user.
 const nobody = 65534
 
-// commonDir is a directory that others can reach; only root can be others.
+// commonDir returns a directory that other users can reach. It skips the test unless it runs as root, which switching
+// users requires.
 func commonDir(t *testing.T) string {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -30,13 +31,13 @@ func commonDir(t *testing.T) string {
 	return dir
 }
 
-// asNobody runs f as another user, as far as files go.
+// asNobody runs f with the file system user ID of nobody.
 func asNobody(t *testing.T, f func()) {
 	t.Helper()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // and never unlocked: the thread ends with f
+		runtime.LockOSThread() // never unlocked, so the thread exits with f
 		if _, err := unix.SetfsuidRetUid(nobody); err != nil {
 			t.Error(err)
 			return
@@ -46,7 +47,7 @@ func asNobody(t *testing.T, f func()) {
 	<-done
 }
 
-// give makes all of a directory another user's.
+// give recursively changes the owner of dir.
 func give(t *testing.T, dir string, uid int) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
@@ -60,8 +61,8 @@ func give(t *testing.T, dir string, uid int) {
 	}
 }
 
-// TestUnreadableRegistryEntryIsSkipped: a process that another user started in the directory must
-// not cut off those that serve there, nor block them once it is gone.
+// A process that another user started in the directory must not disrupt the running nodes, or block them after it has
+// exited.
 func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
 	l := open(t, commonDir(t))
 	give(t, l.dir, nobody)
@@ -89,8 +90,8 @@ func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
 	})
 }
 
-// TestOpenRejectsDirectoryOfAnotherUser: the owner of the directory could not read what this
-// process makes there. Root is refused too: it may write everywhere, and so would do most harm.
+// The directory's owner could not read the files that this process creates. Root is rejected too, because it can
+// write anywhere and would do the most harm.
 func TestOpenRejectsDirectoryOfAnotherUser(t *testing.T) {
 	dir := commonDir(t)
 	open(t, dir)
@@ -113,8 +114,7 @@ func TestOpenRejectsDirectoryOfAnotherUser(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	// A directory may have been made beforehand, as for a container's volume. Its owner does not count:
-	// what counts is whose its files are.
+	// A directory may be created in advance, as for a container volume. Only the owner of its files matters.
 	given := t.TempDir()
 	if err := os.Chown(given, nobody, -1); err != nil {
 		t.Fatal(err)
@@ -123,8 +123,6 @@ func TestOpenRejectsDirectoryOfAnotherUser(t *testing.T) {
 	open(t, given)
 }
 
-// TestWritesResumeAfterPermissionsAreFixed: once its permissions are mended appends
-// and acquisitions go on, without a restart.
 func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
 	dir := commonDir(t)
 	give(t, dir, nobody)
@@ -149,7 +147,7 @@ func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			give(t, file, 0)
-			if err := os.Chmod(file, 0o644); err != nil { // as earlier versions made it
+			if err := os.Chmod(file, 0o644); err != nil { // as earlier versions created it
 				t.Fatal(err)
 			}
 			asNobody(t, func() {
@@ -160,7 +158,7 @@ func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
 				if err := write(l); !errors.Is(err, roomlog.ErrRefused) {
 					t.Errorf("to a file of root's: %v", err)
 				}
-				// Root takes its hand off; a file keeps its user's wish to write it.
+				// Restore ownership as root, on another goroutine because this thread runs as nobody.
 				done := make(chan error)
 				go func() { done <- os.Chown(file, nobody, -1) }()
 				if err := <-done; err != nil {

@@ -8,8 +8,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestWALOfBusyPartitionIsTruncated with the next message after a checkpoint, though
-// the owner keeps the file open.
+// The write-ahead log shrinks with the first append after a checkpoint, even though the owner keeps the file open.
 func TestWALOfBusyPartitionIsTruncated(t *testing.T) {
 	t.Parallel()
 	l := open(t, t.TempDir())
@@ -27,7 +26,7 @@ func TestWALOfBusyPartitionIsTruncated(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	say(3000) // at once: between two appends the file may be cut
+	say(3000) // in one append, since the WAL may shrink between two
 	if p.walSize() <= 2*maxWAL {
 		t.Fatalf("after %d messages it has %d bytes", next, p.walSize())
 	}

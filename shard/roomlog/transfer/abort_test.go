@@ -11,8 +11,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestIncompleteImportIsNotServed, wherever the export is cut: nobody can open the log to serve it until
-// the import has gone on to its end, or was ended without the rest.
+// Wherever the input ends, the log cannot be opened for serving until the import is completed or aborted.
 func TestIncompleteImportIsNotServed(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestClosedRoomsAreExportedWithoutText, although the log has it until it erases the room.
+// The export omits the text even if the log has not erased it yet.
 func TestClosedRoomsAreExportedWithoutText(t *testing.T) {
 	from := newTalked(t)
 	from.left = 1
@@ -54,7 +54,7 @@ func TestClosedRoomsAreExportedWithoutText(t *testing.T) {
 	}
 }
 
-// TestImportMarksClosedRoomTextForErasure can be imported. The text is erased there.
+// Older exports contain the text of closed rooms. They can be imported, and the text is then due to be erased.
 func TestImportMarksClosedRoomTextForErasure(t *testing.T) {
 	from := newTalked(t)
 	closed := comms.Fact{Key: comms.FactClosed, Value: "yes"}

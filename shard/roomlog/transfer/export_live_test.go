@@ -12,17 +12,17 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// talked is a log with one room whose topic is changed while it is read.
+// talked is a log with one room whose topic changes while it is read.
 type talked struct {
 	roomlog.Log
 	t         *testing.T
 	partition int
 	epoch     uint64
 	seq       uint64
-	rooms     bool // a topic is set after each list of rooms
-	head      bool // and within each Head, which reads one of its answers before that
-	textFirst bool // which one: the description
-	left      int  // topics
+	rooms     bool // set a topic after each call of Rooms
+	head      bool // set a topic in Head, between reading its two results
+	textFirst bool // Head reads the topic first, not the position
+	left      int  // number of topics still to set
 }
 
 func newTalked(t *testing.T) *talked {
@@ -48,7 +48,7 @@ func (l *talked) say() {
 	l.append(roomlog.Record{Room: "go", Seq: l.seq, Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprint("i", l.seq), Content: "hi"})
 }
 
-// topic sets one, between two messages.
+// topic sets a topic between two messages, unless none are left.
 func (l *talked) topic() {
 	if l.left == 0 {
 		return
@@ -81,8 +81,7 @@ func (l *talked) Head(ctx context.Context, partition int, room string) (roomlog.
 	return at, now, err
 }
 
-// TestExportWithConcurrentTopicChanges: a file whose description is not that of its
-// records cannot be imported, ever.
+// An export in which a room's topic does not match its records could never be imported.
 func TestExportWithConcurrentTopicChanges(t *testing.T) {
 	for name, set := range map[string]func(*talked){
 		"between the list and the head":            func(l *talked) { l.rooms = true },
@@ -90,7 +89,7 @@ func TestExportWithConcurrentTopicChanges(t *testing.T) {
 		"within Head, which reads the place first": func(l *talked) { l.head = true },
 		"all the time": func(l *talked) { l.rooms, l.head = true, true },
 	} {
-		for topics := range 10 { // until the export has an end of them
+		for topics := range 10 { // finite, so that the export can finish
 			t.Run(fmt.Sprintf("%s, %d times", name, topics), func(t *testing.T) {
 				from := newTalked(t)
 				set(from)
@@ -110,10 +109,10 @@ func TestExportWithConcurrentTopicChanges(t *testing.T) {
 	}
 }
 
-// cutWhileRead is a log whose room loses its older records after some reads.
+// cutWhileRead is a log whose room is truncated after certain reads.
 type cutWhileRead struct {
 	*talked
-	reads map[int]uint64 // by number of the read: the sequence before which the room is cut after it
+	reads map[int]uint64 // by read number: the sequence to truncate at after that read
 	n     int
 }
 
@@ -128,7 +127,7 @@ func (l *cutWhileRead) Read(ctx context.Context, partition int, room string, fro
 	return page, err
 }
 
-// TestExportWithConcurrentTruncation: the file has them as they are in the end.
+// The export must contain the room as it is after the last truncation.
 func TestExportWithConcurrentTruncation(t *testing.T) {
 	from := &cutWhileRead{talked: newTalked(t), reads: map[int]uint64{1: 600, 2: 601, 4: 900}}
 	for range 999 {

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// refusesOneStrike is a log that is away for a moment when a process leaves the roll.
+// refusesOneStrike is a log whose first Deregister call fails.
 type refusesOneStrike struct {
 	roomlog.Log
 	refused bool
@@ -24,8 +24,7 @@ func (l *refusesOneStrike) Deregister(ctx context.Context, boot string) error {
 	return l.Log.Deregister(ctx, boot)
 }
 
-// TestImportRetriesDeregistration: everything is stored by then, so a log that is away for
-// a moment must not make the import fail.
+// Everything is stored by the time the import deregisters, so a brief outage must not make it fail.
 func TestImportRetriesDeregistration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := memlog.NewStore().Open()

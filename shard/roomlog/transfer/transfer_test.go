@@ -37,15 +37,14 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// partitions are fewer than a cluster's, since each is a file or a record of its own.
+// partitions is lower than in a real cluster, because each partition costs a file or a record.
 const partitions = 23
 
 var options = Options{Partitions: partitions}
 
 func partitionOf(room string) int { return membership.Partition(room) % partitions }
 
-// fill writes about n records to rooms of several partitions, over take-overs
-// and changes of topics.
+// fill writes about n records to rooms in several partitions, with takeovers and topic changes in between.
 func fill(t testing.TB, log roomlog.Log, n, rooms int) {
 	t.Helper()
 	ctx, rng := t.Context(), rand.New(rand.NewPCG(3, 4))
@@ -56,7 +55,7 @@ func fill(t testing.TB, log roomlog.Log, n, rooms int) {
 		p := partitionOf(name)
 		byPartition[p] = append(byPartition[p], name)
 	}
-	for _, p := range slices.Sorted(maps.Keys(byPartition)) { // each time the same, as rng is
+	for _, p := range slices.Sorted(maps.Keys(byPartition)) { // sorted to keep the result deterministic
 		names, owner := byPartition[p], roomlog.Owner{}
 		var batch []roomlog.Record
 		flush := func() {
@@ -71,7 +70,7 @@ func fill(t testing.TB, log roomlog.Log, n, rooms int) {
 				if i > 0 {
 					flush()
 				}
-				for range 1 + rng.IntN(2) { // an epoch without a record in between, now and then
+				for range 1 + rng.IntN(2) { // sometimes an epoch has no records
 					var err error
 					if owner, err = log.Acquire(ctx, p, owner, roomlog.Owner{Name: "s1", Boot: "b1"}); err != nil {
 						t.Fatal(err)
@@ -86,7 +85,7 @@ func fill(t testing.TB, log roomlog.Log, n, rooms int) {
 			heads[name]++
 			r := roomlog.Record{Room: name, Seq: heads[name], Kind: roomlog.KindMessage, Own: i%3 == 0, User: "ada", ID: fmt.Sprint("i", i), Time: 1764021300000 + int64(i), Content: strings.Repeat("<&>é\n", rng.IntN(20))}
 			switch {
-			case heads[name] == 1: // so that each room has a fact in the end
+			case heads[name] == 1: // ensures that each room ends up with a fact
 				r.Kind, r.Content = roomlog.KindSet, roomlog.SetContent("sets", comms.Fact{Key: comms.FactGuests, Value: "no"})
 			case rng.IntN(50) == 0:
 				r.Kind, r.Content = roomlog.KindTopic, fmt.Sprint("topic ", i)
@@ -128,7 +127,7 @@ func openJetStream(t testing.TB, url, cluster string) roomlog.Log {
 	return l
 }
 
-// carry exports from one log to a file and imports that into another.
+// carry exports one log to a file, and imports that into another log.
 func carry(t testing.TB, from, to roomlog.Log) (out, in Summary) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "rooms.jsonl")
@@ -153,7 +152,7 @@ func load(t testing.TB, path string, to roomlog.Log) Summary {
 	return s
 }
 
-// setting is a number from the environment.
+// setting returns the positive integer in an environment variable, or a default.
 func setting(name string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil && n > 0 {
 		return n
@@ -161,7 +160,7 @@ func setting(name string, otherwise int) int {
 	return otherwise
 }
 
-// shorter is n, or a part of it where the race detector makes all slow.
+// shorter returns n, or a fifth of it with -short, which runs under the slow race detector.
 func shorter(n int) int {
 	if testing.Short() {
 		return n / 5
@@ -169,8 +168,7 @@ func shorter(n int) int {
 	return n
 }
 
-// TestSQLiteToJetStreamAndBack: three logs, one hash. PX_TRANSFER_RECORDS and
-// PX_TRANSFER_ROOMS make it larger.
+// All three logs must have the same checksum. PX_TRANSFER_RECORDS and PX_TRANSFER_ROOMS set the size of the test.
 func TestSQLiteToJetStreamAndBack(t *testing.T) {
 	t.Parallel()
 	records, rooms := setting("PX_TRANSFER_RECORDS", shorter(3000)), setting("PX_TRANSFER_ROOMS", 12)
@@ -188,14 +186,14 @@ func TestSQLiteToJetStreamAndBack(t *testing.T) {
 	if out.Records < uint64(records/2) || out.Rooms != uint64(rooms) || out != in || out != back || out != again {
 		t.Errorf("carried\n%s\n%s\n%s\n%s", out, in, back, again)
 	}
-	// A shard then goes on in each of them under a higher epoch than any seen.
+	// In each imported log, a shard must be able to continue under an epoch higher than any stored one.
 	for _, log := range []roomlog.Log{middle, last} {
 		p := partitionOf("room-1")
 		var o roomlog.Owner
 		var at roomlog.Position
 		var info roomlog.RoomInfo
 		var entries []roomlog.Entry
-		err := retryRefused(t.Context(), func() (err error) { // the servers, or this process, may stand still for a while
+		err := retryRefused(t.Context(), func() (err error) { // the servers or this process may stall
 			var errs [3]error
 			o, errs[0] = log.Owner(t.Context(), p)
 			at, info, errs[1] = log.Head(t.Context(), p, "room-1")
@@ -217,7 +215,7 @@ func TestSQLiteToJetStreamAndBack(t *testing.T) {
 	}
 }
 
-// cutShort is a reader that ends an import somewhere.
+// cutShort is a reader that fails after left bytes.
 type cutShort struct {
 	r    *bytes.Reader
 	left int
@@ -234,7 +232,7 @@ func (c *cutShort) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// TestInterruptedTransfersResume interrupts an export and imports at many places.
+// TestInterruptedTransfersResume interrupts exports and imports at many offsets.
 func TestInterruptedTransfersResume(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())
@@ -246,7 +244,7 @@ func TestInterruptedTransfersResume(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := filepath.Join(t.TempDir(), "rooms.jsonl")
-	for i := range 5 { // each dies somewhat later, in the middle of a line
+	for i := range 5 { // each export is interrupted later, in the middle of a line
 		part := whole.Bytes()[:whole.Len()*(2*i+1)/10]
 		if err := os.WriteFile(path+".part", part, 0o600); err != nil {
 			t.Fatal(err)
@@ -274,7 +272,7 @@ func TestInterruptedTransfersResume(t *testing.T) {
 	}
 }
 
-// add stores records in a partition, under an ownership of their own.
+// add acquires a partition, appends records, and releases it.
 func add(t testing.TB, log roomlog.Log, partition int, records ...roomlog.Record) {
 	t.Helper()
 	was, err := log.Owner(t.Context(), partition)
@@ -293,7 +291,7 @@ func add(t testing.TB, log roomlog.Log, partition int, records ...roomlog.Record
 	}
 }
 
-// cutSome removes the older half of one room in each partition. The facts that it has set stay.
+// cutSome removes the older half of one room in each partition. The room keeps its facts.
 func cutSome(t testing.TB, log roomlog.Log) {
 	t.Helper()
 	for p := range partitions {
@@ -336,11 +334,10 @@ func deleteFirst(t testing.TB, log roomlog.Log, partition int, room string) {
 	add(t, log, partition, deletion, page[first].WithText(""))
 }
 
-// TestResumedExportIncludesLaterChanges: what it finds finished may not be all
-// there is by now.
+// Partitions that the interrupted export had finished may have changed since.
 func TestResumedExportIncludesLaterChanges(t *testing.T) {
 	for name, c := range map[string]struct {
-		before, after []int // partitions left out
+		before, after []int // partitions skipped by the first and the resumed export
 		since         func(*testing.T, roomlog.Log)
 	}{
 		"nothing": {},
@@ -392,15 +389,15 @@ func TestResumedExportIncludesLaterChanges(t *testing.T) {
 	}
 }
 
-// TestEpochsAreNotReusedAfterRestore: a reader that has seen more of the lost cluster than the
-// backup has would take new messages for those.
+// A client that saw more of the lost cluster than the backup contains would mistake new messages for ones it has
+// already seen.
 func TestEpochsAreNotReusedAfterRestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := memlog.NewStore().Open()
 		add(t, cluster, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
 		used := map[string]bool{}
 		for round := range 4 {
-			if round < 2 { // later clusters are lost without a message before their backup
+			if round < 2 { // the later clusters get no message before their backup
 				add(t, cluster, 3, roomlog.Record{Room: "go", Seq: uint64(round + 1), Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprint("i", round)})
 			}
 			var backup bytes.Buffer
@@ -417,7 +414,7 @@ func TestEpochsAreNotReusedAfterRestore(t *testing.T) {
 				}
 				used[epoch] = true
 			}
-			time.Sleep(time.Minute) // a bubble's
+			time.Sleep(time.Minute) // on the fake clock
 			cluster = memlog.NewStore().Open()
 			if in, err := Import(t.Context(), cluster, &backup, options); err != nil || in != out {
 				t.Fatalf("restored %s of %s, %v", in, out, err)
@@ -426,7 +423,7 @@ func TestEpochsAreNotReusedAfterRestore(t *testing.T) {
 	})
 }
 
-// TestImportSurvivesLostResponses: appends and acquires that take effect without an answer.
+// Appends and acquires take effect, but their responses are lost.
 func TestImportSurvivesLostResponses(t *testing.T) {
 	from := openSQLite(t, t.TempDir())
 	fill(t, from, 500, 3)
@@ -487,7 +484,7 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
-	// Into the log it came from, and into one that a living process uses.
+	// Import into the source log, and into one that a running process uses.
 	if _, err := Import(t.Context(), from, strings.NewReader(text), options); err == nil || !strings.Contains(err.Error(), "empty log") {
 		t.Errorf("into a full log: %v", err)
 	}
@@ -500,7 +497,7 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 	}
 }
 
-// TestImportAcceptsReencodedExports: copied through a shell or an editor, an export is as whole as before.
+// A shell or an editor may change an export's encoding and line endings.
 func TestImportAcceptsReencodedExports(t *testing.T) {
 	from := memlog.NewStore().Open()
 	add(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "Grün 日本"})
@@ -524,8 +521,7 @@ func TestImportAcceptsReencodedExports(t *testing.T) {
 	}
 }
 
-// TestImportRejectsNonEmptyLog leaves it as it is, wherever it was used, even if nothing
-// of the export is there.
+// The log must stay unchanged whichever partition is in use, even one that the export does not contain.
 func TestImportRejectsNonEmptyLog(t *testing.T) {
 	from := memlog.NewStore().Open()
 	for _, p := range []int{3, 5} {
@@ -567,8 +563,8 @@ func TestCancelledExportLeavesNoFinalFile(t *testing.T) {
 	}
 }
 
-// TestConcurrentExportToSameFileIsRejected: the second would go on with the first one's file, and
-// cut off what the first is about to call whole.
+// The second export would resume the first one's partial file, and truncate it just before the first declares it
+// complete.
 func TestConcurrentExportToSameFileIsRejected(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())

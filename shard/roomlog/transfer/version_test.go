@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestImportSetsLogVersionFromExport: so the program that has made the export can open it. A used log keeps its own.
+// The release that wrote the export must be able to open the imported log. A non-empty log keeps its version.
 func TestImportSetsLogVersionFromExport(t *testing.T) {
 	t.Parallel()
 	url := natstest.Start(t, natstest.Config{}).URL()

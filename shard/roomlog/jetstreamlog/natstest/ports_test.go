@@ -2,7 +2,7 @@ package natstest
 
 import "testing"
 
-// TestFreePortsAreUnique: a server that is started again must find its ports free.
+// A restarted server must find its ports still free.
 func TestFreePortsAreUnique(t *testing.T) {
 	given := map[int]bool{}
 	for range 400 {

@@ -11,7 +11,7 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// open makes a database with a table t and opens it both ways.
+// open creates a database with a table t, and opens it with this package and with database/sql.
 func open(t *testing.T) (*Conn, *sql.DB) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "t.db")
