@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// two starts two nodes and waits until they have formed a cluster.
-func two(t *testing.T) (a, b *Cluster) {
+// startPair starts two nodes and waits until they have formed a cluster.
+func startPair(t *testing.T) (a, b *Cluster) {
 	t.Helper()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	a = start(t, Options{Name: "s1", Dir: dir, Secret: secret, LogID: "log"})
@@ -22,8 +22,8 @@ func two(t *testing.T) (a, b *Cluster) {
 	return a, b
 }
 
-// stillTalk checks that a and b see each other's state changes, and that there is no third node.
-func stillTalk(t *testing.T, a, b *Cluster) {
+// checkConnected checks that a and b see each other's state changes, and that there is no third node.
+func checkConnected(t *testing.T, a, b *Cluster) {
 	t.Helper()
 	for _, c := range [][2]*Cluster{{a, b}, {b, a}} {
 		c[0].SetState(StateDraining)
@@ -43,7 +43,7 @@ func stillTalk(t *testing.T, a, b *Cluster) {
 // TestClusterSurvivesMalformedGossip sends invalid packets and streams to a node: random bytes, valid prefixes,
 // lengths of 4 GiB, and truncated streams. It measures memory use, so it must not run in parallel with other tests.
 func TestClusterSurvivesMalformedGossip(t *testing.T) {
-	a, b := two(t)
+	a, b := startPair(t)
 	addr := a.Self().Gossip
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -97,7 +97,7 @@ func TestClusterSurvivesMalformedGossip(t *testing.T) {
 			open = append(open, nc)
 		}
 	}
-	stillTalk(t, a, b)
+	checkConnected(t, a, b)
 	runtime.ReadMemStats(&after)
 	if grown := int64(after.Sys) - int64(before.Sys); grown > 256<<20 {
 		t.Errorf("noise cost %d MiB", grown>>20)
@@ -109,7 +109,7 @@ func TestClusterSurvivesMalformedGossip(t *testing.T) {
 
 func TestJoinRequiresSecretAndClusterName(t *testing.T) {
 	t.Parallel()
-	a, b := two(t)
+	a, b := startPair(t)
 	for name, opts := range map[string]Options{
 		"no secret":       {},
 		"another secret":  {Secret: bytes.Repeat([]byte{8}, 32)},
@@ -127,5 +127,5 @@ func TestJoinRequiresSecretAndClusterName(t *testing.T) {
 			t.Errorf("%s: the stranger knows %d members", name, n)
 		}
 	}
-	stillTalk(t, a, b)
+	checkConnected(t, a, b)
 }

@@ -11,20 +11,20 @@ import (
 	"positivity-exchange/membership"
 )
 
-// record captures a node's log output at level Warn and above.
-type record struct {
+// logRecorder captures a node's log output at level Warn and above.
+type logRecorder struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (r *record) Write(b []byte) (int, error) {
+func (r *logRecorder) Write(b []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.buf.Write(b)
 }
 
 // warnings returns the logged lines that contain text.
-func (r *record) warnings(text string) (lines []string) {
+func (r *logRecorder) warnings(text string) (lines []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for line := range strings.Lines(r.buf.String()) {
@@ -35,8 +35,8 @@ func (r *record) warnings(text string) (lines []string) {
 	return lines
 }
 
-// in is an option that makes a node log to r.
-func (r *record) in(o *membership.Options) {
+// logTo is an option that makes a node log to r.
+func (r *logRecorder) logTo(o *membership.Options) {
 	o.Logger = slog.New(slog.NewTextHandler(r, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
 
@@ -55,13 +55,13 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *simulation) {
 				s.start("s1", func(o *membership.Options) { o.Secret = secret(7) })
-				var said record
-				s.start("s2", said.in, func(o *membership.Options) { o.Secret = secret(7) }, c.change)
-				if all := said.warnings(""); len(all) != c.atStart {
+				var logged logRecorder
+				s.start("s2", logged.logTo, func(o *membership.Options) { o.Secret = secret(7) }, c.change)
+				if all := logged.warnings(""); len(all) != c.atStart {
 					t.Errorf("as it starts it warns %q", all)
 				}
 				time.Sleep(time.Minute)
-				if n, all := len(said.warnings("cannot be joined")), said.warnings(""); n != 1 || len(all) != 1 {
+				if n, all := len(logged.warnings("cannot be joined")), logged.warnings(""); n != 1 || len(all) != 1 {
 					t.Errorf("in a minute it warns %q", all)
 				}
 			})
@@ -73,19 +73,19 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 func TestIncompatibleRunningNodesBothWarn(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		late := s.network.Host()
-		var first, second record
-		s.start("s1", first.in, func(o *membership.Options) { o.LogID, o.Join = "log-one", []string{late.GossipAddr()} })
+		var first, second logRecorder
+		s.start("s1", first.logTo, func(o *membership.Options) { o.LogID, o.Join = "log-one", []string{late.GossipAddr()} })
 		transport, err := late.Gossip()
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.start("s2", second.in, func(o *membership.Options) {
+		s.start("s2", second.logTo, func(o *membership.Options) {
 			o.LogID, o.Join, o.Bind, o.Transport = "log-two", nil, late.GossipAddr(), transport
 		})
 		time.Sleep(time.Minute)
-		for name, said := range map[string]*record{"s1": &first, "s2": &second} {
-			if lines := said.warnings("log-one"); len(lines) != 1 || !strings.Contains(lines[0], "log-two") {
-				t.Errorf("%s warns %q, want one line that names both logs", name, said.warnings(""))
+		for name, logged := range map[string]*logRecorder{"s1": &first, "s2": &second} {
+			if lines := logged.warnings("log-one"); len(lines) != 1 || !strings.Contains(lines[0], "log-two") {
+				t.Errorf("%s warns %q, want one line that names both logs", name, logged.warnings(""))
 			}
 		}
 	})
@@ -95,13 +95,13 @@ func TestIncompatibleRunningNodesBothWarn(t *testing.T) {
 func TestJoinWithDifferentLogFails(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
 		a := s.start("s1", func(o *membership.Options) { o.LogID = "log-one" })
-		var said record
-		m := s.launch("s2", said.in, func(o *membership.Options) { o.LogID = "log-two" })
+		var logged logRecorder
+		m := s.launch("s2", logged.logTo, func(o *membership.Options) { o.LogID = "log-two" })
 		m.ended.Wait()
 		if m.err == nil || !strings.Contains(m.err.Error(), "log-one") || !strings.Contains(m.err.Error(), "log-two") {
 			t.Errorf("it ends with %v, want an error that names both logs", m.err)
 		}
-		if all := said.warnings(""); len(all) != 0 {
+		if all := logged.warnings(""); len(all) != 0 {
 			t.Errorf("it warns %q", all)
 		}
 		if n := len(a.Members()); n != 1 {
@@ -126,8 +126,8 @@ func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 		}
 		for i := range 6 {
 			began := time.Now()
-			var said record
-			m := s.launch("s2", said.in, func(o *membership.Options) { o.Join = append(silent, "10.99.0.1:7946") })
+			var logged logRecorder
+			m := s.launch("s2", logged.logTo, func(o *membership.Options) { o.Join = append(silent, "10.99.0.1:7946") })
 			if i == 5 { // before it is ready
 				m.Leave()
 				m.ended.Wait()
@@ -146,7 +146,7 @@ func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 			if took := time.Since(began); took > 100*time.Millisecond {
 				t.Errorf("stopped after %s", took)
 			}
-			if all := said.warnings(""); len(all) != 1 || !strings.Contains(all[0], "none of the members") {
+			if all := logged.warnings(""); len(all) != 1 || !strings.Contains(all[0], "none of the members") {
 				t.Errorf("it warns %q", all)
 			}
 		}

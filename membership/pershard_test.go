@@ -12,22 +12,22 @@ import (
 	"positivity-exchange/membership"
 )
 
-// roster is a node list that the test controls.
-type roster struct {
+// fakeMembers is a node list that the test controls.
+type fakeMembers struct {
 	mu      sync.Mutex
 	members []membership.Member
 	changed chan struct{}
 }
 
-func (r *roster) Members() []membership.Member {
+func (r *fakeMembers) Members() []membership.Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.members)
 }
 
-func (r *roster) Watch() (<-chan struct{}, func()) { return r.changed, func() {} }
+func (r *fakeMembers) Watch() (<-chan struct{}, func()) { return r.changed, func() {} }
 
-func (r *roster) set(members ...membership.Member) {
+func (r *fakeMembers) set(members ...membership.Member) {
 	r.mu.Lock()
 	r.members = members
 	r.mu.Unlock()
@@ -38,22 +38,22 @@ func (r *roster) set(members ...membership.Member) {
 // ended.
 func TestEachShardFollowsMembershipChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &roster{changed: make(chan struct{}, 1)}
+		r := &fakeMembers{changed: make(chan struct{}, 1)}
 		ctx, cancel := context.WithCancel(t.Context())
 		var mu sync.Mutex
-		var told []string
-		tell := func(what string, m membership.Member) {
+		var events []string
+		addEvent := func(what string, m membership.Member) {
 			mu.Lock()
 			defer mu.Unlock()
-			told = append(told, fmt.Sprint(what, " ", m.Boot))
+			events = append(events, fmt.Sprint(what, " ", m.Boot))
 		}
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
 			membership.EachShard(ctx, r, func(ctx context.Context, m membership.Member) {
-				tell("begin", m)
+				addEvent("begin", m)
 				<-ctx.Done()
-				tell("end", m)
+				addEvent("end", m)
 			})
 		}()
 		a, b := membership.Member{Boot: "a", Role: membership.RoleShard}, membership.Member{Boot: "b", Role: membership.RoleShard}
@@ -63,8 +63,8 @@ func TestEachShardFollowsMembershipChanges(t *testing.T) {
 		}
 		cancel()
 		<-ended
-		slices.Sort(told)
-		if got, want := strings.Join(told, ", "), "begin a, begin a, begin b, end a, end a, end b"; got != want {
+		slices.Sort(events)
+		if got, want := strings.Join(events, ", "), "begin a, begin a, begin b, end a, end a, end b"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	})

@@ -30,15 +30,15 @@ func scaleSizes() []int {
 func TestLargeClusterConverges(t *testing.T) {
 	for _, size := range scaleSizes() {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			simulate(t, func(t *testing.T, s *simulation) { manyMembers(t, s, size) })
+			simulate(t, func(t *testing.T, s *simulation) { testConvergence(t, s, size) })
 		})
 	}
 }
 
-func manyMembers(t *testing.T, s *simulation, size int) {
+func testConvergence(t *testing.T, s *simulation, size int) {
 	encrypted := func(o *membership.Options) { o.Secret = bytes.Repeat([]byte{7}, 32) }
 	start := time.Now()
-	var all []*simulated
+	var all []*simNode
 	for i := range size {
 		all = append(all, s.launch(fmt.Sprintf("s%03d", i), encrypted))
 	}
@@ -47,7 +47,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 	t.Logf("%d members boot at once: one table after %s", size, time.Since(start))
 	active.Wait()
 
-	told := time.Now() // nodes keep gossiping about the start long after they have converged
+	converged := time.Now() // nodes keep gossiping about the start long after they have converged
 	each := func(n int64, in time.Duration) float64 { return float64(n) / in.Seconds() / float64(size) }
 	traffic := func(in time.Duration) (packets, sent, streamed float64) {
 		was := s.network.Traffic()
@@ -57,7 +57,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 	}
 	const atRest = 2 << 10 // bytes per second per node
 	membershiptest.Within(t, "rest", 15*time.Minute, func() bool { _, sent, _ := traffic(time.Second); return sent < atRest })
-	t.Logf("what the boot had to tell is told %s later", time.Since(told).Round(time.Second))
+	t.Logf("what the boot had to tell is told %s later", time.Since(converged).Round(time.Second))
 	packets, sent, streamed := traffic(30 * time.Second)
 	t.Logf("gossip at rest, a second and member: %.1f packets of %.0f bytes in all, %.0f bytes of full exchanges", packets, sent, streamed)
 	if sent > atRest {
@@ -71,7 +71,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 	membershiptest.Within(t, "the join", 5*time.Second, agree(size+1, all...))
 	took := time.Since(start)
 	active.Wait()
-	needed, needless, rooms := moves(was, all[0].Table())
+	needed, needless, rooms := countMoves(was, all[0].Table())
 	t.Logf("one more: one table %s after its start; %d of %d partitions move to it (%d rooms in all), %d between others",
 		took, needed, membership.Partitions, rooms, needless)
 	if needless > membership.Partitions/20 {
@@ -91,7 +91,7 @@ func manyMembers(t *testing.T, s *simulation, size int) {
 }
 
 // activate makes nodes active once they are ready. The returned WaitGroup is done when they have gossiped the change.
-func activate(members ...*simulated) *sync.WaitGroup {
+func activate(members ...*simNode) *sync.WaitGroup {
 	all := &sync.WaitGroup{}
 	for _, m := range members {
 		all.Go(func() {
@@ -102,10 +102,10 @@ func activate(members ...*simulated) *sync.WaitGroup {
 	return all
 }
 
-// moves compares the tables before and after a join. It counts the partitions that move
+// countMoves compares the tables before and after a join. It counts the partitions that move
 // to the new shard (needed), those that move between old shards (needless), and how
 // many of 100,000 rooms move.
-func moves(was, is *membership.Table) (needed, needless, rooms int) {
+func countMoves(was, is *membership.Table) (needed, needless, rooms int) {
 	old := map[string]bool{}
 	for _, m := range was.Shards() {
 		old[m.Name] = true

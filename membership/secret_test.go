@@ -53,14 +53,14 @@ func TestSaveSecretPreservesFileMode(t *testing.T) {
 // The nodes rotate the secret one at a time. Afterwards, a node with the old secret cannot join.
 func TestClusterStaysConnectedDuringSecretRotation(t *testing.T) {
 	t.Parallel()
-	a, b := two(t)
+	a, b := startPair(t)
 	former, present := a.opts.Secret, NewSecret()
 	for _, s := range []Secret{{Present: former, Next: present}, {Present: present, Former: former}, {Present: present}} {
 		for _, c := range []*Cluster{a, b} {
 			if err := c.SetSecret(s); err != nil {
 				t.Fatal(err)
 			}
-			stillTalk(t, a, b)
+			checkConnected(t, a, b)
 		}
 	}
 	late, err := New(Options{Name: "s3", Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Secret: former, Join: []string{a.Self().Gossip}})

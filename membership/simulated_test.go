@@ -24,10 +24,10 @@ type simulation struct {
 	t       *testing.T
 	network *membershiptest.Network
 	seeds   []string
-	members []*simulated
+	members []*simNode
 }
 
-type simulated struct {
+type simNode struct {
 	*membership.Cluster
 	host   *membershiptest.Host
 	cancel context.CancelFunc
@@ -50,7 +50,7 @@ func simulate(t *testing.T, f func(t *testing.T, s *simulation)) {
 }
 
 // start runs a node and waits until it is active.
-func (s *simulation) start(name string, change ...func(*membership.Options)) *simulated {
+func (s *simulation) start(name string, change ...func(*membership.Options)) *simNode {
 	s.t.Helper()
 	m := s.launch(name, change...)
 	select {
@@ -62,7 +62,7 @@ func (s *simulation) start(name string, change ...func(*membership.Options)) *si
 	return m
 }
 
-func (s *simulation) launch(name string, change ...func(*membership.Options)) *simulated {
+func (s *simulation) launch(name string, change ...func(*membership.Options)) *simNode {
 	s.t.Helper()
 	host := s.network.Host()
 	transport, err := host.Gossip()
@@ -78,7 +78,7 @@ func (s *simulation) launch(name string, change ...func(*membership.Options)) *s
 		s.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	m := &simulated{Cluster: c, host: host, cancel: cancel}
+	m := &simNode{Cluster: c, host: host, cancel: cancel}
 	m.ended.Go(func() { m.err = m.Run(ctx) })
 	s.members = append(s.members, m)
 	if len(s.seeds) < 2 {
@@ -88,18 +88,18 @@ func (s *simulation) launch(name string, change ...func(*membership.Options)) *s
 }
 
 // stop stops a node as a process shutdown does.
-func (m *simulated) stop() {
+func (m *simNode) stop() {
 	m.cancel()
 	m.ended.Wait()
 }
 
-func (m *simulated) kill() {
+func (m *simNode) kill() {
 	m.host.Kill()
 	m.stop()
 }
 
 // agree returns a function that reports whether all nodes have the same table, with n shards.
-func agree(n int, members ...*simulated) func() bool {
+func agree(n int, members ...*simNode) func() bool {
 	return func() bool {
 		for _, m := range members {
 			if m.Table().Version() != members[0].Table().Version() {
@@ -171,7 +171,7 @@ func TestJoinWithPlainMemberlistTransport(t *testing.T) {
 
 func TestKilledNodeIsDetected(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
-		var all []*simulated
+		var all []*simNode
 		for i := range 5 {
 			all = append(all, s.start(fmt.Sprint("s", i)))
 		}
@@ -189,7 +189,7 @@ func TestKilledNodeIsDetected(t *testing.T) {
 func TestNetworkPartitionHeals(t *testing.T) {
 	t.Parallel()
 	simulate(t, func(t *testing.T, s *simulation) {
-		var all []*simulated
+		var all []*simNode
 		for i := range 6 {
 			all = append(all, s.start(fmt.Sprint("s", i)))
 		}
@@ -226,7 +226,7 @@ func TestNetworkPartitionHealsWithoutSeed(t *testing.T) {
 
 func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
-		var all []*simulated
+		var all []*simNode
 		for i := range 5 {
 			all = append(all, s.start(fmt.Sprint("s", i)))
 		}
@@ -251,7 +251,7 @@ func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			t.Parallel()
 			simulate(t, func(t *testing.T, s *simulation) {
-				var all []*simulated
+				var all []*simNode
 				for i := range size {
 					all = append(all, s.start(fmt.Sprint("s", i)))
 				}
@@ -316,8 +316,8 @@ func TestShardsWithoutStorageLeaveTableUnlessAllLostIt(t *testing.T) {
 	})
 }
 
-// links is a Linker whose result the test controls.
-type links struct {
+// fakeLinker is a Linker whose result the test controls.
+type fakeLinker struct {
 	mu    sync.Mutex
 	err   error
 	links []*fakeLink
@@ -328,7 +328,7 @@ type fakeLink struct{ done chan struct{} }
 func (l *fakeLink) Done() <-chan struct{} { return l.done }
 func (l *fakeLink) Close() error          { return nil }
 
-func (l *links) Link(context.Context, string, string) (membership.Link, error) {
+func (l *fakeLinker) Link(context.Context, string, string) (membership.Link, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err != nil {
@@ -340,7 +340,7 @@ func (l *links) Link(context.Context, string, string) (membership.Link, error) {
 }
 
 // set makes all further calls of Link return err, and breaks the open links.
-func (l *links) set(err error) {
+func (l *fakeLinker) set(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.err = err
@@ -352,7 +352,7 @@ func (l *links) set(err error) {
 
 func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
-		l := &links{}
+		l := &fakeLinker{}
 		a := s.start("s1", func(o *membership.Options) { o.Linker = l })
 		b := s.start("s2")
 		membershiptest.Within(t, "one table", time.Second, agree(2, a, b))
@@ -378,7 +378,7 @@ func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 // address again and again.
 func TestShardThatWasNeverReachedGetsNoRooms(t *testing.T) {
 	simulate(t, func(t *testing.T, s *simulation) {
-		l := &links{err: errors.New("no such host")}
+		l := &fakeLinker{err: errors.New("no such host")}
 		a := s.start("s1", func(o *membership.Options) { o.Linker = l })
 		b := s.start("s2")
 		membershiptest.Within(t, "they find each other", time.Second, func() bool { return len(a.Members()) == 2 })

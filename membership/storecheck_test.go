@@ -9,19 +9,19 @@ import (
 	"testing"
 )
 
-// roll is a StoreCheck backed by a list of the boot IDs that use the store.
-type roll struct {
+// fakeStoreCheck is a StoreCheck backed by a list of the boot IDs that use the store.
+type fakeStoreCheck struct {
 	mu    sync.Mutex
 	boots []string
 }
 
-func (r *roll) add(boot string) {
+func (r *fakeStoreCheck) add(boot string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.boots = append(r.boots, boot)
 }
 
-func (r *roll) Uses(_ context.Context, boot string) (uses, known bool) {
+func (r *fakeStoreCheck) Uses(_ context.Context, boot string) (uses, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Contains(r.boots, boot), true
@@ -32,8 +32,8 @@ func (r *roll) Uses(_ context.Context, boot string) (uses, known bool) {
 func TestNodesOnCopiedStoreAreExcluded(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
-	var original, copied roll
-	member := func(name string, role Role, r *roll) *Cluster {
+	var original, copied fakeStoreCheck
+	member := func(name string, role Role, r *fakeStoreCheck) *Cluster {
 		c := start(t, Options{Name: name, Role: role, Dir: dir, Secret: secret, LogID: "log", StoreCheck: r})
 		r.add(c.Self().Boot)
 		return c
@@ -65,14 +65,14 @@ func TestCopiedStoreIsRejectedWhenPeersLackStoreCheck(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
 	old := start(t, Options{Name: "old", Dir: dir, Secret: secret, LogID: "log"})
-	var original, copied roll
+	var original, copied fakeStoreCheck
 	original.add(old.Self().Boot)
 	for _, c := range []struct {
 		name    string
-		roll    *roll
+		check   *fakeStoreCheck
 		refused bool
 	}{{"s1", &original, false}, {"s2", &copied, true}} {
-		m, err := New(Options{Name: c.name, Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir, Secret: secret, LogID: "log", StoreCheck: c.roll})
+		m, err := New(Options{Name: c.name, Role: RoleShard, Client: "127.0.0.1:1", Bind: "127.0.0.1:0", Dir: dir, Secret: secret, LogID: "log", StoreCheck: c.check})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func TestCopiedStoreIsRejectedWhenPeersLackStoreCheck(t *testing.T) {
 func TestStoreCheckReadmitsBrieflyLostNode(t *testing.T) {
 	t.Parallel()
 	dir, secret := t.TempDir(), bytes.Repeat([]byte{7}, 32)
-	var log roll
+	var log fakeStoreCheck
 	a := start(t, Options{Name: "s1", Dir: dir, Secret: secret, LogID: "log", StoreCheck: &log})
 	b := start(t, Options{Name: "s2", Dir: dir, Secret: secret, LogID: "log", StoreCheck: &log})
 	log.add(b.Self().Boot)

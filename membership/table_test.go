@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// named returns n shards whose names begin with prefix.
-func named(prefix string, n int) []Member {
+// numberedShards returns n shards whose names begin with prefix.
+func numberedShards(prefix string, n int) []Member {
 	names := make([]string, n)
 	for i := range names {
 		names[i] = fmt.Sprintf("%s%03d", prefix, i)
@@ -27,7 +27,7 @@ func TestPlacementMatchesLibrary(t *testing.T) {
 		sizes = sizes[:10] // the library takes a second for each of the others
 	}
 	for _, n := range sizes {
-		list := NewTable(named(fmt.Sprintf("%x-", rng.Uint32()), n)).Shards()
+		list := NewTable(numberedShards(fmt.Sprintf("%x-", rng.Uint32()), n)).Shards()
 		library, own := placeByLibrary(list, Partitions), placeAtOnce(list, Partitions)
 		for p := range Partitions {
 			if library[p] != own[p] {
@@ -39,7 +39,7 @@ func TestPlacementMatchesLibrary(t *testing.T) {
 
 // Every client command looks up the owner of a partition.
 func TestLookupsAllocateNothing(t *testing.T) {
-	table := NewTable(named("s", 20))
+	table := NewTable(numberedShards("s", 20))
 	var owner Member
 	if n := testing.AllocsPerRun(1000, func() { owner, _ = table.Owner(Partition("a-room-of-usual-length")) }); n != 0 {
 		t.Errorf("a lookup allocates %v times", n)
@@ -59,7 +59,7 @@ func TestPartitionCountsOfAThousandShards(t *testing.T) {
 		counts = counts[4:5] // the recommended count
 	}
 	rng := rand.New(rand.NewPCG(5, 6))
-	list := named("shard-", size+1)
+	list := numberedShards("shard-", size+1)
 	for _, partitions := range counts {
 		was, is := placeAtOnce(list[:size], partitions), placeAtOnce(list, partitions)
 		load := make([]int, size)
@@ -93,7 +93,7 @@ func TestBalanceOfManyShards(t *testing.T) {
 		t.Skip("prints figures; set PX_LONG=1")
 	}
 	for _, size := range []int{48, 192, Partitions, 960} { // 48, 192, 960: clusters of 50, 200 and 1,000 nodes with 4% routers
-		table := NewTable(named("s", size))
+		table := NewTable(numberedShards("s", size))
 		load := map[string]int{}
 		for p := range Partitions {
 			owner, _ := table.Owner(p)
@@ -117,7 +117,7 @@ func BenchmarkPartition(b *testing.B) {
 }
 
 func BenchmarkTableOwner(b *testing.B) {
-	table := NewTable(named("s", 20))
+	table := NewTable(numberedShards("s", 20))
 	b.ReportAllocs()
 	for p := 0; b.Loop(); p = (p + 1) % Partitions {
 		table.Owner(p)
@@ -126,7 +126,7 @@ func BenchmarkTableOwner(b *testing.B) {
 
 func BenchmarkNewTable(b *testing.B) {
 	for _, n := range []int{3, 20, 48, libraryShards, 192, Partitions} {
-		list := named("s", n)
+		list := numberedShards("s", n)
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

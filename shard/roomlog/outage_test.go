@@ -16,11 +16,11 @@ import (
 // once a minute, and not in between.
 func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var said bytes.Buffer
-		away := roomlog.NewOutage(slog.New(slog.NewTextHandler(&said, nil)), "cut off", "back")
-		ask := func(err error, d time.Duration) {
+		var logged bytes.Buffer
+		outage := roomlog.NewOutage(slog.New(slog.NewTextHandler(&logged, nil)), "cut off", "back")
+		observe := func(err error, d time.Duration) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(500 * time.Millisecond) {
-				away.Observe(err, "disk", "d")
+				outage.Observe(err, "disk", "d")
 			}
 		}
 		for name, c := range map[string]struct {
@@ -30,15 +30,15 @@ func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 			"a moment":      {10 * time.Second, 1, 0},
 			"three minutes": {190 * time.Second, 1, 3},
 		} {
-			said.Reset()
-			ask(errors.New("disk full"), c.lasts)
-			ask(nil, 10*time.Second)
-			count := func(words string) int { return strings.Count(said.String(), words) }
+			logged.Reset()
+			observe(errors.New("disk full"), c.lasts)
+			observe(nil, 10*time.Second)
+			count := func(words string) int { return strings.Count(logged.String(), words) }
 			if count("level=WARN msg=\"cut off\"") != c.warn || count("level=ERROR msg=\"cut off\"") != c.errors || count("level=INFO msg=back") != 1 || count("\n") != c.warn+c.errors+1 {
-				t.Errorf("%s:\n%s", name, said.String())
+				t.Errorf("%s:\n%s", name, logged.String())
 			}
-			if c.errors > 0 && !strings.Contains(said.String(), "for=1m0s") {
-				t.Errorf("%s: for how long is not told:\n%s", name, said.String())
+			if c.errors > 0 && !strings.Contains(logged.String(), "for=1m0s") {
+				t.Errorf("%s: for how long is not told:\n%s", name, logged.String())
 			}
 			time.Sleep(2 * time.Minute)
 		}

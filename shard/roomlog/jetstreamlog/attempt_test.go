@@ -14,7 +14,7 @@ import (
 func TestDisconnectCancelsPendingRequest(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
-	l := held(t, s.URL())
+	l := openOwned(t, s.URL())
 	var err error
 	for range 5 { // this process may stall until the request times out
 		s.Freeze(t)

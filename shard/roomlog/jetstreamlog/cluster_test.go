@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// setting returns the positive integer in an environment variable, or a default.
-func setting(name string, otherwise int) int {
+// envInt returns the positive integer in an environment variable, or a default.
+func envInt(name string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil && n > 0 {
 		return n
 	}
@@ -64,13 +64,13 @@ func killLeaders(ctx context.Context, t *testing.T, l *Log, stream string, serve
 // TestConformanceOnThreeServers runs only with PX_NATS_THREE=1. PX_NATS_KILL_EVERY=5 also kills the leader of the
 // first partition's stream every 5 s, and PX_NATS_SHARE=1 runs the suite at full size.
 func TestConformanceOnThreeServers(t *testing.T) {
-	if setting("PX_NATS_THREE", 0) == 0 {
+	if envInt("PX_NATS_THREE", 0) == 0 {
 		t.Skip("takes minutes: PX_NATS_THREE=1 asks for it, PX_NATS_KILL_EVERY=5 kills the leader every 5 s besides")
 	}
 	servers := natstest.StartCluster(t, 3)
-	impl := on(natstest.URLs(servers))
-	if every := setting("PX_NATS_KILL_EVERY", 0); every > 0 {
-		l := held(t, natstest.URLs(servers))
+	impl := implementationAt(natstest.URLs(servers))
+	if every := envInt("PX_NATS_KILL_EVERY", 0); every > 0 {
+		l := openOwned(t, natstest.URLs(servers))
 		ctx, cancel := context.WithCancel(t.Context())
 		var killer sync.WaitGroup
 		killer.Go(func() {
@@ -87,15 +87,15 @@ func TestConformanceOnThreeServers(t *testing.T) {
 type contest struct {
 	pace time.Duration // delay between appends
 
-	mu                                          sync.Mutex
-	acked                                       map[uint64]string // sequence -> content
-	never                                       map[string]bool   // content of records that must not be stored
-	takeOvers, fenced, refused, unknown, misled int
-	worst                                       time.Duration // longest gap between acknowledgements
-	latest                                      time.Time
+	mu                                             sync.Mutex
+	acked                                          map[uint64]string // sequence -> content
+	rejected                                       map[string]bool   // content of records that must not be stored
+	takeOvers, fenced, refused, unknown, staleHead int
+	longestGap                                     time.Duration // longest gap between acknowledgements
+	latest                                         time.Time
 }
 
-func (c *contest) note(f func()) {
+func (c *contest) locked(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f()
@@ -113,7 +113,7 @@ func (c *contest) contend(ctx context.Context, l *Log, partition int, name strin
 		if err != nil {
 			continue
 		}
-		c.note(func() { c.takeOvers++ })
+		c.locked(func() { c.takeOvers++ })
 		head, _, err := l.Head(ctx, partition, "go")
 		if err != nil {
 			continue
@@ -126,7 +126,7 @@ func (c *contest) contend(ctx context.Context, l *Log, partition int, name strin
 				batch[i].Content = fmt.Sprintf("%s-%d", name, n)
 			}
 			err := l.Append(ctx, partition, own.Epoch, batch)
-			c.note(func() { c.settle(batch, err) })
+			c.locked(func() { c.recordResult(batch, err) })
 			if err != nil && !errors.Is(err, roomlog.ErrRefused) {
 				break // fenced or unknown outcome: acquire again and reread the head
 			}
@@ -140,11 +140,11 @@ func (c *contest) contend(ctx context.Context, l *Log, partition int, name strin
 	}
 }
 
-func (c *contest) settle(batch []roomlog.Record, err error) {
+func (c *contest) recordResult(batch []roomlog.Record, err error) {
 	switch {
 	case err == nil:
 		if now := time.Now(); !c.latest.IsZero() {
-			c.worst = max(c.worst, now.Sub(c.latest))
+			c.longestGap = max(c.longestGap, now.Sub(c.latest))
 		}
 		c.latest = time.Now()
 		for _, r := range batch {
@@ -157,12 +157,12 @@ func (c *contest) settle(batch []roomlog.Record, err error) {
 	case errors.Is(err, roomlog.ErrFenced):
 		c.fenced++
 	case !errors.Is(err, roomlog.ErrNoAnswer):
-		c.misled++ // sequences were based on a stale head
+		c.staleHead++ // sequences were based on a stale head
 	default:
 		c.refused++
 	}
 	for _, r := range batch {
-		c.never[r.Content] = true
+		c.rejected[r.Content] = true
 	}
 }
 
@@ -190,7 +190,7 @@ func (c *contest) check(t *testing.T, l roomlog.Log, partition int) {
 			if seen[r.Content] {
 				doubled++
 			}
-			if c.never[r.Content] {
+			if c.rejected[r.Content] {
 				t.Errorf("sequence %d: %s was refused and is in", r.Seq, r.Content)
 			}
 			seen[r.Content] = true
@@ -200,18 +200,18 @@ func (c *contest) check(t *testing.T, l roomlog.Log, partition int) {
 	}
 	lost += len(c.acked)
 	t.Logf("partition %d: %d records, %d take-overs, %d appends fenced, %d refused, %d unknown, %d lost, %d doubled; the longest pause is %s",
-		partition, next-1, c.takeOvers, c.fenced, c.refused, c.unknown, lost, doubled, c.worst.Round(time.Millisecond))
-	if c.misled > 0 {
-		t.Errorf("partition %d: %d appends were numbered from a head that was not the newest", partition, c.misled)
+		partition, next-1, c.takeOvers, c.fenced, c.refused, c.unknown, lost, doubled, c.longestGap.Round(time.Millisecond))
+	if c.staleHead > 0 {
+		t.Errorf("partition %d: %d appends were numbered from a head that was not the newest", partition, c.staleHead)
 	}
 	if lost > 0 || doubled > 0 || next == 1 || c.takeOvers < 2 || c.fenced == 0 {
 		t.Errorf("partition %d is not as it should be", partition)
 	}
 }
 
-// aloneIsNotBelieved suspends all servers except the leader of partition 0. The log must soon stop trusting that
-// leader's owner record, because the others might have a newer one.
-func aloneIsNotBelieved(t *testing.T, l *Log, servers []*natstest.Server) {
+// checkIsolatedLeaderIsDistrusted suspends all servers except the leader of partition 0. The log must soon stop
+// trusting that leader's owner record, because the others might have a newer one.
+func checkIsolatedLeaderIsDistrusted(t *testing.T, l *Log, servers []*natstest.Server) {
 	t.Helper()
 	var leader *natstest.Server
 	for leader == nil {
@@ -252,7 +252,7 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	}
 	servers := natstest.StartCluster(t, 3)
 	url := natstest.URLs(servers)
-	l := held(t, url)
+	l := openOwned(t, url)
 	other := mustOpen(t, Options{URL: url, Cluster: l.cluster, Partitions: len(l.partitions)})
 	if _, err := l.Acquire(t.Context(), 1, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
 		t.Fatal(err)
@@ -260,30 +260,30 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	if err := l.Append(t.Context(), 1, 1, []roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}}); err != nil {
 		t.Fatal(err)
 	}
-	aloneIsNotBelieved(t, l.Log, servers)
+	checkIsolatedLeaderIsDistrusted(t, l.Log, servers)
 	ctx, cancel := context.WithCancel(t.Context())
 	var writers sync.WaitGroup
 	contests := make([]*contest, 2)
 	for p := range contests {
-		contests[p] = &contest{pace: time.Duration(setting("PX_NATS_PACE", 4)) * time.Millisecond, acked: map[uint64]string{}, never: map[string]bool{}}
+		contests[p] = &contest{pace: time.Duration(envInt("PX_NATS_PACE", 4)) * time.Millisecond, acked: map[uint64]string{}, rejected: map[string]bool{}}
 		writers.Go(func() { contests[p].contend(ctx, l.Log, p, "ada") })
 		writers.Go(func() { contests[p].contend(ctx, other.Log, p, "hopper") })
 	}
 	for p, c := range contests { // wait for a fenced append in each partition
-		for fought := false; !fought; c.note(func() { fought = c.fenced > 0 }) {
+		for fought := false; !fought; c.locked(func() { fought = c.fenced > 0 }) {
 			if pause(ctx, 10*time.Millisecond) != nil {
 				t.Fatalf("partition %d is not fought for", p)
 			}
 		}
 	}
-	every := time.Duration(setting("PX_NATS_KILL_EVERY", 1)) * time.Second
-	kills := killLeaders(ctx, t, l.Log, l.partitions[0].stream, servers, setting("PX_NATS_KILLS", 1), every)
+	every := time.Duration(envInt("PX_NATS_KILL_EVERY", 1)) * time.Second
+	kills := killLeaders(ctx, t, l.Log, l.partitions[0].stream, servers, envInt("PX_NATS_KILLS", 1), every)
 	// Both partitions must become writable again.
 	for p, c := range contests {
 		var before int
-		c.note(func() { before = len(c.acked) })
+		c.locked(func() { before = len(c.acked) })
 		deadline := time.Now().Add(2 * time.Minute)
-		for after := before; after == before; c.note(func() { after = len(c.acked) }) {
+		for after := before; after == before; c.locked(func() { after = len(c.acked) }) {
 			if time.Now().After(deadline) || pause(ctx, 10*time.Millisecond) != nil {
 				t.Fatalf("partition %d is not writable 2 minutes after the last kill", p)
 			}

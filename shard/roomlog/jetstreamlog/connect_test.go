@@ -20,7 +20,7 @@ func TestReconnectsAfterAuthorizationFailures(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{User: "px", Password: "right"})
 	refused := make(chan error, 1000)
-	l, ctx := held(t, strings.Replace(s.URL(), "nats://", "nats://px:right@", 1)), t.Context()
+	l, ctx := openOwned(t, strings.Replace(s.URL(), "nats://", "nats://px:right@", 1)), t.Context()
 	l.nc.SetErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err })
 	s.Stop()
 	s.Config.Password = "wrong"
@@ -80,7 +80,7 @@ func TestOpenRetriesAfterHandshakeTimeout(t *testing.T) {
 			})
 		}
 	})
-	inTime(3*time.Second, func() { // enough for two attempts
+	retryIfStalled(3*time.Second, func() { // enough for two attempts
 		late.Store(true)
 		var l *Log
 		if l, err = Open(Options{URL: "nats://" + ln.Addr().String(), Cluster: "px", Partitions: 1}); err == nil {

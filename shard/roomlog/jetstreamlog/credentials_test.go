@@ -25,7 +25,7 @@ func TestCredentialFileEncodings(t *testing.T) {
 		t.Fatal(err)
 	}
 	creds := "-----BEGIN NATS USER JWT-----\nthe.token\n------END NATS USER JWT------\n\n-----BEGIN USER NKEY SEED-----\n" + string(seed) + "\n------END USER NKEY SEED------\n"
-	cert, key := certificate(t)
+	cert, key := selfSignedCert(t)
 	signs := func(o nats.Options) bool {
 		signature, err := o.SignatureCB([]byte("nonce"))
 		return err == nil && user.Verify([]byte("nonce"), signature) == nil

@@ -41,12 +41,12 @@ func TestCheckReplicas(t *testing.T) {
 	}
 }
 
-// withAdmin is the system account configuration from cmd/THREE-MACHINES.md.
-const withAdmin = `accounts { $SYS { users: [{ user: admin, password: "PASSWORD" }] } }`
+// systemAccountConf is the system account configuration from cmd/THREE-MACHINES.md.
+const systemAccountConf = `accounts { $SYS { users: [{ user: admin, password: "PASSWORD" }] } }`
 
-// askAsAdmin sends a request as the system user. It retries until there is a response, because servers drop such
+// requestAsAdmin sends a request as the system user. It retries until there is a response, because servers drop such
 // requests during a leader election.
-func askAsAdmin(t *testing.T, server *natstest.Server, subject, text string) string {
+func requestAsAdmin(t *testing.T, server *natstest.Server, subject, text string) string {
 	t.Helper()
 	admin, err := nats.Connect(server.URL(), nats.UserInfo("admin", "PASSWORD"))
 	if err != nil {
@@ -64,19 +64,19 @@ func askAsAdmin(t *testing.T, server *natstest.Server, subject, text string) str
 	}
 }
 
-// erased is a replicated log with deleted but unerased text. One of its servers is down.
-type erased struct {
+// pendingErase is a replicated log with deleted but unerased text. One of its servers is down.
+type pendingErase struct {
 	*testing.T
-	log         patient
+	log         retryLog
 	stays, goes [][]byte // texts that must remain, and that must be erased
 	away        *natstest.Server
 	here        []*natstest.Server
 }
 
-// deleteWithOneAway deletes messages, kills a server that stores them, and checks that Erase fails.
-func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
+// deleteWithReplicaDown deletes messages, kills a server that stores them, and checks that Erase fails.
+func deleteWithReplicaDown(t *testing.T, servers []*natstest.Server) *pendingErase {
 	t.Helper()
-	e := &erased{T: t, log: mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: membership.Partitions, Replicas: 3})}
+	e := &pendingErase{T: t, log: mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: membership.Partitions, Replicas: 3})}
 	e.stays, e.goes = roomlogtest.WriteAndDelete(t, e.log, 7)
 	info, err := e.log.fetchInfo(t.Context(), recordStream("px", 7), "", 0)
 	if err != nil {
@@ -103,7 +103,7 @@ func deleteWithOneAway(t *testing.T, servers []*natstest.Server) *erased {
 
 // finish erases the texts, and waits until they are gone from the stream files of servers. It ignores the replication
 // logs, which keep them for a few minutes.
-func (e *erased) finish(servers []*natstest.Server) {
+func (e *pendingErase) finish(servers []*natstest.Server) {
 	e.Helper()
 	deadline := time.Now().Add(2 * time.Minute)
 	for {
@@ -142,7 +142,7 @@ func TestEraseWaitsForOfflineReplica(t *testing.T) {
 		t.Skip("takes 20 s; PX_LONG=1 runs it")
 	}
 	servers := natstest.StartCluster(t, 3)
-	e := deleteWithOneAway(t, servers)
+	e := deleteWithReplicaDown(t, servers)
 	e.away.Start(t)
 	e.finish(servers)
 }
@@ -156,13 +156,13 @@ func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 	servers := natstest.StartCluster(t, 4)
 	for _, s := range servers {
 		s.Stop()
-		s.Config.Conf = withAdmin
+		s.Config.Conf = systemAccountConf
 	}
 	for _, s := range servers {
 		s.Start(t)
 	}
-	e := deleteWithOneAway(t, servers)
-	answer := askAsAdmin(t, e.here[0], "$JS.API.SERVER.REMOVE", fmt.Sprintf(`{"peer":%q}`, e.away.Config.Name))
+	e := deleteWithReplicaDown(t, servers)
+	answer := requestAsAdmin(t, e.here[0], "$JS.API.SERVER.REMOVE", fmt.Sprintf(`{"peer":%q}`, e.away.Config.Name))
 	if !strings.Contains(answer, `"success":true`) && !strings.Contains(answer, "not a member") { // an earlier attempt may have removed it
 		t.Fatal(answer)
 	}
@@ -171,7 +171,7 @@ func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 
 func TestSystemAccountDoesNotRequireClientCredentials(t *testing.T) {
 	t.Parallel()
-	server := natstest.Start(t, natstest.Config{Conf: withAdmin})
+	server := natstest.Start(t, natstest.Config{Conf: systemAccountConf})
 	mustOpen(t, Options{URL: server.URL(), Cluster: "px", Partitions: 1})
-	askAsAdmin(t, server, "$SYS.REQ.SERVER.PING", "")
+	requestAsAdmin(t, server, "$SYS.REQ.SERVER.PING", "")
 }

@@ -50,10 +50,10 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 }
 
 // deleteFirst stores a message in room "go" of partition 0, and its deletion.
-func deleteFirst(t *testing.T, l patient) {
+func deleteFirst(t *testing.T, l retryLog) {
 	t.Helper()
-	said := record("go", 1)
-	for _, records := range [][]roomlog.Record{{said}, {record("go", 2), said.WithText("")}} {
+	posted := record("go", 1)
+	for _, records := range [][]roomlog.Record{{posted}, {record("go", 2), posted.WithText("")}} {
 		if err := l.Append(t.Context(), 0, 1, records); err != nil {
 			t.Fatal(err)
 		}
@@ -63,7 +63,7 @@ func deleteFirst(t *testing.T, l patient) {
 // A write that timed out may be stored after Erase has begun.
 func TestEraseContinuesAfterLateWrite(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
-	l := held(t, url)
+	l := openOwned(t, url)
 	deleteFirst(t, l)
 	late := mustOpen(t, Options{URL: url, Cluster: l.cluster, Partitions: 2}) // writes without l's knowledge
 	if err := late.Append(t.Context(), 0, 1, []roomlog.Record{record("go", 3)}); err != nil {
@@ -79,7 +79,7 @@ func TestEraseContinuesAfterLateWrite(t *testing.T) {
 
 // Old versions are erased in short steps, so that appends can proceed in between.
 func TestManyOldVersionsAreErasedInSteps(t *testing.T) {
-	l := held(t, natstest.Start(t, natstest.Config{}).URL())
+	l := openOwned(t, natstest.Start(t, natstest.Config{}).URL())
 	deleteFirst(t, l)
 	for seq := uint64(3); seq < 103; seq++ {
 		if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("go", seq), record("go", 1).WithText("again")}); err != nil {

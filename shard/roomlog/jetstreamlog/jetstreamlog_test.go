@@ -14,19 +14,19 @@ import (
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
 
-// fresh numbers the test clusters, so that each has its own streams.
-var fresh atomic.Int64
+// clusterCount numbers the test clusters, so that each has its own streams.
+var clusterCount atomic.Int64
 
-// on returns the implementation backed by the servers at url. Its specs have the form "URL|cluster".
-func on(url string) roomlogtest.Implementation {
+// implementationAt returns the implementation backed by the servers at url. Its specs have the form "URL|cluster".
+func implementationAt(url string) roomlogtest.Implementation {
 	return roomlogtest.Implementation{
-		Fresh: func(*testing.T) string { return fmt.Sprintf("%s|t%d-%d", url, os.Getpid(), fresh.Add(1)) },
+		Fresh: func(*testing.T) string { return fmt.Sprintf("%s|t%d-%d", url, os.Getpid(), clusterCount.Add(1)) },
 		Open: func(spec string) (roomlog.Log, error) {
 			url, cluster, _ := strings.Cut(spec, "|")
-			return openPatiently(Options{URL: url, Cluster: cluster, Partitions: membership.Partitions})
+			return openWithRetry(Options{URL: url, Cluster: cluster, Partitions: membership.Partitions})
 		},
 		Processes: true,
-		Share:     setting("PX_NATS_SHARE", 20),
+		Share:     envInt("PX_NATS_SHARE", 20),
 	}
 }
 
@@ -35,10 +35,10 @@ func on(url string) roomlogtest.Implementation {
 func TestMain(m *testing.M) {
 	natstest.Main()
 	flag.Set("test.parallel", "8") //nolint:errcheck // a valid value; the command line overrides it
-	roomlogtest.Main(m, on(""))
+	roomlogtest.Main(m, implementationAt(""))
 }
 
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	roomlogtest.Test(t, on(natstest.Start(t, natstest.Config{}).URL()))
+	roomlogtest.Test(t, implementationAt(natstest.Start(t, natstest.Config{}).URL()))
 }

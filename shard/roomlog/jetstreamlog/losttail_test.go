@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// setBack makes the server lose everything that between stores, as a power failure would.
-func setBack(t *testing.T, s *natstest.Server, between func()) {
+// loseWrites makes the server lose everything that between stores, as a power failure would.
+func loseWrites(t *testing.T, s *natstest.Server, between func()) {
 	t.Helper()
 	s.Stop()
 	before := t.TempDir()
@@ -28,7 +28,7 @@ func setBack(t *testing.T, s *natstest.Server, between func()) {
 func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
-	l, ctx := held(t, s.URL()), t.Context()
+	l, ctx := openOwned(t, s.URL()), t.Context()
 	write := func(room string, seq uint64) error {
 		return l.Append(ctx, 0, 1, []roomlog.Record{record(room, seq)})
 	}
@@ -37,7 +37,7 @@ func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	setBack(t, s, func() {
+	loseWrites(t, s, func() {
 		if err := l.Append(ctx, 0, 1, []roomlog.Record{{Room: "new", Kind: roomlog.KindCreated}}); err != nil {
 			t.Fatal(err)
 		}
@@ -82,9 +82,9 @@ func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 func TestEraseDoesNotMaskLostTail(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
-	l := held(t, s.URL())
+	l := openOwned(t, s.URL())
 	deleteFirst(t, l)
-	setBack(t, s, func() {
+	loseWrites(t, s, func() {
 		if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("go", 3), {Room: "tea", Kind: roomlog.KindCreated}}); err != nil {
 			t.Fatal(err)
 		}
@@ -100,7 +100,7 @@ func TestEraseDoesNotMaskLostTail(t *testing.T) {
 // A process that only reads, or an idle owner, must not wait forever for a replica to reach a sequence that was lost.
 func TestReadsStopWaitingForLostTail(t *testing.T) {
 	t.Parallel()
-	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	l.partitions[0].minReadSeq.Store(1000)
 	short, cancel := context.WithTimeout(ctx, catchUpTimeout/4)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 // If the owner record is the partition's newest message, Acquire publishes a single message. An atomic batch takes
 // several times as long, and users wait while a partition moves.
 func TestAcquireAvoidsBatchWhenPossible(t *testing.T) {
-	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p := l.partitions[0]
 	batched := func() bool {
 		t.Helper()

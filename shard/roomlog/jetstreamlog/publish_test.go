@@ -17,10 +17,10 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// held opens a new log, acquires partition 0 under epoch 1, and creates room "go" in it.
-func held(t *testing.T, url string) patient {
+// openOwned opens a new log, acquires partition 0 under epoch 1, and creates room "go" in it.
+func openOwned(t *testing.T, url string) retryLog {
 	t.Helper()
-	l := mustOpen(t, Options{URL: url, Cluster: fmt.Sprintf("f%d", fresh.Add(1)), Partitions: 2})
+	l := mustOpen(t, Options{URL: url, Cluster: fmt.Sprintf("f%d", clusterCount.Add(1)), Partitions: 2})
 	if _, err := l.Acquire(t.Context(), 0, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b1"}); err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func held(t *testing.T, url string) patient {
 // TestReplayedAndStaleWritesAreRejected replays the owner's messages byte for byte, and then sends a delayed message
 // from a former owner.
 func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
-	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	watch, err := l.nc.SubscribeSync(l.partitions[0].filter)
 	if err != nil {
 		t.Fatal(err)
@@ -97,13 +97,13 @@ func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
-	l, ctx := held(t, s.URL()), t.Context()
-	frozen(t, s, func() {
+	l, ctx := openOwned(t, s.URL()), t.Context()
+	whileSuspended(t, s, func() {
 		if err := l.Log.Append(ctx, 0, 1, []roomlog.Record{record("go", 1)}); err != nil {
 			t.Errorf("one record: %v", err)
 		}
 	})
-	frozen(t, s, func() {
+	whileSuspended(t, s, func() {
 		if err := l.Log.Append(ctx, 0, 1, []roomlog.Record{record("go", 2), record("go", 3)}); err != nil {
 			t.Errorf("a batch: %v", err)
 		}
@@ -113,8 +113,8 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 		t.Fatal(err)
 	}
 	var own roomlog.Owner
-	inTime(ownerTimeout, func() {
-		frozen(t, s, func() { own, err = l.Log.Acquire(ctx, 0, o, roomlog.Owner{Name: "s2", Boot: "b2"}) })
+	retryIfStalled(ownerTimeout, func() {
+		whileSuspended(t, s, func() { own, err = l.Log.Acquire(ctx, 0, o, roomlog.Owner{Name: "s2", Boot: "b2"}) })
 	})
 	if err == nil && own.Epoch != 2 || err != nil && !errors.Is(err, roomlog.ErrConflict) {
 		t.Errorf("acquire: %+v, %v", own, err)
@@ -125,7 +125,7 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	// An owner stalls with an append in flight, and loses the partition meanwhile.
 	zombie := mustOpen(t, Options{URL: s.URL(), Cluster: l.cluster, Partitions: 2})
 	var late error
-	frozen(t, s, func() { late = l.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 4)}) })
+	whileSuspended(t, s, func() { late = l.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 4)}) })
 	if late != nil {
 		t.Errorf("the last of an owner: %v", late)
 	}
@@ -138,7 +138,7 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	if _, err := l.Acquire(ctx, 0, o, roomlog.Owner{Name: "s3", Boot: "b3"}); err != nil {
 		t.Fatal(err)
 	}
-	frozen(t, s, func() { late = zombie.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 5)}) })
+	whileSuspended(t, s, func() { late = zombie.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 5)}) })
 	if !errors.Is(late, roomlog.ErrFenced) {
 		t.Errorf("a deposed owner's append without an answer: %v", late)
 	}
@@ -150,7 +150,7 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 
 // A record that is missing on a lagging replica may still have been stored.
 func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
-	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p, absent := l.partitions[0], record("go", 1)
 	at := p.newestSeq
 	for _, conflictSeq := range []uint64{at, 0} { // asks an up-to-date replica, then the leader
@@ -166,7 +166,7 @@ func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
 }
 
 func TestFullStreamRejectsAppendsUntilLimitIsRaised(t *testing.T) {
-	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	limit := func(bytes int64) {
 		t.Helper()
 		s, err := l.js.Stream(ctx, l.partitions[0].stream)
@@ -203,7 +203,7 @@ func TestFullStreamRejectsAppendsUntilLimitIsRaised(t *testing.T) {
 }
 
 func TestFullServerRejectsWritesImmediately(t *testing.T) {
-	l, ctx := held(t, natstest.Start(t, natstest.Config{MaxStore: 64 << 10}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{MaxStore: 64 << 10}).URL()), t.Context()
 	seq := uint64(0)
 	write := func(more ...roomlog.Record) error {
 		r := record("go", seq+1)
@@ -237,8 +237,8 @@ func TestFullServerRejectsWritesImmediately(t *testing.T) {
 	}
 }
 
-// frozen calls f while the server is suspended for longer than attemptTimeout.
-func frozen(t *testing.T, s *natstest.Server, f func()) {
+// whileSuspended calls f while the server is suspended for longer than attemptTimeout.
+func whileSuspended(t *testing.T, s *natstest.Server, f func()) {
 	t.Helper()
 	s.Freeze(t)
 	thaw := time.AfterFunc(attemptTimeout+200*time.Millisecond, s.Thaw)
@@ -254,7 +254,7 @@ func frozen(t *testing.T, s *natstest.Server, f func()) {
 func TestCallsFailInBoundedTimeWithoutServer(t *testing.T) {
 	t.Parallel()
 	s := natstest.Start(t, natstest.Config{})
-	l, ctx := held(t, s.URL()), t.Context()
+	l, ctx := openOwned(t, s.URL()), t.Context()
 	s.Kill()
 	start := time.Now()
 	if err := l.Log.Release(ctx, 0, 1, roomlog.Release{}); err == nil {
@@ -268,7 +268,7 @@ func TestCallsFailInBoundedTimeWithoutServer(t *testing.T) {
 	}
 	var err error
 	tries := 0
-	inTime(appendTimeout, func() {
+	retryIfStalled(appendTimeout, func() {
 		s.Kill()
 		tries++
 		waits := make(chan error, 1)
@@ -289,7 +289,7 @@ func TestCallsFailInBoundedTimeWithoutServer(t *testing.T) {
 // TestReadSeeksInUnevenlyInterleavedRoom reads from random positions in a room whose records come in bursts between
 // those of other rooms.
 func TestReadSeeksInUnevenlyInterleavedRoom(t *testing.T) {
-	l, ctx := held(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
+	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	rng := rand.New(rand.NewPCG(1, 2))
 	heads := map[string]uint64{"go": 0}
 	var batch []roomlog.Record

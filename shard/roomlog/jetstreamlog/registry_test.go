@@ -35,7 +35,7 @@ func TestRegistryWithThousandsOfEntries(t *testing.T) {
 		}
 		var before, read []roomlog.Entry
 		var err error
-		patiently(func() error { // a heartbeat that timed out may be stored, so reread the baseline
+		retryNoAnswer(func() error { // a heartbeat that timed out may be stored, so reread the baseline
 			if before, err = l.Entries(t.Context()); err == nil {
 				read, err = l.Log.Beat(t.Context(), boot(n/2), []int{7})
 			}
@@ -70,7 +70,7 @@ func TestHeartbeatsRecoverAfterQuorumLoss(t *testing.T) {
 		t.Skip("takes three servers, and seconds")
 	}
 	servers := natstest.StartCluster(t, 3)
-	l := held(t, natstest.URLs(servers))
+	l := openOwned(t, natstest.URLs(servers))
 	var leader *natstest.Server
 	for leader == nil {
 		leader = leaderOf(t.Context(), l.Log, registryStream(l.cluster), servers)

@@ -24,7 +24,7 @@ func TestOpenThroughOneServerKeepsReplicaCount(t *testing.T) {
 		}
 	}
 	var err error
-	inTime(openTimeout, func() {
+	retryIfStalled(openTimeout, func() {
 		_, err = Open(Options{URL: servers[0].URL(), Cluster: "px", Partitions: 3, Replicas: 1})
 	})
 	if err == nil || !strings.Contains(err.Error(), "replicas is 3, not 1 (--nats-replicas 3 takes them as they are") {

@@ -11,11 +11,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// patient wraps a Log and retries calls that got no response. Leader elections make retries necessary, and the
+// retryLog wraps a Log and retries calls that got no response. Leader elections make retries necessary, and the
 // conformance suite has none of its own.
-type patient struct{ *Log }
+type retryLog struct{ *Log }
 
-func patiently(f func() error) {
+func retryNoAnswer(f func() error) {
 	for deadline := time.Now().Add(time.Minute); ; {
 		err := f()
 		if !errors.Is(err, roomlog.ErrNoAnswer) || time.Now().After(deadline) {
@@ -25,9 +25,9 @@ func patiently(f func() error) {
 }
 
 // mustOpen opens a log, and closes it when the test ends.
-func mustOpen(t testing.TB, o Options) patient {
+func mustOpen(t testing.TB, o Options) retryLog {
 	t.Helper()
-	l, err := openPatiently(o)
+	l, err := openWithRetry(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,18 +35,18 @@ func mustOpen(t testing.TB, o Options) patient {
 	return l
 }
 
-// openPatiently opens a log. It retries, because this process may stall until Open times out.
-func openPatiently(o Options) (patient, error) {
+// openWithRetry opens a log. It retries, because this process may stall until Open times out.
+func openWithRetry(o Options) (retryLog, error) {
 	l, err := Open(o)
 	for tries := 1; err != nil && tries < 5; tries++ {
 		l, err = Open(o)
 	}
-	return patient{l}, err
+	return retryLog{l}, err
 }
 
-// inTime calls f, whose operation has the timeout limit. If f takes that long, this process or the server has stalled
-// and the result is meaningless, so f is called again.
-func inTime(limit time.Duration, f func()) {
+// retryIfStalled calls f, whose operation has the timeout limit. If f takes that long, this process or the server has
+// stalled and the result is meaningless, so f is called again.
+func retryIfStalled(limit time.Duration, f func()) {
 	for range 5 {
 		start := time.Now()
 		if f(); time.Since(start) < limit {
@@ -55,35 +55,35 @@ func inTime(limit time.Duration, f func()) {
 	}
 }
 
-func (p patient) Register(ctx context.Context, proc roomlog.Process) (err error) {
-	patiently(func() error { err = p.Log.Register(ctx, proc); return err })
+func (p retryLog) Register(ctx context.Context, proc roomlog.Process) (err error) {
+	retryNoAnswer(func() error { err = p.Log.Register(ctx, proc); return err })
 	return err
 }
 
-func (p patient) Beat(ctx context.Context, boot string, wants []int) (entries []roomlog.Entry, err error) {
-	patiently(func() error { entries, err = p.Log.Beat(ctx, boot, wants); return err })
+func (p retryLog) Beat(ctx context.Context, boot string, wants []int) (entries []roomlog.Entry, err error) {
+	retryNoAnswer(func() error { entries, err = p.Log.Beat(ctx, boot, wants); return err })
 	return entries, err
 }
 
-func (p patient) Deregister(ctx context.Context, boot string) (err error) {
-	patiently(func() error { err = p.Log.Deregister(ctx, boot); return err })
+func (p retryLog) Deregister(ctx context.Context, boot string) (err error) {
+	retryNoAnswer(func() error { err = p.Log.Deregister(ctx, boot); return err })
 	return err
 }
 
-func (p patient) Entries(ctx context.Context) (e []roomlog.Entry, err error) {
-	patiently(func() error { e, err = p.Log.Entries(ctx); return err })
+func (p retryLog) Entries(ctx context.Context) (e []roomlog.Entry, err error) {
+	retryNoAnswer(func() error { e, err = p.Log.Entries(ctx); return err })
 	return e, err
 }
 
-func (p patient) Owner(ctx context.Context, partition int) (o roomlog.Owner, err error) {
-	patiently(func() error { o, err = p.Log.Owner(ctx, partition); return err })
+func (p retryLog) Owner(ctx context.Context, partition int) (o roomlog.Owner, err error) {
+	retryNoAnswer(func() error { o, err = p.Log.Owner(ctx, partition); return err })
 	return o, err
 }
 
 // Acquire, Release and Append resolve an unknown outcome by reading the log.
 
-func (p patient) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (o roomlog.Owner, err error) {
-	patiently(func() error {
+func (p retryLog) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (o roomlog.Owner, err error) {
+	retryNoAnswer(func() error {
 		o, err = p.Log.Acquire(ctx, partition, from, to)
 		if !errors.Is(err, roomlog.ErrUnknown) {
 			return err
@@ -101,8 +101,8 @@ func (p patient) Acquire(ctx context.Context, partition int, from, to roomlog.Ow
 	return o, err
 }
 
-func (p patient) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) (err error) {
-	patiently(func() error {
+func (p retryLog) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) (err error) {
+	retryNoAnswer(func() error {
 		if err = p.Log.Release(ctx, partition, epoch, r); !errors.Is(err, roomlog.ErrUnknown) {
 			return err
 		}
@@ -119,9 +119,9 @@ func (p patient) Release(ctx context.Context, partition int, epoch uint64, r roo
 	return err
 }
 
-func (p patient) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) (err error) {
+func (p retryLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) (err error) {
 	var unknown bool
-	patiently(func() error {
+	retryNoAnswer(func() error {
 		err = p.Log.Append(ctx, partition, epoch, records)
 		if errors.Is(err, roomlog.ErrUnknown) {
 			unknown, err = true, unreachable("", err)
@@ -137,8 +137,8 @@ func (p patient) Append(ctx context.Context, partition int, epoch uint64, record
 }
 
 // Cut resumes after a failed attempt, which may have changed the version of some streams.
-func (p patient) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) (err error) {
-	patiently(func() error {
+func (p retryLog) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) (err error) {
+	retryNoAnswer(func() error {
 		err = p.Log.Cut(ctx, partition, epoch, room, before)
 		if errors.Is(err, roomlog.ErrUnknown) || errors.Is(err, roomlog.ErrRefused) && ctx.Err() == nil {
 			return unreachable("", err)
@@ -149,8 +149,8 @@ func (p patient) Cut(ctx context.Context, partition int, epoch uint64, room stri
 }
 
 // Erase resumes after an attempt that got no response, unless ctx is done.
-func (p patient) Erase(ctx context.Context, partition int, epoch uint64) (err error) {
-	patiently(func() error {
+func (p retryLog) Erase(ctx context.Context, partition int, epoch uint64) (err error) {
+	retryNoAnswer(func() error {
 		err = p.Log.Erase(ctx, partition, epoch)
 		switch {
 		case ctx.Err() != nil:
@@ -163,19 +163,19 @@ func (p patient) Erase(ctx context.Context, partition int, epoch uint64) (err er
 	return err
 }
 
-func (p patient) HasUnerased(ctx context.Context, partition int) (has bool, err error) {
-	patiently(func() error { has, err = p.Log.HasUnerased(ctx, partition); return err })
+func (p retryLog) HasUnerased(ctx context.Context, partition int) (has bool, err error) {
+	retryNoAnswer(func() error { has, err = p.Log.HasUnerased(ctx, partition); return err })
 	return has, err
 }
 
-func (p patient) Version(ctx context.Context) (version int, err error) {
-	patiently(func() error { version, err = p.Log.Version(ctx); return err })
+func (p retryLog) Version(ctx context.Context) (version int, err error) {
+	retryNoAnswer(func() error { version, err = p.Log.Version(ctx); return err })
 	return version, err
 }
 
 // SetVersion retries after any error except a permission violation.
-func (p patient) SetVersion(ctx context.Context, version int) (err error) {
-	patiently(func() error {
+func (p retryLog) SetVersion(ctx context.Context, version int) (err error) {
+	retryNoAnswer(func() error {
 		err = p.Log.SetVersion(ctx, version)
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) || pause(ctx, 20*time.Millisecond) != nil {
 			return nil
@@ -186,8 +186,8 @@ func (p patient) SetVersion(ctx context.Context, version int) (err error) {
 }
 
 // Search stops retrying once ctx is done.
-func (p patient) Search(ctx context.Context, partition int, room string, q roomlog.Search) (found roomlog.Found, err error) {
-	patiently(func() error {
+func (p retryLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (found roomlog.Found, err error) {
+	retryNoAnswer(func() error {
 		if found, err = p.Log.Search(ctx, partition, room, q); ctx.Err() != nil {
 			return nil
 		}
@@ -196,22 +196,22 @@ func (p patient) Search(ctx context.Context, partition int, room string, q rooml
 	return found, err
 }
 
-func (p patient) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
-	patiently(func() error { at, info, err = p.Log.Head(ctx, partition, room); return err })
+func (p retryLog) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
+	retryNoAnswer(func() error { at, info, err = p.Log.Head(ctx, partition, room); return err })
 	return at, info, err
 }
 
-func (p patient) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) (r []roomlog.Record, err error) {
-	patiently(func() error { r, err = p.Log.Read(ctx, partition, room, from, limit, maxBytes); return err })
+func (p retryLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) (r []roomlog.Record, err error) {
+	retryNoAnswer(func() error { r, err = p.Log.Read(ctx, partition, room, from, limit, maxBytes); return err })
 	return r, err
 }
 
-func (p patient) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) (r []roomlog.Record, err error) {
-	patiently(func() error { r, err = p.Log.ReadBack(ctx, partition, room, before, limit, maxBytes); return err })
+func (p retryLog) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) (r []roomlog.Record, err error) {
+	retryNoAnswer(func() error { r, err = p.Log.ReadBack(ctx, partition, room, before, limit, maxBytes); return err })
 	return r, err
 }
 
-func (p patient) Rooms(ctx context.Context, partition int, after string, limit int) (r []roomlog.RoomInfo, err error) {
-	patiently(func() error { r, err = p.Log.Rooms(ctx, partition, after, limit); return err })
+func (p retryLog) Rooms(ctx context.Context, partition int, after string, limit int) (r []roomlog.RoomInfo, err error) {
+	retryNoAnswer(func() error { r, err = p.Log.Rooms(ctx, partition, after, limit); return err })
 	return r, err
 }

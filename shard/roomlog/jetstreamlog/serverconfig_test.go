@@ -22,8 +22,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// use opens a log with o, and performs each shard operation that needs its own NATS permission.
-func use(t *testing.T, o Options) {
+// exerciseLog opens a log with o, and performs each shard operation that needs its own NATS permission.
+func exerciseLog(t *testing.T, o Options) {
 	t.Helper()
 	o.Cluster, o.Partitions = "px", 9
 	l := mustOpen(t, o)
@@ -34,7 +34,7 @@ func use(t *testing.T, o Options) {
 		t.Error(err)
 	}
 	var err error
-	inTime(attemptTimeout, func() {
+	retryIfStalled(attemptTimeout, func() {
 		attempt, done := l.attempts.begin(ctx) // avoids waiting for a response that was lost with the connection
 		defer done()
 		err = l.tryWrite(attempt, l.partitions[3].ownerSubject)
@@ -59,9 +59,9 @@ func use(t *testing.T, o Options) {
 	room := fmt.Sprintf("go%d", own.Epoch)
 	own, err = l.Acquire(ctx, 3, own, roomlog.Owner{Name: "s1", Boot: "1"})
 	try("acquire", err)
-	said := record(room, 1)
-	try("append", l.Append(ctx, 3, own.Epoch, []roomlog.Record{{Room: room, Kind: roomlog.KindCreated}, said}))
-	try("delete", l.Append(ctx, 3, own.Epoch, []roomlog.Record{record(room, 2), said.WithText("")}))
+	posted := record(room, 1)
+	try("append", l.Append(ctx, 3, own.Epoch, []roomlog.Record{{Room: room, Kind: roomlog.KindCreated}, posted}))
+	try("delete", l.Append(ctx, 3, own.Epoch, []roomlog.Record{record(room, 2), posted.WithText("")}))
 	try("erase", l.Erase(ctx, 3, own.Epoch))
 	own, err = l.Acquire(ctx, 3, own, roomlog.Owner{Name: "s2", Boot: "2"}) // as after a crash
 	try("take over", err)
@@ -84,7 +84,7 @@ func (l *Log) streamSeqs(t *testing.T) string {
 	newest := func(stream string) uint64 {
 		var info streamInfo
 		var err error
-		inTime(attemptTimeout, func() { info, err = l.fetchInfo(t.Context(), stream, "", 0) })
+		retryIfStalled(attemptTimeout, func() { info, err = l.fetchInfo(t.Context(), stream, "", 0) })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 		s := natstest.Start(t, natstest.Config{Conf: rights(publish)})
 		l := mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9})
 		var err error
-		inTime(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
+		retryIfStalled(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
 		if (err != nil) != (says != "") || err != nil && (!strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "THREE-MACHINES")) {
 			t.Errorf("may publish %s: %v; want %q", publish, err, says)
 		}
@@ -117,18 +117,18 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 	}
 }
 
-// leastRights holds the permissions that cmd/THREE-MACHINES.md lists, for a cluster named px.
-const leastRights = `permissions {
+// minimalPermissions holds the permissions that cmd/THREE-MACHINES.md lists, for a cluster named px.
+const minimalPermissions = `permissions {
 	publish: ["px.>", "px-roll.>", "$JS.API.STREAM.INFO.*", "$JS.API.STREAM.CREATE.*", "$JS.API.STREAM.UPDATE.*",
 	          "$JS.API.STREAM.PURGE.*", "$JS.API.STREAM.MSG.GET.*", "$JS.API.STREAM.MSG.DELETE.*", "$JS.API.DIRECT.GET.*"]
 	subscribe: ["_INBOX_px.>"]
 }`
 
 func TestMinimalPermissionsWithInboxPrefix(t *testing.T) {
-	s := natstest.Start(t, natstest.Config{Conf: `authorization { users: [{user: px, password: p, ` + leastRights + `}] }`})
+	s := natstest.Start(t, natstest.Config{Conf: `authorization { users: [{user: px, password: p, ` + minimalPermissions + `}] }`})
 	at := strings.Replace(s.URL(), "//", "//px:p@", 1)
-	use(t, Options{URL: at, InboxPrefix: "_INBOX_px"})
-	use(t, Options{URL: at, InboxPrefix: "_INBOX_px."}) // with the dot, as in the permission
+	exerciseLog(t, Options{URL: at, InboxPrefix: "_INBOX_px"})
+	exerciseLog(t, Options{URL: at, InboxPrefix: "_INBOX_px."}) // with the dot, as in the permission
 	began := time.Now()
 	if _, err := Open(Options{URL: at, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-inbox-prefix") || !strings.Contains(err.Error(), "_INBOX.") {
 		t.Errorf("without the prefix: %v", err)
@@ -141,10 +141,10 @@ func TestMinimalPermissionsWithInboxPrefix(t *testing.T) {
 	}
 }
 
-// openWithout opens a log as a user who has all of leastRights except one.
-func openWithout(t *testing.T, right string) patient {
+// openWithout opens a log as a user who has all of minimalPermissions except one.
+func openWithout(t *testing.T, right string) retryLog {
 	t.Helper()
-	rights := strings.Replace(leastRights, right+",", "", 1)
+	rights := strings.Replace(minimalPermissions, right+",", "", 1)
 	s := natstest.Start(t, natstest.Config{Conf: `authorization { users: [{user: px, password: p, ` + rights + `}] }`})
 	return mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 1, InboxPrefix: "_INBOX_px"})
 }
@@ -153,14 +153,14 @@ func openWithout(t *testing.T, right string) patient {
 // do not wait for the failing Erase.
 func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	t.Parallel()
-	var l patient
+	var l retryLog
 	for _, c := range []struct {
 		right string
 		needs bool
 	}{{"STREAM.PURGE", false}, {"STREAM.MSG.DELETE", true}} {
 		l = openWithout(t, `"$JS.API.`+c.right+`.*"`)
 		var err error
-		inTime(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
+		retryIfStalled(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
 		if (err != nil) != c.needs || c.needs && (!strings.Contains(err.Error(), c.right) || !strings.Contains(err.Error(), "THREE-MACHINES")) {
 			t.Errorf("without %s: %v", c.right, err)
 		}
@@ -168,8 +168,8 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	if _, err := l.Acquire(t.Context(), 0, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
 		t.Fatal(err)
 	}
-	said := record("go", 1)
-	for _, records := range [][]roomlog.Record{{{Room: "go", Kind: roomlog.KindCreated}, said}, {record("go", 2), said.WithText("")}} {
+	posted := record("go", 1)
+	for _, records := range [][]roomlog.Record{{{Room: "go", Kind: roomlog.KindCreated}, posted}, {record("go", 2), posted.WithText("")}} {
 		if err := l.Append(t.Context(), 0, 1, records); err != nil {
 			t.Fatal(err)
 		}
@@ -203,7 +203,7 @@ func TestSetVersionReportsMissingUpdatePermission(t *testing.T) {
 	t.Parallel()
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)
 	var err error
-	inTime(openTimeout, func() { err = l.SetVersion(t.Context(), roomlog.NewestVersion) })
+	retryIfStalled(openTimeout, func() { err = l.SetVersion(t.Context(), roomlog.NewestVersion) })
 	if err == nil || !strings.Contains(err.Error(), "STREAM.UPDATE") || !strings.Contains(err.Error(), "THREE-MACHINES") {
 		t.Errorf("got %v", err)
 	}
@@ -223,7 +223,7 @@ func TestAccountThatRequiresStreamSize(t *testing.T) {
 	}
 	mustOpen(t, Options{URL: o.URL, Cluster: "px", Partitions: 9, StreamSize: "20MB"}) // creates the missing streams
 	o.StreamSize = ""                                                                  // not needed once the streams exist
-	use(t, o)
+	exerciseLog(t, o)
 }
 
 func TestParseSize(t *testing.T) {
@@ -236,10 +236,10 @@ func TestParseSize(t *testing.T) {
 
 func TestTLSHandshakeFirst(t *testing.T) {
 	t.Parallel()
-	cert, key := certificate(t)
+	cert, key := selfSignedCert(t)
 	s := natstest.Start(t, natstest.Config{Conf: fmt.Sprintf("tls { cert_file: %q, key_file: %q, handshake_first: true }", cert, key)})
 	at := strings.Replace(s.URL(), "nats://", "tls://", 1)
-	use(t, Options{URL: at, CA: cert, TLSFirst: true})
+	exerciseLog(t, Options{URL: at, CA: cert, TLSFirst: true})
 	if _, err := Open(Options{URL: at, CA: cert, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "--nats-tls-first") {
 		t.Errorf("without the flag: %v", err)
 	}
@@ -255,7 +255,7 @@ func TestJetStreamDomain(t *testing.T) {
 	port := natstest.FreePort(t)
 	hub := natstest.Start(t, natstest.Config{Name: "hub", Conf: fmt.Sprintf(`jetstream { domain: hub }
 leafnodes { host: 127.0.0.1, port: %d }`, port)})
-	use(t, Options{URL: hub.URL(), Domain: "hub"})
+	exerciseLog(t, Options{URL: hub.URL(), Domain: "hub"})
 	leaf := natstest.Start(t, natstest.Config{Name: "leaf", Conf: fmt.Sprintf(`jetstream { domain: leaf }
 leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 	l, err := Open(Options{URL: leaf.URL(), Cluster: "px", Partitions: 9, Domain: "hub", Existing: true})
@@ -266,7 +266,7 @@ leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 		t.Fatal(err)
 	}
 	l.Close()
-	use(t, Options{URL: leaf.URL(), Domain: "hub"})
+	exerciseLog(t, Options{URL: leaf.URL(), Domain: "hub"})
 	if _, err := Open(Options{URL: hub.URL(), Cluster: "px", Partitions: 9, Domain: "a.b"}); err == nil || !strings.Contains(err.Error(), "--nats-domain") {
 		t.Errorf("a name that is none: %v", err)
 	}
@@ -284,17 +284,17 @@ func TestWebSocketBehindReverseProxy(t *testing.T) {
 	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: proxy.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	use(t, Options{URL: strings.Replace(proxy.URL, "https://", "wss://", 1) + "/chat/nats", CA: ca})
+	exerciseLog(t, Options{URL: strings.Replace(proxy.URL, "https://", "wss://", 1) + "/chat/nats", CA: ca})
 }
 
-// greeter starts a fake NATS server that announces version and the addresses of other servers, and responds only to
-// pings.
-func greeter(t *testing.T, version string, others ...string) (address string) {
-	return secureGreeter(t, nil, version, others...)
+// startFakeServer starts a fake NATS server that announces version and the addresses of other servers, and responds
+// only to pings.
+func startFakeServer(t *testing.T, version string, others ...string) (address string) {
+	return startFakeTLSServer(t, nil, version, others...)
 }
 
-// secureGreeter is like greeter, but switches to TLS after its greeting, unless secure is nil.
-func secureGreeter(t *testing.T, secure *tls.Config, version string, others ...string) (address string) {
+// startFakeTLSServer is like startFakeServer, but switches to TLS after its greeting, unless secure is nil.
+func startFakeTLSServer(t *testing.T, secure *tls.Config, version string, others ...string) (address string) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -327,10 +327,10 @@ func secureGreeter(t *testing.T, secure *tls.Config, version string, others ...s
 
 // Any server of the cluster may eventually lead a stream.
 func TestOldServerAnywhereInClusterIsRejected(t *testing.T) {
-	old := greeter(t, "2.12.0")
+	old := startFakeServer(t, "2.12.0")
 	fine := natstest.Start(t, natstest.Config{})
 	open := func(o Options) (err error) {
-		inTime(versionCheckTimeout, func() {
+		retryIfStalled(versionCheckTimeout, func() {
 			var l *Log
 			if l, err = Open(o); err == nil {
 				l.Close()
@@ -339,23 +339,23 @@ func TestOldServerAnywhereInClusterIsRejected(t *testing.T) {
 		return err
 	}
 	for what, at := range map[string]string{
-		"the one connected to": "nats://" + old, "another of the list": fine.URL() + "," + old, "one that the server tells of": "nats://" + greeter(t, "2.15.2", old),
+		"the one connected to": "nats://" + old, "another of the list": fine.URL() + "," + old, "one that the server tells of": "nats://" + startFakeServer(t, "2.15.2", old),
 	} {
 		err := open(Options{URL: at, Cluster: "px", Partitions: 9, Replicas: 1})
 		if err == nil || !strings.Contains(err.Error(), "2.12.0") || !strings.Contains(err.Error(), "2.12.1 or newer") || !strings.Contains(err.Error(), old) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	cert, key := certificate(t, "localhost")
+	cert, key := selfSignedCert(t, "localhost")
 	pair, err := tls.LoadX509KeyPair(cert, key)
 	if err != nil {
 		t.Fatal(err)
 	}
 	secure := &tls.Config{Certificates: []tls.Certificate{pair}}
-	_, port, _ := net.SplitHostPort(secureGreeter(t, secure, "2.15.2", secureGreeter(t, secure, "2.12.0")))
+	_, port, _ := net.SplitHostPort(startFakeTLSServer(t, secure, "2.15.2", startFakeTLSServer(t, secure, "2.12.0")))
 	if err := open(Options{URL: "tls://localhost:" + port, CA: cert, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "2.12.0") {
 		t.Errorf("one with a certificate for a name, of which only the IP address is told: %v", err)
 	}
-	gone := greeter(t, "2.15.2")
-	use(t, Options{URL: fine.URL() + "," + gone, Replicas: 1})
+	gone := startFakeServer(t, "2.15.2")
+	exerciseLog(t, Options{URL: fine.URL() + "," + gone, Replicas: 1})
 }

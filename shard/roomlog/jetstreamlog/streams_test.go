@@ -180,7 +180,7 @@ func TestSyncFullVerifiesServerSettings(t *testing.T) {
 	slow := natstest.Start(t, natstest.Config{})
 	always := natstest.Start(t, natstest.Config{SyncAlways: true})
 	open := func(url string, monitor ...string) (err error) {
-		inTime(monitorTimeout, func() {
+		retryIfStalled(monitorTimeout, func() {
 			var l *Log
 			if l, err = Open(Options{URL: url, Cluster: "px", Partitions: 1, Sync: "full", Monitor: monitor}); err == nil {
 				l.Close()
@@ -221,9 +221,9 @@ func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	}
 }
 
-// certificate writes a self-signed certificate for names, or for 127.0.0.1 if there are none, and returns the file
+// selfSignedCert writes a self-signed certificate for names, or for 127.0.0.1 if there are none, and returns the file
 // paths.
-func certificate(t *testing.T, names ...string) (cert, key string) {
+func selfSignedCert(t *testing.T, names ...string) (cert, key string) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -254,7 +254,7 @@ func certificate(t *testing.T, names ...string) (cert, key string) {
 }
 
 func TestPasswordAndTLS(t *testing.T) {
-	cert, key := certificate(t)
+	cert, key := selfSignedCert(t)
 	s := natstest.Start(t, natstest.Config{User: "ada", Password: "lovelace", TLSCert: cert, TLSKey: key})
 	address := strings.TrimPrefix(s.URL(), "nats://")
 	l := mustOpen(t, Options{URL: "tls://ada:lovelace@" + address, CA: cert, Cluster: "px", Partitions: 1})

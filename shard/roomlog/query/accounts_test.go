@@ -12,13 +12,13 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// readsFail is a log whose reads fail after a given number of calls.
-type readsFail struct {
+// failingLog is a log whose reads fail after a given number of calls.
+type failingLog struct {
 	roomlog.Log
 	after int
 }
 
-func (l *readsFail) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *failingLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if l.after--; l.after < 0 {
 		return nil, roomlog.ErrRefused
 	}
@@ -48,7 +48,7 @@ func TestFailedReloadKeepsAccounts(t *testing.T) {
 	}
 	lost := store(2, "ada")
 	for after := range 3 {
-		err := query.ReadAccounts(ctx, &readsFail{lost, after}, 0, known)
+		err := query.ReadAccounts(ctx, &failingLog{lost, after}, 0, known)
 		if _, taken := known.Check("ada", ""); taken == nil || !errors.Is(err, roomlog.ErrRefused) {
 			t.Errorf("after %d reads that fail with %v, anybody may use ada's name", after, err)
 		}

@@ -28,7 +28,7 @@ func logWith(t *testing.T, room string, records ...roomlog.Record) roomlog.Log {
 	return log
 }
 
-func deedsOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found query.UserActivity) {
+func activityOf(t *testing.T, log roomlog.Log, user string, since time.Time) (found query.UserActivity) {
 	t.Helper()
 	if err := query.FindUserActivity(t.Context(), log, 0, func(name string) bool { return name == user }, since, func(d query.UserActivity) { found = d }); err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func TestSearchesByTimeLookPastMisdatedRecords(t *testing.T) {
 	log := logWith(t, "go", roomlog.Record{},
 		messageAt("eve", "1", ahead), messageAt("eve", "2", old), messageAt("eve", "3", now), messageAt("bob", "4", old),
 		messageAt("eve", "spam 5", now), messageAt("eve", "6", unset), messageAt("eve", "7", ahead), messageAt("eve", "8", now))
-	if got, want := deedsOf(t, log, "eve", since).Messages, []uint64{8, 7, 6, 5, 3}; !slices.Equal(got, want) {
+	if got, want := activityOf(t, log, "eve", since).Messages, []uint64{8, 7, 6, 5, 3}; !slices.Equal(got, want) {
 		t.Errorf("raid clean-up finds %v, want %v", got, want)
 	}
 	found, err := log.Search(t.Context(), 0, "go", roomlog.Search{Text: "spam", Before: 9, Since: since.UnixMilli(), Limit: 9, MaxBytes: 999, MaxScanned: 99, TimeLimit: time.Hour})
@@ -61,14 +61,14 @@ func TestTopicAuthorsFromOldExport(t *testing.T) {
 	now := time.Now()
 	made := roomlog.Record{Kind: roomlog.KindSet, User: "ada", Time: now.UnixMilli(), Content: roomlog.SetContent(roomlog.RoomCreatedText, comms.Fact{Key: "role.ada", Value: comms.RoleOwner})}
 	log := logWith(t, "go", roomlog.Record{Content: "ada's"}, made)
-	if d := deedsOf(t, log, "ada", now.Add(-time.Hour)); !d.HasInitialTopic || !d.SoleAuthor {
+	if d := activityOf(t, log, "ada", now.Add(-time.Hour)); !d.HasInitialTopic || !d.SoleAuthor {
 		t.Errorf("of the creator: %+v", d)
 	}
 	if said, err := query.FindUserData(t.Context(), log, 1, "ada", comms.Place{}); err != nil || len(said.Records) == 0 || said.Records[0].Content != "ada's" {
 		t.Errorf("her export has %+v, %v", said.Records, err)
 	}
 	log = logWith(t, "go", roomlog.Record{Content: "bob's"}, made, roomlog.Record{Kind: roomlog.KindTopic, User: "bob", Content: "bob's", Time: now.UnixMilli()})
-	if ada, bob := deedsOf(t, log, "ada", time.Time{}), deedsOf(t, log, "bob", time.Time{}); ada.HasInitialTopic || !bob.HasInitialTopic || bob.SoleAuthor {
+	if ada, bob := activityOf(t, log, "ada", time.Time{}), activityOf(t, log, "bob", time.Time{}); ada.HasInitialTopic || !bob.HasInitialTopic || bob.SoleAuthor {
 		t.Errorf("the copy of bob's topic: %+v of ada, %+v of bob", ada, bob)
 	}
 }
@@ -82,7 +82,7 @@ func TestReportsThatQuoteAUser(t *testing.T) {
 		"see report: #go 7, ada: text":               false,
 	} {
 		log := logWith(t, "bob+mia", roomlog.Record{}, messageAt("mia", text, time.Now()))
-		if got := len(deedsOf(t, log, "ada", time.Time{}).Reports) > 0; got != want {
+		if got := len(activityOf(t, log, "ada", time.Time{}).Reports) > 0; got != want {
 			t.Errorf("%q: got %v, want %v", text, got, want)
 		}
 	}

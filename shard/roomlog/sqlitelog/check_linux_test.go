@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// names returns the names of the entries in dir.
-func names(t *testing.T, dir string) (names []string) {
+// listDir returns the names of the entries in dir.
+func listDir(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -36,8 +36,8 @@ func TestCheckWritableLeavesNoFiles(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			own := hold(t, l, 3)
-			before := names(t, l.dir+"/partitions")
+			own := acquireWithRoom(t, l, 3)
+			before := listDir(t, l.dir+"/partitions")
 			killed, long := l.dir+"/partitions/"+probePrefix+"X.db-wal", time.Now().Add(-2*time.Hour)
 			if err := errors.Join(os.WriteFile(killed, nil, 0o600), os.Chtimes(killed, long, long)); err != nil {
 				t.Fatal(err)
@@ -45,7 +45,7 @@ func TestCheckWritableLeavesNoFiles(t *testing.T) {
 			if err := l.CheckWritable(t.Context()); err != nil {
 				t.Error(err)
 			}
-			if after := names(t, l.dir+"/partitions"); !slices.Equal(before, after) {
+			if after := listDir(t, l.dir+"/partitions"); !slices.Equal(before, after) {
 				t.Errorf("there were %q, and then %q", before, after)
 			}
 			// The locks of a partition in use are still held.
@@ -74,11 +74,11 @@ func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 		"a read-only directory":    {func(dir string) error { return os.Chmod(dir+"/partitions", 0o500) }, []string{"cannot be made", "permission denied"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := commonDir(t)
-			give(t, dir, nobody)
+			dir := sharedDir(t)
+			chownAll(t, dir, nobody)
 			asNobody(t, func() {
 				l := open(t, dir)
-				hold(t, l, 3)
+				acquireWithRoom(t, l, 3)
 				l.CloseIdle(3)
 			})
 			if err := os.Chmod(dir+"/partitions", 0o755); err != nil {
@@ -100,9 +100,9 @@ func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 	}
 }
 
-// ownDisk mounts a tmpfs of the given size at dir until the test ends or unmount is called. It skips the test if
+// mountTmpfs mounts a tmpfs of the given size at dir until the test ends or unmount is called. It skips the test if
 // mounting fails.
-func ownDisk(t *testing.T, dir string, flags uintptr, size string) (unmount func()) {
+func mountTmpfs(t *testing.T, dir string, flags uintptr, size string) (unmount func()) {
 	t.Helper()
 	if err := unix.Mount("px-test", dir, "tmpfs", flags, "size="+size); err != nil {
 		t.Skip("no disk of one's own here:", err)
@@ -119,7 +119,7 @@ func ownDisk(t *testing.T, dir string, flags uintptr, size string) (unmount func
 func TestCheckWritableDetectsReadOnlyMount(t *testing.T) {
 	l := open(t, t.TempDir())
 	dir := l.dir + "/partitions"
-	ownDisk(t, dir, unix.MS_RDONLY, "1m")
+	mountTmpfs(t, dir, unix.MS_RDONLY, "1m")
 	if err := l.CheckWritable(t.Context()); err == nil || !strings.Contains(err.Error(), "cannot be made in "+dir+": read-only file system") {
 		t.Error(err)
 	}
@@ -138,7 +138,7 @@ func TestProbeDetectsMissingSharedMemory(t *testing.T) {
 // A shard that starts on a full disk waits for space, like one that is already running.
 func TestCheckWritableToleratesFullDisk(t *testing.T) {
 	dir := t.TempDir()
-	ownDisk(t, dir, 0, "1m")
+	mountTmpfs(t, dir, 0, "1m")
 	l := open(t, dir)
 	filler := filepath.Join(dir, "filler")
 	if err := os.WriteFile(filler, make([]byte, 2<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
@@ -156,7 +156,7 @@ func TestCheckWritableToleratesFullDisk(t *testing.T) {
 			t.Errorf("with %d pages free: %v", free, err)
 		}
 	}
-	if left := names(t, dir+"/partitions"); len(left) > 0 {
+	if left := listDir(t, dir+"/partitions"); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }

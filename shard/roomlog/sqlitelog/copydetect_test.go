@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// member opens a directory as a cluster node does, and returns its identity.
-func member(t *testing.T, dir string) string {
+// openAsNode opens a directory as a cluster node does, and returns its identity.
+func openAsNode(t *testing.T, dir string) string {
 	t.Helper()
 	l, err := Open(dir, Options{Cluster: "px", Partitions: 271})
 	if err != nil {
@@ -28,12 +28,12 @@ func member(t *testing.T, dir string) string {
 	return l.Identity()
 }
 
-// original creates a data directory with one partition. Its shard stays in the registry, as if it were running or had
+// newDataDir creates a data directory with one partition. Its shard stays in the registry, as if it were running or had
 // been killed.
-func original(t *testing.T) (dir, identity string) {
+func newDataDir(t *testing.T) (dir, identity string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "original")
-	identity = member(t, dir)
+	identity = openAsNode(t, dir)
 	l, boot := open(t, dir), membership.NewBoot()
 	if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: boot, Role: "shard", OS: roomlog.ThisProcess()}); err != nil {
 		t.Fatal(err)
@@ -44,8 +44,8 @@ func original(t *testing.T) (dir, identity string) {
 	return dir, identity
 }
 
-// forgetPlace removes Place from cluster.json, as if the first release had written the file.
-func forgetPlace(t *testing.T, dir string) {
+// removeFingerprint removes Place from cluster.json, as if the first release had written the file.
+func removeFingerprint(t *testing.T, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "cluster.json")
 	f, err := readCluster(path)
@@ -89,22 +89,22 @@ func TestOnlyCopiedDirectoryGetsNewIdentity(t *testing.T) {
 			}
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				dir, was := original(t)
+				dir, was := newDataDir(t)
 				if released {
-					forgetPlace(t, dir)
+					removeFingerprint(t, dir)
 				}
 				placed := c.place(t, dir)
-				is := member(t, placed)
+				is := openAsNode(t, placed)
 				if (is == was) != c.same {
 					t.Errorf("the identity was %s and is %s", was, is)
 				}
-				if again := member(t, placed); again != is {
+				if again := openAsNode(t, placed); again != is {
 					t.Errorf("at the next start, the identity is %s and not %s", again, is)
 				}
 				if roll, err := open(t, placed).Entries(t.Context()); err != nil || len(roll) > 0 != c.same {
 					t.Errorf("on the roll are %v, %v", roll, err)
 				}
-				if !c.same && member(t, dir) != was {
+				if !c.same && openAsNode(t, dir) != was {
 					t.Error("the original got another identity, too")
 				}
 			})
@@ -130,12 +130,12 @@ func TestFingerprintIgnoresDeviceNumber(t *testing.T) {
 
 // Nodes with different identities would reject each other.
 func TestConcurrentOpensOfCopyShareIdentity(t *testing.T) {
-	dir, _ := original(t)
+	dir, _ := newDataDir(t)
 	command(t, "cp", "-a", dir, dir+"-copy")
 	var got [8]string
 	var all sync.WaitGroup
 	for i := range got {
-		all.Go(func() { got[i] = member(t, dir+"-copy") })
+		all.Go(func() { got[i] = openAsNode(t, dir+"-copy") })
 	}
 	all.Wait()
 	for _, identity := range got {
@@ -147,7 +147,7 @@ func TestConcurrentOpensOfCopyShareIdentity(t *testing.T) {
 
 // Nodes of an earlier release are running on the copy, and would reject nodes with a new identity.
 func TestCopyInUseKeepsItsIdentity(t *testing.T) {
-	dir, was := original(t)
+	dir, was := newDataDir(t)
 	command(t, "cp", "-a", dir, dir+"-copy")
 	l, boot := open(t, dir+"-copy"), membership.NewBoot()
 	if err := l.Register(t.Context(), roomlog.Process{Name: "s2", Boot: boot, Role: "shard", OS: roomlog.ThisProcess()}); err != nil {
@@ -165,7 +165,7 @@ func TestCopyInUseKeepsItsIdentity(t *testing.T) {
 			}
 		}
 	}()
-	is := member(t, dir+"-copy")
+	is := openAsNode(t, dir+"-copy")
 	close(done)
 	<-ended
 	if is != was {
@@ -175,7 +175,7 @@ func TestCopyInUseKeepsItsIdentity(t *testing.T) {
 
 // Both directories would write to the same files, each with its own write-ahead log.
 func TestOpenRejectsHardLinkedCopy(t *testing.T) {
-	dir, _ := original(t)
+	dir, _ := newDataDir(t)
 	command(t, "cp", "-al", dir, dir+"-copy")
 	if l, err := Open(dir+"-copy", Options{Cluster: "px"}); err == nil {
 		l.Close()

@@ -14,7 +14,7 @@ import (
 // Erase needs temporary space, and other partitions need what is left.
 func TestEraseIsRefusedOnAlmostFullDisk(t *testing.T) {
 	dir := t.TempDir()
-	ownDisk(t, dir, 0, "16m")
+	mountTmpfs(t, dir, 0, "16m")
 	l := open(t, dir)
 	_, goes := roomlogtest.WriteAndDelete(t, l, 7)
 	p := l.fileOf(7)

@@ -40,13 +40,13 @@ func TestInspectReportsWhetherStoreIsWritable(t *testing.T) {
 		"no directory":                      {true, true, func(dir string) error { return os.RemoveAll(dir + "/partitions") }, true, "partitions, which has its rooms, is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := commonDir(t)
-			give(t, dir, nobody)
+			dir := sharedDir(t)
+			chownAll(t, dir, nobody)
 			asNobody(t, func() {
 				l := open(t, dir)
 				if c.rooms {
-					own := hold(t, l, 3)
-					hold(t, l, 4)
+					own := acquireWithRoom(t, l, 3)
+					acquireWithRoom(t, l, 4)
 					if c.messages {
 						if err := l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: 1, Kind: roomlog.KindMessage}}); err != nil {
 							t.Error(err)
@@ -93,19 +93,19 @@ func openAgain(t *testing.T, dir string) *Log {
 func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the fake clock keeps idle files from being closed
 		l := open(t, t.TempDir())
-		own := hold(t, l, 3)
+		own := acquireWithRoom(t, l, 3)
 		path := l.dir + "/partitions/003.db"
-		say := func(seq uint64) error {
+		post := func(seq uint64) error {
 			return l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: seq, Kind: roomlog.KindMessage}})
 		}
-		before := names(t, l.dir+"/partitions")
+		before := listDir(t, l.dir+"/partitions")
 		if h := l.Inspect(t.Context()); h.Stuck || len(h.Faults) > 0 || h.DiskSize == 0 || h.DiskFree > h.DiskSize {
 			t.Errorf("%+v", h)
 		}
-		if after := names(t, l.dir+"/partitions"); !slices.Equal(before, after) {
+		if after := listDir(t, l.dir+"/partitions"); !slices.Equal(before, after) {
 			t.Errorf("there were %q, and then %q", before, after)
 		}
-		if err := say(1); err != nil {
+		if err := post(1); err != nil {
 			t.Error(err)
 		}
 		for _, end := range []string{"", "-wal", "-shm"} {
@@ -116,7 +116,7 @@ func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 		if h := l.Inspect(t.Context()); !h.Stuck || len(h.Faults) != 1 || !strings.Contains(h.Faults[0].What, "1 of the room files are missing, the first is "+path) {
 			t.Errorf("%+v", h)
 		}
-		if err := say(2); !errors.Is(err, roomlog.ErrRefused) {
+		if err := post(2); !errors.Is(err, roomlog.ErrRefused) {
 			t.Errorf("a message went to a file that is not there any more: %v", err)
 		}
 		if _, err := l.Rooms(t.Context(), 3, "", 10); err == nil {
@@ -127,14 +127,14 @@ func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := say(2); !errors.Is(err, roomlog.ErrLostTail) { // the restored file may be an old copy
+		if err := post(2); !errors.Is(err, roomlog.ErrLostTail) { // the restored file may be an old copy
 			t.Error(err)
 		}
 		var err error
 		if own, err = l.Acquire(t.Context(), 3, own, own); err != nil {
 			t.Fatal(err)
 		}
-		if err := say(2); err != nil {
+		if err := post(2); err != nil {
 			t.Error(err)
 		}
 		if at, _, err := l.Head(t.Context(), 3, "r3"); err != nil || at.Seq != 2 {

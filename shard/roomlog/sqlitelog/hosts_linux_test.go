@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// elsewhere describes this process as if it ran on another host.
-func elsewhere() roomlog.OSProcess {
+// processOnOtherHost describes this process as if it ran on another host.
+func processOnOtherHost() roomlog.OSProcess {
 	p := roomlog.ThisProcess()
 	p.Kernel = "another"
 	return p
@@ -46,7 +46,7 @@ func TestDirectoryUsedByAnotherHostIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the fake clock keeps heartbeats punctual on a busy machine
 		first := open(t, t.TempDir())
 		second := open(t, first.dir) // both are opened before either registers
-		beatUntil(t, first, "1", elsewhere())
+		beatUntil(t, first, "1", processOnOtherHost())
 		refused := func(what string, err error) {
 			t.Helper()
 			if err == nil || !strings.Contains(err.Error(), "another machine") || !strings.Contains(err.Error(), "10.0.0.2:7000") || !strings.Contains(err.Error(), "--log") {
@@ -67,7 +67,7 @@ func TestRegistryEntriesFromBeforeRebootDoNotBlockOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the fake clock advances only if Open waits
 		l := open(t, t.TempDir())
 		for i := range 3 {
-			if err := l.writeEntry(roomlog.Entry{Process: roomlog.Process{Name: "r", Boot: fmt.Sprint(i), OS: elsewhere()}, Beat: 7}, false); err != nil {
+			if err := l.writeEntry(roomlog.Entry{Process: roomlog.Process{Name: "r", Boot: fmt.Sprint(i), OS: processOnOtherHost()}, Beat: 7}, false); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -28,8 +28,8 @@ func openFiles(t *testing.T, l *Log) (n int) {
 	return n
 }
 
-// hold acquires a partition, creates room "r<partition>" in it, and returns the owner record.
-func hold(t *testing.T, l *Log, partition int) roomlog.Owner {
+// acquireWithRoom acquires a partition, creates room "r<partition>" in it, and returns the owner record.
+func acquireWithRoom(t *testing.T, l *Log, partition int) roomlog.Owner {
 	t.Helper()
 	own, err := l.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})
 	if err == nil {
@@ -47,7 +47,7 @@ func TestListingAllRoomsKeepsNoFileOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // the fake clock keeps idle files from being closed
 		l := open(t, t.TempDir())
 		for partition := range 20 {
-			hold(t, l, partition)
+			acquireWithRoom(t, l, partition)
 			if partition > 0 {
 				l.CloseIdle(partition)
 			}
@@ -71,7 +71,7 @@ func TestListingAllRoomsKeepsNoFileOpen(t *testing.T) {
 // Closing a file after a crash checkpoints it. That must not happen while users wait for the room list.
 func TestListingRoomsAfterCrashDefersCheckpoint(t *testing.T) {
 	crashed, dir := open(t, t.TempDir()), t.TempDir()
-	hold(t, crashed, 3)
+	acquireWithRoom(t, crashed, 3)
 	keepOpen(t, crashed.fileOf(3))
 	if err := os.Mkdir(dir+"/partitions", 0o700); err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestIdleFilesAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := open(t, t.TempDir())
 		for partition := range 2 {
-			hold(t, l, partition)
+			acquireWithRoom(t, l, partition)
 		}
 		first := database(l.fileOf(0))
 		for range 8 {
@@ -142,7 +142,7 @@ func database(p *partitionFile) *sql.DB {
 // A writer needs three more file descriptors, and memory in SQLite.
 func TestReadingOpensNoWriter(t *testing.T) {
 	l := open(t, t.TempDir())
-	hold(t, l, 3)
+	acquireWithRoom(t, l, 3)
 	l.CloseIdle(3)
 	if at, _, err := l.Head(t.Context(), 3, "r3"); err != nil || at.Seq != 0 {
 		t.Errorf("%+v, %v", at, err)

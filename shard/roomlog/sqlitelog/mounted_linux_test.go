@@ -29,12 +29,12 @@ func TestOpenRejectsUnmountedPartitionsDisk(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				hold(t, l, 3)
+				acquireWithRoom(t, l, 3)
 				if err := l.Close(); err != nil {
 					t.Error(err)
 				}
 			}
-			unmount := ownDisk(t, disk, 0, "1m")
+			unmount := mountTmpfs(t, disk, 0, "1m")
 			use()
 			unmount()
 			for range 2 {
@@ -52,7 +52,7 @@ func TestOpenRejectsUnmountedPartitionsDisk(t *testing.T) {
 
 func TestMountMarkerIsRemovedAfterPartitionsMove(t *testing.T) {
 	l := open(t, t.TempDir())
-	hold(t, l, 3)
+	acquireWithRoom(t, l, 3)
 	mark := l.dir + "/partitions.mounted"
 	if err := os.WriteFile(mark, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ func TestPartitionFilesAreNotWorldAccessible(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			hold(t, open(t, dir), 7)
+			acquireWithRoom(t, open(t, dir), 7)
 			if err := filepath.WalkDir(rooms, func(path string, d fs.DirEntry, err error) error {
 				if err != nil {
 					return err
@@ -49,7 +49,7 @@ func TestGroupKeepsReadAccess(t *testing.T) {
 	if err := errors.Join(os.Mkdir(rooms, 0o700), os.Chmod(rooms, rights)); err != nil {
 		t.Fatal(err)
 	}
-	hold(t, open(t, dir), 7)
+	acquireWithRoom(t, open(t, dir), 7)
 	if info, err := os.Stat(rooms); err != nil || info.Mode() != fs.ModeDir|rights&^0o007 {
 		t.Errorf("the directory has %v, %v", info.Mode(), err)
 	}

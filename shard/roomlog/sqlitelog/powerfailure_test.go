@@ -39,9 +39,9 @@ func text(room string, seq uint64) string {
 	return fmt.Sprintf("%s %d %s", room, seq, strings.Repeat("x", int(seq*37%700)))
 }
 
-// work repeatedly acquires a partition, creates rooms, appends, releases and closes. It records a mark for each
+// runWorkload repeatedly acquires a partition, creates rooms, appends, releases and closes. It records a mark for each
 // acknowledged acquire and append.
-func work(t *testing.T, l *Log, r *recorder, partition int, seed uint64, until time.Time) {
+func runWorkload(t *testing.T, l *Log, r *recorder, partition int, seed uint64, until time.Time) {
 	random := rand.New(rand.NewPCG(seed, uint64(partition)))
 	heads := map[string]uint64{}
 	for turn := 0; time.Now().Before(until); turn++ {
@@ -55,7 +55,7 @@ func work(t *testing.T, l *Log, r *recorder, partition int, seed uint64, until t
 			t.Error(err)
 			return
 		}
-		r.note(acquired{partition, own.Epoch})
+		r.addMark(acquired{partition, own.Epoch})
 		for range random.IntN(30) {
 			room := fmt.Sprint("room-", random.IntN(1+len(heads)))
 			head, there := heads[room]
@@ -73,7 +73,7 @@ func work(t *testing.T, l *Log, r *recorder, partition int, seed uint64, until t
 				return
 			}
 			heads[room] = head
-			r.note(stored{partition, own.Epoch, room, head, !there})
+			r.addMark(stored{partition, own.Epoch, room, head, !there})
 		}
 		if random.IntN(2) == 0 {
 			if err := l.Release(t.Context(), partition, own.Epoch, roomlog.Release{NextName: "s9", Handover: make([]byte, random.IntN(9000))}); err != nil {
@@ -93,9 +93,9 @@ type acknowledged struct {
 	stored []stored
 }
 
-// checkLeft opens the files that a power failure left, and compares them with what was acknowledged. It returns the
-// number of acknowledged appends that were lost.
-func checkLeft(t *testing.T, dir, sync string, was acknowledged) (lost int) {
+// checkAfterPowerFailure opens the files that a power failure left, and compares them with what was acknowledged. It
+// returns the number of acknowledged appends that were lost.
+func checkAfterPowerFailure(t *testing.T, dir, sync string, was acknowledged) (lost int) {
 	t.Helper()
 	l, err := Open(dir, Options{Sync: sync})
 	if err != nil {
@@ -199,7 +199,7 @@ func TestPowerFailureKeepsSyncedData(t *testing.T) {
 			var working sync.WaitGroup
 			until := time.Now().Add(500 * time.Millisecond)
 			for p := range partitions {
-				working.Go(func() { work(t, l, r, p, seed, until) })
+				working.Go(func() { runWorkload(t, l, r, p, seed, until) })
 			}
 			working.Wait()
 			if err := l.Close(); err != nil {
@@ -230,8 +230,8 @@ func TestPowerFailureKeepsSyncedData(t *testing.T) {
 				if err := errors.Join(err, os.Mkdir(filepath.Join(left, "partitions"), 0o700), os.WriteFile(filepath.Join(left, "cluster.json"), identity, 0o600)); err != nil {
 					t.Fatal(err)
 				}
-				d.left(t, filepath.Join(left, "partitions"), kept, random)
-				n := checkLeft(t, left, mode, was)
+				d.writeSurvivors(t, filepath.Join(left, "partitions"), kept, random)
+				n := checkAfterPowerFailure(t, left, mode, was)
 				if lost += n; n == 0 {
 					whole++
 				}
@@ -270,7 +270,7 @@ func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 		if own, err = l.Acquire(t.Context(), 0, own, roomlog.Owner{Name: "s2", Boot: "2"}); err != nil {
 			t.Error(err)
 		}
-		r.note(acquired{0, own.Epoch})
+		r.addMark(acquired{0, own.Epoch})
 	})
 	await(t, func() bool { return !p.mu.TryLock() || unlocked(&p.mu) })
 	working.Go(func() { l.CloseIdle(0) })
@@ -296,11 +296,11 @@ func TestWriteErrorsAreRetryable(t *testing.T) {
 	dir := t.TempDir()
 	r := record(t, filepath.Join(dir, "partitions"))
 	l := open(t, dir)
-	own := hold(t, l, 3)
+	own := acquireWithRoom(t, l, 3)
 	fail := func(code int32) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.fails = code
+		r.writeError = code
 	}
 	for seq, code := range []int32{sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR_WRITE} {
 		message := []roomlog.Record{{Room: "r3", Seq: uint64(seq) + 1, Kind: roomlog.KindMessage}}
@@ -327,7 +327,7 @@ func TestEverySyncFlushesDiskCache(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		own := hold(t, l, 3)
+		own := acquireWithRoom(t, l, 3)
 		if err := l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: 1, Kind: roomlog.KindMessage}}); err != nil {
 			t.Error(err)
 		}

@@ -17,18 +17,18 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// locking is the environment variable that makes the test binary hold SQLite's locks on a file, like a suspended
+// lockFileEnv is the environment variable that makes the test binary hold SQLite's locks on a file, like a suspended
 // process. The value selects what that process was doing:
 //   - a -shm file: rebuilding the index of the write-ahead log
 //   - a -shm file prefixed with halfWritten: writing the header of that index
 //   - a database: closing the last connection
 const (
-	locking     = "PX_TEST_LOCKING"
+	lockFileEnv = "PX_TEST_LOCKING"
 	halfWritten = "half-written:"
 )
 
 func init() {
-	path, isHalfWritten := strings.CutPrefix(os.Getenv(locking), halfWritten)
+	path, isHalfWritten := strings.CutPrefix(os.Getenv(lockFileEnv), halfWritten)
 	if path == "" {
 		return
 	}
@@ -68,13 +68,13 @@ func init() {
 // is suspended then, it blocks all readers. The error must identify it, as for a process suspended in a write.
 func TestDetectsProcessSuspendedInWALRecovery(t *testing.T) {
 	t.Parallel()
-	t.Run("on a disk", func(t *testing.T) { stoppedInARecovery(t, t.TempDir()) })
-	t.Run("where files and locks have different devices", func(t *testing.T) { stoppedInARecovery(t, layered(t)) })
+	t.Run("on a disk", func(t *testing.T) { testSuspendedInRecovery(t, t.TempDir()) })
+	t.Run("where files and locks have different devices", func(t *testing.T) { testSuspendedInRecovery(t, overlayDir(t)) })
 }
 
-// layered returns a directory in which, as on btrfs, a file's device number differs from the one that the kernel
+// overlayDir returns a directory in which, as on btrfs, a file's device number differs from the one that the kernel
 // lists for its locks.
-func layered(t *testing.T) string {
+func overlayDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	under := func(name string) string {
@@ -103,14 +103,14 @@ func mount(t *testing.T, target, kind, options string) {
 	})
 }
 
-func stoppedInARecovery(t *testing.T, dir string) {
+func testSuspendedInRecovery(t *testing.T, dir string) {
 	l := open(t, dir)
 	if _, err := l.Acquire(t.Context(), 3, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"}); err != nil {
 		t.Fatal(err)
 	}
 	keepOpen(t, l.fileOf(3))
 	// Read through a second log, because a process is not blocked by its own locks.
-	_ = awaitBlocked(t, open(t, dir), lock(t, l.fileOf(3).path+"-shm"))
+	_ = awaitBlocked(t, open(t, dir), startLockHolder(t, l.fileOf(3).path+"-shm"))
 }
 
 // keepOpen prevents a partition's file from being closed as idle, which removes its -wal and -shm files. On a busy
@@ -127,18 +127,18 @@ func TestDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
 	}
 	t.Parallel()
 	l := open(t, t.TempDir())
-	hold(t, l, 3)
+	acquireWithRoom(t, l, 3)
 	keepOpen(t, l.fileOf(3))
-	_ = awaitBlocked(t, open(t, l.dir), lock(t, halfWritten+l.fileOf(3).path+"-shm"))
+	_ = awaitBlocked(t, open(t, l.dir), startLockHolder(t, halfWritten+l.fileOf(3).path+"-shm"))
 }
 
 // The last process to close a partition checkpoints it, and no other can open it meanwhile. If it is suspended then,
 // the error must identify it, and End must be able to kill it.
 func TestKillsProcessSuspendedWhileClosing(t *testing.T) {
 	l := open(t, t.TempDir())
-	hold(t, l, 3)
+	acquireWithRoom(t, l, 3)
 	l.CloseIdle(3)
-	pid := lock(t, l.fileOf(3).path)
+	pid := startLockHolder(t, l.fileOf(3).path)
 	err := errors.New("not tried yet")
 	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // End can miss the lock holder, too
 		err = l.End(t.Context(), awaitBlocked(t, l, pid))
@@ -151,11 +151,11 @@ func TestKillsProcessSuspendedWhileClosing(t *testing.T) {
 	}
 }
 
-// lock starts a process that holds locks on the file at path, and returns its PID.
-func lock(t *testing.T, path string) int {
+// startLockHolder starts a process that holds locks on the file at path, and returns its PID.
+func startLockHolder(t *testing.T, path string) int {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), locking+"="+path)
+	cmd.Env = append(os.Environ(), lockFileEnv+"="+path)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -200,7 +200,7 @@ func awaitBlocked(t *testing.T, l *Log, pid int) (blocked *roomlog.BlockedError)
 // can look for it.
 func TestUnknownLockHolderReportsDuration(t *testing.T) {
 	l := open(t, t.TempDir())
-	own := hold(t, l, 3)
+	own := acquireWithRoom(t, l, 3)
 	f, err := os.OpenFile(l.fileOf(3).path+"-shm", os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)

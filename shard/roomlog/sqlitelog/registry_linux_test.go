@@ -51,7 +51,7 @@ func TestHeartbeatsAreWrittenInPlace(t *testing.T) {
 // If only some heartbeats failed, rooms would move between shards that share the same full disk.
 func TestEveryHeartbeatFailsOnFullDisk(t *testing.T) {
 	dir := t.TempDir()
-	ownDisk(t, dir, 0, "4m")
+	mountTmpfs(t, dir, 0, "4m")
 	l := open(t, dir)
 	if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "1"}); err != nil {
 		t.Fatal(err)

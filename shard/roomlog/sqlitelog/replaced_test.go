@@ -19,16 +19,16 @@ func TestReplacedPartitionFileIsDetected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	say := func(seq uint64) error {
+	post := func(seq uint64) error {
 		return l.Append(ctx, 7, own.Epoch, []roomlog.Record{{Room: "go", Seq: seq, Kind: roomlog.KindMessage, User: "ada", ID: "i"}})
 	}
-	if err := errors.Join(l.Append(ctx, 7, own.Epoch, []roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}}), say(1)); err != nil {
+	if err := errors.Join(l.Append(ctx, 7, own.Epoch, []roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}}), post(1)); err != nil {
 		t.Fatal(err)
 	}
 	l.CloseIdle(7) // checkpoints everything into the main file
 	copied, err := os.ReadFile(path)
 	if err == nil {
-		err = say(2)
+		err = post(2)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -53,11 +53,11 @@ func TestReplacedPartitionFileIsDetected(t *testing.T) {
 			t.Fatalf("the room's newest record is still %+v", at)
 		}
 	}
-	if err := say(3); !errors.Is(err, roomlog.ErrLostTail) || !errors.Is(err, roomlog.ErrRefused) {
+	if err := post(3); !errors.Is(err, roomlog.ErrLostTail) || !errors.Is(err, roomlog.ErrRefused) {
 		t.Errorf("an append after what is lost: %v", err)
 	}
 	if own, err = l.Acquire(ctx, 7, own, roomlog.Owner{Name: "s1", Boot: "b1"}); err == nil {
-		err = say(2)
+		err = post(2)
 	}
 	if err != nil {
 		t.Error(err)

@@ -23,13 +23,13 @@ const sector = 512
 
 // recorder records, in order, all writes, syncs and deletions that SQLite makes in one directory.
 type recorder struct {
-	mu     sync.Mutex
-	dir    string
-	events []event
-	fails  int32              // if not 0, writes fail with this SQLite error code
-	late   time.Duration      // delay of the next sync of a database
-	open   map[uintptr]string // file names, by SQLite file pointer
-	kept   []any              // keeps the callbacks given to SQLite alive
+	mu         sync.Mutex
+	dir        string
+	events     []event
+	writeError int32              // if not 0, writes fail with this SQLite error code
+	syncDelay  time.Duration      // delay of the next sync of a database
+	open       map[uintptr]string // file names, by SQLite file pointer
+	callbacks  []any              // keeps the callbacks given to SQLite alive
 }
 
 // event is a disk operation, or a mark that the test inserted between operations.
@@ -57,16 +57,16 @@ const (
 
 func (r *recorder) add(e event) { r.events = append(r.events, e) }
 
-// note appends a mark to the recording.
-func (r *recorder) note(mark any) {
+// addMark appends a mark to the recording.
+func (r *recorder) addMark(mark any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.add(event{kind: marked, mark: mark})
 }
 
-// below returns the name of a file in the recorded directory. It returns "" for other paths, and for shared memory
-// files, which need not survive a power failure.
-func (r *recorder) below(path string) string {
+// recordedName returns the name of a file in the recorded directory. It returns "" for other paths, and for shared
+// memory files, which need not survive a power failure.
+func (r *recorder) recordedName(path string) string {
 	if r.dir == "" || filepath.Dir(path) != r.dir || strings.HasSuffix(path, "-shm") {
 		return ""
 	}
@@ -81,7 +81,7 @@ func at[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }
 func function[F any](p uintptr) F { return *(*F)(unsafe.Pointer(&p)) }
 
 func pointer[F any](r *recorder, f F) uintptr {
-	r.kept = append(r.kept, f)
+	r.callbacks = append(r.callbacks, f)
 	return *(*uintptr)(unsafe.Pointer(&f))
 }
 
@@ -106,7 +106,7 @@ var newRecorder = sync.OnceValue(func() *recorder {
 		defer r.mu.Unlock()
 		name := ""
 		if path != 0 {
-			name = r.below(libc.GoString(path))
+			name = r.recordedName(libc.GoString(path))
 		}
 		_, err := os.Stat(filepath.Join(r.dir, name))
 		code := openFile(tls, vfs, path, file, flags, out)
@@ -119,7 +119,7 @@ var newRecorder = sync.OnceValue(func() *recorder {
 		}
 		r.open[file] = name
 		if methods[f.FpMethods] == 0 {
-			methods[f.FpMethods] = r.watched(tls, f.FpMethods)
+			methods[f.FpMethods] = r.wrapMethods(tls, f.FpMethods)
 		}
 		f.FpMethods = methods[f.FpMethods]
 		return code
@@ -129,7 +129,7 @@ var newRecorder = sync.OnceValue(func() *recorder {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		code := remove(tls, vfs, path, syncDir)
-		if name := r.below(libc.GoString(path)); name != "" && code == sqlite3.SQLITE_OK {
+		if name := r.recordedName(libc.GoString(path)); name != "" && code == sqlite3.SQLITE_OK {
 			kind := removed
 			if syncDir != 0 {
 				kind = deleted
@@ -144,8 +144,9 @@ var newRecorder = sync.OnceValue(func() *recorder {
 	return r
 })
 
-// watched returns a copy of a file's method table, in which the methods that modify the file report to the recorder.
-func (r *recorder) watched(tls *libc.TLS, table uintptr) uintptr {
+// wrapMethods returns a copy of a file's method table, in which the methods that modify the file report to the
+// recorder.
+func (r *recorder) wrapMethods(tls *libc.TLS, table uintptr) uintptr {
 	copied := libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(sqlite3.Tsqlite3_io_methods{})))
 	to := at[sqlite3.Tsqlite3_io_methods](copied)
 	*to = *at[sqlite3.Tsqlite3_io_methods](table)
@@ -160,8 +161,8 @@ func (r *recorder) watched(tls *libc.TLS, table uintptr) uintptr {
 	to.FxWrite = pointer(r, func(tls *libc.TLS, file, buf uintptr, n int32, off sqlite3.Tsqlite3_int64) int32 {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.fails != 0 && r.open[file] != "" {
-			return r.fails
+		if r.writeError != 0 && r.open[file] != "" {
+			return r.writeError
 		}
 		r.add(event{kind: written, name: r.open[file], off: off, data: slices.Clone(libc.GoBytes(buf, int(n)))})
 		return write(tls, file, buf, n, off)
@@ -192,7 +193,7 @@ func (r *recorder) delay(file uintptr) (late time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if strings.HasSuffix(r.open[file], ".db") {
-		late, r.late = r.late, 0
+		late, r.syncDelay = r.syncDelay, 0
 	}
 	return late
 }
@@ -213,7 +214,7 @@ func (r *recorder) stop() []event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	events := r.events
-	r.dir, r.events, r.fails = "", nil, 0
+	r.dir, r.events, r.writeError = "", nil, 0
 	return events
 }
 
@@ -243,7 +244,7 @@ func (d *disk) apply(e event) {
 		f.pending = append(f.pending, e)
 	case synced:
 		for _, p := range f.pending {
-			f.settle(p)
+			f.apply(p)
 		}
 		f.pending = nil
 		if strings.Contains(e.name, "-") { // SQLite syncs the directory along with a WAL or journal
@@ -263,8 +264,8 @@ func (d *disk) syncNames() {
 	d.changed, d.inodes = nil, nil
 }
 
-// settle applies a write or truncation to the durable content.
-func (f *inode) settle(e event) {
+// apply applies a write or truncation to the durable content.
+func (f *inode) apply(e event) {
 	if e.kind == truncated {
 		f.grow(e.size)
 		f.content = f.content[:e.size]
@@ -280,9 +281,9 @@ func (f *inode) grow(size int64) {
 	}
 }
 
-// left writes to dir the files that a power failure would leave. Each unsynced sector, truncation and directory
-// change survives with probability kept, but directory changes survive only in order.
-func (d *disk) left(t *testing.T, dir string, kept float64, random *rand.Rand) {
+// writeSurvivors writes to dir the files that a power failure would leave. Each unsynced sector, truncation and
+// directory change survives with probability kept, but directory changes survive only in order.
+func (d *disk) writeSurvivors(t *testing.T, dir string, kept float64, random *rand.Rand) {
 	t.Helper()
 	lucky := func() bool { return kept > 0 && random.Float64() < kept }
 	names := maps.Clone(d.durable)
@@ -299,14 +300,14 @@ func (d *disk) left(t *testing.T, dir string, kept float64, random *rand.Rand) {
 		for _, e := range f.pending {
 			if e.kind == truncated {
 				if lucky() {
-					f.settle(e)
+					f.apply(e)
 				}
 				continue
 			}
 			for from := e.off; from < e.off+int64(len(e.data)); {
 				to := min(from/sector*sector+sector, e.off+int64(len(e.data)))
 				if lucky() {
-					f.settle(event{kind: written, off: from, data: e.data[from-e.off : to-e.off]})
+					f.apply(event{kind: written, off: from, data: e.data[from-e.off : to-e.off]})
 				}
 				from = to
 			}

@@ -21,7 +21,7 @@ func TestErasingWaitsForACheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.mu.Lock()
-	r.late = 4 * lockWait
+	r.syncDelay = 4 * lockWait
 	r.mu.Unlock()
 	// Without this, all may have been checkpointed just now, and nothing would be synced.
 	if err := l.Append(t.Context(), 7, 1, []roomlog.Record{{Room: "go", Seq: at.Seq + 1, Kind: roomlog.KindMessage}}); err != nil {
@@ -32,7 +32,7 @@ func TestErasingWaitsForACheckpoint(t *testing.T) {
 	await(t, func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return r.late == 0 // the sync has begun
+		return r.syncDelay == 0 // the sync has begun
 	})
 	if err := l.Erase(t.Context(), 7, 1); err != nil {
 		t.Error(err)

@@ -30,7 +30,7 @@ func TestBlockSize(t *testing.T) {
 func TestLargeVacuumUsesPartitionsDirectory(t *testing.T) {
 	t.Parallel()
 	l := open(t, filepath.Join(t.TempDir(), "o'clock"))
-	hold(t, l, 7)
+	acquireWithRoom(t, l, 7)
 	p, err := l.openFile(7, false)
 	if err != nil {
 		t.Fatal(err)

@@ -17,9 +17,9 @@ import (
 // nobody is the ID of an unprivileged user.
 const nobody = 65534
 
-// commonDir returns a directory that other users can reach. It skips the test unless it runs as root, which switching
+// sharedDir returns a directory that other users can reach. It skips the test unless it runs as root, which switching
 // users requires.
-func commonDir(t *testing.T) string {
+func sharedDir(t *testing.T) string {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Skip("only root can be another user")
@@ -47,8 +47,8 @@ func asNobody(t *testing.T, f func()) {
 	<-done
 }
 
-// give recursively changes the owner of dir.
-func give(t *testing.T, dir string, uid int) {
+// chownAll recursively changes the owner of dir.
+func chownAll(t *testing.T, dir string, uid int) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
@@ -64,8 +64,8 @@ func give(t *testing.T, dir string, uid int) {
 // A process that another user started in the directory must not disrupt the running nodes, or block them after it has
 // exited.
 func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
-	l := open(t, commonDir(t))
-	give(t, l.dir, nobody)
+	l := open(t, sharedDir(t))
+	chownAll(t, l.dir, nobody)
 	asNobody(t, func() {
 		if err := l.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "1"}); err != nil {
 			t.Error(err)
@@ -82,7 +82,7 @@ func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
 			t.Errorf("a heartbeat: %v", err)
 		}
 	})
-	give(t, l.dir+"/roll/1.json", 0)
+	chownAll(t, l.dir+"/roll/1.json", 0)
 	asNobody(t, func() {
 		if _, err := l.Beat(t.Context(), "1", nil); !errors.Is(err, fs.ErrPermission) || errors.Is(err, roomlog.ErrNameTaken) {
 			t.Errorf("a heartbeat while the entry is root's, which does not mean that the name is lost: %v", err)
@@ -93,14 +93,14 @@ func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
 // The directory's owner could not read the files that this process creates. Root is rejected too, because it can
 // write anywhere and would do the most harm.
 func TestOpenRejectsDirectoryOfAnotherUser(t *testing.T) {
-	dir := commonDir(t)
+	dir := sharedDir(t)
 	open(t, dir)
 	asNobody(t, func() {
 		if _, err := Open(dir, Options{}); err == nil || !strings.Contains(err.Error(), "permission") {
 			t.Errorf("root's directory, as nobody: %v", err)
 		}
 	})
-	give(t, dir, nobody)
+	chownAll(t, dir, nobody)
 	if _, err := Open(dir, Options{}); err == nil || !strings.Contains(err.Error(), "belongs to another user") {
 		t.Errorf("nobody's directory, as root: %v", err)
 	}
@@ -124,8 +124,8 @@ func TestOpenRejectsDirectoryOfAnotherUser(t *testing.T) {
 }
 
 func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
-	dir := commonDir(t)
-	give(t, dir, nobody)
+	dir := sharedDir(t)
+	chownAll(t, dir, nobody)
 	me := roomlog.Owner{Name: "s1", Boot: "1"}
 	created := []roomlog.Record{{Room: "go", Kind: roomlog.KindCreated}}
 	var own roomlog.Owner
@@ -146,7 +146,7 @@ func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			give(t, file, 0)
+			chownAll(t, file, 0)
 			if err := os.Chmod(file, 0o644); err != nil { // as earlier versions created it
 				t.Fatal(err)
 			}

@@ -12,10 +12,10 @@ import (
 func TestWALOfBusyPartitionIsTruncated(t *testing.T) {
 	t.Parallel()
 	l := open(t, t.TempDir())
-	own := hold(t, l, 3)
+	own := acquireWithRoom(t, l, 3)
 	p := l.fileOf(3)
 	text, next := strings.Repeat("x", 4000), uint64(1)
-	say := func(messages int) {
+	post := func(messages int) {
 		t.Helper()
 		records := make([]roomlog.Record, messages)
 		for i := range records {
@@ -26,7 +26,7 @@ func TestWALOfBusyPartitionIsTruncated(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	say(3000) // in one append, since the WAL may shrink between two
+	post(3000) // in one append, since the WAL may shrink between two
 	if p.walSize() <= 2*maxWAL {
 		t.Fatalf("after %d messages it has %d bytes", next, p.walSize())
 	}
@@ -36,7 +36,7 @@ func TestWALOfBusyPartitionIsTruncated(t *testing.T) {
 			t.Fatalf("after a pause of %s it has %d bytes", pause/2, p.walSize())
 		}
 		time.Sleep(pause)
-		say(1)
+		post(1)
 	}
 	if !p.isOpen() {
 		t.Error("the file was closed, which empties the log anyway")

@@ -13,9 +13,9 @@ import (
 
 // The export omits the text even if the log has not erased it yet.
 func TestClosedRoomsAreExportedWithoutText(t *testing.T) {
-	from := newTalked(t)
-	from.left = 1
-	from.topic()
+	from := newLiveLog(t)
+	from.topicsLeft = 1
+	from.setTopic()
 	export := func() (string, Summary) {
 		t.Helper()
 		var file bytes.Buffer
@@ -56,7 +56,7 @@ func TestClosedRoomsAreExportedWithoutText(t *testing.T) {
 
 // Older exports contain the text of closed rooms. They can be imported, and the text is then due to be erased.
 func TestImportMarksClosedRoomTextForErasure(t *testing.T) {
-	from := newTalked(t)
+	from := newLiveLog(t)
 	closed := comms.Fact{Key: comms.FactClosed, Value: "yes"}
 	var file bytes.Buffer
 	e := newExporter(from, &file, options)

@@ -10,13 +10,13 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// refusesOneStrike is a log whose first Deregister call fails.
-type refusesOneStrike struct {
+// flakyDeregisterLog is a log whose first Deregister call fails.
+type flakyDeregisterLog struct {
 	roomlog.Log
 	refused bool
 }
 
-func (l *refusesOneStrike) Deregister(ctx context.Context, boot string) error {
+func (l *flakyDeregisterLog) Deregister(ctx context.Context, boot string) error {
 	if !l.refused {
 		l.refused = true
 		return roomlog.ErrRefused
@@ -28,12 +28,12 @@ func (l *refusesOneStrike) Deregister(ctx context.Context, boot string) error {
 func TestImportRetriesDeregistration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := memlog.NewStore().Open()
-		add(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
+		appendAsNewOwner(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
 		var whole bytes.Buffer
 		if _, err := Export(t.Context(), from, &whole, options); err != nil {
 			t.Fatal(err)
 		}
-		to := &refusesOneStrike{Log: memlog.NewStore().Open()}
+		to := &flakyDeregisterLog{Log: memlog.NewStore().Open()}
 		if _, err := Import(t.Context(), to, &whole, options); err != nil {
 			t.Error(err)
 		}

@@ -127,18 +127,18 @@ func openJetStream(t testing.TB, url, cluster string) roomlog.Log {
 	return l
 }
 
-// carry exports one log to a file, and imports that into another log.
-func carry(t testing.TB, from, to roomlog.Log) (out, in Summary) {
+// copyLog exports one log to a file, and imports that into another log.
+func copyLog(t testing.TB, from, to roomlog.Log) (out, in Summary) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "rooms.jsonl")
 	out, err := ExportFile(t.Context(), from, path, options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return out, load(t, path, to)
+	return out, importFile(t, path, to)
 }
 
-func load(t testing.TB, path string, to roomlog.Log) Summary {
+func importFile(t testing.TB, path string, to roomlog.Log) Summary {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {
@@ -152,16 +152,16 @@ func load(t testing.TB, path string, to roomlog.Log) Summary {
 	return s
 }
 
-// setting returns the positive integer in an environment variable, or a default.
-func setting(name string, otherwise int) int {
+// envInt returns the positive integer in an environment variable, or a default.
+func envInt(name string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(name)); err == nil && n > 0 {
 		return n
 	}
 	return otherwise
 }
 
-// shorter returns n, or a fifth of it with -short, which runs under the slow race detector.
-func shorter(n int) int {
+// scaleForShort returns n, or a fifth of it with -short, which runs under the slow race detector.
+func scaleForShort(n int) int {
 	if testing.Short() {
 		return n / 5
 	}
@@ -171,17 +171,17 @@ func shorter(n int) int {
 // All three logs must have the same checksum. PX_TRANSFER_RECORDS and PX_TRANSFER_ROOMS set the size of the test.
 func TestSQLiteToJetStreamAndBack(t *testing.T) {
 	t.Parallel()
-	records, rooms := setting("PX_TRANSFER_RECORDS", shorter(3000)), setting("PX_TRANSFER_ROOMS", 12)
+	records, rooms := envInt("PX_TRANSFER_RECORDS", scaleForShort(3000)), envInt("PX_TRANSFER_ROOMS", 12)
 	url := natstest.Start(t, natstest.Config{}).URL()
 	first, middle, last := openSQLite(t, t.TempDir()), openJetStream(t, url, "px"), openSQLite(t, t.TempDir())
 	fill(t, first, records, rooms)
 	deleteFirst(t, first, partitionOf("room-1"), "room-1")
-	cutSome(t, first)
+	truncateSomeRooms(t, first)
 	start := time.Now()
-	out, in := carry(t, first, middle)
+	out, in := copyLog(t, first, middle)
 	t.Logf("SQLite to JetStream: %s, %s", out, time.Since(start))
 	start = time.Now()
-	back, again := carry(t, middle, last)
+	back, again := copyLog(t, middle, last)
 	t.Logf("JetStream to SQLite: %s, %s", back, time.Since(start))
 	if out.Records < uint64(records/2) || out.Rooms != uint64(rooms) || out != in || out != back || out != again {
 		t.Errorf("carried\n%s\n%s\n%s\n%s", out, in, back, again)
@@ -215,17 +215,17 @@ func TestSQLiteToJetStreamAndBack(t *testing.T) {
 	}
 }
 
-// cutShort is a reader that fails after left bytes.
-type cutShort struct {
+// failingReader is a reader that fails after left bytes.
+type failingReader struct {
 	r    *bytes.Reader
 	left int
 }
 
-var errCutShort = errors.New("cut short")
+var errInterrupted = errors.New("cut short")
 
-func (c *cutShort) Read(b []byte) (int, error) {
+func (c *failingReader) Read(b []byte) (int, error) {
 	if c.left == 0 {
-		return 0, errCutShort
+		return 0, errInterrupted
 	}
 	n, err := c.r.Read(b[:min(len(b), c.left)])
 	c.left -= n
@@ -236,8 +236,8 @@ func (c *cutShort) Read(b []byte) (int, error) {
 func TestInterruptedTransfersResume(t *testing.T) {
 	t.Parallel()
 	from := openSQLite(t, t.TempDir())
-	fill(t, from, shorter(2000), 6)
-	cutSome(t, from)
+	fill(t, from, scaleForShort(2000), 6)
+	truncateSomeRooms(t, from)
 	var whole bytes.Buffer
 	want, err := Export(t.Context(), from, &whole, options)
 	if err != nil {
@@ -260,7 +260,7 @@ func TestInterruptedTransfersResume(t *testing.T) {
 	}
 	to := openSQLite(t, t.TempDir())
 	for n := 1; n < whole.Len(); n += whole.Len() / 15 {
-		if _, err := Import(t.Context(), to, &cutShort{bytes.NewReader(whole.Bytes()), n}, options); !errors.Is(err, errCutShort) && !errors.Is(err, errEndsEarly) {
+		if _, err := Import(t.Context(), to, &failingReader{bytes.NewReader(whole.Bytes()), n}, options); !errors.Is(err, errInterrupted) && !errors.Is(err, errEndsEarly) {
 			t.Fatalf("import of the first %d bytes: %v", n, err)
 		}
 	}
@@ -272,8 +272,8 @@ func TestInterruptedTransfersResume(t *testing.T) {
 	}
 }
 
-// add acquires a partition, appends records, and releases it.
-func add(t testing.TB, log roomlog.Log, partition int, records ...roomlog.Record) {
+// appendAsNewOwner acquires a partition, appends records, and releases it.
+func appendAsNewOwner(t testing.TB, log roomlog.Log, partition int, records ...roomlog.Record) {
 	t.Helper()
 	was, err := log.Owner(t.Context(), partition)
 	if err != nil {
@@ -291,8 +291,8 @@ func add(t testing.TB, log roomlog.Log, partition int, records ...roomlog.Record
 	}
 }
 
-// cutSome removes the older half of one room in each partition. The room keeps its facts.
-func cutSome(t testing.TB, log roomlog.Log) {
+// truncateSomeRooms removes the older half of one room in each partition. The room keeps its facts.
+func truncateSomeRooms(t testing.TB, log roomlog.Log) {
 	t.Helper()
 	for p := range partitions {
 		rooms, err := log.Rooms(t.Context(), p, "", 1)
@@ -331,7 +331,7 @@ func deleteFirst(t testing.TB, log roomlog.Log, partition int, room string) {
 		t.Fatalf("%s has no message: %v", room, err)
 	}
 	deletion := roomlog.Record{Room: room, Seq: page[len(page)-1].Seq + 1, Kind: roomlog.KindSet, User: "ada", ID: "d", Content: roomlog.SetContent("deleted one", comms.DeletionOf(page[first].Seq))}
-	add(t, log, partition, deletion, page[first].WithText(""))
+	appendAsNewOwner(t, log, partition, deletion, page[first].WithText(""))
 }
 
 // Partitions that the interrupted export had finished may have changed since.
@@ -342,14 +342,14 @@ func TestResumedExportIncludesLaterChanges(t *testing.T) {
 	}{
 		"nothing": {},
 		"a message": {since: func(t *testing.T, log roomlog.Log) {
-			add(t, log, 5, roomlog.Record{Room: "go", Seq: 2, Kind: roomlog.KindMessage, User: "ada", ID: "i2"})
+			appendAsNewOwner(t, log, 5, roomlog.Record{Room: "go", Seq: 2, Kind: roomlog.KindMessage, User: "ada", ID: "i2"})
 		}},
 		"a room of a finished partition": {since: func(t *testing.T, log roomlog.Log) {
-			add(t, log, 5, roomlog.Record{Room: "rust", Kind: roomlog.KindCreated})
+			appendAsNewOwner(t, log, 5, roomlog.Record{Room: "rust", Kind: roomlog.KindCreated})
 		}},
 		"a deletion": {since: func(t *testing.T, log roomlog.Log) { deleteFirst(t, log, 5, "go") }},
 		"the first room of a partition": {since: func(t *testing.T, log roomlog.Log) {
-			add(t, log, 6, roomlog.Record{Room: "rust", Kind: roomlog.KindCreated})
+			appendAsNewOwner(t, log, 6, roomlog.Record{Room: "rust", Kind: roomlog.KindCreated})
 		}},
 		"a partition left out before":     {before: []int{5}},
 		"a partition left out since":      {after: []int{5}},
@@ -358,7 +358,7 @@ func TestResumedExportIncludesLaterChanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			from := memlog.NewStore().Open()
 			for _, p := range []int{3, 5, 7} {
-				add(t, from, p, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "gophers"}, roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "ada", ID: "i1"})
+				appendAsNewOwner(t, from, p, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "gophers"}, roomlog.Record{Room: "go", Seq: 1, Kind: roomlog.KindMessage, User: "ada", ID: "i1"})
 			}
 			opts := options
 			opts.Skip = c.before
@@ -382,7 +382,7 @@ func TestResumedExportIncludesLaterChanges(t *testing.T) {
 			if err != nil || got != want {
 				t.Fatalf("exported %s, want %s (%v)", got, want, err)
 			}
-			if in := load(t, path, memlog.NewStore().Open()); in != want {
+			if in := importFile(t, path, memlog.NewStore().Open()); in != want {
 				t.Errorf("imported %s, want %s", in, want)
 			}
 		})
@@ -394,11 +394,11 @@ func TestResumedExportIncludesLaterChanges(t *testing.T) {
 func TestEpochsAreNotReusedAfterRestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := memlog.NewStore().Open()
-		add(t, cluster, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
+		appendAsNewOwner(t, cluster, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
 		used := map[string]bool{}
 		for round := range 4 {
 			if round < 2 { // the later clusters get no message before their backup
-				add(t, cluster, 3, roomlog.Record{Room: "go", Seq: uint64(round + 1), Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprint("i", round)})
+				appendAsNewOwner(t, cluster, 3, roomlog.Record{Room: "go", Seq: uint64(round + 1), Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprint("i", round)})
 			}
 			var backup bytes.Buffer
 			out, err := Export(t.Context(), cluster, &backup, options)
@@ -406,7 +406,7 @@ func TestEpochsAreNotReusedAfterRestore(t *testing.T) {
 				t.Fatal(err)
 			}
 			for p := range options.Partitions {
-				add(t, cluster, p, roomlog.Record{Room: "lost", Kind: roomlog.KindCreated})
+				appendAsNewOwner(t, cluster, p, roomlog.Record{Room: "lost", Kind: roomlog.KindCreated})
 				at, _, err := cluster.Head(t.Context(), p, "lost")
 				epoch := fmt.Sprint(at.Epoch, " of partition ", p)
 				if err != nil || used[epoch] {
@@ -500,7 +500,7 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 // A shell or an editor may change an export's encoding and line endings.
 func TestImportAcceptsReencodedExports(t *testing.T) {
 	from := memlog.NewStore().Open()
-	add(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "Grün 日本"})
+	appendAsNewOwner(t, from, 3, roomlog.Record{Room: "go", Kind: roomlog.KindCreated, Content: "Grün 日本"})
 	var file bytes.Buffer
 	want, err := Export(t.Context(), from, &file, options)
 	if err != nil {
@@ -525,7 +525,7 @@ func TestImportAcceptsReencodedExports(t *testing.T) {
 func TestImportRejectsNonEmptyLog(t *testing.T) {
 	from := memlog.NewStore().Open()
 	for _, p := range []int{3, 5} {
-		add(t, from, p, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
+		appendAsNewOwner(t, from, p, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
 	}
 	var file bytes.Buffer
 	if _, err := Export(t.Context(), from, &file, options); err != nil {
@@ -533,7 +533,7 @@ func TestImportRejectsNonEmptyLog(t *testing.T) {
 	}
 	for _, used := range []int{0, 5, partitions - 1} {
 		to := memlog.NewStore().Open()
-		add(t, to, used, roomlog.Record{Room: "tea", Kind: roomlog.KindCreated})
+		appendAsNewOwner(t, to, used, roomlog.Record{Room: "tea", Kind: roomlog.KindCreated})
 		_, err := Import(t.Context(), to, bytes.NewReader(file.Bytes()), options)
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("partition %d ", used)) || !strings.Contains(err.Error(), "empty log") {
 			t.Errorf("partition %d was used: %v", used, err)
@@ -584,7 +584,7 @@ func TestConcurrentExportToSameFileIsRejected(t *testing.T) {
 	if second == nil || !strings.Contains(second.Error(), "another export writes "+path+".part") {
 		t.Errorf("the second ended with %v", second)
 	}
-	if in := load(t, path, openSQLite(t, t.TempDir())); in != out {
+	if in := importFile(t, path, openSQLite(t, t.TempDir())); in != out {
 		t.Errorf("carried %s, and then %s", out, in)
 	}
 }

@@ -16,7 +16,7 @@ func TestImportSetsLogVersionFromExport(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	for _, exported := range []int{roomlog.VersionFirst, roomlog.VersionFacts, roomlog.VersionCuts} {
 		from := memlog.NewStore().Open()
-		add(t, from, 5, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
+		appendAsNewOwner(t, from, 5, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
 		if err := from.SetVersion(t.Context(), exported); err != nil {
 			t.Fatal(err)
 		}
@@ -28,7 +28,7 @@ func TestImportSetsLogVersionFromExport(t *testing.T) {
 		if err := older.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
 			t.Fatal(err)
 		}
-		add(t, used, partitions-1, roomlog.Record{Room: "tea", Kind: roomlog.KindCreated})
+		appendAsNewOwner(t, used, partitions-1, roomlog.Record{Room: "tea", Kind: roomlog.KindCreated})
 		for name, c := range map[string]struct {
 			to   roomlog.Log
 			want int
