@@ -45,24 +45,17 @@ func TestRegistrationSucceedsWithoutShardResponse(t *testing.T) {
 		defer r.opts.Peers.Close()
 		nc := dialPipe(t, r).nc
 		defer nc.Close()
-		client := comms.NewClientConn(nc)
-		greeting, err := client.ReadAnyEvent()
-		if err != nil {
-			t.Fatal(err)
-		}
+		client, session := readGreeting(t, nc)
 		_, key, _ := ed25519.GenerateKey(nil)
-		hello := comms.Hello{Version: comms.Version, User: "ada", Claim: true}.Sign(key, greeting.(comms.LoginSuccessful).Session, nil)
+		hello := comms.Hello{Version: comms.Version, User: "ada", Claim: true}.Sign(key, session, nil)
 		applied := time.AfterFunc(time.Second, func() {
 			claim, _ := r.opts.Names.Change(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: hello.Key}, time.Now())
 			r.opts.Names.Apply(comms.Position{Seq: 1, Epoch: 1}, claim, true)
 		})
 		defer applied.Stop()
-		if err := client.WriteCommand(hello); err != nil {
-			t.Fatal(err)
-		}
-		answer, err := client.ReadEvent()
+		answer := roundTrip(t, client, hello)
 		if welcome, _ := answer.(comms.Welcome); !welcome.Own {
-			t.Errorf("got %+v, %v", answer, err)
+			t.Errorf("got %+v, want a welcome for a registered user", answer)
 		}
 	})
 }
@@ -100,21 +93,14 @@ func TestKeyLoginRequiresChannelBinding(t *testing.T) {
 				r.opts.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}, Renegotiation: tls.RenegotiateOnceAsClient}
 				nc := tls.Client(dialPipe(t, r).nc, &tls.Config{InsecureSkipVerify: true})
 				defer nc.Close()
-				conn := comms.NewClientConn(nc)
-				greeting, err := conn.ReadAnyEvent()
-				if err != nil {
-					t.Fatal(err)
-				}
+				conn, session := readGreeting(t, nc)
 				hello := comms.Hello{Version: comms.Version, User: "ada"}
 				if c.key {
-					hello = hello.Sign(key, greeting.(comms.LoginSuccessful).Session, nil)
+					hello = hello.Sign(key, session, nil)
 				}
-				if err := conn.WriteCommand(hello); err != nil {
-					t.Fatal(err)
-				}
-				answer, err := conn.ReadEvent()
-				if refused, _ := answer.(comms.Error); err != nil || refused.Code != c.want {
-					t.Errorf("got %+v, %v", answer, err)
+				answer := roundTrip(t, conn, hello)
+				if refused, _ := answer.(comms.Error); refused.Code != c.want {
+					t.Errorf("got %+v, want error code %q", answer, c.want)
 				}
 			})
 		})
@@ -134,20 +120,9 @@ func TestUnregistrableNamesAreGuestsUntilAccountsAreEnabled(t *testing.T) {
 		login := func(user string) comms.Event {
 			nc := dialPipe(t, r).nc
 			defer nc.Close()
-			client := comms.NewClientConn(nc)
-			greeting, err := client.ReadAnyEvent()
-			if err != nil {
-				t.Fatal(err)
-			}
-			hello := comms.Hello{Version: comms.Version, User: user, Claim: true}.Sign(key, greeting.(comms.LoginSuccessful).Session, nil)
-			if err := client.WriteCommand(hello); err != nil {
-				t.Fatal(err)
-			}
-			answer, err := client.ReadEvent()
-			if err != nil {
-				t.Fatal(err)
-			}
-			return answer
+			client, session := readGreeting(t, nc)
+			hello := comms.Hello{Version: comms.Version, User: user, Claim: true}.Sign(key, session, nil)
+			return roundTrip(t, client, hello)
 		}
 		names := []string{comms.NoticeUser, "p-x", "people", strings.Repeat("a", comms.MaxUserName)}
 		for _, name := range names {

@@ -178,6 +178,30 @@ func dialPipe(t *testing.T, r *Router) *rawConn {
 	return &rawConn{t, ours, bufio.NewReader(ours)}
 }
 
+// readGreeting wraps nc in a protocol connection, and returns it with the session ID from the router's greeting.
+func readGreeting(t *testing.T, nc net.Conn) (conn *comms.Conn, session string) {
+	t.Helper()
+	conn = comms.NewClientConn(nc)
+	greeting, err := conn.ReadAnyEvent()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return conn, greeting.(comms.LoginSuccessful).Session
+}
+
+// roundTrip sends a command and returns the next event.
+func roundTrip(t *testing.T, conn *comms.Conn, command comms.Command) comms.Event {
+	t.Helper()
+	if err := conn.WriteCommand(command); err != nil {
+		t.Fatal(err)
+	}
+	event, err := conn.ReadEvent()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return event
+}
+
 const publicAddr = "chat.example.org:8080"
 
 // dialRelayed connects and logs in a relayed client.

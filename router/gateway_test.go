@@ -26,19 +26,10 @@ func TestGatewayVouchesForUsers(t *testing.T) {
 			t.Helper()
 			nc := dialPipe(t, r).nc
 			defer nc.Close()
-			conn := comms.NewClientConn(nc)
-			greeting, err := conn.ReadAnyEvent()
-			if err != nil {
-				t.Fatal(err)
-			}
+			conn, session := readGreeting(t, nc)
 			var answer comms.Event
-			for _, command := range append([]comms.Command{hello(greeting.(comms.LoginSuccessful).Session)}, more...) {
-				if err := conn.WriteCommand(command); err != nil {
-					t.Fatal(err)
-				}
-				if answer, err = conn.ReadEvent(); err != nil {
-					t.Fatal(err)
-				}
+			for _, command := range append([]comms.Command{hello(session)}, more...) {
+				answer = roundTrip(t, conn, command)
 			}
 			return answer
 		}

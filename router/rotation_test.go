@@ -22,22 +22,11 @@ func TestClientsStayConnectedDuringSecretRotation(t *testing.T) {
 		name := keys.Cluster()
 		enter := func(hello comms.Hello) (*comms.Conn, comms.Event) {
 			t.Helper()
-			conn := comms.NewClientConn(dialPipe(t, r).nc)
-			greeting, err := conn.ReadAnyEvent()
-			if err != nil {
-				t.Fatal(err)
-			}
+			conn, session := readGreeting(t, dialPipe(t, r).nc)
 			if hello.From != "" {
-				hello = keys.Vouch(hello, greeting.(comms.LoginSuccessful).Session, nil)
+				hello = keys.Vouch(hello, session, nil)
 			}
-			if err := conn.WriteCommand(hello); err != nil {
-				t.Fatal(err)
-			}
-			answer, err := conn.ReadEvent()
-			if err != nil {
-				t.Fatal(err)
-			}
-			return conn, answer
+			return conn, roundTrip(t, conn, hello)
 		}
 		guest := comms.Hello{Version: comms.Version}
 		early, answer := enter(comms.Hello{Version: comms.Version, User: "ada"})

@@ -18,18 +18,8 @@ import (
 // TestNodesReloadCAFile checks that replacing the CA file takes effect without a restart.
 func TestNodesReloadCAFile(t *testing.T) {
 	t.Parallel()
-	files := func() testcert.Files {
-		a, err := testcert.NewAuthority(t.TempDir())
-		if err != nil {
-			t.Fatal(err)
-		}
-		f, err := a.Sign(time.Now().Add(time.Hour), "127.0.0.1")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return f
-	}
-	shard, router := files(), files()
+	_, shard := newCertificate(t, time.Now().Add(time.Hour))
+	_, router := newCertificate(t, time.Now().Add(time.Hour))
 	server, err := Config{TLS: TLS{Cert: shard.Cert, Key: shard.Key, CA: shard.CA}}.loadSecurity(membership.RoleShard, "127.0.0.1:7000")
 	if err != nil {
 		t.Fatal(err)
@@ -108,14 +98,7 @@ func TestBadTLSReloadIsReported(t *testing.T) {
 		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, err := testcert.NewAuthority(t.TempDir())
-			if err != nil {
-				t.Fatal(err)
-			}
-			files, err := a.Sign(soon, "127.0.0.1")
-			if err != nil {
-				t.Fatal(err)
-			}
+			a, files := newCertificate(t, soon)
 			s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(c.role, "127.0.0.1:7000")
 			if err != nil {
 				t.Fatal(err)
@@ -174,14 +157,7 @@ func TestRouterStartsWithUnverifiableCertificate(t *testing.T) {
 // TestExpiredCertificateIsReported checks that the fault is reported from the moment of expiry, and not before.
 func TestExpiredCertificateIsReported(t *testing.T) {
 	t.Parallel()
-	a, err := testcert.NewAuthority(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	files, err := a.Sign(time.Now().Add(3*time.Second), "127.0.0.1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	_, files := newCertificate(t, time.Now().Add(3*time.Second))
 	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(membership.RoleShard, "127.0.0.1:7000")
 	if err != nil {
 		t.Fatal(err)
@@ -194,4 +170,18 @@ func TestExpiredCertificateIsReported(t *testing.T) {
 	if ends := s.certificateExpiry(); time.Now().Before(ends) || !strings.Contains(found[0].What, "the TLS certificate has expired") || found[0].Since != ends.UnixMilli() {
 		t.Errorf("got %+v", found)
 	}
+}
+
+// newCertificate creates a CA, and a certificate for 127.0.0.1 that the CA has signed.
+func newCertificate(t *testing.T, expiry time.Time) (*testcert.Authority, testcert.Files) {
+	t.Helper()
+	authority, err := testcert.NewAuthority(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := authority.Sign(expiry, "127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return authority, files
 }

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// TestRealCluster runs smaller versions of the profiles that demand most of a cluster. A test in cmd/systemtest runs the
-// others.
+// TestRealCluster runs smaller versions of the profiles that demand most of a cluster. A test in cmd/systemtest runs
+// the others.
 func TestRealCluster(t *testing.T) {
 	t.Parallel()
 	up, err := app.NewUp(app.Config{Name: "r1", Data: t.TempDir(), Listen: "127.0.0.1:0", HTTP: "127.0.0.1:0", Gossip: "127.0.0.1:0", RateLimit: -1}, 3)
