@@ -36,7 +36,7 @@ func TestFullRouterRejectsNewLogins(t *testing.T) {
 			}
 		}
 		if n := r.lobby.Rejected(); n != 2 {
-			t.Errorf("%d were counted", n)
+			t.Errorf("got %d rejected connections, want 2", n)
 		}
 		ada.send(`{"_ct":"ping","n":7}`)
 		ada.expect(`"pong"`)

@@ -36,7 +36,7 @@ func TestRouterWatchesMostRecentlyLocatedRooms(t *testing.T) {
 		}
 	}
 	if !notified["go"] || !notified["tea"] || notified["junk-0"] || notified["junk-1"] {
-		t.Errorf("it told of #go: %t, #tea: %t, #junk-0: %t, #junk-1: %t", notified["go"], notified["tea"], notified["junk-0"], notified["junk-1"])
+		t.Errorf("reported as moved: #go: %t, #tea: %t, #junk-0: %t, #junk-1: %t", notified["go"], notified["tea"], notified["junk-0"], notified["junk-1"])
 	}
 }
 
@@ -58,6 +58,6 @@ func TestReconnectSpreadCountsOnlyAffectedClients(t *testing.T) {
 	r.mu.Unlock()
 	r.gossip.set(shardAt("s2", "127.0.0.1:2"))
 	if got := c.expect(`"room_moved"`); strings.Contains(got, `"spread"`) {
-		t.Errorf("the only one is told %s", got)
+		t.Errorf("got %s, want no spread for a single client", got)
 	}
 }

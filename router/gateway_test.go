@@ -55,18 +55,18 @@ func TestGatewayVouchesForUsers(t *testing.T) {
 			t.Errorf("another cluster's gateway gets %+v", refused)
 		}
 		if logins := r.logins.list(comms.ListArrivals{Limit: 9}); len(logins) != 1 || logins[0].From != "192.0.2.7" || !logins[0].Own {
-			t.Errorf("arrivals: %+v", logins)
+			t.Errorf("recent logins: %+v", logins)
 		}
 		r.opts.Public = publicAddr
 		fakeGateway := func(string) comms.Hello {
 			return comms.Hello{Version: comms.Version, User: "eve", Ticket: keys.IssueClient("eve", time.Now()).Ticket, From: "192.0.2.8", Sig: "x"}
 		}
 		if _, in := ask(fakeGateway, comms.Hello{Version: comms.Version, User: "eve"}).(comms.Welcome); !in {
-			t.Error("eve is not let in after she has pretended to be a gateway")
+			t.Error("eve cannot log in after posing as a gateway")
 		}
 		for _, logins := range r.logins.list(comms.ListArrivals{Limit: 9}) {
 			if logins.From == "192.0.2.8" {
-				t.Errorf("eve is believed where she is: %+v", logins)
+				t.Errorf("the router trusted eve's forged address: %+v", logins)
 			}
 		}
 	})

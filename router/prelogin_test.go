@@ -26,10 +26,10 @@ func TestCommandsInHTTPRequestAreNotExecuted(t *testing.T) {
 	)
 	rest, err := io.ReadAll(c.in)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Error("it is not let go of")
+		t.Error("the connection was not closed")
 	}
 	if got := string(rest); strings.Contains(got, `"welcome"`) || strings.Contains(got, `"pong"`) {
-		t.Errorf("it is answered %s", got)
+		t.Errorf("the router executed the commands: %s", got)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestActivePreLoginConnectionTimesOut(t *testing.T) {
 			<-time.After(time.Minute)
 		}
 		if took := time.Since(begun); took > comms.LobbyTimeout+time.Minute {
-			t.Errorf("it could stay for %s", took)
+			t.Errorf("the connection stayed open for %s", took)
 		}
 	})
 }

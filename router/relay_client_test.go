@@ -124,7 +124,7 @@ func TestRelayedMessageIsForwardedOnce(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if want := []string{"hello", "refused", "refused"}; !slices.Equal(received, want) {
-			t.Errorf("the shard has heard %q, want %q", received, want)
+			t.Errorf("the shard received %q, want %q", received, want)
 		}
 	})
 }
@@ -267,7 +267,7 @@ func TestRelayedClientsAreSpreadAcrossRouters(t *testing.T) {
 			c.nc.Close()
 		}
 		if at[publicAddr] < 25 || at[other.Client] < 25 || len(at) != 2 {
-			t.Errorf("people are at %v", at)
+			t.Errorf("users by router: %v", at)
 		}
 	})
 }

@@ -30,7 +30,7 @@ func TestLegacyClientMayStayIdleInRoom(t *testing.T) {
 		r.wg.Go(func() {
 			io.Copy(io.Discard, idle)
 			if took := time.Since(begun); took < comms.LobbyTimeout || took > comms.LobbyTimeout+time.Second {
-				t.Errorf("one that never joins was let go of after %s", took)
+				t.Errorf("a client that never joins was disconnected after %s", took)
 			}
 		})
 		c := &rawConn{t, ours, bufio.NewReader(ours)}
@@ -42,7 +42,7 @@ func TestLegacyClientMayStayIdleInRoom(t *testing.T) {
 			c.expect(fmt.Sprintf(`"minute %d"`, i+1))
 		}
 		if took := time.Since(begun); took < 2*comms.LobbyTimeout {
-			t.Errorf("bob said all within %s", took)
+			t.Errorf("all messages arrived within %s, too soon to test the timeout", took)
 		}
 	})
 }
@@ -61,7 +61,7 @@ func TestLegacyClientRejoinsImmediately(t *testing.T) {
 		c.send(`{"_ct":"leave_room","r":"go"}`, `{"_ct":"join_room","r":"go"}`)
 		for line := ""; !strings.Contains(line, `"user_joined_room"`); {
 			if line = c.expect(`"r":"go"`); strings.Contains(line, `"error"`) {
-				t.Fatalf("it is told %s", line)
+				t.Fatalf("unexpected error: %s", line)
 			}
 		}
 	})
@@ -171,7 +171,7 @@ func TestLegacyClientReceivesErrorsAsMessages(t *testing.T) {
 			c.send(`{"_ct":"send_message","r":"go","c":"` + text + `"}`)
 			for _, want := range want {
 				if line := c.expect(`"r":"go"`); !strings.Contains(line, want) {
-					t.Errorf("after %q it hears %s, want %s", text, line, want)
+					t.Errorf("after %q: got %s, want %s", text, line, want)
 				}
 			}
 		}

@@ -47,7 +47,7 @@ func TestRelayLeavesRoomAfterRejectedJoin(t *testing.T) {
 				t.Errorf("left %s", room)
 			}
 		case <-time.After(time.Minute):
-			t.Error("the router stays")
+			t.Error("the relay did not leave the room")
 		}
 	})
 }

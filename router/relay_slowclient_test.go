@@ -30,7 +30,7 @@ func TestSlowReaderGetsBackpressure(t *testing.T) {
 		}()
 		synctest.Wait()
 		if n := taken.Load(); n > 10 {
-			t.Errorf("%d commands are taken, whose answers are not read", n)
+			t.Errorf("the router read %d commands whose responses are unread", n)
 		}
 		c := &rawConn{t, ours, bufio.NewReader(ours)}
 		for range asked {
@@ -49,7 +49,7 @@ func TestClientThatNeverReadsIsDisconnected(t *testing.T) {
 			_, err = io.WriteString(ours, `{"_ct":"list_rooms"}`+"\n")
 		}
 		if took := time.Since(begun); took > comms.WriteTimeout {
-			t.Errorf("let go of after %s", took)
+			t.Errorf("disconnected after %s", took)
 		}
 	})
 }

@@ -137,7 +137,7 @@ func TestClientDisconnectsBeforeShardResponds(t *testing.T) {
 				case <-time.After(time.Minute):
 				}
 				if took := time.Since(gone); took > 3*time.Second {
-					t.Errorf("let go of after %s", took)
+					t.Errorf("disconnected after %s", took)
 				}
 			})
 		})

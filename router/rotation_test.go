@@ -64,7 +64,7 @@ func TestClientsStayConnectedDuringSecretRotation(t *testing.T) {
 		late, answer := enter(guest)
 		defer late.Close()
 		if welcome, _ := answer.(comms.Welcome); welcome.Cluster != name {
-			t.Errorf("a client takes the cluster for %q, and not for %q: %+v", welcome.Cluster, name, answer)
+			t.Errorf("got cluster %q, want %q: %+v", welcome.Cluster, name, answer)
 		}
 	})
 }

@@ -190,7 +190,7 @@ func TestBadInputGetsErrorAndSparesOtherClients(t *testing.T) {
 		conn := r.dial()
 		conn.send(strings.Split(c.lines, "\n")...)
 		if got := conn.expect(c.want); !strings.Contains(got, `"m":"`) {
-			t.Errorf("%s: no word for people in %s", name, got)
+			t.Errorf("%s: no human-readable message in %s", name, got)
 		}
 	}
 	other.send(`{"_ct":"ping","n":3}`)

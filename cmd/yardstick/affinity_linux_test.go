@@ -48,7 +48,7 @@ func TestServersRunOnSeparateCPUs(t *testing.T) {
 		mine, its := affinity(t, id), affinity(t, server.pid())
 		for cpu := range 64 * len(all) {
 			if all.IsSet(cpu) && mine.IsSet(cpu) == its.IsSet(cpu) {
-				t.Errorf("%s: processor %d is both's, or nobody's", thread, cpu)
+				t.Errorf("%s: CPU %d is assigned to both or neither", thread, cpu)
 			}
 		}
 	}

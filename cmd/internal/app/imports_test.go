@@ -73,7 +73,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 			if pkg == pure && slices.ContainsFunc(effects, func(e string) bool {
 				return imported == e || strings.HasSuffix(e, "/") && strings.HasPrefix(imported, e)
 			}) {
-				t.Errorf("%s imports %s: it shows what it is told and does nothing itself", pkg, imported)
+				t.Errorf("%s imports %s, but must have no side effects", pkg, imported)
 			}
 			for library, folder := range owner {
 				if strings.HasPrefix(imported, library) && pkg != folder && !strings.HasPrefix(pkg, folder+"/") {

@@ -254,7 +254,7 @@ func (l *largeCluster) event(what string, change func()) {
 	l.t.Logf("%s: one table after %s; %d rooms or routers of people are back, the last after %s; in %s: %s",
 		what, agreed, l.reconnects, l.lastAt.Sub(start).Round(time.Millisecond), watchFor, counts)
 	if l.missing > 0 {
-		l.t.Errorf("%d are not back", l.missing)
+		l.t.Errorf("%d links did not reconnect", l.missing)
 	}
 }
 

@@ -43,7 +43,7 @@ func TestClockSkewIsLoggedOnce(t *testing.T) {
 			}
 		}
 		if n := strings.Count(log.String(), "level=ERROR"); n != 1 || !strings.Contains(log.String(), "set the clocks") || !strings.Contains(log.String(), "13m0s behind") {
-			t.Errorf("told %d times: %s", n, &log)
+			t.Errorf("got %d errors, want 1 about the clocks: %s", n, &log)
 		}
 	})
 }

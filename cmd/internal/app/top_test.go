@@ -42,7 +42,7 @@ func TestCostOfTop(t *testing.T) {
 				refresh()
 			}
 			if time.Now().After(end) {
-				l.t.Fatal("the looks do not fit into a turn")
+				l.t.Fatal("the refreshes do not fit into one interval")
 			}
 			time.Sleep(time.Until(end))
 			after, err := stress.UsageOf([]int{os.Getpid()})

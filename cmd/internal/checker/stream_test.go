@@ -26,7 +26,7 @@ func TestStream(t *testing.T) {
 	var got Tally
 	var s Stream
 	if s.Take(7, &got) != Next || s.Take(8, &got) != Next || got != (Tally{}) {
-		t.Errorf("who comes late has missed nothing: %+v", got)
+		t.Errorf("a late joiner was counted as missing messages: %+v", got)
 	}
 }
 

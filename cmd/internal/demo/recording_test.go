@@ -60,7 +60,7 @@ func TestRecordingIsUpToDate(t *testing.T) {
 	}
 	people := slices.Sorted(slices.Values(append(senderNames(), readerName, HostName, "ada")))
 	if r.Topic != topic || r.Rooms != roomCount || r.Keeps != retention.Milliseconds() || !slices.Equal(r.People, people) {
-		t.Errorf("the room is another by now: run scripts/picture")
+		t.Errorf("the room has changed: run scripts/picture")
 	}
 	greeting := helpText(placedOn(t, "s1", "s2", "s3", "s4", "s5").shardOf(Room))
 	for _, m := range r.Moments {

@@ -70,7 +70,7 @@ func (o *legacyClients) talk(ctx context.Context, router string) {
 			continue
 		}
 		if before, known := heard[m.User]; known && n != before+1 {
-			o.t.Errorf("%s, with a client of the original, hears %s say %d after %d", greeting.User, m.User, n, before)
+			o.t.Errorf("legacy client %s: got from %s number %d after %d", greeting.User, m.User, n, before)
 		}
 		heard[m.User] = n
 		if m.User == greeting.User {
@@ -105,8 +105,8 @@ func (o *legacyClients) end(session *client.Session) {
 	}
 	for name, n := range o.echoed {
 		if stored[name] != n && stored[name] != n+1 { // the last one may not have been echoed
-			o.t.Errorf("%s heard itself say %d messages, and %d are stored", name, n, stored[name])
+			o.t.Errorf("%s: %d messages were echoed, but %d are stored", name, n, stored[name])
 		}
 	}
-	o.t.Logf("clients of the original had %d connections, and said %d messages", len(o.echoed), total)
+	o.t.Logf("legacy clients made %d connections and sent %d messages", len(o.echoed), total)
 }

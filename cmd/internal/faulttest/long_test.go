@@ -41,7 +41,7 @@ func TestLong(t *testing.T) {
 	if site, err := NewSite(); err == nil {
 		plan.Cluster.Site, plan.Cluster.DiskSize = site, longDiskSize
 	} else {
-		t.Logf("no network and no disk is harmed: %v", err)
+		t.Logf("running without network and disk faults: %v", err)
 	}
 	plan.Replay = fmt.Sprintf("scripts/faults --seed %d --log %s --minutes %v", seed, log, minutes)
 	t.Logf("seed %d, log %s", seed, log)

@@ -221,7 +221,7 @@ func (r *onePortRun) awaitAllAuthors() {
 func (r *onePortRun) check(users *releasedClients) {
 	for _, addr := range users.end(r.session) {
 		if !slices.Contains(r.cluster.Routers(), addr) {
-			r.t.Errorf("people were served at %s, which is no router", addr)
+			r.t.Errorf("users were served at %s, which is not a router", addr)
 		}
 	}
 }

@@ -177,7 +177,7 @@ func (p *releasedClients) end(session *client.Session) (served []string) {
 	}
 	read(func() bool { return true })
 	if len(said) < releasedUserCount {
-		p.t.Errorf("after a minute only %d people have answers to all that they said", len(said))
+		p.t.Errorf("after a minute, only %d users have all their messages acknowledged", len(said))
 	}
 	all, err := simuser.ReadRoom(p.t.Context(), session, "port")
 	if err != nil {

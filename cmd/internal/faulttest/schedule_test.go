@@ -13,10 +13,10 @@ import (
 func TestASeedReplaysItsSchedule(t *testing.T) {
 	one, two := RandomSchedule(7, Nemeses(), 20*time.Minute), RandomSchedule(7, Nemeses(), 20*time.Minute)
 	if !reflect.DeepEqual(one, two) {
-		t.Error("the same seed draws another schedule")
+		t.Error("the same seed gave a different schedule")
 	}
 	if reflect.DeepEqual(one, RandomSchedule(8, Nemeses(), 20*time.Minute)) {
-		t.Error("another seed draws the same schedule")
+		t.Error("a different seed gave the same schedule")
 	}
 }
 

@@ -61,7 +61,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 			u.restart(ctx, "upgrade", current, "shard")
 			early := regexp.MustCompile("px: router r[12] is of an earlier version")
 			if err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on"); err == nil || !early.MatchString(err.Error()) {
-				t.Errorf("names are turned on beside routers of the earlier px: %v", err)
+				t.Errorf("accounts were enabled despite old routers: %v", err)
 			}
 			u.restart(ctx, "upgrade", current, "router")
 			u.enableAccounts(ctx, old)

@@ -56,7 +56,7 @@ func TestClosedSpoolDiscardsInput(t *testing.T) {
 		select {
 		case <-r.ended:
 		case <-time.After(time.Minute):
-			t.Fatal("the input is held up for ever")
+			t.Fatal("the input is still blocked")
 		}
 		if len(r.memory) > 0 {
 			t.Errorf("%d bytes are kept", len(r.memory))

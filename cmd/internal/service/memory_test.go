@@ -20,15 +20,15 @@ func TestMemoryIsReleasedWhenIdle(t *testing.T) {
 		crowd[i][i] = 1
 	}
 	if m.check() {
-		t.Error("given back while 64 MiB came")
+		t.Error("memory was released during a 64 MiB allocation")
 	}
 	runtime.KeepAlive(crowd)
 	crowd = nil
 	if !m.check() {
-		t.Error("not given back when quiet")
+		t.Error("memory was not released when idle")
 	}
 	if m.check() {
-		t.Error("given back again, and nothing had come since")
+		t.Error("memory was released again without new allocations")
 	}
 	var after runtime.MemStats
 	runtime.ReadMemStats(&after)
@@ -62,14 +62,14 @@ func TestStacksAreReleasedWhenIdle(t *testing.T) {
 	close(end)
 	wg.Wait()
 	if !m.check() {
-		t.Error("not given back when quiet")
+		t.Error("memory was not released when idle")
 	}
 	runtime.ReadMemStats(&after)
 	if freed := int64(before.StackInuse) - int64(after.StackInuse); freed < crowd*stackSize/2 {
 		t.Errorf("%d bytes of the stacks of %d goroutines were taken", freed, crowd)
 	}
 	if m.check() {
-		t.Error("given back again, and nothing had come since")
+		t.Error("memory was released again without new allocations")
 	}
 }
 

@@ -67,12 +67,12 @@ func TestReportPagesFromTwoShardsAreNotMixed(t *testing.T) {
 	b(page(true, true, "c", "go"))
 	a(page(false, false, "tea"))
 	if rooms := d.List(comms.ListRooms{}).Rooms; len(rooms) != 3 {
-		t.Errorf("of one it lists %v", rooms)
+		t.Errorf("after one shard's report: got %v, want 3 rooms", rooms)
 	}
 	b(page(false, false, "rust", "tea"))
 	assemblePages(d.Record)(page(false, false, "tea")) // the first page went to an earlier watch
 	if rooms := d.List(comms.ListRooms{}).Rooms; len(rooms) != 4 {
-		t.Errorf("of both it lists %v", rooms)
+		t.Errorf("after both reports: got %v, want 4 rooms", rooms)
 	}
 }
 
@@ -102,6 +102,6 @@ func TestReportOverridesRoomsFile(t *testing.T) {
 	d.Record(comms.RoomReport{Partition: membership.Partition("zoo"), First: true})
 	check("after all reports", "bar own ", "bar own ")
 	if about := d.Greeting()[0].Description; about != "of the shards" {
-		t.Errorf("it greets with a room %s", about)
+		t.Errorf("got description %q in the greeting, want the shards'", about)
 	}
 }

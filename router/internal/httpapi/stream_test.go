@@ -87,7 +87,7 @@ func TestStreamEndsIfAccessWasJustRevoked(t *testing.T) {
 		s.startStream(theirs, comms.Person{User: "ada", Key: "hook"})
 		ours.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := io.ReadAll(ours); err != nil {
-			t.Errorf("it goes on: %v", err)
+			t.Errorf("the stream did not end: %v", err)
 		}
 	})
 }

@@ -44,7 +44,7 @@ func FuzzPage(f *testing.F) {
 			case n.Type == html.ElementNode:
 				checkElement(t, n)
 			case n.Type == html.TextNode && strings.ContainsAny(n.Data, "\u202e\u2066\u200f"):
-				t.Errorf("%q turns the text around it", n.Data)
+				t.Errorf("%q contains a bidirectional control character", n.Data)
 			}
 		}
 	})

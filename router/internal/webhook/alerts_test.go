@@ -167,7 +167,7 @@ func TestAlertTrackerMemoryIsBounded(t *testing.T) {
 			b.apply(comms.Record{Seq: seq + 2, User: "alerts", ID: fmt.Sprint(alertIDPrefix, seq, ".x"), Content: text})
 		}
 		if len(b.messages)*len(text) > maxTrackerBytes+len(text) || len(b.group("999")) != 1 {
-			t.Errorf("%s: the board has %d messages", mark, len(b.messages))
+			t.Errorf("%s: the tracker has %d messages", mark, len(b.messages))
 		}
 		if mark == "✅" && len(b.group("old")) != 1 {
 			t.Error("resolved alerts have displaced a firing one")

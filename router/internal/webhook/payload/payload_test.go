@@ -94,7 +94,7 @@ func TestIntegrationSamples(t *testing.T) {
 	for _, test := range samples() {
 		t.Run(test.tool, func(t *testing.T) {
 			if n := read(t, post(test.head), []byte(test.body)); n.Text != test.want {
-				t.Errorf("people see\n%s\nwant\n%s", n.Text, test.want)
+				t.Errorf("got\n%s\nwant\n%s", n.Text, test.want)
 			}
 		})
 	}
