@@ -16,7 +16,7 @@ import (
 func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 	kernel, pidns := pidScope()
 	if kernel == "" {
-		t.Skip("no process here can be told from another")
+		t.Skip("this system does not identify its kernel and PID namespace")
 	}
 	const nobody = math.MaxInt32 // no process has this PID
 	dir := t.TempDir()
@@ -91,13 +91,13 @@ func TestDiscoveryFileIsRenewedUntilShutdown(t *testing.T) {
 	}
 	c.renew()
 	if info, err := os.Stat(path); err != nil || time.Since(info.ModTime()) > discoveryRefresh {
-		t.Errorf("an old notice was not renewed: %v", err)
+		t.Errorf("an old discovery file was not renewed: %v", err)
 	}
 	ended, end := context.WithCancel(t.Context())
 	end()
 	c.Run(ended)
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
-		t.Errorf("the notice stays after the end: %v", err)
+		t.Errorf("the discovery file remains after Run returned: %v", err)
 	}
 }
 

@@ -58,11 +58,11 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 				var logged logRecorder
 				s.start("s2", logged.logTo, func(o *membership.Options) { o.Secret = secret(7) }, c.change)
 				if all := logged.warnings(""); len(all) != c.atStart {
-					t.Errorf("as it starts it warns %q", all)
+					t.Errorf("unexpected warnings at startup: %q", all)
 				}
 				time.Sleep(time.Minute)
 				if n, all := len(logged.warnings("cannot be joined")), logged.warnings(""); n != 1 || len(all) != 1 {
-					t.Errorf("in a minute it warns %q", all)
+					t.Errorf("got warnings %q after a minute, want one", all)
 				}
 			})
 		})
@@ -99,10 +99,10 @@ func TestJoinWithDifferentLogFails(t *testing.T) {
 		m := s.launch("s2", logged.logTo, func(o *membership.Options) { o.LogID = "log-two" })
 		m.ended.Wait()
 		if m.err == nil || !strings.Contains(m.err.Error(), "log-one") || !strings.Contains(m.err.Error(), "log-two") {
-			t.Errorf("it ends with %v, want an error that names both logs", m.err)
+			t.Errorf("Run returned %v, want an error that names both logs", m.err)
 		}
 		if all := logged.warnings(""); len(all) != 0 {
-			t.Errorf("it warns %q", all)
+			t.Errorf("unexpected warnings: %q", all)
 		}
 		if n := len(a.Members()); n != 1 {
 			t.Errorf("the cluster has %d members, want 1", n)
@@ -132,7 +132,7 @@ func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 				m.Leave()
 				m.ended.Wait()
 				if took := time.Since(began); took > time.Second {
-					t.Errorf("one that leaves as it starts takes %s", took)
+					t.Errorf("leaving during startup took %s", took)
 				}
 				continue
 			}
@@ -147,7 +147,7 @@ func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 				t.Errorf("stopped after %s", took)
 			}
 			if all := logged.warnings(""); len(all) != 1 || !strings.Contains(all[0], "none of the members") {
-				t.Errorf("it warns %q", all)
+				t.Errorf("unexpected warnings: %q", all)
 			}
 		}
 	})

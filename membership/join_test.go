@@ -27,7 +27,7 @@ func TestLoopbackGossipRejectsRemoteSeeds(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "--gossip") {
-			t.Errorf("%s: %q does not say what to give", name, err)
+			t.Errorf("%s: error %q does not name the flag to set", name, err)
 		}
 		if m != nil {
 			m.list.Shutdown() //nolint:errcheck // Run was never called
@@ -44,7 +44,7 @@ func TestParseSeeds(t *testing.T) {
 		seeds, err := parseSeeds([]string{addr})
 		if want == "" {
 			if err == nil {
-				t.Errorf("%s was taken", addr)
+				t.Errorf("%s was accepted", addr)
 			}
 			continue
 		}
@@ -79,7 +79,7 @@ func TestHostnameSeedIsJoinedOnce(t *testing.T) {
 	defer b.list.Shutdown() //nolint:errcheck // Run was never called
 	rejoinUntil(t, b, 1, 1) // only a, not b itself
 	if !slices.ContainsFunc(b.nodes.known(), func(n node) bool { return n.addr == a.Self().Gossip }) {
-		t.Fatalf("it knows %+v", b.nodes.known())
+		t.Fatalf("the seed is not among the known nodes: %+v", b.nodes.known())
 	}
 	rejoinUntil(t, b, 0, 0)
 }
@@ -94,7 +94,7 @@ func rejoinUntil(t *testing.T, c *Cluster, wantTried, wantAnswered int) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("%d are tried and %d answer, want %d and %d", tried, answered, wantTried, wantAnswered)
+			t.Fatalf("tried %d seeds and %d responded, want %d and %d", tried, answered, wantTried, wantAnswered)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestGossipAddressResolvesHostnames(t *testing.T) {
 			t.Fatalf("%+v: %v", opts, err)
 		}
 		if host, _, err := net.SplitHostPort(c.Self().Gossip); err != nil || !net.ParseIP(host).IsLoopback() {
-			t.Errorf("%s, %s: it is at %s", opts.Bind, opts.Advertise, c.Self().Gossip)
+			t.Errorf("bind %s, advertise %s: got address %s, want loopback", opts.Bind, opts.Advertise, c.Self().Gossip)
 		}
 		if err := c.list.Shutdown(); err != nil {
 			t.Fatal(err)
@@ -47,14 +47,14 @@ func TestGossipAddressResolvesHostnames(t *testing.T) {
 		t.Fatal(err)
 	}
 	if host, _, _ := net.SplitHostPort(c.Self().Gossip); !net.ParseIP(host).IsLoopback() {
-		t.Errorf("it tells others %s", c.Self().Gossip)
+		t.Errorf("advertised address is %s, want loopback", c.Self().Gossip)
 	}
 	if err := c.list.Shutdown(); err != nil {
 		t.Fatal(err)
 	}
 	opts.Advertise = "chat..example"
 	if _, err := New(opts); err == nil || !strings.Contains(err.Error(), "chat..example") {
-		t.Errorf("a name that stands for nothing: %v", err)
+		t.Errorf("unresolvable hostname: %v", err)
 	}
 	opts.Bind, opts.Advertise = "[::]:0", ""
 	if _, err := New(opts); err == nil || !strings.Contains(err.Error(), "[::]:0") || !strings.Contains(err.Error(), "--advertise") {
@@ -87,7 +87,7 @@ func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 		wg.Wait()
 		for _, name := range []string{"a", "b"} {
 			if !slices.ContainsFunc(c.Members(), func(m Member) bool { return m.Name == name }) {
-				t.Fatalf("%s came before the last rebuild began, and is not in it", name)
+				t.Fatalf("%s was added before the last rebuild began, but is missing", name)
 			}
 			delete(c.nodes.live, name)
 		}
@@ -173,7 +173,7 @@ func TestTableIgnoresShardOrderAndDuplicates(t *testing.T) {
 		}
 	}
 	if NewTable(shards("s1", "s2")).Version() == a.Version() {
-		t.Error("two lists have one version")
+		t.Error("different shard lists have the same version")
 	}
 }
 
@@ -229,7 +229,7 @@ func TestConcurrentLoadSecretCreatesOneSecret(t *testing.T) {
 		}
 	}
 	if _, _, err := LoadSecret(dir, "", "short"); err == nil {
-		t.Error("a short secret was taken")
+		t.Error("a short secret was accepted")
 	}
 }
 

@@ -57,11 +57,11 @@ func testConvergence(t *testing.T, s *simulation, size int) {
 	}
 	const atRest = 2 << 10 // bytes per second per node
 	membershiptest.Within(t, "rest", 15*time.Minute, func() bool { _, sent, _ := traffic(time.Second); return sent < atRest })
-	t.Logf("what the boot had to tell is told %s later", time.Since(converged).Round(time.Second))
+	t.Logf("startup gossip ended %s later", time.Since(converged).Round(time.Second))
 	packets, sent, streamed := traffic(30 * time.Second)
-	t.Logf("gossip at rest, a second and member: %.1f packets of %.0f bytes in all, %.0f bytes of full exchanges", packets, sent, streamed)
+	t.Logf("idle gossip per second per node: %.1f packets totalling %.0f bytes, %.0f bytes of full exchanges", packets, sent, streamed)
 	if sent > atRest {
-		t.Errorf("a member at rest sends more than %d bytes a second", atRest)
+		t.Errorf("an idle node sends more than %d bytes per second", atRest)
 	}
 
 	was := all[0].Table()

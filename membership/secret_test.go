@@ -46,7 +46,7 @@ func TestSaveSecretPreservesFileMode(t *testing.T) {
 		t.Errorf("%v, %v, %v, %v", info, err, got, readErr)
 	}
 	if left, _ := os.ReadDir(dir); len(left) != 1 {
-		t.Errorf("%v are left", left)
+		t.Errorf("got files %v, want only the secret", left)
 	}
 }
 
@@ -70,6 +70,6 @@ func TestClusterStaysConnectedDuringSecretRotation(t *testing.T) {
 	defer late.list.Shutdown() //nolint:errcheck // Run was never called
 	rejoinUntil(t, late, 1, 1)
 	if n := len(late.nodes.known()); n != 1 {
-		t.Errorf("with the former secret one knows %d members", n)
+		t.Errorf("a node with the old secret knows %d nodes, want 1", n)
 	}
 }

@@ -132,7 +132,7 @@ func TestOnlyActiveShardsAreInTable(t *testing.T) {
 		b.Leave()
 		took = membershiptest.Within(t, "the leave", time.Second, agree(1, a))
 		if a.Alive(b.Self().Boot) {
-			t.Error("who has left is alive")
+			t.Error("a node that has left is still alive")
 		}
 		t.Logf("left everywhere after %s", took)
 	})
@@ -180,7 +180,7 @@ func TestKilledNodeIsDetected(t *testing.T) {
 		took := membershiptest.Within(t, "the death", 3*time.Second, agree(4, all[:4]...))
 		t.Logf("known everywhere after %s", took)
 		if all[0].Alive(all[4].Self().Boot) {
-			t.Error("the killed one is alive")
+			t.Error("a killed node is still alive")
 		}
 	})
 }
@@ -234,7 +234,7 @@ func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 		s.network.Lose(0.2)
 		for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(50 * time.Millisecond) {
 			if !agree(5, all...)() {
-				t.Fatalf("a death after %s at 20 %% loss", time.Since(start))
+				t.Fatalf("a node was declared dead after %s at 20 %% packet loss", time.Since(start))
 			}
 		}
 	})
@@ -267,7 +267,7 @@ func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
 					s.network.Heal()
 					for start := time.Now(); time.Since(start) < 3*time.Second; time.Sleep(50 * time.Millisecond) {
 						if !agree(size, all...)() {
-							t.Fatalf("silence %d of 600 ms: a death", n+1)
+							t.Fatalf("outage %d of 600 ms: a node was declared dead", n+1)
 						}
 					}
 				}
@@ -306,7 +306,7 @@ func TestShardsWithoutStorageLeaveTableUnlessAllLostIt(t *testing.T) {
 		b.SetCut(true)
 		membershiptest.Within(t, "the cut", time.Second, agree(1, a, b))
 		if a.Alive(b.Self().Boot) {
-			t.Error("who is cut off from the log counts as alive")
+			t.Error("a shard without storage counts as alive")
 		}
 		a.SetCut(true)
 		membershiptest.Within(t, "all cut", time.Second, agree(2, a, b))
@@ -369,7 +369,7 @@ func TestRefusedConnectionMarksShardDeadImmediately(t *testing.T) {
 		l.set(errors.New("timed out"))
 		time.Sleep(time.Second)
 		if !a.Alive(b.Self().Boot) {
-			t.Error("a dial that timed out killed a living shard")
+			t.Error("a dial timeout marked a live shard as dead")
 		}
 	})
 }

@@ -50,7 +50,7 @@ func TestNodesOnCopiedStoreAreExcluded(t *testing.T) {
 	await(t, x, "a cluster of a shard and a router", has(x, 2, 1))
 	await(t, y, "a cluster of a shard and a router", has(y, 2, 1))
 	if a.Alive(x.Self().Boot) || !a.Alive(b.Self().Boot) {
-		t.Error("s1 waits for the shard of the copy, or not for s2")
+		t.Error("s1 considers the shard on the copy alive, or s2 dead")
 	}
 	if err := a.AwaitStoreCheck(t.Context()); err != nil {
 		t.Error(err)

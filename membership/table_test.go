@@ -45,7 +45,7 @@ func TestLookupsAllocateNothing(t *testing.T) {
 		t.Errorf("a lookup allocates %v times", n)
 	}
 	if owner.Name == "" {
-		t.Error("nobody owns the room")
+		t.Error("the room has no owner")
 	}
 }
 
@@ -82,7 +82,7 @@ func TestPartitionCountsOfAThousandShards(t *testing.T) {
 		t.Logf("%5d partitions: fullest %.2f times the mean by partitions, %.2f by rooms, emptiest %.2f; a join moves %d and needlessly %d (%.2f %%)",
 			partitions, float64(slices.Max(load))/mean, float64(slices.Max(rooms))/1000, float64(slices.Min(load))/mean, needed, needless, 100*float64(needless)/float64(partitions))
 		if partitions == 16381 && (float64(slices.Max(load))/mean > 1.3 || float64(needless)/float64(partitions) > 0.01) {
-			t.Errorf("%d partitions do not keep what the page says of them", partitions)
+			t.Errorf("%d partitions exceed the documented imbalance or movement", partitions)
 		}
 	}
 }

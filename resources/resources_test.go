@@ -34,7 +34,7 @@ func TestInvalidRoomsFileErrors(t *testing.T) {
 		}
 	}
 	if _, err := LoadRooms(t.TempDir()); err == nil {
-		t.Error("a directory was taken for a rooms file")
+		t.Error("a directory was accepted as a rooms file")
 	}
 }
 

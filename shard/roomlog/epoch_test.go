@@ -44,7 +44,7 @@ func TestEpochsAreNotReusedAfterDataLoss(t *testing.T) {
 			lost = NewEpoch(lost, now.Add(time.Duration(i+1)*time.Second))
 		}
 		if next := NewEpoch(kept, now.Add(time.Minute)); next <= lost {
-			t.Errorf("%s: %d is issued after %d was", name, next, lost)
+			t.Errorf("%s: got epoch %d, want more than the lost epoch %d", name, next, lost)
 		}
 	}
 }

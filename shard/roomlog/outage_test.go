@@ -38,7 +38,7 @@ func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 				t.Errorf("%s:\n%s", name, logged.String())
 			}
 			if c.errors > 0 && !strings.Contains(logged.String(), "for=1m0s") {
-				t.Errorf("%s: for how long is not told:\n%s", name, logged.String())
+				t.Errorf("%s: the duration is not logged:\n%s", name, logged.String())
 			}
 			time.Sleep(2 * time.Minute)
 		}
@@ -57,7 +57,7 @@ func TestOutageEndsOnSuccessOrInactivity(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if _, err := o.Ongoing(time.Now()); err != nil {
-			t.Errorf("after the store was mended: %v", err)
+			t.Errorf("after the store was repaired: %v", err)
 		}
 		time.Sleep(time.Minute)
 		if _, err := o.Ongoing(began); err != nil {

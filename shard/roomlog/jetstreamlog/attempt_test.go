@@ -38,5 +38,5 @@ func TestDisconnectCancelsPendingRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Errorf("answered with %v", err)
+	t.Errorf("got %v, want context.Canceled", err)
 }

@@ -205,7 +205,7 @@ func (c *contest) check(t *testing.T, l roomlog.Log, partition int) {
 		t.Errorf("partition %d: %d appends were numbered from a head that was not the newest", partition, c.staleHead)
 	}
 	if lost > 0 || doubled > 0 || next == 1 || c.takeOvers < 2 || c.fenced == 0 {
-		t.Errorf("partition %d is not as it should be", partition)
+		t.Errorf("partition %d lost or duplicated records, or saw no contention", partition)
 	}
 }
 
@@ -232,14 +232,14 @@ func checkIsolatedLeaderIsDistrusted(t *testing.T, l *Log, servers []*natstest.S
 		_, err = near.Log.Owner(attempt, 0)
 		cancel()
 		if err == nil && alone > ownerTimeout {
-			t.Fatalf("alone for %s, the leader is still believed", alone)
+			t.Fatalf("the leader is still trusted after %s without a quorum", alone)
 		}
 		pause(t.Context(), 10*time.Millisecond) //nolint:errcheck // the next attempt returns the error, too
 	}
 	if !errors.Is(err, errNoMajority) && !errors.Is(err, roomlog.ErrNoAnswer) {
 		t.Errorf("got %v", err)
 	}
-	t.Logf("alone, the leader is not believed any more after %s", time.Since(start))
+	t.Logf("the isolated leader was distrusted after %s", time.Since(start))
 }
 
 // In TestLeaderFailureDuringTakeoversLosesNothing, two writers compete for each of two partitions while a stream
@@ -272,7 +272,7 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	for p, c := range contests { // wait for a fenced append in each partition
 		for fought := false; !fought; c.locked(func() { fought = c.fenced > 0 }) {
 			if pause(ctx, 10*time.Millisecond) != nil {
-				t.Fatalf("partition %d is not fought for", p)
+				t.Fatalf("no append to partition %d was fenced", p)
 			}
 		}
 	}

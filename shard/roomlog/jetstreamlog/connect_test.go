@@ -39,7 +39,7 @@ func TestReconnectsAfterAuthorizationFailures(t *testing.T) {
 	s.Config.Password = "right"
 	s.Start(t)
 	if o, err := l.Owner(ctx, 0); err != nil || o.Epoch != 1 {
-		t.Errorf("after it takes them again: %+v, %v", o, err)
+		t.Errorf("after the password was restored: %+v, %v", o, err)
 	}
 }
 

@@ -96,7 +96,7 @@ func deleteWithReplicaDown(t *testing.T, servers []*natstest.Server) *pendingEra
 		}
 	}
 	if has, err := e.log.HasUnerased(t.Context(), 7); err != nil || !has {
-		t.Fatalf("there is something to erase: %t, %v", has, err)
+		t.Fatalf("HasUnerased = %t, %v; want true", has, err)
 	}
 	return e
 }

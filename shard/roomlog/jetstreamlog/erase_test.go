@@ -43,7 +43,7 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 				}
 			}
 			if n, _ := roomlogtest.FindInFiles(t, stays, dirs...); n != len(stays) {
-				t.Errorf("%d of %d other texts are there", n, len(stays))
+				t.Errorf("only %d of %d undeleted texts remain", n, len(stays))
 			}
 		})
 	}
@@ -73,7 +73,7 @@ func TestEraseContinuesAfterLateWrite(t *testing.T) {
 		t.Error(err)
 	}
 	if has, err := l.HasUnerased(t.Context(), 0); has || err != nil {
-		t.Errorf("there is something left to erase: %t, %v", has, err)
+		t.Errorf("HasUnerased = %t, %v; want false", has, err)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestManyOldVersionsAreErasedInSteps(t *testing.T) {
 		}
 	}
 	if steps != 100 {
-		t.Errorf("after bursts without time, all of 100 former texts were erased in %d steps", steps)
+		t.Errorf("with an expired deadline, erasing took %d steps, want 100", steps)
 	}
 }
 

@@ -57,7 +57,7 @@ func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 	// again.
 	for range 2 {
 		if err := write("go", 11); !errors.Is(err, roomlog.ErrLostTail) || !errors.Is(err, roomlog.ErrRefused) {
-			t.Errorf("an append behind what is gone: %v", err)
+			t.Errorf("append after the lost tail: %v", err)
 		}
 		if err := write("new", 1); !errors.Is(err, roomlog.ErrLostTail) {
 			t.Errorf("an append to a room that is gone: %v", err)
@@ -71,7 +71,7 @@ func TestLostTailFailsAppendsUntilReacquired(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := l.Append(ctx, 0, 2, []roomlog.Record{record("go", 11)}); !errors.Is(err, roomlog.ErrLostTail) {
-		t.Errorf("a number that does not follow: %v", err)
+		t.Errorf("append with a sequence gap: %v", err)
 	}
 	if err := l.Append(ctx, 0, 2, []roomlog.Record{record("go", 6)}); err != nil {
 		t.Error(err)
@@ -90,7 +90,7 @@ func TestEraseDoesNotMaskLostTail(t *testing.T) {
 		}
 	})
 	if err := l.Erase(t.Context(), 0, 1); !errors.Is(err, roomlog.ErrLostTail) {
-		t.Errorf("an erasing: %v", err)
+		t.Errorf("Erase: %v", err)
 	}
 	if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("tea", 1)}); !errors.Is(err, roomlog.ErrLostTail) {
 		t.Errorf("an append to a room that is gone: %v", err)
@@ -105,7 +105,7 @@ func TestReadsStopWaitingForLostTail(t *testing.T) {
 	short, cancel := context.WithTimeout(ctx, catchUpTimeout/4)
 	defer cancel()
 	if at, _, err := l.Log.Head(short, 0, "go"); err == nil {
-		t.Errorf("%+v was believed at once", at)
+		t.Errorf("Head returned %+v without waiting for the replica", at)
 	}
 	if _, _, err := l.Head(ctx, 0, "go"); err != nil {
 		t.Error(err)

@@ -44,6 +44,6 @@ func TestAcquireAvoidsBatchWhenPossible(t *testing.T) {
 		t.Fatal(err)
 	}
 	if acquire(); !batched() {
-		t.Error("the acquire from a holder who had written did not look whether it still was the holder")
+		t.Error("the acquire after an append was not a batch, so it did not verify the owner")
 	}
 }

@@ -85,7 +85,7 @@ func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	if a := again(m); a.Error == nil || a.Error.ErrorCode != codeStale {
-		t.Errorf("the zombie's: %+v", a)
+		t.Errorf("the former owner's write: %+v", a)
 	}
 	if at, _, err := l.Head(ctx, 0, "go"); err != nil || at.Seq != 3 {
 		t.Errorf("the room ends at %+v, %v", at, err)
@@ -127,7 +127,7 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	var late error
 	whileSuspended(t, s, func() { late = l.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 4)}) })
 	if late != nil {
-		t.Errorf("the last of an owner: %v", late)
+		t.Errorf("the owner's last append: %v", late)
 	}
 	if o, err = zombie.Owner(ctx, 0); err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestRetriesAfterTimeoutAreIdempotent(t *testing.T) {
 	}
 	whileSuspended(t, s, func() { late = zombie.Log.Append(ctx, 0, 2, []roomlog.Record{record("go", 5)}) })
 	if !errors.Is(late, roomlog.ErrFenced) {
-		t.Errorf("a deposed owner's append without an answer: %v", late)
+		t.Errorf("a former owner's retried append: %v", late)
 	}
 	records, err := l.Read(ctx, 0, "go", 1, 10, 1<<20)
 	if err != nil || len(records) != 4 || records[2].Seq != 3 {
@@ -155,13 +155,13 @@ func TestLaggingReplicaDoesNotDecideAnOutcome(t *testing.T) {
 	at := p.newestSeq
 	for _, conflictSeq := range []uint64{at, 0} { // asks an up-to-date replica, then the leader
 		if _, in, err := l.findStored(ctx, p, 1, &absent, conflictSeq); in || err != nil {
-			t.Errorf("with %d in the way: %v, %v", conflictSeq, in, err)
+			t.Errorf("with conflicting sequence %d: %v, %v", conflictSeq, in, err)
 		}
 	}
 	short, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
 	if _, in, err := l.findStored(short, p, 1, &absent, at+1); in || err == nil {
-		t.Errorf("nobody has it: %v, %v", in, err)
+		t.Errorf("with a sequence that no replica has: %v, %v", in, err)
 	}
 }
 
@@ -245,7 +245,7 @@ func whileSuspended(t *testing.T, s *natstest.Server, f func()) {
 	f()
 	if thaw.Stop() {
 		s.Thaw()
-		t.Error("it was over before the server could answer")
+		t.Error("the call returned while the server was suspended")
 	}
 }
 

@@ -31,7 +31,7 @@ func TestRegistryWithThousandsOfEntries(t *testing.T) {
 		select {
 		case <-l.js.PublishAsyncComplete():
 		case <-time.After(time.Minute):
-			t.Fatal("the roll was not written")
+			t.Fatal("the registry was not written")
 		}
 		var before, read []roomlog.Entry
 		var err error
@@ -58,7 +58,7 @@ func TestRegistryWithThousandsOfEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, err := l.Entries(t.Context()); err != nil || len(left) != 2499 {
-		t.Errorf("one is struck off: %d are left, %v", len(left), err)
+		t.Errorf("after Deregister: %d entries, %v; want 2499", len(left), err)
 	}
 }
 
@@ -86,10 +86,10 @@ func TestHeartbeatsRecoverAfterQuorumLoss(t *testing.T) {
 	}
 	before := near.nc.Stats().OutMsgs
 	if _, err := near.Log.Beat(t.Context(), "b1", nil); err == nil {
-		t.Error("a heartbeat entered without a majority")
+		t.Error("a heartbeat succeeded without a quorum")
 	}
 	if asked := near.nc.Stats().OutMsgs - before; asked > 100 {
-		t.Errorf("a heartbeat without a majority asked %d times", asked)
+		t.Errorf("a heartbeat without a quorum sent %d requests", asked)
 	}
 	back := make(chan struct{})
 	time.AfterFunc(readTimeout/4, func() { // in the middle of the second heartbeat

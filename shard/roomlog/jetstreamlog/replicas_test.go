@@ -28,6 +28,6 @@ func TestOpenThroughOneServerKeepsReplicaCount(t *testing.T) {
 		_, err = Open(Options{URL: servers[0].URL(), Cluster: "px", Partitions: 3, Replicas: 1})
 	})
 	if err == nil || !strings.Contains(err.Error(), "replicas is 3, not 1 (--nats-replicas 3 takes them as they are") {
-		t.Errorf("asked for one: %v", err)
+		t.Errorf("with Replicas 1: %v", err)
 	}
 }

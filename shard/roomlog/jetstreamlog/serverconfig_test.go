@@ -40,7 +40,7 @@ func exerciseLog(t *testing.T, o Options) {
 		err = l.tryWrite(attempt, l.partitions[3].ownerSubject)
 	})
 	if err != nil {
-		t.Errorf("a write that must not enter: %v", err)
+		t.Errorf("probe write: %v", err)
 	}
 	if after := l.streamSeqs(t); before != after {
 		t.Errorf("the check has written: %s, then %s", before, after)
@@ -111,7 +111,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 		if says == "" {
 			s.Kill()
 			if err := l.CheckWritable(t.Context()); err != nil {
-				t.Errorf("a server that is away: %v", err)
+				t.Errorf("with the server down: %v", err)
 			}
 		}
 	}
@@ -185,12 +185,12 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 	for seq := uint64(3); ; seq++ { // until Erase returns
 		start := time.Now()
 		if err := l.Append(t.Context(), 0, 1, []roomlog.Record{record("go", seq)}); err != nil || time.Since(start) > time.Minute {
-			t.Fatalf("an append beside it took %s, %v", time.Since(start), err)
+			t.Fatalf("a concurrent append took %s, %v", time.Since(start), err)
 		}
 		select {
 		case err := <-erased:
 			if !errors.Is(err, roomlog.ErrRefused) {
-				t.Errorf("an erasing without the right: %v", err)
+				t.Errorf("Erase without permission: %v", err)
 			}
 			return
 		case <-time.After(10 * time.Millisecond):
@@ -268,7 +268,7 @@ leafnodes { remotes: [{url: "nats://127.0.0.1:%d"}] }`, port)})
 	l.Close()
 	exerciseLog(t, Options{URL: leaf.URL(), Domain: "hub"})
 	if _, err := Open(Options{URL: hub.URL(), Cluster: "px", Partitions: 9, Domain: "a.b"}); err == nil || !strings.Contains(err.Error(), "--nats-domain") {
-		t.Errorf("a name that is none: %v", err)
+		t.Errorf("invalid domain: %v", err)
 	}
 }
 
@@ -354,7 +354,7 @@ func TestOldServerAnywhereInClusterIsRejected(t *testing.T) {
 	secure := &tls.Config{Certificates: []tls.Certificate{pair}}
 	_, port, _ := net.SplitHostPort(startFakeTLSServer(t, secure, "2.15.2", startFakeTLSServer(t, secure, "2.12.0")))
 	if err := open(Options{URL: "tls://localhost:" + port, CA: cert, Cluster: "px", Partitions: 9}); err == nil || !strings.Contains(err.Error(), "2.12.0") {
-		t.Errorf("one with a certificate for a name, of which only the IP address is told: %v", err)
+		t.Errorf("server with a hostname certificate, announced by IP address: %v", err)
 	}
 	gone := startFakeServer(t, "2.15.2")
 	exerciseLog(t, Options{URL: fine.URL() + "," + gone, Replicas: 1})

@@ -137,7 +137,7 @@ func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 	}
 	opts.Cluster = "a.b"
 	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "cluster name") {
-		t.Errorf("a name that is no stream's: %v", err)
+		t.Errorf("invalid cluster name: %v", err)
 	}
 }
 
@@ -189,13 +189,13 @@ func TestSyncFullVerifiesServerSettings(t *testing.T) {
 		return err
 	}
 	if err := open(always.URL()); err == nil || !strings.Contains(err.Error(), "--nats-monitor") {
-		t.Errorf("unseen: %v", err)
+		t.Errorf("without a monitoring URL: %v", err)
 	}
 	if err := open(always.URL(), always.MonitorURL()); err != nil {
 		t.Error(err)
 	}
 	if err := open(always.URL(), always.MonitorURL(), slow.MonitorURL()); err == nil || !strings.Contains(err.Error(), "sync_interval: always") {
-		t.Errorf("one that does not: %v", err)
+		t.Errorf("with a server that does not sync: %v", err)
 	}
 	other, lost := natstest.Start(t, natstest.Config{SyncAlways: true}), natstest.Start(t, natstest.Config{SyncAlways: true})
 	lost.Kill()
@@ -203,7 +203,7 @@ func TestSyncFullVerifiesServerSettings(t *testing.T) {
 		t.Errorf("one of three is lost: %v", err)
 	}
 	if err := open(always.URL(), always.MonitorURL(), lost.MonitorURL()); err == nil {
-		t.Error("one of two is lost, and nobody knows of most")
+		t.Error("Open succeeded although only one of two servers could be checked")
 	}
 }
 

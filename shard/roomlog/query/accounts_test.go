@@ -50,7 +50,7 @@ func TestFailedReloadKeepsAccounts(t *testing.T) {
 	for after := range 3 {
 		err := query.ReadAccounts(ctx, &failingLog{lost, after}, 0, known)
 		if _, taken := known.Check("ada", ""); taken == nil || !errors.Is(err, roomlog.ErrRefused) {
-			t.Errorf("after %d reads that fail with %v, anybody may use ada's name", after, err)
+			t.Errorf("after %d reads and error %v, ada's name is unprotected", after, err)
 		}
 	}
 	if err := query.ReadAccounts(ctx, lost, 0, known); err != nil {

@@ -38,7 +38,7 @@ func testClosedPersonalRoom(t *testing.T, impl Implementation) {
 		t.Errorf("the facts are %v, %v", info.Facts, err)
 	}
 	if has, err := l.HasUnerased(ctx, partition); has || err != nil {
-		t.Errorf("something is left: %t, %v", has, err)
+		t.Errorf("HasUnerased = %t, %v; want false", has, err)
 	}
 }
 
@@ -85,7 +85,7 @@ func testClosedRooms(t *testing.T, impl Implementation) {
 		t.Fatal(err)
 	}
 	if err := l.Erase(ctx, partition, 1); !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("a deposed owner's erasing: %v", err)
+		t.Errorf("Erase by a former owner: %v", err)
 	}
 	for range 2 {
 		Erase(t, l, partition, own.Epoch)

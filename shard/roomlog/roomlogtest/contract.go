@@ -127,26 +127,26 @@ func testOneWriter(t *testing.T, impl Implementation) {
 		t.Fatal(err)
 	}
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Name: "s2", Boot: "b2"}); !errors.Is(err, roomlog.ErrConflict) {
-		t.Errorf("an acquire from what it was before: %v", err)
+		t.Errorf("acquire from a stale owner record: %v", err)
 	}
 	if err := l.Append(ctx, 0, 1, []roomlog.Record{creation("go", "")}); err != nil {
 		t.Fatal(err)
 	}
 	if err := l.Append(ctx, 0, 2, []roomlog.Record{message("go", 1, "x")}); !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("an append under an epoch to come: %v", err)
+		t.Errorf("append under a future epoch: %v", err)
 	}
 	b, err := l.Acquire(ctx, 0, a, roomlog.Owner{Name: "s2", Boot: "b2"})
 	if err != nil || b.Epoch != 2 {
 		t.Fatalf("%+v, %v", b, err)
 	}
 	if err := l.Append(ctx, 0, 1, []roomlog.Record{message("go", 1, "x")}); !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("the deposed owner's append: %v", err)
+		t.Errorf("the former owner's append: %v", err)
 	}
 	if err := l.Release(ctx, 0, 1, roomlog.Release{}); !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("the deposed owner's release: %v", err)
+		t.Errorf("the former owner's release: %v", err)
 	}
 	if _, err := l.Acquire(ctx, 0, a, roomlog.Owner{Name: "s1", Boot: "b1"}); !errors.Is(err, roomlog.ErrConflict) {
-		t.Errorf("the deposed owner's acquire: %v", err)
+		t.Errorf("the former owner's acquire: %v", err)
 	}
 	if err := l.Release(ctx, 0, 2, roomlog.Release{NextName: "s3", NextAddr: "h:3", Handover: []byte("x")}); err != nil {
 		t.Fatal(err)
@@ -280,10 +280,10 @@ func testRegistry(t *testing.T, impl Implementation) {
 		t.Errorf("the heartbeat read %+v", read)
 	}
 	if after.Beat == before.Beat || !slices.Equal(after.Wants, []int{5, 7}) || after.Process != before.Process {
-		t.Errorf("the heartbeat made %+v of %+v", after, before)
+		t.Errorf("after the heartbeat: %+v; before: %+v", after, before)
 	}
 	if known, gone := roomlog.ProcessGone(after.OS); known && gone {
-		t.Error("this very process counts as gone")
+		t.Error("the running process is reported as gone")
 	}
 	for range 2 {
 		if err := l.Deregister(ctx, "1-old"); err != nil {
@@ -294,7 +294,7 @@ func testRegistry(t *testing.T, impl Implementation) {
 		t.Errorf("%+v, %v", entries, err)
 	}
 	if _, err := l.Beat(ctx, "1-old", nil); err == nil {
-		t.Error("a heartbeat without an entry was taken")
+		t.Error("a heartbeat without an entry was accepted")
 	}
 }
 

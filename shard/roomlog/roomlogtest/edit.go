@@ -114,10 +114,10 @@ func testChanges(t *testing.T, impl Implementation) {
 		t.Errorf("a change with a record of no room: %v", err)
 	}
 	if err := l.Append(ctx, 5, 1, late[:2]); !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("a deposed owner's change: %v", err)
+		t.Errorf("a former owner's edit: %v", err)
 	}
 	have("after changes that were refused")
 	if err := l.Erase(ctx, 5, 1); err != nil && !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("a deposed owner's erasing: %v", err)
+		t.Errorf("Erase by a former owner: %v", err)
 	}
 }

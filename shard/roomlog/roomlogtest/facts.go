@@ -74,7 +74,7 @@ func testFacts(t *testing.T, impl Implementation) {
 		t.Fatal(err)
 	}
 	if err := l.Append(ctx, 4, 1, []roomlog.Record{set("go", 6, "role.eve", "owner")}); !errors.Is(err, roomlog.ErrFenced) {
-		t.Errorf("a deposed owner sets a fact: %v", err)
+		t.Errorf("a former owner sets a fact: %v", err)
 	}
 	have("after a deposed owner's", with)
 	if err := l.Append(ctx, 4, own.Epoch, []roomlog.Record{set("go", 6, "role.bob", ""), set("go", 7, "role.none", "")}); err != nil {

@@ -31,7 +31,7 @@ func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess)
 		var blocked *roomlog.BlockedError
 		if errors.As(err, &blocked) && blocked.OS.PID != 0 { // 0 means that the holder is unknown on this attempt
 			if blocked.OS.PID != victim.cmd.Process.Pid {
-				t.Fatalf("the process named as being in the way is %d, not %d", blocked.OS.PID, victim.cmd.Process.Pid)
+				t.Fatalf("blocking process is %d, want %d", blocked.OS.PID, victim.cmd.Process.Pid)
 			}
 			// If the victim was merely slow, it has released the lock by now, and End fails.
 			endErr := l.(roomlog.Forcer).End(ctx, blocked)
@@ -158,14 +158,14 @@ func testTakeovers(t *testing.T, impl Implementation) {
 			case force:
 				forced++
 				if !killed {
-					t.Errorf("%s: the process in the way was ended by force and lives", m.name)
+					t.Errorf("%s: the blocking process survived being killed", m.name)
 				}
 			case killed && !wanted:
-				t.Errorf("%s: a process was ended that was not in the way", m.name)
+				t.Errorf("%s: a process was killed that did not block the takeover", m.name)
 			case w.fenced:
 				refused++
 			case !wanted:
-				t.Errorf("%s: a deposed owner that lives did not learn that it is", m.name)
+				t.Errorf("%s: a surviving former owner did not detect the takeover", m.name)
 			}
 		}
 		mayForce := impl.Locks && !strings.Contains(m.name, "heartbeat")
@@ -218,7 +218,7 @@ func checkHistory(t *testing.T, l roomlog.Log, partition int, acked map[uint64]s
 			}
 			seen[r.ID] = true
 			if end, ok := last[r.Content]; ok && r.Seq > end {
-				t.Errorf("sequence %d of the deposed %s stands after its successor's first, %d", r.Seq, r.Content, end+1)
+				t.Errorf("sequence %d of former owner %s follows its successor's first, %d", r.Seq, r.Content, end+1)
 			}
 			delete(acked, r.Seq)
 			next, epoch = r.Seq+1, r.Epoch

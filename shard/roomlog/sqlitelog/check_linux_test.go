@@ -105,7 +105,7 @@ func TestCheckWritableNamesUnwritableFiles(t *testing.T) {
 func mountTmpfs(t *testing.T, dir string, flags uintptr, size string) (unmount func()) {
 	t.Helper()
 	if err := unix.Mount("px-test", dir, "tmpfs", flags, "size="+size); err != nil {
-		t.Skip("no disk of one's own here:", err)
+		t.Skip("cannot mount a tmpfs:", err)
 	}
 	unmount = sync.OnceFunc(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {

@@ -102,7 +102,7 @@ func TestOnlyCopiedDirectoryGetsNewIdentity(t *testing.T) {
 					t.Errorf("at the next start, the identity is %s and not %s", again, is)
 				}
 				if roll, err := open(t, placed).Entries(t.Context()); err != nil || len(roll) > 0 != c.same {
-					t.Errorf("on the roll are %v, %v", roll, err)
+					t.Errorf("registry entries: %v, %v", roll, err)
 				}
 				if !c.same && openAsNode(t, dir) != was {
 					t.Error("the original got another identity, too")
@@ -124,7 +124,7 @@ func TestFingerprintIgnoresDeviceNumber(t *testing.T) {
 		t.Fatal(err)
 	}
 	if after, _, err := dirFingerprint(filepath.Join(again, "roll")); err != nil || after != before {
-		t.Errorf("the place was %s and is %s, %v", before, after, err)
+		t.Errorf("the fingerprint changed from %s to %s, %v", before, after, err)
 	}
 }
 

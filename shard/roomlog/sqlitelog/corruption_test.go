@@ -33,7 +33,7 @@ func TestCorruptFilesDoNotAffectOthers(t *testing.T) {
 		}
 	}
 	if entries, err := l.Entries(t.Context()); err != nil || len(entries) != 1 || entries[0].Boot != "1" {
-		t.Errorf("the roll: %+v, %v", entries, err)
+		t.Errorf("registry entries: %+v, %v", entries, err)
 	}
 	if _, err := l.Beat(t.Context(), "1", nil); err != nil {
 		t.Errorf("a heartbeat: %v", err)
@@ -45,7 +45,7 @@ func TestCorruptFilesDoNotAffectOthers(t *testing.T) {
 		t.Errorf("the rooms of a partition of garbage: %v", err)
 	}
 	if b, err := os.ReadFile(filepath.Join(dir, "partitions", "005.db")); err != nil || !bytes.Equal(b, garbage) {
-		t.Errorf("what could not be read was written over, %v", err)
+		t.Errorf("the corrupt file was overwritten, %v", err)
 	}
 	for _, partition := range []int{6, 7} {
 		own, err := l.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "1"})

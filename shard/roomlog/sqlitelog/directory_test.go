@@ -36,11 +36,11 @@ func TestDirectoryRejectsSecondCluster(t *testing.T) {
 				{Options{Partitions: 16}, `271 partitions`},
 			} {
 				if _, err := Open(dir, refused.opts); err == nil || !strings.Contains(err.Error(), refused.says) {
-					t.Errorf("%+v: %v; want a word of %q", refused.opts, err, refused.says)
+					t.Errorf("%+v: got %v, want an error containing %q", refused.opts, err, refused.says)
 				}
 			}
 			if l, err := Open(dir, Options{Partitions: 271}); err != nil {
-				t.Errorf("whoever is of no cluster: %v", err)
+				t.Errorf("Open without a cluster name: %v", err)
 			} else if err := l.Close(); err != nil {
 				t.Error(err)
 			}

@@ -17,7 +17,7 @@ func TestErasedTextIsInNoFile(t *testing.T) {
 		t.Errorf("%d of %d deleted texts are still there: %s", n, len(goes), example)
 	}
 	if n, _ := roomlogtest.FindInFiles(t, stays, dir); n != len(stays) {
-		t.Errorf("%d of %d other texts are there", n, len(stays))
+		t.Errorf("only %d of %d undeleted texts remain", n, len(stays))
 	}
 }
 
@@ -40,7 +40,7 @@ func TestErasingWaitsForReaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := l.Erase(t.Context(), 7, 1); err == nil {
-		t.Error("an erasing succeeded while somebody read the old texts")
+		t.Error("Erase succeeded during a read transaction")
 	}
 	if err := reading.Rollback(); err != nil {
 		t.Fatal(err)

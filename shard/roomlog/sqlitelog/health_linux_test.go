@@ -120,7 +120,7 @@ func TestInspectIsHarmlessAndDetectsMissingFile(t *testing.T) {
 			t.Errorf("a message went to a file that is not there any more: %v", err)
 		}
 		if _, err := l.Rooms(t.Context(), 3, "", 10); err == nil {
-			t.Error("a partition whose file was taken away has no rooms")
+			t.Error("Rooms succeeded although the partition's file was removed")
 		}
 		for _, end := range []string{"", "-wal", "-shm"} {
 			if err := os.Rename(path+end+".away", path+end); err != nil {

@@ -57,7 +57,7 @@ func TestDirectoryUsedByAnotherHostIsRejected(t *testing.T) {
 		refused("opened", err)
 		refused("registered", second.Register(t.Context(), roomlog.Process{Name: "s2", Boot: "2", OS: roomlog.ThisProcess()}))
 		if entries, err := first.Entries(t.Context()); err != nil || len(entries) != 1 {
-			t.Errorf("left on the roll: %+v, %v", entries, err)
+			t.Errorf("left in the registry: %+v, %v", entries, err)
 		}
 	})
 }
@@ -74,7 +74,7 @@ func TestRegistryEntriesFromBeforeRebootDoNotBlockOpen(t *testing.T) {
 		began := time.Now()
 		again := open(t, l.dir)
 		if took := time.Since(began); took < otherHostWait {
-			t.Errorf("soon after, a start waits for %s only", took)
+			t.Errorf("with recent entries, Open waited only %s", took)
 		}
 		began = time.Now()
 		if err := again.Register(t.Context(), roomlog.Process{Name: "s1", Boot: "9", OS: roomlog.ThisProcess()}); err != nil {
@@ -88,7 +88,7 @@ func TestRegistryEntriesFromBeforeRebootDoNotBlockOpen(t *testing.T) {
 		}
 		open(t, l.dir)
 		if took := time.Since(began); took > 0 {
-			t.Errorf("after it has watched, or long after, a start waits for %s", took)
+			t.Errorf("with known or old entries, Register and Open waited %s", took)
 		}
 	})
 }
@@ -97,7 +97,7 @@ func TestSameHostRecognizesContainers(t *testing.T) {
 	me := roomlog.ThisProcess()
 	up, known := uptime()
 	if !known {
-		t.Fatal("this machine does not say how long it has been running")
+		t.Fatal("the uptime is unknown")
 	}
 	now := time.Now()
 	boot := func(ago time.Duration) string { return fmt.Sprintf("%013d-0a0b0c0d", now.Add(-ago).UnixMilli()) }

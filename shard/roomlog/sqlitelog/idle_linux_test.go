@@ -91,7 +91,7 @@ func TestListingRoomsAfterCrashDefersCheckpoint(t *testing.T) {
 			t.Errorf("%v, %v", rooms, err)
 		}
 		if !l.fileOf(3).isOpen() {
-			t.Error("the list has closed the file")
+			t.Error("Rooms closed the file")
 		}
 		time.Sleep(3 * idleTimeout)
 		synctest.Wait()

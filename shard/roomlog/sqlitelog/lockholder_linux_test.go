@@ -94,7 +94,7 @@ func overlayDir(t *testing.T) string {
 func mount(t *testing.T, target, kind, options string) {
 	t.Helper()
 	if err := unix.Mount("px", target, kind, 0, options); err != nil {
-		t.Skipf("a %s cannot be had here: %v", kind, err)
+		t.Skipf("cannot mount %s: %v", kind, err)
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(target, 0); err != nil {
@@ -187,10 +187,10 @@ func awaitBlocked(t *testing.T, l *Log, pid int) (blocked *roomlog.BlockedError)
 			t.Fatalf("the owner record of a partition that another process has locked: %v", err)
 		}
 		if blocked.OS.PID != pid && blocked.OS.PID != 0 || blocked.Partition != 3 {
-			t.Fatalf("in the way is said to be %+v, not process %d", blocked, pid)
+			t.Fatalf("blocked by %+v, want process %d", blocked, pid)
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("after a minute process %d is said to have been there for %s", blocked.OS.PID, blocked.For)
+			t.Fatalf("after a minute, process %d is reported as blocking for only %s", blocked.OS.PID, blocked.For)
 		}
 	}
 	return blocked
@@ -214,10 +214,10 @@ func TestUnknownLockHolderReportsDuration(t *testing.T) {
 	for deadline := time.Now().Add(time.Minute); blocked == nil || blocked.For < 500*time.Millisecond; {
 		err := l.Append(t.Context(), 3, own.Epoch, []roomlog.Record{{Room: "r3", Seq: 1, Kind: roomlog.KindMessage}})
 		if !errors.As(err, &blocked) || blocked.OS.PID != 0 || !strings.Contains(err.Error(), "not known") {
-			t.Fatalf("behind a lock of nobody's: %v", err)
+			t.Fatalf("blocked by a lock without a PID: %v", err)
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("after a minute it is said to have been there for %s", blocked.For)
+			t.Fatalf("after a minute, the lock is reported as held for only %s", blocked.For)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func TestOpenRejectsNewerSchemaAndNonDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Open(file, Options{}); err == nil {
-		t.Error("a file was taken for a directory")
+		t.Error("a file was accepted as the data directory")
 	}
 }
 
@@ -129,7 +129,7 @@ func TestDirectoryNamesWithURICharacters(t *testing.T) {
 			}
 			entries, err := os.ReadDir(around)
 			if err != nil || len(entries) != 2 {
-				t.Errorf("beside the two directories: %v, %v", entries, err)
+				t.Errorf("got entries %v, %v; want only the two directories", entries, err)
 			}
 		})
 	}

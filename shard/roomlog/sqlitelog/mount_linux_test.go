@@ -72,7 +72,7 @@ func TestMountMarkerSurvivesListingError(t *testing.T) {
 		}
 	}
 	if err := checkMounted(dir); err == nil {
-		t.Error("a file was taken for the directory with the rooms")
+		t.Error("a file was accepted as the partitions directory")
 	}
 	if _, err := os.Stat(mark); err != nil {
 		t.Error(err)

@@ -285,7 +285,7 @@ func TestEpochIsSyncedDespiteConcurrentClose(t *testing.T) {
 		case e.kind == synced && strings.HasSuffix(e.name, "-wal"):
 			unsynced = 0
 		case e.kind == marked && unsynced > 0:
-			t.Errorf("%v with %d writes that a power cut takes back", e.mark, unsynced)
+			t.Errorf("%v was acknowledged with %d unsynced writes", e.mark, unsynced)
 		}
 	}
 }
@@ -339,7 +339,7 @@ func TestEverySyncFlushesDiskCache(t *testing.T) {
 			if e.kind == synced {
 				syncs++
 				if !e.full {
-					t.Errorf("--sync %s: %s was not synced through", mode, e.name)
+					t.Errorf("--sync %s: the sync of %s did not flush the drive's cache", mode, e.name)
 				}
 			}
 		}
@@ -359,7 +359,7 @@ func await(t *testing.T, done func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); !done(); runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatal("it does not come to that")
+			t.Fatal("timed out waiting for the condition")
 		}
 	}
 }

@@ -54,12 +54,12 @@ func TestInspectProbesOnlyPeriodicallyOrAfterErrors(t *testing.T) {
 			longAgo := time.Unix(0, 0)
 			must(os.Chtimes(dir, longAgo, longAgo))
 			if h := l.Inspect(t.Context()); len(h.Faults) > 0 {
-				t.Errorf("look %d: %+v", i+1, h)
+				t.Errorf("inspection %d: %+v", i+1, h)
 			}
 			info, err := os.Stat(dir)
 			must(err)
 			if tried := !info.ModTime().Equal(longAgo); tried != look.tries {
-				t.Errorf("look %d, %s: tried %t, want %t", i+1, look.about, tried, look.tries)
+				t.Errorf("inspection %d, %s: probed %t, want %t", i+1, look.about, tried, look.tries)
 			}
 		}
 	})

@@ -39,7 +39,7 @@ func TestHeartbeatsAreWrittenInPlace(t *testing.T) {
 			t.Fatal(err)
 		}
 		if over := os.SameFile(before, after); over != (beat != 10 && beat != 100 && !changed) {
-			t.Errorf("heartbeat %d: written over: %v", beat, over)
+			t.Errorf("heartbeat %d: written in place: %v", beat, over)
 		}
 		entries, err := l.Entries(t.Context())
 		if err != nil || len(entries) != 1 || entries[0].Beat != beat || len(entries[0].Wants) != len(wants) {

@@ -12,6 +12,6 @@ func TestTruncateLargeRoom(t *testing.T) {
 	dir := t.TempDir()
 	longest, alone := roomlogtest.TruncateLargeRoom(t, open(t, dir), 5*time.Second, dir)
 	if longest > 2*alone {
-		t.Errorf("talk waited %s, and %s for VACUUM of what is left", longest, alone)
+		t.Errorf("appends waited %s during truncation, and %s during a VACUUM of the remaining data", longest, alone)
 	}
 }

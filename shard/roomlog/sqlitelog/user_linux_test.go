@@ -76,7 +76,7 @@ func TestUnreadableRegistryEntryIsSkipped(t *testing.T) {
 	}
 	asNobody(t, func() {
 		if entries, err := l.Entries(t.Context()); err != nil || len(entries) != 1 || entries[0].Boot != "1" {
-			t.Errorf("the roll with an entry of root's: %+v, %v", entries, err)
+			t.Errorf("registry with an entry owned by root: %+v, %v", entries, err)
 		}
 		if _, err := l.Beat(t.Context(), "1", nil); err != nil {
 			t.Errorf("a heartbeat: %v", err)
@@ -165,7 +165,7 @@ func TestWritesResumeAfterPermissionsAreFixed(t *testing.T) {
 					t.Error(err)
 				}
 				if err := write(l); err != nil {
-					t.Errorf("once it is mended: %v", err)
+					t.Errorf("after the owner was restored: %v", err)
 				}
 				if own, err = l.Owner(t.Context(), 3); err != nil {
 					t.Error(err)

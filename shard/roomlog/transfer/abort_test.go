@@ -67,7 +67,7 @@ func TestIncompleteImportIsNotServed(t *testing.T) {
 					}
 				}
 				if _, err := AbortImport(t.Context(), served, options); err == nil {
-					t.Error("an import that has ended is ended")
+					t.Error("AbortImport succeeded after the import had finished")
 				}
 				if err := errors.Join(served.Close(), log.Close()); err != nil {
 					t.Error(err)

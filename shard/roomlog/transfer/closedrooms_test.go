@@ -50,7 +50,7 @@ func TestClosedRoomsAreExportedWithoutText(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, _ := export(); again != file {
-		t.Errorf("after the erasing the export is\n%s\nnot\n%s", again, file)
+		t.Errorf("after Erase, the export is\n%s\nwant\n%s", again, file)
 	}
 }
 

@@ -38,7 +38,7 @@ func TestImportRetriesDeregistration(t *testing.T) {
 			t.Error(err)
 		}
 		if entries, err := to.Entries(t.Context()); err != nil || len(entries) != 0 {
-			t.Errorf("the roll has %+v, %v", entries, err)
+			t.Errorf("the registry has %+v, %v", entries, err)
 		}
 	})
 }

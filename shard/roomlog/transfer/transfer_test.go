@@ -201,7 +201,7 @@ func TestSQLiteToJetStreamAndBack(t *testing.T) {
 			return errors.Join(errs[:]...)
 		})
 		if err != nil || !o.Released || at.Epoch > o.Epoch || at.Epoch == 0 || len(entries) != 0 {
-			t.Fatalf("head %+v under %+v, with %+v on the roll, %v", at, o, entries, err)
+			t.Fatalf("head %+v, owner %+v, registry %+v, %v", at, o, entries, err)
 		}
 		if _, want, err := first.Head(t.Context(), p, "room-1"); err != nil || len(want.Facts) == 0 || !maps.Equal(info.Facts, want.Facts) {
 			t.Errorf("facts %v, want %v, %v", info.Facts, want.Facts, err)
@@ -559,7 +559,7 @@ func TestCancelledExportLeavesNoFinalFile(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if _, err := os.Stat(path); err == nil {
-		t.Error("half an export has the name of a whole one")
+		t.Error("a partial export has the final file name")
 	}
 }
 
@@ -585,6 +585,6 @@ func TestConcurrentExportToSameFileIsRejected(t *testing.T) {
 		t.Errorf("the second ended with %v", second)
 	}
 	if in := importFile(t, path, openSQLite(t, t.TempDir())); in != out {
-		t.Errorf("carried %s, and then %s", out, in)
+		t.Errorf("exported %s, imported %s", out, in)
 	}
 }
