@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestASecretIsReplacedStepByStep. Tickets and what gateways vouch for are good for as long as their secret is accepted.
+// Tickets and gateway signatures are valid for as long as their secret is accepted.
 func TestASecretIsReplacedStepByStep(t *testing.T) {
 	former, present := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 	now := time.Now()
@@ -54,7 +54,6 @@ func TestASecretIsReplacedStepByStep(t *testing.T) {
 	}
 }
 
-// TestWhoWasLetInByAFormerSecret is told from the others.
 func TestWhoWasLetInByAFormerSecret(t *testing.T) {
 	former, present := []byte("former"), []byte("present")
 	keys := NewKeys(former)
@@ -79,8 +78,8 @@ func TestWhoWasLetInByAFormerSecret(t *testing.T) {
 	}
 }
 
-// TestASleepingClientAsksForATicket: one that has expired says so whoever has signed it. The server may have been started
-// since the secret was changed, and know nothing of the former one.
+// The server may have started after a rotation and never have had the old secret. Reporting expiry makes a client
+// that was asleep request a new ticket.
 func TestASleepingClientAsksForATicket(t *testing.T) {
 	keys, now := NewKeys([]byte("present")), time.Now()
 	old := NewKeys([]byte("former"))

@@ -12,9 +12,8 @@ import (
 	"time"
 )
 
-// TestSessionInTheAncestorsManner: a server accepts a client, sends an event
-// and reads commands until the client closes; the client reads the event,
-// sends two commands and ends.
+// The server sends an event and reads commands until the client closes. The client reads the event, sends two
+// commands and closes.
 func TestSessionInTheAncestorsManner(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -109,7 +108,7 @@ func TestReaderGivesUpOnALineThatDrips(t *testing.T) {
 	})
 }
 
-// drip writes a byte a second.
+// drip writes one byte per second.
 func drip(to net.Conn, text string) {
 	for tick := time.NewTicker(time.Second); text != ""; <-tick.C {
 		if _, err := to.Write([]byte(text[:1])); err != nil {
@@ -119,8 +118,7 @@ func drip(to net.Conn, text string) {
 	}
 }
 
-// TestClientWaitsForALineThatDrips, as one does over a slow network, but not for
-// one that stops.
+// Lines arrive slowly over a slow network. The client times out only if a line stops arriving.
 func TestClientWaitsForALineThatDrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
@@ -138,7 +136,7 @@ func TestClientWaitsForALineThatDrips(t *testing.T) {
 		if conn.Reads() == 0 {
 			t.Error("nothing came, it says")
 		}
-		began := time.Now() // with one byte of the next line to come
+		began := time.Now() // one byte of the next line is still to come
 		var e *Error
 		if _, err := conn.ReadEvent(); !errors.As(err, &e) || e.Code != CodeFrameTimeout || time.Since(began) > FrameTimeout+3*time.Second {
 			t.Errorf("got %v after %s", err, time.Since(began))
@@ -148,7 +146,7 @@ func TestClientWaitsForALineThatDrips(t *testing.T) {
 	})
 }
 
-// deadlines counts the read deadlines that are set on a connection.
+// deadlineCounter counts the read deadlines that are set on a connection.
 type deadlines struct {
 	net.Conn
 	set int
@@ -159,9 +157,8 @@ func (d *deadlines) SetReadDeadline(at time.Time) error {
 	return d.Conn.SetReadDeadline(at)
 }
 
-// TestSilenceIsToldInSteps: all who fall silent within a step are told at once,
-// a busy connection moves its deadline once a step, and nobody who was told
-// keeps a buffer.
+// Connections that become idle within the same step time out together, a busy connection updates its deadline once
+// per step, and an idle reader keeps no buffer.
 func TestSilenceIsToldInSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const idle, step = time.Second, time.Second / 8
@@ -175,7 +172,7 @@ func TestSilenceIsToldInSteps(t *testing.T) {
 				if _, err := r.Next(); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(step / 50) // of the bubble's time
+				time.Sleep(step / 50) // virtual time
 			}
 			if limit := int(time.Since(busy)/step) + 1; nc.set > limit {
 				t.Errorf("the deadline was set %d times in %d steps", nc.set, limit)
@@ -280,7 +277,7 @@ func TestTickets(t *testing.T) {
 	}
 }
 
-// TestExpiredTicketNamesTheClocks: what is done about it differs with who has it.
+// The suggested fix depends on the role of the ticket's holder.
 func TestExpiredTicketNamesTheClocks(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	keys := NewKeys(bytes.Repeat([]byte{1}, 32))
@@ -326,8 +323,8 @@ func FuzzNames(f *testing.F) {
 	})
 }
 
-// TestABlankMessageIsTaken on both ways of decoding, as what a program prints may have one. An edit to such a
-// text is refused: it would delete the message without saying so.
+// Both decoders accept a blank message, because piped program output may contain one. A blank edit is rejected,
+// because it would silently delete the message.
 func TestABlankMessageIsTaken(t *testing.T) {
 	for text, blank := range map[string]bool{
 		" \n\t": true, "\u00a0": true, "\u3000": true, "\u200b\u200d": true, "\ufeff": true, "\u2060 \u00ad": true, "\u3164": true, "\u2800": true, "\ufe0f": true, "\u202e": true, "\U000e0041": true,

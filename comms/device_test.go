@@ -6,7 +6,6 @@ import (
 	"testing"
 )
 
-// TestDeviceCodesAreTypedAsPeopleType them.
 func TestDeviceCodesAreTypedAsPeopleType(t *testing.T) {
 	seen := map[string]bool{}
 	for range 1000 {

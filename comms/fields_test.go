@@ -65,7 +65,7 @@ func TestAnswerRepeatsTheTagOfAnyCommand(t *testing.T) {
 		line := string(AppendCommand(nil, c))
 		switch c.(type) {
 		case History, ListRooms, SearchRoom, SetFact, ListFacts, ChangeName, ListDevices, ListActs, ListArrivals, Call, ListSaid, ListInvitations:
-			continue // they have a field for it
+			continue // these commands have their own Tag field
 		}
 		line = strings.Replace(line, "}\r\n", `,"tag":"q.1"}`, 1)
 		if got, tag, err := DecodeRequest([]byte(line)); err != nil || tag != "q.1" || !reflect.DeepEqual(got, c) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestAGatewaysWord is for one person, one key and one connection, and takes the cluster's secret.
+// The signature covers one user, one key and one connection, and requires the cluster secret.
 func TestAGatewaysWord(t *testing.T) {
 	keys, key := NewKeys([]byte("secret")), PublicKey(newKey(t))
 	owner := Hello{Version: Version, User: "ada", Key: key, From: "192.0.2.7"}

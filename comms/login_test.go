@@ -15,7 +15,7 @@ func newKey(t *testing.T) ed25519.PrivateKey {
 	return key
 }
 
-// TestASignatureIsForOneLogin: one name, one connection and one key.
+// A signature covers one name, one connection and one key.
 func TestASignatureIsForOneLogin(t *testing.T) {
 	key := newKey(t)
 	good := Hello{Version: Version, User: "ada"}.Sign(key, "s1", []byte("tls"))
@@ -58,7 +58,6 @@ func TestASignatureIsForOneLogin(t *testing.T) {
 	}
 }
 
-// TestTicketNamesItsKey, and cannot be given another.
 func TestTicketNamesItsKey(t *testing.T) {
 	keys, now, key := NewKeys([]byte("secret")), time.Now(), PublicKey(newKey(t))
 	own := keys.IssueOwner("ada", key, now).Ticket

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestARoomsNameTellsWhoseItIs, and each room has one name.
+// Each room also has exactly one valid name.
 func TestARoomsNameTellsWhoseItIs(t *testing.T) {
 	long := strings.Repeat("x", MaxOwnName)
 	for _, c := range []struct {
@@ -16,7 +16,7 @@ func TestARoomsNameTellsWhoseItIs(t *testing.T) {
 		ok      bool
 		private bool
 		people  []string
-		title   string // for ada
+		title   string // as displayed to ada
 	}{
 		{"board", true, false, nil, "board"},
 		{"board~k3f9q2x7", true, true, nil, "board"},
@@ -34,7 +34,7 @@ func TestARoomsNameTellsWhoseItIs(t *testing.T) {
 		{"ada+", false, true, []string{"ada", ""}, ""},
 		{"ada+x" + long, false, true, []string{"ada", "x" + long}, "x" + long},
 		{"@ada", true, true, []string{"ada"}, "@ada"},
-		{"@people", false, true, []string{"people"}, "@people"}, // it has the names of all
+		{"@people", false, true, []string{"people"}, "@people"}, // the room that stores all accounts
 		{"@", false, true, []string{""}, "@"},
 		{"@ada+bob", false, true, []string{"ada+bob"}, "@ada+bob"},
 		{"a@b", false, true, nil, "a@b"},
@@ -71,7 +71,7 @@ func TestHidePrivateRooms(t *testing.T) {
 	}
 }
 
-// FuzzMarks: what can be read can be written, and read again as the same.
+// Marks that parse must survive a round trip.
 func FuzzMarks(f *testing.F) {
 	f.Add("general:900 go:12")
 	f.Add("ada+bob:1 ada+bob:5")
@@ -89,7 +89,7 @@ func FuzzMarks(f *testing.F) {
 	})
 }
 
-// TestNobodyOwnsTheNamesOfTheCluster: the owner could speak to a room as its shard.
+// The owner of such a name could impersonate a room's shard.
 func TestNobodyOwnsTheNamesOfTheCluster(t *testing.T) {
 	for _, name := range []string{accountsUser, NoticeUser, "p-x", "-px-"} {
 		if CheckOwnName(name) == nil {
@@ -98,7 +98,7 @@ func TestNobodyOwnsTheNamesOfTheCluster(t *testing.T) {
 	}
 }
 
-// TestMarksThatOneFactCannotHold are split, and each part is a fact that can be set.
+// Each part must be a valid fact.
 func TestMarksThatOneFactCannotHold(t *testing.T) {
 	marks := Marks{}
 	for n := range 3000 {

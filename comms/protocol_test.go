@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestProtocolPageNamesEveryTypeAndShowsOnlyWhatDecodes keeps PROTOCOL.md true.
+// PROTOCOL.md must show every sample and error code, and every example in it must decode.
 func TestProtocolPageNamesEveryTypeAndShowsOnlyWhatDecodes(t *testing.T) {
 	b, err := os.ReadFile("PROTOCOL.md")
 	if err != nil {

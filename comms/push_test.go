@@ -2,7 +2,7 @@ package comms
 
 import "testing"
 
-// TestPhonesAreTopics: px posts for people there, and to no other path of a host that operators allow.
+// px posts to these URLs on behalf of users, so they must not reach any other path on an allowed host.
 func TestPhonesAreTopics(t *testing.T) {
 	for text, want := range map[string]Phone{
 		"":                                   {},

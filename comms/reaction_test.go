@@ -55,7 +55,7 @@ func TestEachPersonHasAnEmojiOnceAtAMessage(t *testing.T) {
 		{"bob", "👍", false, false, false, `"answers":1,"reactions":{"👍":["ada","bob?"]}`},
 		{"bob", "👀", false, false, true, `"answers":1,"reactions":{"👍":["ada","bob?"],"👀":["bob?"]}`},
 		{"ada", "👍", false, true, false, `"answers":1,"reactions":{"👍":["ada","bob?"],"👀":["bob?"]}`}, // a guest under ada's name
-		{"bob", "👍", true, false, true, `"answers":1,"reactions":{"👍":["ada","bob"],"👀":["bob?"]}`},   // who has claimed the name since
+		{"bob", "👍", true, false, true, `"answers":1,"reactions":{"👍":["ada","bob"],"👀":["bob?"]}`},   // bob has since registered the name
 		{"bob", "👀", true, true, true, `"answers":1,"reactions":{"👍":["ada","bob"]}`},
 		{"ada", "👍", true, true, true, `"answers":1,"reactions":{"👍":["bob"]}`},
 		{"ada", "👍", true, true, false, `"answers":1,"reactions":{"👍":["bob"]}`},

@@ -6,10 +6,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// shows reports whether a mark says that a message was on a screen.
+// shows reports whether the mark records message seq as displayed.
 func (m Mark) shows(seq uint64) bool { return seq <= m.Read && !m.Unseen.Overlaps(seq, seq) }
 
-// drawMark draws a mark of a room with 30 messages, which have few enough ranges for a Spans.
+// drawMark generates a mark for a room of 30 messages, which cannot exceed the range limit of Spans.
 func drawMark(t *rapid.T) Mark {
 	m := Mark{Read: rapid.Uint64Range(0, 30).Draw(t, "read")}
 	for seq := uint64(1); seq <= m.Read; seq++ {
@@ -20,7 +20,7 @@ func drawMark(t *rapid.T) Mark {
 	return m
 }
 
-// TestWhatEitherMarkShowsWasShown, and a mark that says nothing else is covered.
+// A mark also covers any mark that adds nothing to it.
 func TestWhatEitherMarkShowsWasShown(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawMark(t), drawMark(t)
@@ -37,7 +37,7 @@ func TestWhatEitherMarkShowsWasShown(t *testing.T) {
 	})
 }
 
-// TestAMarkWithTooManyRangesIsTold once: a client that tells it again and again would never be done.
+// Otherwise a client would send the same mark forever.
 func TestAMarkWithTooManyRangesIsTold(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var told Mark

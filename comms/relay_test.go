@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestPersonStandsInTheCommandsLine, and the page shows how.
+// Each encoding must also appear in PROTOCOL.md.
 func TestPersonStandsInTheCommandsLine(t *testing.T) {
 	page, err := os.ReadFile("PROTOCOL.md")
 	if err != nil {

@@ -11,7 +11,7 @@ func TestAnswers(t *testing.T) {
 	for _, c := range []struct {
 		content string
 		fields  Fields
-		text    string // "": it is no answer
+		text    string // "" if the record is not a reply
 	}{
 		{"ada #1234: yes: #1234: 2", to.Fields(), "yes: #1234: 2"},
 		{"ada #1234: yes", to.Fields().WithChange(ChangeEdited), "yes"},
@@ -30,7 +30,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestAnEditedAnswerStaysOne, whether the new text repeats what it answers or not.
+// The new text may or may not repeat the reply prefix.
 func TestAnEditedAnswerStaysOne(t *testing.T) {
 	to := Answer{"ada", 7}
 	answer := Record{Content: to.Content("yes"), Fields: to.Fields()}
@@ -45,8 +45,7 @@ func TestAnEditedAnswerStaysOne(t *testing.T) {
 	}
 }
 
-// TestAnAnswerNamesWhatItAnswers: programs that know no answers show its content as it is. It
-// leaves the quick way that other messages go through a shard.
+// Clients without reply support display the content unchanged. Replies do not take the shard's fast path.
 func TestAnAnswerNamesWhatItAnswers(t *testing.T) {
 	for content, good := range map[string]bool{"ada #7: yes": true, "yes": false, "ada #8: yes": false, "ada #7: ": false} {
 		line := AppendCommand(nil, SendMessage{Room: "go", ID: "x.1", Content: content, Answers: 7})

@@ -38,7 +38,6 @@ func TestFinderFindsWhatPeopleWrite(t *testing.T) {
 	}
 }
 
-// TestFinderIsThereWhereTheSlowWayIs compares a Finder with EqualFold at every place.
 func TestFinderIsThereWhereTheSlowWayIs(t *testing.T) {
 	letters := rapid.SampledFrom([]rune("aAbBsſkK\u212aäÄσςΣ %_\n👍"))
 	rapid.Check(t, func(t *rapid.T) {

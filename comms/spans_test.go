@@ -6,7 +6,6 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestSpansAreASet compares them with a map after any additions and removals.
 func TestSpansAreASet(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Spans
@@ -52,8 +51,7 @@ func TestSpansAreASet(t *testing.T) {
 	})
 }
 
-// TestSpansAreFew however much is skipped: nothing is lost, and what was between the oldest
-// is taken for a part of them.
+// No member is lost: the gaps between the oldest ranges become part of the set.
 func TestSpansAreFew(t *testing.T) {
 	var s Spans
 	for seq := uint64(1); seq < 1000; seq += 2 {

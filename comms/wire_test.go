@@ -11,7 +11,7 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/golden.txt anew")
 
-// samples has one filled value of every type, and the ancestor's forms.
+// samples returns a populated value of every command and event type, including the legacy forms.
 func samples() (commands []Command, events []Event) {
 	commands = []Command{
 		Hello{Version: 1, User: "ada", Ticket: "1.client.ada.1.x", As: AsMember, Name: "s1", Boot: "b1"},
@@ -262,8 +262,7 @@ func TestUnknownFieldsAreSkipped(t *testing.T) {
 	}
 }
 
-// TestWordsThatWereNeverSpokenAreTaken: the protocol once had them, and another
-// program may have been written by it.
+// The protocol once documented these fields and values, so third-party programs may send them.
 func TestWordsThatWereNeverSpokenAreTaken(t *testing.T) {
 	hello, err := DecodeCommand([]byte(`{"_ct":"hello","v":1,"u":"ada","features":["f"]}`))
 	if want := (Hello{Version: 1, User: "ada"}); err != nil || hello != want {
@@ -279,8 +278,7 @@ func TestWordsThatWereNeverSpokenAreTaken(t *testing.T) {
 	}
 }
 
-// FuzzViewSend holds the decoder of the hot path to the general one: what it
-// takes must mean the same.
+// Every line that the fast decoder accepts must mean the same to the general decoder.
 func FuzzViewSend(f *testing.F) {
 	for _, line := range []string{
 		`{"_ct":"send_message","r":"go","c":"hello","id":"a-1"}`,
@@ -306,7 +304,7 @@ func FuzzViewSend(f *testing.F) {
 	})
 }
 
-// TestViewSendTakesWhatClientsSend: otherwise the hot path would be nobody's.
+// Otherwise no real message would take the fast path.
 func TestViewSendTakesWhatClientsSend(t *testing.T) {
 	for _, c := range []SendMessage{
 		{Room: "go", Content: "hello", ID: "a-1"},

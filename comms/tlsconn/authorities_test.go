@@ -11,8 +11,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// TestAuthoritiesFollowTheirFile: a new authority is trusted after the next check of
-// the file. A file that cannot be used changes nothing, and is logged once.
+// A new authority is trusted after the next check of the file. An unusable file changes nothing and is logged once.
 func TestAuthoritiesFollowTheirFile(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	_, other := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
@@ -66,8 +65,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 	}
 }
 
-// TestAuthoritiesAsPeopleSaveThem: an editor has put a byte-order mark before the first
-// certificate, or saved the file as UTF-16; a comment is in another encoding.
+// An editor may add a byte-order mark or save the file as UTF-16, and a comment may use another encoding.
 func TestAuthoritiesAsPeopleSaveThem(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	pem, err := os.ReadFile(files.CA)

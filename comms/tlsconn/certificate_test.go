@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// renewal is a server with a certificate whose files change. Two authorities have signed it, one after the other.
+// renewal is a server whose certificate files change. The certificate is signed by an intermediate authority.
 type renewal struct {
 	t             *testing.T
 	root, between *testcert.Authority
@@ -44,7 +44,7 @@ func newRenewal(t *testing.T) *renewal {
 	return r
 }
 
-// under returns an authority whose certificate the root signs.
+// newIntermediate returns an authority whose certificate the root signs.
 func (r *renewal) under(until time.Time) *testcert.Authority {
 	r.t.Helper()
 	a, err := r.root.Intermediate(until)
@@ -78,7 +78,7 @@ func (r *renewal) save(cert, key []byte) {
 	save(r.t, r.files.Key, key)
 }
 
-// shown connects as clients do, and returns the certificate that the server shows.
+// presented connects as a client and returns the server's certificate.
 func (r *renewal) shown() *x509.Certificate {
 	r.t.Helper()
 	roots, err := Roots(r.files.CA)
@@ -93,13 +93,13 @@ func (r *renewal) shown() *x509.Certificate {
 	return nc.(*Conn).ConnectionState().PeerCertificates[0]
 }
 
-// TestRenewal: a new certificate is used after the next check of its files. One that others would refuse is
-// not, whatever is wrong with it: people go on getting in by the former one.
+// A new certificate is used after the next check of its files. If clients would reject it for any reason, the server
+// keeps the old one.
 func TestRenewal(t *testing.T) {
 	soon, past := time.Now().Add(time.Hour), time.Now().Add(-time.Minute)
 	for name, c := range map[string]struct {
 		renew func(r *renewal)
-		want  string // in the reason why it is not used
+		want  string // part of the reload error
 	}{
 		"without its chain": {func(r *renewal) {
 			r.sign(r.between, soon, "127.0.0.1")
@@ -149,7 +149,7 @@ func TestRenewal(t *testing.T) {
 	}
 }
 
-// TestWhatOthersRefuseGivesWay to any other certificate: it cannot get worse.
+// A replacement cannot be worse than a certificate that clients already reject.
 func TestWhatOthersRefuseGivesWay(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	c, err := LoadCertificate(files.Cert, files.Key, nil)
@@ -180,7 +180,7 @@ func TestWhatOthersRefuseGivesWay(t *testing.T) {
 	}
 }
 
-// TestEndsWithItsChain: others refuse a certificate from the day on at which the one expires that signed it.
+// Clients reject a certificate once the one that signed it has expired.
 func TestEndsWithItsChain(t *testing.T) {
 	r := newRenewal(t)
 	soon := time.Now().Add(time.Minute).Truncate(time.Second)
@@ -190,8 +190,8 @@ func TestEndsWithItsChain(t *testing.T) {
 	}
 }
 
-// save writes a file and sets its time to the nanosecond. Before Linux 6.13, files have the time of
-// the last tick, so that one that is changed twice within 4 ms may look unchanged.
+// save writes a file and sets its modification time to the nanosecond. Before Linux 6.13, file times have tick
+// resolution, so a file changed twice within 4 ms may look unchanged.
 func save(t *testing.T, path string, content []byte) {
 	t.Helper()
 	now := time.Now()
@@ -200,7 +200,6 @@ func save(t *testing.T, path string, content []byte) {
 	}
 }
 
-// TestFilesThatCannotBeUsed: loading them returns an error that names the file.
 func TestFilesThatCannotBeUsed(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "px.test")
 	_, other := signed(t, time.Now().Add(time.Hour), "px.test")
@@ -247,7 +246,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-// TestLaterOnesAreForTheSameHosts, where nobody has said at which the server is.
+// This applies when no host names were configured for the server.
 func TestLaterOnesAreForTheSameHosts(t *testing.T) {
 	a, files := signed(t, time.Now().Add(time.Hour), "*.px.test")
 	c, err := LoadCertificate(files.Cert, files.Key, nil)

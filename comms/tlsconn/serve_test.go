@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// exhausted is a listener of a process with almost no file descriptors left.
+// exhaustedListener is the listener of a process that has almost no file descriptors left.
 type exhausted struct {
 	net.Listener
 	conns  chan net.Conn
-	free   chan struct{} // closed when there are enough again
+	free   chan struct{} // closed when descriptors are available again
 	closed chan struct{}
 }
 
@@ -43,9 +43,8 @@ func (e exhausted) Accept() (net.Conn, error) {
 
 func (e exhausted) Close() error { close(e.closed); return nil }
 
-// TestServeTellsOnceThatNoConnectionCanBeTaken: Serve tries a hundred times a second,
-// but logs the trouble once. It logs the end of the trouble once, too, and not at every
-// accept that works meanwhile.
+// Serve retries a hundred times per second but logs the failure once. It also logs the recovery once, not at every
+// accept that succeeds in between.
 func TestServeTellsOnceThatNoConnectionCanBeTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer

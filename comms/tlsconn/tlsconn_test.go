@@ -34,7 +34,7 @@ func signed(t testing.TB, until time.Time, hosts ...string) (*testcert.Authority
 	return a, files
 }
 
-// configs returns the configs of a server, and of a client that trusts it.
+// configs returns the configs of a server and of a client that trusts it.
 func configs(t testing.TB) (server, client *tls.Config) {
 	t.Helper()
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1", "px.test")
@@ -49,8 +49,7 @@ func configs(t testing.TB) (server, client *tls.Config) {
 	return c.Config(), client
 }
 
-// listen runs a server that accepts with config (nil: without TLS), greets, and sends
-// back what it reads.
+// listen runs an echo server that first sends a greeting. A nil config disables TLS.
 func listen(t testing.TB, config *tls.Config) (addr string, errs <-chan error) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -106,8 +105,7 @@ func TestBothEndsTalk(t *testing.T) {
 	}
 }
 
-// TestWhatIsWrongIsSaid: the error is one line that names the address and says what to
-// do.
+// The error is one line that names the address and the fix.
 func TestWhatIsWrongIsSaid(t *testing.T) {
 	good, trusted := configs(t)
 	nobody, _ := configs(t)
@@ -160,8 +158,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 	}
 }
 
-// TestPlainClientIsTold: a client without TLS gets an error event, whatever it sent
-// first.
+// A client without TLS receives an error event, whatever it sent first.
 func TestPlainClientIsTold(t *testing.T) {
 	server, _ := configs(t)
 	addr, errs := listen(t, server)
@@ -184,8 +181,7 @@ func TestPlainClientIsTold(t *testing.T) {
 	}
 }
 
-// TestEndsThatReadTLSInPlain: a server without TLS reads a handshake, and a client
-// without TLS an alert. Both say that the other side uses TLS.
+// A plaintext server reads a handshake, and a plaintext client reads an alert. Both report that the peer uses TLS.
 func TestEndsThatReadTLSInPlain(t *testing.T) {
 	for name, first := range map[string]string{"handshake": "\x16\x03\x01\x02\x00", "alert": "\x15\x03\x03\x00\x02"} {
 		ours, theirs := net.Pipe()
@@ -199,9 +195,8 @@ func TestEndsThatReadTLSInPlain(t *testing.T) {
 	}
 }
 
-// TestHandshakeHasADeadline: it ends the handshake with a client that sends it byte by
-// byte, with one that sends nothing, which also gets the reason, and with a server that
-// sends nothing.
+// The deadline covers a client that sends one byte at a time, a silent client, which also receives the reason, and a
+// silent server.
 func TestHandshakeHasADeadline(t *testing.T) {
 	server, client := configs(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -251,12 +246,11 @@ func TestHandshakeHasADeadline(t *testing.T) {
 	})
 }
 
-// TestCloseDoesNotWait: Close returns soon even if the peer reads nothing. That of
-// *tls.Conn would wait 5 s.
+// Close returns promptly even if the peer reads nothing. (*tls.Conn).Close would wait 5 s.
 func TestCloseDoesNotWait(t *testing.T) {
 	server, client := configs(t)
 	now := time.Now()
-	client.Time = func() time.Time { return now } // the certificates are valid by the real clock, not by the bubble's
+	client.Time = func() time.Time { return now } // the certificates are valid in real time, not virtual time
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()
@@ -274,8 +268,7 @@ func TestCloseDoesNotWait(t *testing.T) {
 	})
 }
 
-// TestSealed: the peer reads data of all sizes that was sealed and written to Beneath,
-// and then the end.
+// The peer reads sealed data of any size that was written to Underlying, and then EOF.
 func TestSealed(t *testing.T) {
 	server, client := configs(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestOtherHosts: a server at 127.0.0.1 may have its certificate for another host, if the client
-// names it. All else is checked as ever.
+// A server at 127.0.0.1 may present a certificate for another host if the client names that host. All other checks
+// still apply.
 func TestOtherHosts(t *testing.T) {
 	serve := func(host string) (addr, ca string) {
 		_, files := signed(t, time.Now().Add(time.Hour), host)

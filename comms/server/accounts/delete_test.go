@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPeopleLeave: the owner of a name asks for it, and may stay after all. Once an operator has deleted her, the entry has
-// nothing of hers, and the name belongs to nobody for ever.
+// The owner requests deletion and may withdraw the request. After an operator deletes the account, the entry holds no
+// personal data and the name can never be registered again.
 func TestPeopleLeave(t *testing.T) {
 	d := New()
 	seq := uint64(0)
@@ -31,14 +31,14 @@ func TestPeopleLeave(t *testing.T) {
 		code   string
 		asks   bool
 	}{
-		{comms.ChangeName{Do: comms.LeaveName, Key: "K1"}, comms.CodeNameTaken, false}, // nobody has the name
+		{comms.ChangeName{Do: comms.LeaveName, Key: "K1"}, comms.CodeNameTaken, false}, // the name is not registered
 		{comms.ChangeName{Do: comms.DeleteName}, comms.CodeBadField, false},
 		{comms.ChangeName{Do: comms.ClaimName, Key: "K1", Device: "laptop"}, "", false},
 		{comms.ChangeName{Do: comms.LeaveName, Key: "K2"}, comms.CodeNameTaken, false},
 		{comms.ChangeName{Do: comms.LeaveName, Key: "K1"}, "", true},
 		{comms.ChangeName{Do: comms.StayName, Key: "K1"}, "", false},
 		{comms.ChangeName{Do: comms.LeaveName, Key: "K1"}, "", true},
-		{comms.ChangeName{Do: comms.RecoverCode, Code: "C"}, "", false}, // somebody else may have asked
+		{comms.ChangeName{Do: comms.RecoverCode, Code: "C"}, "", false}, // the request may have come from a stolen device
 		{comms.ChangeName{Do: comms.AddKey, Key: "K3", Code: "C", Device: "desk"}, "", false},
 		{comms.ChangeName{Do: comms.DeleteName}, "", false},
 		{comms.ChangeName{Do: comms.DeleteName}, "", false},

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// steps makes changes one after another, and takes their records into account.
+// applyChanges makes and applies the changes in order, and returns the error of the last one.
 func steps(t *testing.T, d *Directory, changes ...comms.ChangeName) (last error) {
 	t.Helper()
 	for _, c := range changes {
@@ -20,7 +20,7 @@ func steps(t *testing.T, d *Directory, changes ...comms.ChangeName) (last error)
 	return last
 }
 
-// devices lists those of ada as "thinkpad desk".
+// deviceNames returns the names of ada's devices, separated by spaces.
 func devices(d *Directory) string {
 	var names []string
 	for _, device := range d.Devices("ada", "") {
@@ -29,7 +29,7 @@ func devices(d *Directory) string {
 	return strings.Join(names, " ")
 }
 
-// TestADeviceIsRemoved, and with it the code that it may have shown. Its key is worth nothing then.
+// The device may have displayed the pending device code.
 func TestADeviceIsRemoved(t *testing.T) {
 	d := New()
 	claim := comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"}
@@ -49,7 +49,7 @@ func TestADeviceIsRemoved(t *testing.T) {
 	if err := code("A"); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second time, as the answer was lost
+	for range 2 { // the second is a retry after a lost response
 		if err := remove("laptop", "B"); err != nil || devices(d) != "laptop-2" {
 			t.Fatalf("%v, %s", err, devices(d))
 		}
@@ -70,8 +70,8 @@ func TestADeviceIsRemoved(t *testing.T) {
 	}
 }
 
-// TestADeviceIsRemovedFromAKeptName: in an earlier version a name could be kept that belongs to somebody. Guests
-// may use it, but nobody with the device's key. Its owner gets it back for good.
+// Older versions could reserve a registered name. Guests may use such a name, but the removed device's key may not.
+// Unreserving it returns it to its owner.
 func TestADeviceIsRemovedFromAKeptName(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: "A device:1:laptop B device:2:desk keyless"}, true)
@@ -94,7 +94,7 @@ func TestADeviceIsRemovedFromAKeptName(t *testing.T) {
 	}
 }
 
-// TestTheLastDevice is removed by operators alone. The name stays its owner's.
+// The name stays registered.
 func TestTheLastDevice(t *testing.T) {
 	d := New()
 	err := steps(t, d,
@@ -114,7 +114,7 @@ func TestTheLastDevice(t *testing.T) {
 	}
 }
 
-// TestACodeForLostDevices removes them all: somebody may have found one.
+// Someone may have found one of the lost devices.
 func TestACodeForLostDevices(t *testing.T) {
 	d := New()
 	err := steps(t, d,
@@ -129,8 +129,7 @@ func TestACodeForLostDevices(t *testing.T) {
 	}
 }
 
-// TestEntriesWithoutDeviceNames, as earlier versions have stored them. A device gets its name when it
-// claims the name again.
+// Older versions stored no device names. A device gets its name when it registers the account again.
 func TestEntriesWithoutDeviceNames(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: "A B code:h:1700000000"}, true)

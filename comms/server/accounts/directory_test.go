@@ -8,8 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// change makes a change and takes its record into account. It returns the code of the
-// refusal, "" if there is none.
+// change makes and applies a change. It returns the error code, or "" on success.
 func change(d *Directory, user, do, key string) string {
 	fact, err := d.Change(comms.ChangeName{User: user, Do: do, Key: key}, time.Now())
 	if err != nil {
@@ -21,14 +20,14 @@ func change(d *Directory, user, do, key string) string {
 	return ""
 }
 
-// TestANameBelongsToOne, from its claim on. Each step is a change or a login.
+// Each step is a change or a login.
 func TestANameBelongsToOne(t *testing.T) {
 	const login = "login"
 	d := New()
 	for i, step := range []struct {
 		user, do, key string
-		want          string // code
-		own           bool   // of a login
+		want          string // expected error code
+		own           bool   // the login authenticates as the owner
 	}{
 		{"ada", login, "", "", false},
 		{"ada", login, "A", "", false},
@@ -38,7 +37,7 @@ func TestANameBelongsToOne(t *testing.T) {
 		{"ada", login, "A", "", true},
 		{"ada", login, "", comms.CodeNameTaken, false},
 		{"ada", login, "B", comms.CodeNameTaken, false},
-		{"ada", comms.ClaimName, "A", "", false}, // again, as the answer was lost
+		{"ada", comms.ClaimName, "A", "", false}, // a retry after a lost response
 		{"ada", comms.ClaimName, "B", comms.CodeNameTaken, false},
 		{"a-da", comms.ClaimName, "B", comms.CodeNameTaken, false},
 		{"a-da", login, "A", comms.CodeNameTaken, false},
@@ -49,7 +48,7 @@ func TestANameBelongsToOne(t *testing.T) {
 		{"ada", comms.ClaimName, "A", comms.CodeNameBlocked, false},
 		{"ada", comms.UnblockName, "", "", false},
 		{"ada", login, "A", "", true},
-		{"ada", comms.KeepName, "", comms.CodeNameTaken, false}, // all guests could speak as ada
+		{"ada", comms.KeepName, "", comms.CodeNameTaken, false}, // any guest could then post as ada
 		{"deploy-bot", comms.KeepName, "", "", false},
 		{"deploy-bot", login, "", "", false},
 		{"deploy-bot", comms.ClaimName, "C", comms.CodeNameTaken, false},
@@ -60,7 +59,7 @@ func TestANameBelongsToOne(t *testing.T) {
 		{"bill", comms.ClaimName, "D", "", false},
 		{"b11l", login, "", comms.CodeNameTaken, false},
 		{"eve", comms.BlockName, "", "", false},
-		{"eve", comms.UnblockName, "", "", false}, // so that it is free again
+		{"eve", comms.UnblockName, "", "", false}, // the name is available again
 	} {
 		got, own := "", false
 		if step.do == login {
@@ -80,8 +79,7 @@ func TestANameBelongsToOne(t *testing.T) {
 	}
 }
 
-// TestNobodySpeaksAsPx: it is the name under which shards speak to rooms. Somebody may have claimed it in an
-// earlier version.
+// Shards post to rooms under the name "px". A user may have registered it in an older version.
 func TestNobodySpeaksAsPx(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "px", Value: "A"}, true)
@@ -97,8 +95,8 @@ func TestNobodySpeaksAsPx(t *testing.T) {
 	}
 }
 
-// TestNobodySpeaksAsAnOperator: rooms tell under that name what operators have done. Nobody can claim it or one that
-// looks like it, have it kept for programs, or use it as a guest, once the cluster gives names.
+// Rooms report operator actions under this name. Once accounts are enabled, it and its lookalikes cannot be
+// registered, reserved or used by guests.
 func TestNobodySpeaksAsAnOperator(t *testing.T) {
 	d := New()
 	for _, name := range []string{"operator", "0perat0r", "op-erator"} {
@@ -123,7 +121,7 @@ func TestNobodySpeaksAsAnOperator(t *testing.T) {
 	}
 }
 
-// TestNobodyOwnsTheNameOfAGuest who was given it: the guest would lose the connection with it.
+// Registering the name would disconnect the guest who was given it.
 func TestNobodyOwnsTheNameOfAGuest(t *testing.T) {
 	d := New()
 	given := NewGuestName()
@@ -140,7 +138,6 @@ func TestNobodyOwnsTheNameOfAGuest(t *testing.T) {
 	}
 }
 
-// TestRecordsCountOnceAndInOrder.
 func TestRecordsCountOnceAndInOrder(t *testing.T) {
 	d := New()
 	at := func(seq uint64) comms.Position { return comms.Position{Seq: seq, Epoch: 1} }
@@ -157,11 +154,11 @@ func TestRecordsCountOnceAndInOrder(t *testing.T) {
 	}
 }
 
-// TestADeviceCodeIsGoodOnce, for 10 minutes, for its name.
+// A code is valid for 10 minutes and only for its own account.
 func TestADeviceCodeIsGoodOnce(t *testing.T) {
 	d, now := New(), time.Now()
 	for i, step := range []struct {
-		after           time.Duration // since the step before
+		after           time.Duration // since the previous step
 		user, do        string
 		key, code, want string
 	}{
@@ -172,14 +169,14 @@ func TestADeviceCodeIsGoodOnce(t *testing.T) {
 		{0, "ada", comms.AddKey, "B", "c2", comms.CodeBadCode},
 		{0, "bob", comms.AddKey, "B", "c1", comms.CodeBadField},
 		{9 * time.Minute, "ada", comms.AddKey, "B", "c1", ""},
-		{0, "ada", comms.AddKey, "B", "c1", ""}, // again, as the answer was lost
+		{0, "ada", comms.AddKey, "B", "c1", ""}, // a retry after a lost response
 		{0, "ada", comms.AddKey, "C", "c1", comms.CodeBadCode},
 		{0, "ada", comms.AddCode, "", "c3", ""},
 		{0, "ada", comms.AddCode, "", "c4", ""},
 		{0, "ada", comms.AddKey, "C", "c3", comms.CodeBadCode},
 		{11 * time.Minute, "ada", comms.AddKey, "C", "c4", comms.CodeBadCode},
 		{0, "ada", comms.BlockName, "", "", ""},
-		{0, "ada", comms.AddCode, "", "c5", ""}, // for later
+		{0, "ada", comms.AddCode, "", "c5", ""}, // for use after the block
 		{0, "ada", comms.AddKey, "C", "c5", ""},
 	} {
 		now = now.Add(step.after)
@@ -199,7 +196,7 @@ func TestADeviceCodeIsGoodOnce(t *testing.T) {
 	}
 }
 
-// FuzzEntry: what a record says is read, whatever it is, and written as it was read.
+// Any stored value must parse, and encode stably.
 func FuzzEntry(f *testing.F) {
 	f.Add("K1 K2 blocked keyless code:h:1700000000")
 	f.Add("code: code::x")

@@ -8,7 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnOfferedKeyNeedsTheCode, whoever has it: somebody may offer a key to a gateway that is the name's a moment later.
+// Even the account's own key needs the code: anyone can offer a gateway a key that is added to the account a moment
+// later.
 func TestAnOfferedKeyNeedsTheCode(t *testing.T) {
 	d := New()
 	admit := func(key, code string) string {
@@ -27,10 +28,10 @@ func TestAnOfferedKeyNeedsTheCode(t *testing.T) {
 	}
 	for i, step := range []struct{ key, code, want string }{
 		{"B", "wrong", comms.CodeBadCode},
-		{"A", "wrong", comms.CodeBadCode}, // which is ada's
+		{"A", "wrong", comms.CodeBadCode}, // ada's own key
 		{"A", "c", comms.CodeBadCode},
 		{"B", "c", ""},
-		{"C", "c", comms.CodeBadCode}, // it is good once
+		{"C", "c", comms.CodeBadCode}, // a code is single-use
 	} {
 		if got := admit(step.key, step.code); got != step.want {
 			t.Errorf("step %d: got %q, want %q", i+1, got, step.want)
@@ -47,15 +48,15 @@ func TestAnOfferedKeyNeedsTheCode(t *testing.T) {
 	}
 }
 
-// TestTheFirstHostKeyCounts, also after a restart, until somebody replaces it who has seen it.
+// The key survives a restart. Only a change that names the current key replaces it.
 func TestTheFirstHostKeyCounts(t *testing.T) {
 	d := New()
 	for i, step := range []struct {
 		value, before string
-		want          string // the host key then
+		want          string // host key after the step
 	}{
 		{"one", "", "one"},
-		{"one", "", "one"}, // again, as the answer was lost
+		{"one", "", "one"}, // a retry after a lost response
 		{"two", "", "one"}, // another gateway, at the same moment
 		{"two", "one", "two"},
 	} {

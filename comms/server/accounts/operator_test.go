@@ -6,13 +6,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatOperatorsMay do to names without the cluster's secret. Each step is a change; as those after it show, a refused
-// one changes nothing.
+// The steps run in order, and later steps verify that a rejected change had no effect.
 func TestWhatOperatorsMay(t *testing.T) {
 	d := New()
 	for i, step := range []struct {
 		change comms.ChangeName
-		want   string // code of the refusal
+		want   string // expected error code
 	}{
 		{comms.ChangeName{User: "ada", Do: comms.AppointName}, comms.CodeBadField}, // a guest's name
 		{comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}, ""},
@@ -25,10 +24,10 @@ func TestWhatOperatorsMay(t *testing.T) {
 		{comms.ChangeName{User: "bob", Do: comms.AppointName, By: "ada", Key: "A"}, comms.CodeNotAllowed},
 		{comms.ChangeName{User: "bob", Do: comms.RecoverCode, Code: "c", By: "ada", Key: "A"}, comms.CodeNotAllowed},
 		{comms.ChangeName{User: "bob", Do: comms.AppointName}, ""},
-		{comms.ChangeName{User: "bob", Do: comms.BlockName, By: "ada", Key: "A"}, comms.CodeNotAllowed}, // one operator another
+		{comms.ChangeName{User: "bob", Do: comms.BlockName, By: "ada", Key: "A"}, comms.CodeNotAllowed}, // one operator cannot block another
 		{comms.ChangeName{User: "bob", Do: comms.RecoverCode, Code: "c"}, ""},
 		{comms.ChangeName{User: "bob", Do: comms.AddKey, Code: "c", Key: "E"}, ""},
-		{comms.ChangeName{User: "eve", Do: comms.UnblockName, By: "bob", Key: "E"}, comms.CodeNotAllowed}, // whoever has used the code
+		{comms.ChangeName{User: "eve", Do: comms.UnblockName, By: "bob", Key: "E"}, comms.CodeNotAllowed}, // recovery revokes the operator role
 		{comms.ChangeName{User: "ada", Do: comms.DismissName}, ""},
 		{comms.ChangeName{User: "eve", Do: comms.UnblockName, By: "ada", Key: "A"}, comms.CodeNotAllowed},
 	} {

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhoseNamePhones: the owner of a name decides about its phone. It is gone with the devices, and hears nothing while the
-// name is blocked.
+// Only the account owner sets the push target. Recovery removes it with the devices, and it is disabled while the
+// user is blocked.
 func TestWhoseNamePhones(t *testing.T) {
 	const topic = "https://ntfy.sh/k3f9q2x7"
 	set := func(key, value string) comms.ChangeName {
@@ -18,7 +18,7 @@ func TestWhoseNamePhones(t *testing.T) {
 	for _, test := range []struct {
 		what  string
 		then  []comms.ChangeName
-		code  string // of the refusal
+		code  string // expected error code
 		phone comms.Phone
 	}{
 		{"the owner", []comms.ChangeName{set("A", topic)}, "", comms.Phone{URL: topic}},
@@ -47,7 +47,7 @@ func TestWhoseNamePhones(t *testing.T) {
 	}
 }
 
-// TestWhoIsCalled: each person with a phone whose name stands in the text as a word, once.
+// Each user with a push target whose name appears as a word is listed once.
 func TestWhoIsCalled(t *testing.T) {
 	d := New()
 	for _, user := range []string{"ada", "bob", "x-1"} {
@@ -65,7 +65,7 @@ func TestWhoIsCalled(t *testing.T) {
 	}
 }
 
-// BenchmarkCalled is what a message costs while 1,000 people have phones.
+// This measures the cost per message when 1,000 users have push targets.
 func BenchmarkCalled(b *testing.B) {
 	d, now := New(), time.Now().UnixMilli()
 	for i := range 1000 {

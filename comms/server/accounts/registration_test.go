@@ -8,7 +8,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhoSpeaksAtWhichDoor, and who gets a name there.
 func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 	now := time.Now()
 	d := New()
@@ -35,8 +34,8 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 	d.Apply(comms.Position{Seq: d.LastApplied().Seq + 1, Epoch: 1}, fact, true)
 	for i, test := range []struct {
 		door   string
-		speaks string // who of these: guest, kept bot, old, hour-old, invited, olga (an operator)
-		new    string // answers to a claim without a code, with one that is over, with a good one
+		speaks string // who may post: guest, reserved bot, old, hour-old, invited, olga (an operator)
+		new    string // results of registering without a code, with an expired one and with a valid one
 	}{
 		{"open", "guest bot old hour-old invited olga", " bad_code "},
 		{"known", "bot old olga", " bad_code "},
@@ -55,7 +54,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 			t.Errorf("%s: a good invitation is answered %q", test.door, code)
 		}
 		if test.door == PolicyClosed {
-			invited = "invited-3" // registered before the door was shut
+			invited = "invited-3" // registered before registration was closed
 		} else if code := claim(invited+"-too", "good", 0); code != comms.CodeBadCode {
 			t.Errorf("%s: two come in with an invitation for one: %q", test.door, code)
 		}
@@ -79,7 +78,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 	}
 }
 
-// TestWhoInvites: people whose names are a week old, at most 20 at a time, and operators.
+// Operators can invite. So can users whose accounts are a week old, up to 20 users at a time.
 func TestWhoInvites(t *testing.T) {
 	now := time.Now()
 	d := New()
@@ -98,8 +97,8 @@ func TestWhoInvites(t *testing.T) {
 		{"young", "young", "a", 1, comms.CodeNotAllowed},
 		{"old", "young", "a", 1, comms.CodeNameTaken},
 		{"old", "old", "a", 15, ""},
-		{"old", "old", "a", 15, ""},                     // again, as the answer was lost
-		{"old", "old", "nobody", 0, comms.CodeBadRange}, // else there could be any number of them
+		{"old", "old", "a", 15, ""},                     // a retry after a lost response
+		{"old", "old", "nobody", 0, comms.CodeBadRange}, // otherwise the number of invitations would be unlimited
 		{"old", "old", "b", 5, ""},
 		{"old", "old", "c", 1, comms.CodeTooMany},
 		{comms.OperatorUser, "", "d", 500, ""},
@@ -117,7 +116,7 @@ func TestWhoInvites(t *testing.T) {
 	}
 }
 
-// TestADoorThatOpensByItself does so by the clock of the shard that decides: that of an operator's computer may be wrong.
+// The clock of the operator's device may be wrong.
 func TestADoorThatOpensByItself(t *testing.T) {
 	now := time.UnixMilli(5000)
 	for value, want := range map[string]string{

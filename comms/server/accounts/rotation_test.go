@@ -7,26 +7,26 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAClusterKeepsItsName through changes of its secret. The names of secrets stand for their marks.
+// Words such as "one" stand for the fingerprints of secrets.
 func TestAClusterKeepsItsName(t *testing.T) {
 	d := New()
 	for i, step := range []struct {
 		value, code string
-		has         string // secrets of a member
-		name        string // of the cluster, for that member
+		has         string // secrets that a node has
+		name        string // cluster ID that this node sees
 		missed      bool
 	}{
 		{"", "", "one", "", false},
 		{"new one two", "first", "one", "first", false},
-		{"new one two", "first", "two one", "first", false}, // again, as the answer was lost
+		{"new one two", "first", "two one", "first", false}, // a retry after a lost response
 		{"use two one", "other", "two", "first", false},
-		{"", "", "one", "first", true}, // was down since before the first step
+		{"", "", "one", "first", true}, // a node that has been down since before the rotation
 		{"drop two", "other", "two", "first", false},
 		{"", "", "one", "", true},
 		{"new two three", "other", "two", "first", false},
 		{"drop three", "other", "three", "first", false},
-		{"", "", "five", "", true},                              // a backup that was loaded with another secret
-		{"new five six", "second", "five six", "second", false}, // and is another cluster
+		{"", "", "five", "", true},                              // a backup restored with a different secret
+		{"new five six", "second", "five six", "second", false}, // the restored backup is a different cluster
 	} {
 		records := d.LastApplied().Seq
 		if step.value != "" {

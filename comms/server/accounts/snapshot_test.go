@@ -9,7 +9,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatIsSavedIsLoaded whole or not at all.
 func TestWhatIsSavedIsLoaded(t *testing.T) {
 	d := New()
 	for _, c := range []comms.ChangeName{
@@ -64,7 +63,7 @@ func TestWhatIsSavedIsLoaded(t *testing.T) {
 	}
 }
 
-// BenchmarkLoad of 100,000 names.
+// This loads 100,000 accounts.
 func BenchmarkLoad(b *testing.B) {
 	d := New()
 	for n := range uint64(100_000) {

@@ -8,14 +8,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhichNamesCanBeGivenBack. Only a name of which nobody can inherit anything is free again.
+// A name is released only if its next owner could not inherit anything.
 func TestWhichNamesCanBeGivenBack(t *testing.T) {
 	do := func(what, key string) comms.ChangeName { return comms.ChangeName{User: "ada", Do: what, Key: key} }
 	for name, c := range map[string]struct {
-		before  []comms.ChangeName // after ada has claimed her name
+		before  []comms.ChangeName // applied after ada registers
 		after   time.Duration
 		key     string
-		refused string // a part of the reason; empty: the name is free
+		refused string // part of the error; empty if the name is released
 	}{
 		"a mistyped name":                 {nil, time.Minute, "A", ""},
 		"after an hour":                   {nil, time.Hour, "A", ""},
@@ -63,7 +63,7 @@ func TestWhichNamesCanBeGivenBack(t *testing.T) {
 	}
 }
 
-// TestNamesInUse stay so: also those that were claimed before there was a way back.
+// Names registered before unregistering was possible count as used.
 func TestNamesInUse(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "bob", Value: "B device:1:laptop"}, true)

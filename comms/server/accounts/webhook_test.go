@@ -8,21 +8,21 @@ import (
 	"positivity-exchange/comms"
 )
 
-// hookKey returns the key of a hook whose secret is text.
+// hookKey returns the key of a webhook whose secret is text.
 func hookKey(text string) string { return comms.HookKey(text) }
 
-// makeHook returns the change that makes a hook of a name. key is that of the owner; "": an operator makes it.
+// addWebhook returns the change that creates a webhook for user. key is the owner's key, or "" for an operator.
 func makeHook(user, room, secret, key string) comms.ChangeName {
 	return comms.ChangeName{User: user, Do: comms.AddHook, Value: room, Code: hookKey(secret), Key: key}
 }
 
-// TestWhoMakesHooks: the owner of a name, and an operator. One without the cluster's secret makes them for free names and
-// for those that were made for hooks, and could else speak as anybody.
+// The account owner and operators can create webhooks. An operator without the cluster secret is limited to
+// unregistered and webhook-only names, which prevents impersonation.
 func TestWhoMakesHooks(t *testing.T) {
 	for _, test := range []struct {
 		what   string
 		change comms.ChangeName
-		code   string // of the refusal
+		code   string // expected error code
 	}{
 		{"the owner", makeHook("ada", "ops", "s", "A"), ""},
 		{"somebody else", makeHook("ada", "ops", "s", "B"), comms.CodeNameTaken},
@@ -53,7 +53,7 @@ func TestWhoMakesHooks(t *testing.T) {
 	}
 }
 
-// codeOf returns the code of a refusal, "" for none.
+// codeOf returns the code of err, or "" if err is nil.
 func codeOf(err error) string {
 	if err == nil {
 		return ""
@@ -61,8 +61,8 @@ func codeOf(err error) string {
 	return comms.AsError(err).Code
 }
 
-// TestAHookIsNoDevice with which somebody logs in: it cannot do what the owner of a name may, and without a device the owner
-// could not log in.
+// A webhook cannot act as the account owner. It also does not count as the last device, without which the owner could
+// not log in.
 func TestAHookIsNoDevice(t *testing.T) {
 	d := New()
 	key := hookKey("s")
@@ -96,7 +96,6 @@ func TestAHookIsNoDevice(t *testing.T) {
 	}
 }
 
-// TestHooksOfABlockedName are silent until it is free again.
 func TestHooksOfABlockedName(t *testing.T) {
 	d := New()
 	for _, test := range []struct {
@@ -115,7 +114,6 @@ func TestHooksOfABlockedName(t *testing.T) {
 	}
 }
 
-// TestFiftyHooks fit beside the devices of a name.
 func TestFiftyHooks(t *testing.T) {
 	d := New()
 	for i := range maxWebhooks {
@@ -131,15 +129,15 @@ func TestFiftyHooks(t *testing.T) {
 	}
 }
 
-// TestHooksInAnEntry as it is stored, also by versions that take the words of a hook for keys of two devices.
+// Older versions read a webhook's two tokens as two device keys, and may rewrite the entry.
 func TestHooksInAnEntry(t *testing.T) {
 	k := hookKey("s")
 	for _, test := range []struct{ stored, again, room string }{
 		{"A device:1:desk " + k + " hook:5:hook-ops:ops", "", "ops"},
 		{k + " reader:5:reader-private:ada+bob claimed tool", "", "ada+bob"},
 		{k + " hook:5:hook-ops:ops tool B device:1:desk", "B device:1:desk " + k + " hook:5:hook-ops:ops tool", "ops"}, // a device was added
-		{"A device:1:desk " + k, "A device:1:desk", ""},                                                                // the second word was removed
-		{"A hook:5:hook-ops:ops", "A", ""},                                                                             // the first word was
+		{"A device:1:desk " + k, "A device:1:desk", ""},                                                                // the second token was removed
+		{"A hook:5:hook-ops:ops", "A", ""},                                                                             // the first token was removed
 	} {
 		e := parseEntry("ada", test.stored)
 		if test.again == "" {
@@ -156,7 +154,7 @@ func TestHooksInAnEntry(t *testing.T) {
 	}
 }
 
-// BenchmarkHook finds a hook among 100,000 names.
+// This looks up a webhook among 100,000 accounts.
 func BenchmarkHook(b *testing.B) {
 	d := New()
 	for i := range 100_000 {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestDeliveryAllocatesNothing: the cost of a message must not grow with the number of readers.
-// The ring's own memory is subtracted by publishing to one reader.
+// Allocations per message must not grow with the number of readers. The result for one reader is subtracted to
+// exclude the ring's own allocations.
 func TestDeliveryAllocatesNothing(t *testing.T) {
 	event := []byte(strings.Repeat("x", 119) + "\n")
 	perMessage := func(readers int) float64 {
@@ -22,7 +22,7 @@ func TestDeliveryAllocatesNothing(t *testing.T) {
 		}
 		publish()
 		for _, l := range list {
-			l.hears(t, string(event[:len(event)-1])) // and has all the memory that it needs
+			l.hears(t, string(event[:len(event)-1])) // warms up the buffers
 			go func() {
 				for l.lines.Scan() {
 				}
@@ -32,7 +32,7 @@ func TestDeliveryAllocatesNothing(t *testing.T) {
 	}
 	for _, n := range []int{101, largeRing + 1} {
 		one, many := perMessage(1), perMessage(n)
-		if each := (many - one) / float64(n-1); each > 0.005 { // the readers' goroutines are counted, too
+		if each := (many - one) / float64(n-1); each > 0.005 { // includes allocations by the reader goroutines
 			t.Errorf("%g allocations a delivery (%g a message to 1, %g to %d)", each, one, many, n)
 		}
 	}

@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// TestRecordThatIsToBePublishedYet is in the log when a session reads there, and
-// comes once all the same.
+// The record is already in the log when the session catches up.
 func TestRecordThatIsToBePublishedYet(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(2, &book{events: []string{"one\n", "two\n", "three\n"}})
@@ -29,7 +28,7 @@ func TestRecordThatIsToBePublishedYet(t *testing.T) {
 	m.hears(t, "four")
 }
 
-// cutBook is a book whose first records are removed.
+// truncatedSource is a Source whose first records have been removed.
 type cutBook struct {
 	book
 	removed uint64
@@ -42,7 +41,7 @@ func (b *cutBook) Records(ctx context.Context, after, upTo uint64, maxBytes int)
 	return b.book.Records(ctx, after, upTo, maxBytes)
 }
 
-// TestOneEventStandsForRemovedRecords, and what follows them comes once.
+// The records after them arrive once.
 func TestOneEventStandsForRemovedRecords(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(3, &cutBook{book{events: []string{"one\n", "two\n", "three\n"}}, 2})
@@ -55,7 +54,7 @@ func TestOneEventStandsForRemovedRecords(t *testing.T) {
 	m.hears(t, "four")
 }
 
-// TestQuietRingKeepsNothing, and goes on where it was.
+// The ring continues from the same position afterwards.
 func TestQuietRingKeepsNothing(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(0, &book{events: []string{"one\n", "two\n"}})
@@ -78,8 +77,7 @@ func TestQuietRingKeepsNothing(t *testing.T) {
 	late.hears(t, "one") // from the log
 }
 
-// TestRoomThatIsCaughtUpLeavesTheOthersTheirTurn: a session that was away for long gets new
-// messages of another room before it has got all that it missed in this one.
+// A session that is far behind in one room receives new messages from another before it has caught up.
 func TestRoomThatIsCaughtUpLeavesTheOthersTheirTurn(t *testing.T) {
 	p := pool(t)
 	old := strings.Repeat("x", 99) + "\n"
@@ -103,7 +101,7 @@ func TestRoomThatIsCaughtUpLeavesTheOthersTheirTurn(t *testing.T) {
 	}
 }
 
-// answering is a Source that calls a function as it is read.
+// callbackSource is a Source that calls a function on every read.
 type answering struct {
 	book
 	meanwhile func()
@@ -114,7 +112,7 @@ func (a *answering) Records(ctx context.Context, after, upTo uint64, maxBytes in
 	return a.book.Records(ctx, after, upTo, maxBytes)
 }
 
-// TestWhatWasReadDoesNotWait for long answers that were queued meanwhile: somebody may delete it.
+// A record that was read from the log must not wait behind long replies, because it may be deleted meanwhile.
 func TestWhatWasReadDoesNotWait(t *testing.T) {
 	p, source := pool(t), &answering{book: book{events: []string{"a password\n"}}}
 	server, client := tcpPair(t)
@@ -127,7 +125,7 @@ func TestWhatWasReadDoesNotWait(t *testing.T) {
 	}
 }
 
-// unreadable is a Source that returns only errors. GiveUp detaches the outlet from its ring.
+// failingSource is a Source that returns only errors. GiveUp detaches the writer from its ring.
 type unreadable struct {
 	book
 	ring *Ring
@@ -139,7 +137,7 @@ func (u *unreadable) Records(context.Context, uint64, uint64, int) ([]byte, uint
 
 func (u *unreadable) GiveUp(o *Writer, _ error) { o.Detach(u.ring, []byte("out\n")) }
 
-// TestRoomThatCannotBeReadKeepsNoOtherWaiting while it is tried again.
+// Other rooms are served while the read is retried.
 func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, source := pool(t), &unreadable{}
@@ -165,7 +163,7 @@ func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
 	})
 }
 
-// TestSessionThatJoinedAgainIsNotGivenUp because of a page that its earlier membership needed.
+// A read that fails for an earlier membership must not detach the new one.
 func TestSessionThatJoinedAgainIsNotGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, source := pool(t), &unreadable{}
@@ -179,7 +177,7 @@ func TestSessionThatJoinedAgainIsNotGivenUp(t *testing.T) {
 		o.Detach(source.ring, nil)
 		o.Attach(source.ring, 1, nil)
 		o.Flush()
-		time.Sleep(5 * time.Second) // the tries are over
+		time.Sleep(5 * time.Second) // all retries have failed
 		source.ring.Append(2, []byte("new\n"))
 		source.ring.Wake()
 		if lines := bufio.NewScanner(client); !lines.Scan() || lines.Text() != "new" {
@@ -188,7 +186,7 @@ func TestSessionThatJoinedAgainIsNotGivenUp(t *testing.T) {
 	})
 }
 
-// away is a Source that does not answer before the pool ends.
+// blockingSource is a Source that blocks until the pool stops.
 type away struct {
 	book
 	asked chan struct{}
@@ -200,8 +198,8 @@ func (a *away) Records(ctx context.Context, _, _ uint64, _ int) ([]byte, uint64,
 	return nil, 0, ctx.Err()
 }
 
-// TestSessionThatCatchesUpHearsTheGoodbye of a pool that ends meanwhile. The pool gives each session a moment for
-// it. In the bubble, that does not pass while the client waits for the network.
+// A stopping pool gives each session a moment to receive the goodbye. On virtual time, that moment does not pass
+// while the client waits for the network.
 func TestSessionThatCatchesUpHearsTheGoodbye(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, source := NewPool(time.Minute, []byte("bye\n")), &away{asked: make(chan struct{})}

@@ -16,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// book is a Source that keeps everything.
+// memorySource is a Source that keeps all records in memory.
 type book struct {
 	mu     sync.Mutex
 	events []string // events[i] is record i+1
@@ -67,8 +67,8 @@ func tcpPair(t testing.TB) (server, client net.Conn) {
 	return server, client
 }
 
-// TestSlowSessionIsCaughtUpFromTheLog lets far more pass than the ring keeps
-// while one session does not read; then it gets everything in order, once.
+// Far more events pass than the ring holds while one session does not read. The session then receives every record
+// once and in order.
 func TestSlowSessionIsCaughtUpFromTheLog(t *testing.T) {
 	p, log := pool(t), &book{}
 	r := p.NewRing(0, log)
@@ -183,8 +183,7 @@ func TestCloseWritesWhatIsQueued(t *testing.T) {
 	}
 }
 
-// TestSendMeetsTheWriterThatEnds answers each reply with the next one, which so
-// comes while the goroutine that wrote the first is about to end.
+// Each reply is sent as soon as the previous one is read, when the goroutine that wrote it is about to exit.
 func TestSendMeetsTheWriterThatEnds(t *testing.T) {
 	p := pool(t)
 	server, client := tcpPair(t)
@@ -195,7 +194,8 @@ func TestSendMeetsTheWriterThatEnds(t *testing.T) {
 	}
 }
 
-// TestCloseWritesAfterTheGrace what the peer takes at once: the machine may have stood still meanwhile.
+// Close still writes what the peer accepts immediately, because the machine may have been paused during the grace
+// period.
 func TestCloseWritesAfterTheGrace(t *testing.T) {
 	p := pool(t)
 	for range 100 {
@@ -208,8 +208,7 @@ func TestCloseWritesAfterTheGrace(t *testing.T) {
 	}
 }
 
-// lockedBook is a Source as a shard's: its Snapshot takes the lock under which
-// rings are attached.
+// lockingSource is a Source like a shard's: Snapshot takes the lock under which rings are attached.
 type lockedBook struct {
 	book
 	room sync.Mutex
@@ -221,9 +220,7 @@ func (b *lockedBook) Snapshot() []byte {
 	return b.book.Snapshot()
 }
 
-// TestSnapshotTakesTheRoomsLock attaches and detaches under the room's lock
-// while a session that missed notices is given a snapshot: neither may wait for
-// the other.
+// The test attaches and detaches under the room's lock while a session that missed notices is sent a snapshot.
 func TestSnapshotTakesTheRoomsLock(t *testing.T) {
 	p, log := pool(t), &lockedBook{}
 	r, other := p.NewRing(0, log), p.NewRing(0, log)
@@ -278,7 +275,7 @@ func TestSnapshotTakesTheRoomsLock(t *testing.T) {
 	}
 }
 
-// turned is a connection whose cipher turns each byte over.
+// xorConn is a connection with a toy cipher that inverts each byte.
 type turned struct{ net.Conn }
 
 var _ Sealer = (*turned)(nil)
@@ -303,9 +300,8 @@ func (c *turned) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// TestManySessionsInManyRooms lets several rooms talk at once to sessions that
-// are in all of them, some of which read slowly and some of which are
-// encrypted: each sees every record of a room once and in order.
+// Several rooms publish concurrently to sessions that are in all of them, some slow and some encrypted. Each session
+// receives every record once and in order.
 func TestManySessionsInManyRooms(t *testing.T) {
 	t.Run("walked by whoever wrote", func(t *testing.T) { talk(t, 5, 20, 3000) })
 	t.Run("walked by threads", func(t *testing.T) {
@@ -379,7 +375,7 @@ func talk(t *testing.T, rooms, sessions, records int) {
 					outlets[int(seq)%sessions].Send([]byte("reply\n"))
 					r.Notice([]byte("notice\n\n"))
 				}
-				if seq%70 == 0 { // slow sessions have not got it
+				if seq%70 == 0 { // slow sessions are still behind
 					r.ReleaseIfIdle()
 					r.ReleaseIfIdle()
 				}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestRepliesNeedNoLookAtRings: a router's connection has thousands of them. Here, whoever looks at one waits.
+// A router's connection has thousands of rings. The test holds the ring's lock, so any access to it blocks.
 func TestRepliesNeedNoLookAtRings(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(0, &book{})

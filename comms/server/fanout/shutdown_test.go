@@ -8,17 +8,15 @@ import (
 	"time"
 )
 
-// reluctant is a connection whose end takes a while, as under TLS where the peer
-// does not read the farewell.
+// slowCloser is a connection whose Close is slow, as with TLS when the peer does not read the close alert.
 type reluctant struct{ net.Conn }
 
 func (c reluctant) Close() error {
-	time.Sleep(50 * time.Millisecond) // of a bubble's time
+	time.Sleep(50 * time.Millisecond) // virtual time
 	return c.Conn.Close()
 }
 
-// TestEndOfAPoolWaitsForManyAtOnce: a shard with a thousand peers that do not read ends in a
-// moment, not in a minute.
+// A shard with a thousand peers that do not read must stop in a moment, not in a minute.
 func TestEndOfAPoolWaitsForManyAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(time.Minute, nil)

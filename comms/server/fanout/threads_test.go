@@ -14,20 +14,20 @@ import (
 	"time"
 )
 
-// processors has the threads counted for so many.
+// setGOMAXPROCS sets GOMAXPROCS, which determines the number of threads, until the test ends.
 func processors(t *testing.T, n int) {
 	before := runtime.GOMAXPROCS(n)
 	t.Cleanup(func() { runtime.GOMAXPROCS(before) })
 }
 
-// listener is a member of one ring, and what it hears.
+// subscriber is a member of one ring and the client end of its connection.
 type listener struct {
 	*Writer
 	net.Conn
 	lines *bufio.Scanner
 }
 
-// join makes n members of a ring, in the order in which they are visited.
+// join adds n members to a ring and returns them in the order in which a walk visits them.
 func join(t *testing.T, p *Pool, r *Ring, n int) (list []listener) {
 	for range n {
 		server, client := tcpPair(t)
@@ -47,7 +47,7 @@ func (l listener) hears(t *testing.T, want string) {
 	}
 }
 
-// hold keeps walks from writing to the listener until release is called, or the test ends.
+// hold blocks walks from writing to the subscriber until release is called or the test ends.
 func (l listener) hold(t *testing.T) (release func()) {
 	l.mu.Lock()
 	release = sync.OnceFunc(l.mu.Unlock)
@@ -55,9 +55,8 @@ func (l listener) hold(t *testing.T) (release func()) {
 	return release
 }
 
-// TestWalkIsHeldUp at its first members. Meanwhile the sender to the large ring goes on, so do
-// small rings and the thread that visits the other members. Members that join and leave do not
-// disturb the walk.
+// A walk is blocked at its first members. The sender to the large ring, small rings and the thread that visits the
+// other members all continue. Members that join or leave do not disturb the walk.
 func TestWalkIsHeldUp(t *testing.T) {
 	processors(t, 4)
 	p := pool(t)
@@ -92,8 +91,7 @@ func TestWalkIsHeldUp(t *testing.T) {
 	}
 }
 
-// TestCrowdThatGoesOnWaitsForTheOthers: one thread, and a ring that has more when
-// it was walked.
+// There is one thread, and a ring that has new events as soon as its walk ends.
 func TestCrowdThatGoesOnWaitsForTheOthers(t *testing.T) {
 	processors(t, 2)
 	p := pool(t)
@@ -104,8 +102,8 @@ func TestCrowdThatGoesOnWaitsForTheOthers(t *testing.T) {
 	hot.Append(1, []byte("one\n"))
 	hot.Wake()
 	first.hears(t, "one")
-	members[largeRing/2].hears(t, "one") // the first is not being visited any more
-	begin := first.hold(t)               // the next walk
+	members[largeRing/2].hears(t, "one") // the walk has passed the first member
+	begin := first.hold(t)               // blocks the next walk
 	hot.Append(2, []byte("two\n"))
 	hot.Wake()
 	other.Append(1, []byte("other\n"))
@@ -120,8 +118,7 @@ func TestCrowdThatGoesOnWaitsForTheOthers(t *testing.T) {
 	last.hears(t, "two")
 }
 
-// TestThreadTakesOverAfterSeveralWalks: a sender returns from Wake then, though there are newer
-// events after each walk.
+// The sender then returns from Wake, even though there are new events after every walk.
 func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(0, &book{})
@@ -145,7 +142,7 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 	for seq := uint64(2); seq < 2+walksByCaller; seq++ {
 		end := last.hold(t)
 		begin()
-		wait(func() bool { return len(r.walk.remaining) == 0 }) // the first were visited
+		wait(func() bool { return len(r.walk.remaining) == 0 }) // the first members have been visited
 		r.Append(seq, fmt.Appendln(nil, seq))
 		r.Wake()
 		select {
@@ -155,7 +152,7 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 		}
 		begin = first.hold(t)
 		end()
-		wait(func() bool { return r.walk.startHead == seq }) // the next walk
+		wait(func() bool { return r.walk.startHead == seq }) // the next walk has started
 	}
 	select {
 	case <-returned:
@@ -170,8 +167,8 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 	}
 }
 
-// TestThreadWalksMediumRingsWhileOthersAreWalked: alone, such a ring is walked by the sender to it.
-// Later walks count as alone again, also if all members have left during the walk.
+// Without contention, the sender walks a medium ring itself. The count of active walks returns to zero even if all
+// members leave during a walk.
 func TestThreadWalksMediumRingsWhileOthersAreWalked(t *testing.T) {
 	p := pool(t)
 	alone, next := p.NewRing(0, &book{}), p.NewRing(0, &book{})
@@ -220,8 +217,7 @@ func TestThreadWalksMediumRingsWhileOthersAreWalked(t *testing.T) {
 	}
 }
 
-// TestWhatComesBeforeAWalkGoesWithIt: a ring that waits for a thread is walked once, with all
-// members that it has by then.
+// A ring that is waiting for a thread is walked once, with all the events and members that it has by then.
 func TestWhatComesBeforeAWalkGoesWithIt(t *testing.T) {
 	processors(t, 2)
 	p := pool(t)
@@ -258,8 +254,7 @@ func TestWhatComesBeforeAWalkGoesWithIt(t *testing.T) {
 	late.hears(t, "two")
 }
 
-// TestNewsOfRoomsThatWaitGoWithTheSameWrite: somebody in both rooms gets the event of the second one while
-// the thread still walks the first.
+// A member of both rooms receives the second room's event while the thread is still walking the first.
 func TestNewsOfRoomsThatWaitGoWithTheSameWrite(t *testing.T) {
 	processors(t, 2)
 	p := pool(t)
@@ -276,13 +271,13 @@ func TestNewsOfRoomsThatWaitGoWithTheSameWrite(t *testing.T) {
 	for _, ring := range []*Ring{busy, r, other} {
 		ring.Wake()
 	}
-	members[largeRing-1].hold(t) // the thread comes no further
+	members[largeRing-1].hold(t) // the thread stops here
 	release()
 	members[0].hears(t, "one")
 	members[0].hears(t, "two")
 }
 
-// TestEndOfAPoolThatWalks does not wait for peers that do not read.
+// Shutdown does not wait for peers that do not read.
 func TestEndOfAPoolThatWalks(t *testing.T) {
 	p := NewPool(time.Minute, nil)
 	r := p.NewRing(0, &book{})
@@ -303,8 +298,8 @@ func TestEndOfAPoolThatWalks(t *testing.T) {
 	r.Wake()
 }
 
-// TestSenderThatFloodsALargeRingWaits: members that read get everything from the ring, however
-// fast one sender writes and however long a thread was busy.
+// Members that keep reading are served from the ring rather than the log, however fast one sender writes and however
+// long a thread was busy.
 func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
 	p, log := pool(t), &book{}
 	r := p.NewRing(0, log)
@@ -322,7 +317,7 @@ func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
 	write(1)
 	for held := false; !held; runtime.Gosched() {
 		r.mu.Lock()
-		held = r.walk.walkers == 1 // the thread, at the first member
+		held = r.walk.walkers == 1 // the thread is at the first member
 		r.mu.Unlock()
 	}
 	written := make(chan struct{})
@@ -332,7 +327,7 @@ func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
 			write(seq)
 		}
 	}()
-	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpIfFarBehind") { // for a walk that others do
+	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpIfFarBehind") { // waiting for another goroutine's walk
 		select {
 		case <-written:
 			t.Fatal("nothing was waited for")
@@ -361,8 +356,8 @@ func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
 	}
 }
 
-// TestHelperReturnsWhenThePoolEnds: many members join while a ring waits for a thread. The thread
-// leaves some of them to its next turn, which does not come any more.
+// Many members join while a ring waits for a thread. The thread leaves some of them for its next turn, which never
+// comes because the pool stops.
 func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	processors(t, 2)
 	p := NewPool(time.Minute, nil)
@@ -383,7 +378,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	elsewhere := join(t, p, busy, largeRing)[0].hold(t)
 	busy.Append(1, []byte("one\n"))
 	busy.Wake()
-	until(busy, func() bool { return busy.walk.walkers == 1 }) // the thread is there
+	until(busy, func() bool { return busy.walk.walkers == 1 }) // the thread is blocked there
 	members := join(t, p, r, largeRing)
 	r.Append(1, []byte("one\n"))
 	r.Wake()
@@ -395,15 +390,15 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 		defer close(woken)
 		r.Wake()
 	}()
-	until(r, func() bool { return r.walk.walkers == 1 }) // the helper, at the first one
+	until(r, func() bool { return r.walk.walkers == 1 }) // the helper is at the first member
 	elsewhere()
-	until(r, func() bool { return r.walk.walkers == 2 && len(r.walk.remaining) <= len(members)-visitBatch-largeRing }) // the thread, at the other
+	until(r, func() bool { return r.walk.walkers == 2 && len(r.walk.remaining) <= len(members)-visitBatch-largeRing }) // the thread is at the other held member
 	first()
 	for !goroutineIn("sync.Cond.Wait", "(*Ring).helpIfFarBehind") {
 		runtime.Gosched()
 	}
 	end()
-	until(r, func() bool { // no thread has another turn
+	until(r, func() bool { // no thread gets another turn
 		p.threads.mu.Lock()
 		defer p.threads.mu.Unlock()
 		return p.threads.stopped
@@ -413,8 +408,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 	<-woken
 }
 
-// goroutineIn reports whether a goroutine waits in function, in the state that its
-// stack begins with.
+// goroutineIn reports whether a goroutine is in function, with the given state in its stack header.
 func goroutineIn(state, function string) bool {
 	buf := make([]byte, 1<<20)
 	for stack := range strings.SplitSeq(string(buf[:runtime.Stack(buf, true)]), "\n\n") {

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// TestWrittenWaitsForThePeer until it has taken replies and what its rings hold,
-// and no longer than it is given.
+// WaitWritten returns when the peer has read the replies and ring events, or when the context ends.
 func TestWrittenWaitsForThePeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pool(t)

@@ -8,8 +8,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestFaultsKeepTheirTime while a probe finds them again and again, and go with the probe's
-// next word.
 func TestFaultsKeepTheirTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b Registry
@@ -38,7 +36,7 @@ func TestFaultsKeepTheirTime(t *testing.T) {
 	})
 }
 
-// TestWhatTLSFinds is asked for each time: files change without a word.
+// Certificate files change without notification.
 func TestWhatTLSFinds(t *testing.T) {
 	ends, found := time.Now().Add(time.Hour), []comms.Fault(nil)
 	b := Registry{Version: "v1", CertificateExpiry: func() time.Time { return ends }, TLS: func() []comms.Fault { return found }}

@@ -16,7 +16,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// running is a Lot that parks, until the test ends.
+// startWatcher runs a Watcher until stop is called or the test ends.
 func running(t testing.TB) (l *Watcher, stop func()) {
 	t.Helper()
 	l = NewWatcher()
@@ -49,12 +49,12 @@ func await(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-// parked is one end of a connection, owned by a test.
+// parkedConn is the end of a connection that a test parks.
 type parked struct {
 	net.Conn
 	far   net.Conn
 	place Entry
-	woken chan bool // the values of due
+	woken chan bool // receives the argument of each Wake
 }
 
 func (p *parked) Wake(due bool) { p.woken <- due }
@@ -123,7 +123,7 @@ func TestWokenByWhatComes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// What came before is not waited for.
+	// Data that arrived before Park wakes the connection immediately.
 	p.far.Write([]byte("x"))
 	if !l.Park(&p.place, hour()) {
 		t.Fatal("not parked")
@@ -173,7 +173,7 @@ func TestWokenWhenTheTimeIsOver(t *testing.T) {
 	if !l.Park(&first.place, now) {
 		t.Fatal("not parked")
 	}
-	first.expect(t, true) // over already
+	first.expect(t, true) // the deadline has already passed
 }
 
 func TestNothingParksWithoutRun(t *testing.T) {
@@ -205,8 +205,8 @@ func TestClosedConnectionIsNotParked(t *testing.T) {
 	}
 }
 
-// TestDescriptorUsedAgain: what is parked under a closed connection's number
-// hears of its own events alone, and the closed one is woken by its closer.
+// A connection that reuses a closed connection's descriptor receives only its own events. The closed connection is
+// woken by the code that closed it.
 func TestDescriptorUsedAgain(t *testing.T) {
 	l, _ := running(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -246,15 +246,15 @@ func TestDescriptorUsedAgain(t *testing.T) {
 	heir.expect(t, false)
 }
 
-// echo answers each byte: a goroutine of its own only while there is something.
+// echo writes back every byte. It has a goroutine only while there is data to read.
 type echo struct {
 	lot   *Watcher
 	conn  net.Conn
 	place Entry
-	group *sync.WaitGroup // a count until the connection ends
+	group *sync.WaitGroup // Done is called when the connection ends
 	turns atomic.Int64
-	runs  atomic.Int32 // readers at this moment
-	twice atomic.Bool  // there were two
+	runs  atomic.Int32 // number of active readers
+	twice atomic.Bool  // two readers were active at once
 }
 
 func (e *echo) Wake(bool) { go e.read() }
@@ -273,7 +273,7 @@ func (e *echo) read() {
 		}
 		e.runs.Add(-1)
 		if nerr, ok := err.(net.Error); ok && nerr.Timeout() {
-			// Short enough that time, bytes and closing meet.
+			// The deadline is short enough to race with data and with Close.
 			if e.lot.Park(&e.place, time.Now().Add(time.Millisecond)) {
 				return
 			}
@@ -287,8 +287,7 @@ func (e *echo) read() {
 	}
 }
 
-// TestNothingIsLostAndNoOwnerIsWokenTwice lets bytes, deadlines and ends race on connections
-// that park all the time.
+// Data, deadlines and Close race on connections that park constantly.
 func TestNothingIsLostAndNoOwnerIsWokenTwice(t *testing.T) {
 	l, _ := running(t)
 	const connections, rounds = 16, 200
@@ -346,7 +345,7 @@ func TestNothingIsLostAndNoOwnerIsWokenTwice(t *testing.T) {
 	}
 }
 
-// BenchmarkParkAndWake is what a byte costs more after a silence.
+// This measures the extra cost of the first byte after an idle period.
 func BenchmarkParkAndWake(b *testing.B) {
 	l, _ := running(b)
 	p := connected(b)

@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/comms/server/health"
 )
 
-// from is a connection's remote address.
+// remoteAddr returns the remote address of a connection from addr.
 func from(addr string) net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(addr), 4242))
 }
@@ -45,7 +45,7 @@ func TestWhoseLimitsCount(t *testing.T) {
 	}
 }
 
-// TestOneAddressHasLimits, and others do not notice. Operators are told while it lasts.
+// Other addresses are unaffected. A fault is reported while the limit is being hit.
 func TestOneAddressHasLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newLimiter(100, 0)
@@ -95,7 +95,6 @@ func TestOneAddressHasLimits(t *testing.T) {
 	})
 }
 
-// TestLimitsMayBeginLater: connections that came before count from then on.
 func TestLimitsMayBeginLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, limited := newLimiter(100, 0), false
@@ -135,7 +134,7 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 				t.Fatalf("name %d: %s", i, err)
 			}
 			if i < 10 {
-				p.RefundQuota(AccountQuota, eve) // somebody else has it
+				p.RefundQuota(AccountQuota, eve) // the name was already registered
 			}
 		}
 		err := p.TakeQuota(AccountQuota, eve)
@@ -155,7 +154,7 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 	})
 }
 
-// TestStrangersOfOneAddress: the oldest of them must leave, and nobody else.
+// Only the oldest pending connections from that address are evicted.
 func TestStrangersOfOneAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewPreLogin(10 * maxPendingPerAddress)

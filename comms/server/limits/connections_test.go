@@ -31,7 +31,6 @@ func TestPlacesLeaveDescriptorsForTheStore(t *testing.T) {
 	}
 }
 
-// TestNothingIsKeptForTheStore while there are no limits.
 func TestNothingIsKeptForTheStore(t *testing.T) {
 	p := newLimiter(1024, 271*8)
 	p.open.Store(600)
@@ -44,10 +43,10 @@ func TestNothingIsKeptForTheStore(t *testing.T) {
 	}
 }
 
-// TestConnectionWithoutAPlaceIsTold: it gets the reason and is closed, without a wait for
-// its hello. The log says so once, and again when the process was half empty meanwhile.
+// The server sends the reason and closes without waiting for a hello. It logs once, and again only after usage has
+// dropped to half.
 func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // where a busy machine delays nothing: what is told must be read soon
+	synctest.Test(t, func(t *testing.T) { // virtual time, so that a busy machine cannot delay the read
 		var log bytes.Buffer
 		logger := slog.New(slog.NewTextHandler(&log, nil))
 		p, l := newLimiter(16, 1000), NewPreLogin(4)
@@ -93,8 +92,7 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 	})
 }
 
-// TestSilentStrangerMakesPlace for a newcomer while clients are refused, but not before it
-// had time for its hello.
+// The connection is not evicted before it has had time to send its hello.
 func TestSilentStrangerMakesPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, l := newLimiter(16, 1000), NewPreLogin(4)

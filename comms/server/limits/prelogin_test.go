@@ -13,7 +13,7 @@ import (
 func TestLobbyHasRoomForSoMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewPreLogin(3)
-		var expelled []string // guarded by the lobby's lock
+		var expelled []string // guarded by l.mu
 		enter := func(name string) *PendingConn {
 			return l.Enter(netip.Addr{}, func(code string) { expelled = append(expelled, name+" "+code) })
 		}

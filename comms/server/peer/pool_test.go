@@ -21,15 +21,15 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var keys = comms.NewKeys(make([]byte, 32))
 
-// overTCP runs f in a testing/synctest bubble. While a goroutine waits for the network, the bubble's clock
-// stands still, so that a busy machine lets none of the pool's timeouts pass.
+// overTCP runs f in a synctest bubble. Virtual time stops while a goroutine waits for the network, so a busy machine
+// cannot trigger the pool's timeouts.
 func overTCP(t *testing.T, f func(*testing.T)) {
 	t.Helper()
 	synctest.Test(t, f)
 }
 
-// shard accepts members and answers their commands with the function answer; nil: with
-// nothing.
+// shard is a fake that accepts nodes and responds to their commands with the answer function given to serve. A nil
+// result sends nothing.
 type shard struct {
 	addr string
 	stop func()
@@ -70,7 +70,7 @@ func serve(t *testing.T, boot string, answer func(comms.Command) []comms.Event) 
 	return shard{ln.Addr().String(), stop}
 }
 
-// attend serves one connection.
+// serveConn serves one connection.
 func attend(t *testing.T, conn *comms.Conn, boot string, answer func(comms.Command) []comms.Event) {
 	defer conn.Close()
 	for {
@@ -89,8 +89,7 @@ func attend(t *testing.T, conn *comms.Conn, boot string, answer func(comms.Comma
 	}
 }
 
-// inBubble runs f in a testing/synctest bubble, where a busy machine delays nothing. In
-// the pool, a shard answers at every address.
+// inBubble runs f on virtual time, with a pool that finds a fake shard at every address.
 func inBubble(t *testing.T, answer func(comms.Command) []comms.Event, f func(*testing.T, *peer.Pool)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -138,8 +137,8 @@ func TestLinkChecksWhoAnswers(t *testing.T) {
 	})
 }
 
-// TestMachineThatLostPowerIsBack: after a power cut, the connection to the earlier boot
-// seems to work. Link replaces it, and does not take the new boot for dead.
+// After a power failure, the connection to the earlier boot still looks alive. Link replaces it instead of reporting
+// the new boot as dead.
 func TestMachineThatLostPowerIsBack(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		boots := make(chan string, 2)
@@ -187,7 +186,8 @@ func TestRefusalIsAnError(t *testing.T) {
 	})
 }
 
-// TestRefusalWithATagAnswersItsQuestion: no older one without a tag. Earlier shards repeat none if they do not know a command.
+// A tagged rejection must not complete an older untagged call. Older shards omit the tag when they do not know a
+// command.
 func TestRefusalWithATagAnswersItsQuestion(t *testing.T) {
 	inBubble(t, func(c comms.Command) []comms.Event {
 		if name, ok := c.(comms.ChangeName); ok {
@@ -196,14 +196,14 @@ func TestRefusalWithATagAnswersItsQuestion(t *testing.T) {
 		if _, ok := c.(comms.Call); ok {
 			return []comms.Event{comms.Error{Code: comms.CodeUnknownType, Message: "no"}}
 		}
-		return []comms.Event{comms.PongEvent{}} // which answers nothing
+		return []comms.Event{comms.PongEvent{}} // not a response to any call
 	}, func(t *testing.T, p *peer.Pool) {
 		status := make(chan error, 1)
 		go func() {
 			_, err := p.Call(t.Context(), "a", comms.Status{})
 			status <- err
 		}()
-		synctest.Wait() // the status has been asked for, and is not answered
+		synctest.Wait() // the status call is pending
 		var refused *comms.Error
 		if _, err := p.Call(t.Context(), "a", comms.Call{User: "ada", Room: "go", By: "bob", Tag: "t"}); !errors.As(err, &refused) || refused.Code != comms.CodeUnknownType {
 			t.Errorf("the call: got %v", err)
@@ -217,8 +217,7 @@ func TestRefusalWithATagAnswersItsQuestion(t *testing.T) {
 	})
 }
 
-// TestLateAnswerIsNobodys: a late answer to a question that was given up does not go to
-// the next question.
+// The response to an abandoned call must not be delivered to the next call.
 func TestLateAnswerIsNobodys(t *testing.T) {
 	var first chan struct{} // made in the bubble
 	n := 0
@@ -246,15 +245,15 @@ func TestLateAnswerIsNobodys(t *testing.T) {
 	})
 }
 
-// TestConnectionThatHangsIsReplaced: after a cut of the network, TCP waits before it
-// sends again. The pool opens a new connection, so that questions do not wait as well.
+// After a network partition, TCP backs off before it retransmits. The pool opens a new connection so that calls do
+// not wait for that.
 func TestConnectionThatHangsIsReplaced(t *testing.T) {
 	var asked atomic.Int32
 	deaf := make(chan struct{})
 	defer close(deaf)
 	s, p := serve(t, "b", func(c comms.Command) []comms.Event {
 		if asked.Add(1) == 1 {
-			<-deaf // it reads nothing more on this connection
+			<-deaf // stop reading this connection
 		}
 		return offers(c)
 	}), pool(t)
@@ -318,8 +317,7 @@ func TestWatchReportsUntilTheEnd(t *testing.T) {
 	})
 }
 
-// late is a connection that delays the setting of a past deadline until the deadlines
-// were reset or the connection was closed.
+// lateDeadlineConn delays setting a past deadline until the deadlines are reset or the connection is closed.
 type late struct {
 	net.Conn
 	heard func() // called once data was read
@@ -350,8 +348,7 @@ func (l *late) Close() error {
 	return l.Conn.Close()
 }
 
-// TestConnectionThatIsBeingInterruptedIsNotShared: when ctx ends during the hello, the
-// deadline that it sets may come late, and would end the reads of all later users of
+// If ctx ends during the hello, the resulting deadline may be set late and would fail the reads of all later users of
 // the connection.
 func TestConnectionThatIsBeingInterruptedIsNotShared(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
@@ -370,7 +367,6 @@ func TestConnectionThatIsBeingInterruptedIsNotShared(t *testing.T) {
 	})
 }
 
-// TestCallersAtOnceGetTheirOwnAnswers, which nothing but their order tells apart.
 func TestCallersAtOnceGetTheirOwnAnswers(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		s := serve(t, "b", func(c comms.Command) []comms.Event {

@@ -9,8 +9,8 @@ import (
 
 var seed = flag.Uint64("seed", 0, "repeats the random steps of a failed test; 0: others each time")
 
-// TestNobodyGetsMoreOrLess: whatever somebody does when, the limit allows no more than a
-// burst and what the time since gives, and never refuses after a wait of Every.
+// For any pattern of requests, the bucket allows at most the burst plus the refill, and never rejects after a wait of
+// Every.
 func TestNobodyGetsMoreOrLess(t *testing.T) {
 	from := *seed
 	if from == 0 {
