@@ -8,7 +8,7 @@ import (
 )
 
 // Tickets and gateway signatures are valid for as long as their secret is accepted.
-func TestASecretIsReplacedStepByStep(t *testing.T) {
+func TestSecretRotationSteps(t *testing.T) {
 	former, present := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 	now := time.Now()
 	keys := NewKeys(former)
@@ -54,7 +54,7 @@ func TestASecretIsReplacedStepByStep(t *testing.T) {
 	}
 }
 
-func TestWhoWasLetInByAFormerSecret(t *testing.T) {
+func TestCheckSignerRejectsDroppedSecret(t *testing.T) {
 	former, present := []byte("former"), []byte("present")
 	keys := NewKeys(former)
 	ticket, _ := keys.Issue(AsMember, "s1", time.Now())
@@ -80,7 +80,7 @@ func TestWhoWasLetInByAFormerSecret(t *testing.T) {
 
 // The server may have started after a rotation and never have had the old secret. Reporting expiry makes a client
 // that was asleep request a new ticket.
-func TestASleepingClientAsksForATicket(t *testing.T) {
+func TestOldClientTicketIsExpiredWhateverItsSigner(t *testing.T) {
 	keys, now := NewKeys([]byte("present")), time.Now()
 	old := NewKeys([]byte("former"))
 	for role, want := range map[string]string{AsClient: CodeExpired, AsOperator: CodeBadTicket} {

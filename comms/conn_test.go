@@ -14,7 +14,7 @@ import (
 
 // The server sends an event and reads commands until the client closes. The client reads the event, sends two
 // commands and closes.
-func TestSessionInTheAncestorsManner(t *testing.T) {
+func TestLegacySessionExchange(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func TestSessionInTheAncestorsManner(t *testing.T) {
 	}
 }
 
-func TestReaderTakesTheLimitAndRefusesOneByteMore(t *testing.T) {
+func TestReaderEnforcesFrameLimit(t *testing.T) {
 	for _, c := range []struct {
 		size int
 		ok   bool
@@ -87,7 +87,7 @@ func TestReaderTakesTheLimitAndRefusesOneByteMore(t *testing.T) {
 	}
 }
 
-func TestReaderGivesUpOnALineThatDrips(t *testing.T) {
+func TestReaderTimesOutOnSlowLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
 		defer client.Close()
@@ -119,7 +119,7 @@ func drip(to net.Conn, text string) {
 }
 
 // Lines arrive slowly over a slow network. The client times out only if a line stops arriving.
-func TestClientWaitsForALineThatDrips(t *testing.T) {
+func TestClientWaitsForSlowLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()
@@ -159,7 +159,7 @@ func (d *deadlines) SetReadDeadline(at time.Time) error {
 
 // Connections that become idle within the same step time out together, a busy connection updates its deadline once
 // per step, and an idle reader keeps no buffer.
-func TestSilenceIsToldInSteps(t *testing.T) {
+func TestIdleTimeoutsAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const idle, step = time.Second, time.Second / 8
 		for range 3 {
@@ -194,7 +194,7 @@ func TestSilenceIsToldInSteps(t *testing.T) {
 	})
 }
 
-func TestReaderTellsAnEndWithinALineFromOneBetween(t *testing.T) {
+func TestReaderDistinguishesEOFWithinLine(t *testing.T) {
 	for text, want := range map[string]error{"a\r\n": io.EOF, "a\r\nb": io.ErrUnexpectedEOF} {
 		client, server := net.Pipe()
 		go func() {
@@ -278,7 +278,7 @@ func TestTickets(t *testing.T) {
 }
 
 // The suggested fix depends on the role of the ticket's holder.
-func TestExpiredTicketNamesTheClocks(t *testing.T) {
+func TestExpiredTicketErrorMentionsClocks(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	keys := NewKeys(bytes.Repeat([]byte{1}, 32))
 	for role, want := range map[string]string{
@@ -325,7 +325,7 @@ func FuzzNames(f *testing.F) {
 
 // Both decoders accept a blank message, because piped program output may contain one. A blank edit is rejected,
 // because it would silently delete the message.
-func TestABlankMessageIsTaken(t *testing.T) {
+func TestBlankMessageIsAcceptedButBlankEditIsNot(t *testing.T) {
 	for text, blank := range map[string]bool{
 		" \n\t": true, "\u00a0": true, "\u3000": true, "\u200b\u200d": true, "\ufeff": true, "\u2060 \u00ad": true, "\u3164": true, "\u2800": true, "\ufe0f": true, "\u202e": true, "\U000e0041": true,
 		".": false, " a": false, "\u200bx": false, "é": false, "👍": false, "\u0301": false, "\u2801": false, "\ufffd": false,

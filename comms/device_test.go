@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDeviceCodesAreTypedAsPeopleType(t *testing.T) {
+func TestDeviceCodesIgnoreCaseAndSeparators(t *testing.T) {
 	seen := map[string]bool{}
 	for range 1000 {
 		code := NewDeviceCode()
@@ -29,7 +29,7 @@ func TestDeviceCodesAreTypedAsPeopleType(t *testing.T) {
 	}
 }
 
-func TestDeviceNamesAreMadeOfHostNames(t *testing.T) {
+func TestDeviceNameFromHostName(t *testing.T) {
 	for host, want := range map[string]string{
 		"Adas-MacBook-Pro.local": "adas-macbook-pro", "desk": "desk", "": "", "...": "", "büro_2": "b-ro-2",
 		"a-very-long-name-of-a-computer": "a-very-long-name-of-a-co",

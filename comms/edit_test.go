@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestCheckFactKnowsChangesOfMessages(t *testing.T) {
+func TestCheckFactValidatesEditsAndDeletions(t *testing.T) {
 	for fact, code := range map[Fact]string{
 		ChangeOf(7, "tea"):        "",
 		ChangeOf(7, ""):           "",
@@ -38,7 +38,7 @@ func TestCheckFactKnowsChangesOfMessages(t *testing.T) {
 	}
 }
 
-func TestADeletionNamesItsMessages(t *testing.T) {
+func TestDeletionFactRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := rapid.SliceOfNDistinct(rapid.Uint64Range(1, MaxSeq), 1, MaxChanged, rapid.ID).Draw(t, "sequences")
 		slices.Sort(want)
@@ -48,7 +48,7 @@ func TestADeletionNamesItsMessages(t *testing.T) {
 	})
 }
 
-func FuzzMessagesOfAFact(f *testing.F) {
+func FuzzFactMessages(f *testing.F) {
 	f.Add("m.1,2")
 	f.Fuzz(func(t *testing.T, key string) {
 		if seqs, ok := (Fact{Key: key}).Messages(); ok && DeletionOf(seqs...).Key != key {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestCheckFactKnowsKeysAndValues(t *testing.T) {
+func TestCheckFactValidatesKeysAndValues(t *testing.T) {
 	for fact, code := range map[Fact]string{
 		{"role.ada", RoleOwner}:    "",
 		{"role.ada", RoleMember}:   "",
@@ -65,7 +65,7 @@ func FuzzVisit(f *testing.F) {
 	})
 }
 
-func TestAFactComesBackFromItsFields(t *testing.T) {
+func TestFactFieldsRoundTrip(t *testing.T) {
 	want := Fact{"role.ada", "a \"b\"\n"}
 	if got, ok := want.Fields().Fact(); !ok || got != want {
 		t.Errorf("got %+v, %v", got, ok)

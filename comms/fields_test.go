@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestFieldsComeThroughAsTheyStand(t *testing.T) {
+func TestUnknownMessageFieldsArePreserved(t *testing.T) {
 	line := `{"_et":"user_message","r":"go","u":"ada","c":"asks: lunch?","id":"x.1","seq":4,"epoch":2,"t":5,"kind":"poll","ends":5,"of":{"a":[1,"}"]},"é\"":"\u00e9"}`
 	e, err := DecodeEvent([]byte(line))
 	if err != nil {
@@ -29,7 +29,7 @@ func TestFieldsComeThroughAsTheyStand(t *testing.T) {
 	}
 }
 
-func TestStoredContentOfANewKindComesApart(t *testing.T) {
+func TestJoinAndSplitContentRoundTrip(t *testing.T) {
 	fields := Fields("").With("kind", "poll").With("of", "a \"b\"\n")
 	for _, want := range []Fields{"", fields} {
 		words, got, ok := SplitContent(JoinContent("asks: \"lunch\"?", want))
@@ -47,7 +47,7 @@ func TestStoredContentOfANewKindComesApart(t *testing.T) {
 	}
 }
 
-func TestUnknownEventTellsItsPlaceInARoom(t *testing.T) {
+func TestUnknownEventKeepsRoomPosition(t *testing.T) {
 	for line, want := range map[string]UnknownEvent{
 		`{"_et":"later","r":"go","seq":5,"epoch":2,"x":1}`: {Name: "later", Room: "go", Seq: 5, Epoch: 2},
 		`{"_et":"later"}`:                     {Name: "later"},
@@ -59,7 +59,7 @@ func TestUnknownEventTellsItsPlaceInARoom(t *testing.T) {
 	}
 }
 
-func TestAnswerRepeatsTheTagOfAnyCommand(t *testing.T) {
+func TestResponseEchoesTagOfAnyCommand(t *testing.T) {
 	commands, _ := samples()
 	for _, c := range commands {
 		line := string(AppendCommand(nil, c))

@@ -6,7 +6,7 @@ import (
 )
 
 // The signature covers one user, one key and one connection, and requires the cluster secret.
-func TestAGatewaysWord(t *testing.T) {
+func TestGatewaySignatureIsBoundToOneLogin(t *testing.T) {
 	keys, key := NewKeys([]byte("secret")), PublicKey(newKey(t))
 	owner := Hello{Version: Version, User: "ada", Key: key, From: "192.0.2.7"}
 	guest := Hello{Version: Version, From: "2001:db8::7"}

@@ -16,7 +16,7 @@ func newKey(t *testing.T) ed25519.PrivateKey {
 }
 
 // A signature covers one name, one connection and one key.
-func TestASignatureIsForOneLogin(t *testing.T) {
+func TestSignatureIsBoundToOneLogin(t *testing.T) {
 	key := newKey(t)
 	good := Hello{Version: Version, User: "ada"}.Sign(key, "s1", []byte("tls"))
 	if err := good.CheckSignature("s1", []byte("tls"), false); err != nil {
@@ -58,7 +58,7 @@ func TestASignatureIsForOneLogin(t *testing.T) {
 	}
 }
 
-func TestTicketNamesItsKey(t *testing.T) {
+func TestTicketIsBoundToKey(t *testing.T) {
 	keys, now, key := NewKeys([]byte("secret")), time.Now(), PublicKey(newKey(t))
 	own := keys.IssueOwner("ada", key, now).Ticket
 	if err := keys.Check(own, AsClient, "ada", now); err != nil || TicketKey(own) != key {

@@ -2,7 +2,7 @@ package comms
 
 import "testing"
 
-func TestPositionsAreReadAsTheyAreWritten(t *testing.T) {
+func TestParsePosition(t *testing.T) {
 	for text, want := range map[string]Position{
 		"5@3": {Seq: 5, Epoch: 3}, "0": {}, "17": {Seq: 17}, "1@1792345678901": {Seq: 1, Epoch: 1792345678901}, "0x10": {Seq: 16},
 	} {

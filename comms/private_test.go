@@ -9,7 +9,7 @@ import (
 )
 
 // Each room also has exactly one valid name.
-func TestARoomsNameTellsWhoseItIs(t *testing.T) {
+func TestRoomNameEncodesPrivacyAndMembers(t *testing.T) {
 	long := strings.Repeat("x", MaxOwnName)
 	for _, c := range []struct {
 		room    string
@@ -90,7 +90,7 @@ func FuzzMarks(f *testing.F) {
 }
 
 // The owner of such a name could impersonate a room's shard.
-func TestNobodyOwnsTheNamesOfTheCluster(t *testing.T) {
+func TestSystemNamesCannotBeRegistered(t *testing.T) {
 	for _, name := range []string{accountsUser, NoticeUser, "p-x", "-px-"} {
 		if CheckOwnName(name) == nil {
 			t.Errorf("somebody can own the name %s", name)
@@ -99,7 +99,7 @@ func TestNobodyOwnsTheNamesOfTheCluster(t *testing.T) {
 }
 
 // Each part must be a valid fact.
-func TestMarksThatOneFactCannotHold(t *testing.T) {
+func TestLargeMarksAreSplitAcrossFacts(t *testing.T) {
 	marks := Marks{}
 	for n := range 3000 {
 		marks[fmt.Sprintf("%s%04d", strings.Repeat("a", 60), n)] = Mark{Read: MaxSeq}

@@ -7,7 +7,7 @@ import (
 )
 
 // PROTOCOL.md must show every sample and error code, and every example in it must decode.
-func TestProtocolPageNamesEveryTypeAndShowsOnlyWhatDecodes(t *testing.T) {
+func TestProtocolDocumentMatchesCode(t *testing.T) {
 	b, err := os.ReadFile("PROTOCOL.md")
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@ package comms
 import "testing"
 
 // px posts to these URLs on behalf of users, so they must not reach any other path on an allowed host.
-func TestPhonesAreTopics(t *testing.T) {
+func TestPushURLMustBeTopic(t *testing.T) {
 	for text, want := range map[string]Phone{
 		"":                                   {},
 		"https://ntfy.sh/k3f9q2x7":           {URL: "https://ntfy.sh/k3f9q2x7"},

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAReactionIsOneEmoji(t *testing.T) {
+func TestParseEmojiAcceptsOneEmoji(t *testing.T) {
 	for text, want := range map[string]string{
 		"👍": "👍", " 👍 ": "👍", "👍🏽": "👍", "❤️": "❤", "❤": "❤", "✓": "✓", "☑️": "☑", "1️⃣": "1⃣", "#️⃣": "#⃣", "🇩🇪": "🇩🇪",
 		"👩‍💻": "👩‍💻", "👩🏽‍💻": "👩‍💻", "👨‍👩‍👧‍👦": "👨‍👩‍👧‍👦", "👩‍❤️‍💋‍👨": "👩‍❤‍💋‍👨", "🏴󠁧󠁢󠁳󠁣󠁴󠁿": "🏴󠁧󠁢󠁳󠁣󠁴󠁿", "🏳️‍🌈": "🏳‍🌈", "🫠": "🫠",
@@ -19,7 +19,7 @@ func TestAReactionIsOneEmoji(t *testing.T) {
 	}
 }
 
-func TestCheckFactKnowsReactions(t *testing.T) {
+func TestCheckFactValidatesReactions(t *testing.T) {
 	for fact, code := range map[Fact]string{
 		Reaction{Seq: 7, Emoji: "👍"}.Fact():             "",
 		Reaction{Seq: 7, Emoji: "👍", Back: true}.Fact(): "",
@@ -41,7 +41,7 @@ func TestCheckFactKnowsReactions(t *testing.T) {
 	}
 }
 
-func TestEachPersonHasAnEmojiOnceAtAMessage(t *testing.T) {
+func TestUserReactsOncePerEmoji(t *testing.T) {
 	message := Record{Kind: KindMessage, Content: "ada #1: lunch?", Fields: Answer{Seq: 1}.Fields()}
 	for _, step := range []struct {
 		user, emoji string
@@ -69,7 +69,7 @@ func TestEachPersonHasAnEmojiOnceAtAMessage(t *testing.T) {
 	}
 }
 
-func TestAnEditKeepsReactionsAndADeletionTakesThem(t *testing.T) {
+func TestEditKeepsAndDeletionRemovesReactions(t *testing.T) {
 	message, _ := Record{Kind: KindMessage, Content: "lunch?"}.WithReaction(Reaction{Seq: 2, Emoji: "👍"}, "bob", true, 9)
 	edited := message.WithText("dinner?").WithText("tea?")
 	if got := edited.Fields.Reactions(); edited.Fields.Change() != ChangeEdited || edited.Fields.Reacted() != 9 || len(got) != 1 || got[0].Emoji != "👍" || !slices.Equal(got[0].Users, []string{"bob"}) {

@@ -21,7 +21,7 @@ func drawMark(t *rapid.T) Mark {
 }
 
 // A mark also covers any mark that adds nothing to it.
-func TestWhatEitherMarkShowsWasShown(t *testing.T) {
+func TestMergedMarkIsUnionOfMarks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawMark(t), drawMark(t)
 		both, covers := a.With(b), b.Read <= a.Read
@@ -38,7 +38,7 @@ func TestWhatEitherMarkShowsWasShown(t *testing.T) {
 }
 
 // Otherwise a client would send the same mark forever.
-func TestAMarkWithTooManyRangesIsTold(t *testing.T) {
+func TestMergedMarkCoversMarkWithTooManyRanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var told Mark
 		for range 5 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestScriptsGetTheSameKeysForEver(t *testing.T) {
+func TestRecordJSONKeysAreStable(t *testing.T) {
 	reacted, _ := Record{Fields: Answer{"ada", 4}.Fields().WithChange(ChangeEdited)}.WithReaction(Reaction{Emoji: "👍"}, "bob", true, 9)
 	for want, r := range map[string]Record{
 		`{"kind":"message","room":"go","seq":5,"epoch":3,"pos":"5@3","user":"bob","id":"x.1","time":7,"content":"ada #4: \u003cyes\u003e","own":true,"answers":4,"changed":"edited","reactions":{"👍":["bob"]}}`: {Kind: KindMessage, Seq: 5, Epoch: 3, User: "bob", ID: "x.1", Time: 7, Content: "ada #4: <yes>", Own: true, Fields: reacted.Fields},

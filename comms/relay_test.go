@@ -7,7 +7,7 @@ import (
 )
 
 // Each encoding must also appear in PROTOCOL.md.
-func TestPersonStandsInTheCommandsLine(t *testing.T) {
+func TestRelayedCommandCarriesUser(t *testing.T) {
 	page, err := os.ReadFile("PROTOCOL.md")
 	if err != nil {
 		t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAnswers(t *testing.T) {
+func TestParseReply(t *testing.T) {
 	to := Answer{"ada", 1234}
 	for _, c := range []struct {
 		content string
@@ -31,7 +31,7 @@ func TestAnswers(t *testing.T) {
 }
 
 // The new text may or may not repeat the reply prefix.
-func TestAnEditedAnswerStaysOne(t *testing.T) {
+func TestEditedReplyStaysReply(t *testing.T) {
 	to := Answer{"ada", 7}
 	answer := Record{Content: to.Content("yes"), Fields: to.Fields()}
 	for _, text := range []string{"no", to.Content("no")} {
@@ -46,7 +46,7 @@ func TestAnEditedAnswerStaysOne(t *testing.T) {
 }
 
 // Clients without reply support display the content unchanged. Replies do not take the shard's fast path.
-func TestAnAnswerNamesWhatItAnswers(t *testing.T) {
+func TestReplyContentMustNameOriginal(t *testing.T) {
 	for content, good := range map[string]bool{"ada #7: yes": true, "yes": false, "ada #8: yes": false, "ada #7: ": false} {
 		line := AppendCommand(nil, SendMessage{Room: "go", ID: "x.1", Content: content, Answers: 7})
 		_, err := DecodeCommand(line)
@@ -60,7 +60,7 @@ func TestAnAnswerNamesWhatItAnswers(t *testing.T) {
 	}
 }
 
-func FuzzAnswer(f *testing.F) {
+func FuzzReply(f *testing.F) {
 	f.Add("ada #7: yes", `"answers":7`, "no")
 	f.Add("ada #7: yes", `"answers":7,"changed":"edited"`, "ada #7: no")
 	f.Fuzz(func(t *testing.T, content, fields, text string) {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestFinderFindsWhatPeopleWrite(t *testing.T) {
+func TestFinderMatchesLiterallyIgnoringCase(t *testing.T) {
 	for _, c := range []struct{ want, text, found string }{
 		{"lunch", "who is for Lunch?", "Lunch"},
 		{"LUNCH", "lunch", "lunch"},
@@ -38,7 +38,7 @@ func TestFinderFindsWhatPeopleWrite(t *testing.T) {
 	}
 }
 
-func TestFinderIsThereWhereTheSlowWayIs(t *testing.T) {
+func TestFinderAgreesWithEqualFold(t *testing.T) {
 	letters := rapid.SampledFrom([]rune("aAbBsſkK\u212aäÄσςΣ %_\n👍"))
 	rapid.Check(t, func(t *rapid.T) {
 		want := rapid.StringOfN(letters, 1, 4, -1).Draw(t, "want")

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestSpansAreASet(t *testing.T) {
+func TestSpansMatchMapModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Spans
 		want := map[uint64]bool{}
@@ -52,7 +52,7 @@ func TestSpansAreASet(t *testing.T) {
 }
 
 // No member is lost: the gaps between the oldest ranges become part of the set.
-func TestSpansAreFew(t *testing.T) {
+func TestSpansMergeOldestRangesAtLimit(t *testing.T) {
 	var s Spans
 	for seq := uint64(1); seq < 1000; seq += 2 {
 		s = s.Add(seq, seq)

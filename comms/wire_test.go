@@ -139,7 +139,7 @@ func TestGoldenBytesOfEveryType(t *testing.T) {
 	}
 }
 
-func TestEveryTypeHasASampleAndComesBackAsItWent(t *testing.T) {
+func TestSamplesRoundTrip(t *testing.T) {
 	commands, events := samples()
 	for _, c := range commands {
 		got, err := DecodeCommand(AppendCommand(nil, c))
@@ -160,7 +160,7 @@ func TestEveryTypeHasASampleAndComesBackAsItWent(t *testing.T) {
 	}
 }
 
-func TestAncestorBytes(t *testing.T) {
+func TestLegacyWireFormat(t *testing.T) {
 	for want, line := range map[string][]byte{
 		`{"_ct":"join_room","r":"general"}`:                                   AppendCommand(nil, JoinRoom{Room: "general"}),
 		`{"_ct":"leave_room","r":"general"}`:                                  AppendCommand(nil, LeaveRoom{Room: "general"}),
@@ -263,7 +263,7 @@ func TestUnknownFieldsAreSkipped(t *testing.T) {
 }
 
 // The protocol once documented these fields and values, so third-party programs may send them.
-func TestWordsThatWereNeverSpokenAreTaken(t *testing.T) {
+func TestObsoleteProtocolFieldsAreAccepted(t *testing.T) {
 	hello, err := DecodeCommand([]byte(`{"_ct":"hello","v":1,"u":"ada","features":["f"]}`))
 	if want := (Hello{Version: 1, User: "ada"}); err != nil || hello != want {
 		t.Errorf("hello: %#v, %v", hello, err)
@@ -305,7 +305,7 @@ func FuzzViewSend(f *testing.F) {
 }
 
 // Otherwise no real message would take the fast path.
-func TestViewSendTakesWhatClientsSend(t *testing.T) {
+func TestViewSendAcceptsTypicalMessages(t *testing.T) {
 	for _, c := range []SendMessage{
 		{Room: "go", Content: "hello", ID: "a-1"},
 		{Room: "go", Content: "日本 👩‍👩‍👧", ID: "a-1", Again: true, Seen: 17},

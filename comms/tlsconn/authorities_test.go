@@ -12,7 +12,7 @@ import (
 )
 
 // A new authority is trusted after the next check of the file. An unusable file changes nothing and is logged once.
-func TestAuthoritiesFollowTheirFile(t *testing.T) {
+func TestAuthoritiesReloadFromFile(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	_, other := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	c, err := LoadCertificate(files.Cert, files.Key, nil)
@@ -66,7 +66,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 }
 
 // An editor may add a byte-order mark or save the file as UTF-16, and a comment may use another encoding.
-func TestAuthoritiesAsPeopleSaveThem(t *testing.T) {
+func TestAuthoritiesAcceptOtherEncodings(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	pem, err := os.ReadFile(files.CA)
 	if err != nil {

@@ -95,7 +95,7 @@ func (r *renewal) shown() *x509.Certificate {
 
 // A new certificate is used after the next check of its files. If clients would reject it for any reason, the server
 // keeps the old one.
-func TestRenewal(t *testing.T) {
+func TestOnlyValidRenewalReplacesCertificate(t *testing.T) {
 	soon, past := time.Now().Add(time.Hour), time.Now().Add(-time.Minute)
 	for name, c := range map[string]struct {
 		renew func(r *renewal)
@@ -150,7 +150,7 @@ func TestRenewal(t *testing.T) {
 }
 
 // A replacement cannot be worse than a certificate that clients already reject.
-func TestWhatOthersRefuseGivesWay(t *testing.T) {
+func TestUntrustedCertificateIsReplacedByAnyOther(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "127.0.0.1")
 	c, err := LoadCertificate(files.Cert, files.Key, nil)
 	if err != nil {
@@ -181,7 +181,7 @@ func TestWhatOthersRefuseGivesWay(t *testing.T) {
 }
 
 // Clients reject a certificate once the one that signed it has expired.
-func TestEndsWithItsChain(t *testing.T) {
+func TestExpiryIsEarliestInChain(t *testing.T) {
 	r := newRenewal(t)
 	soon := time.Now().Add(time.Minute).Truncate(time.Second)
 	r.sign(r.under(soon), soon.Add(time.Hour), "127.0.0.1")
@@ -200,7 +200,7 @@ func save(t *testing.T, path string, content []byte) {
 	}
 }
 
-func TestFilesThatCannotBeUsed(t *testing.T) {
+func TestUnusableFilesAreNamedInError(t *testing.T) {
 	_, files := signed(t, time.Now().Add(time.Hour), "px.test")
 	_, other := signed(t, time.Now().Add(time.Hour), "px.test")
 	_, old := signed(t, time.Now().Add(-time.Hour), "px.test")
@@ -247,7 +247,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 }
 
 // This applies when no host names were configured for the server.
-func TestLaterOnesAreForTheSameHosts(t *testing.T) {
+func TestRenewalMustCoverSameHosts(t *testing.T) {
 	a, files := signed(t, time.Now().Add(time.Hour), "*.px.test")
 	c, err := LoadCertificate(files.Cert, files.Key, nil)
 	if err != nil {

@@ -45,7 +45,7 @@ func (e exhausted) Close() error { close(e.closed); return nil }
 
 // Serve retries a hundred times per second but logs the failure once. It also logs the recovery once, not at every
 // accept that succeeds in between.
-func TestServeTellsOnceThatNoConnectionCanBeTaken(t *testing.T) {
+func TestServeLogsAcceptFailureOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		ln := exhausted{conns: make(chan net.Conn, 1), free: make(chan struct{}), closed: make(chan struct{})}

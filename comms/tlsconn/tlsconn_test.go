@@ -80,7 +80,7 @@ func listen(t testing.TB, config *tls.Config) (addr string, errs <-chan error) {
 	return ln.Addr().String(), results
 }
 
-func TestBothEndsTalk(t *testing.T) {
+func TestEchoOverTLS(t *testing.T) {
 	server, client := configs(t)
 	for name, version := range map[string]uint16{"TLS 1.2": tls.VersionTLS12, "TLS 1.3": tls.VersionTLS13} {
 		t.Run(name, func(t *testing.T) {
@@ -106,7 +106,7 @@ func TestBothEndsTalk(t *testing.T) {
 }
 
 // The error is one line that names the address and the fix.
-func TestWhatIsWrongIsSaid(t *testing.T) {
+func TestDialErrorsExplainCause(t *testing.T) {
 	good, trusted := configs(t)
 	nobody, _ := configs(t)
 	dir := t.TempDir()
@@ -159,7 +159,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 }
 
 // A client without TLS receives an error event, whatever it sent first.
-func TestPlainClientIsTold(t *testing.T) {
+func TestPlaintextClientReceivesError(t *testing.T) {
 	server, _ := configs(t)
 	addr, errs := listen(t, server)
 	for _, said := range []string{`{"_ct":"hello","v":1}` + "\r\n", `{"_ct":"hello","v":1,"features":["` + strings.Repeat("f", 20_000) + "\"]}\r\n", "GET / HTTP/1.1\r\n\r\n"} {
@@ -182,7 +182,7 @@ func TestPlainClientIsTold(t *testing.T) {
 }
 
 // A plaintext server reads a handshake, and a plaintext client reads an alert. Both report that the peer uses TLS.
-func TestEndsThatReadTLSInPlain(t *testing.T) {
+func TestPlaintextReaderDetectsTLS(t *testing.T) {
 	for name, first := range map[string]string{"handshake": "\x16\x03\x01\x02\x00", "alert": "\x15\x03\x03\x00\x02"} {
 		ours, theirs := net.Pipe()
 		go io.WriteString(theirs, first)
@@ -269,7 +269,7 @@ func TestCloseDoesNotWait(t *testing.T) {
 }
 
 // The peer reads sealed data of any size that was written to Underlying, and then EOF.
-func TestSealed(t *testing.T) {
+func TestSealedDataIsReadableByPeer(t *testing.T) {
 	server, client := configs(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 
 // A server at 127.0.0.1 may present a certificate for another host if the client names that host. All other checks
 // still apply.
-func TestOtherHosts(t *testing.T) {
+func TestDialAcceptsAlternativeHostNames(t *testing.T) {
 	serve := func(host string) (addr, ca string) {
 		_, files := signed(t, time.Now().Add(time.Hour), host)
 		c, err := LoadCertificate(files.Cert, files.Key, nil)

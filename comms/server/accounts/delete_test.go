@@ -10,7 +10,7 @@ import (
 
 // The owner requests deletion and may withdraw the request. After an operator deletes the account, the entry holds no
 // personal data and the name can never be registered again.
-func TestPeopleLeave(t *testing.T) {
+func TestAccountDeletion(t *testing.T) {
 	d := New()
 	seq := uint64(0)
 	do := func(c comms.ChangeName) (comms.Fact, string) {

@@ -30,7 +30,7 @@ func devices(d *Directory) string {
 }
 
 // The device may have displayed the pending device code.
-func TestADeviceIsRemoved(t *testing.T) {
+func TestRemovingDeviceRevokesKeyAndCode(t *testing.T) {
 	d := New()
 	claim := comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"}
 	add := comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "B", Device: "laptop"}
@@ -72,7 +72,7 @@ func TestADeviceIsRemoved(t *testing.T) {
 
 // Older versions could reserve a registered name. Guests may use such a name, but the removed device's key may not.
 // Unreserving it returns it to its owner.
-func TestADeviceIsRemovedFromAKeptName(t *testing.T) {
+func TestRemovingDeviceFromReservedName(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: "A device:1:laptop B device:2:desk keyless"}, true)
 	err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop"})
@@ -95,7 +95,7 @@ func TestADeviceIsRemovedFromAKeptName(t *testing.T) {
 }
 
 // The name stays registered.
-func TestTheLastDevice(t *testing.T) {
+func TestOnlyOperatorsRemoveLastDevice(t *testing.T) {
 	d := New()
 	err := steps(t, d,
 		comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"},
@@ -115,7 +115,7 @@ func TestTheLastDevice(t *testing.T) {
 }
 
 // Someone may have found one of the lost devices.
-func TestACodeForLostDevices(t *testing.T) {
+func TestRecoveryCodeRemovesAllDevices(t *testing.T) {
 	d := New()
 	err := steps(t, d,
 		comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"},

@@ -21,7 +21,7 @@ func change(d *Directory, user, do, key string) string {
 }
 
 // Each step is a change or a login.
-func TestANameBelongsToOne(t *testing.T) {
+func TestRegisteredNameBelongsToItsOwner(t *testing.T) {
 	const login = "login"
 	d := New()
 	for i, step := range []struct {
@@ -80,7 +80,7 @@ func TestANameBelongsToOne(t *testing.T) {
 }
 
 // Shards post to rooms under the name "px". A user may have registered it in an older version.
-func TestNobodySpeaksAsPx(t *testing.T) {
+func TestNoticeUserNameIsRejected(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "px", Value: "A"}, true)
 	for _, name := range []string{"px", "p-x", "px--"} {
@@ -97,7 +97,7 @@ func TestNobodySpeaksAsPx(t *testing.T) {
 
 // Rooms report operator actions under this name. Once accounts are enabled, it and its lookalikes cannot be
 // registered, reserved or used by guests.
-func TestNobodySpeaksAsAnOperator(t *testing.T) {
+func TestOperatorUserNameIsRejected(t *testing.T) {
 	d := New()
 	for _, name := range []string{"operator", "0perat0r", "op-erator"} {
 		for _, do := range []string{comms.ClaimName, comms.KeepName} {
@@ -122,7 +122,7 @@ func TestNobodySpeaksAsAnOperator(t *testing.T) {
 }
 
 // Registering the name would disconnect the guest who was given it.
-func TestNobodyOwnsTheNameOfAGuest(t *testing.T) {
+func TestGeneratedGuestNamesCannotBeRegistered(t *testing.T) {
 	d := New()
 	given := NewGuestName()
 	for name, want := range map[string]string{
@@ -138,7 +138,7 @@ func TestNobodyOwnsTheNameOfAGuest(t *testing.T) {
 	}
 }
 
-func TestRecordsCountOnceAndInOrder(t *testing.T) {
+func TestRecordsApplyOnceAndInOrder(t *testing.T) {
 	d := New()
 	at := func(seq uint64) comms.Position { return comms.Position{Seq: seq, Epoch: 1} }
 	d.Apply(at(2), comms.Fact{Key: "eve", Value: "E"}, true) // the first is missing
@@ -155,7 +155,7 @@ func TestRecordsCountOnceAndInOrder(t *testing.T) {
 }
 
 // A code is valid for 10 minutes and only for its own account.
-func TestADeviceCodeIsGoodOnce(t *testing.T) {
+func TestDeviceCodeIsSingleUseAndExpires(t *testing.T) {
 	d, now := New(), time.Now()
 	for i, step := range []struct {
 		after           time.Duration // since the previous step

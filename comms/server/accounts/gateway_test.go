@@ -10,7 +10,7 @@ import (
 
 // Even the account's own key needs the code: anyone can offer a gateway a key that is added to the account a moment
 // later.
-func TestAnOfferedKeyNeedsTheCode(t *testing.T) {
+func TestAdmitKeyAlwaysRequiresCode(t *testing.T) {
 	d := New()
 	admit := func(key, code string) string {
 		err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.AdmitKey, Key: key, Code: code, Device: "ssh-rsa"})
@@ -49,7 +49,7 @@ func TestAnOfferedKeyNeedsTheCode(t *testing.T) {
 }
 
 // The key survives a restart. Only a change that names the current key replaces it.
-func TestTheFirstHostKeyCounts(t *testing.T) {
+func TestFirstHostKeyWins(t *testing.T) {
 	d := New()
 	for i, step := range []struct {
 		value, before string

@@ -7,7 +7,7 @@ import (
 )
 
 // The steps run in order, and later steps verify that a rejected change had no effect.
-func TestWhatOperatorsMay(t *testing.T) {
+func TestOperatorPermissionsWithoutSecret(t *testing.T) {
 	d := New()
 	for i, step := range []struct {
 		change comms.ChangeName

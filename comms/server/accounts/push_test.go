@@ -10,7 +10,7 @@ import (
 
 // Only the account owner sets the push target. Recovery removes it with the devices, and it is disabled while the
 // user is blocked.
-func TestWhoseNamePhones(t *testing.T) {
+func TestPushTargetPermissions(t *testing.T) {
 	const topic = "https://ntfy.sh/k3f9q2x7"
 	set := func(key, value string) comms.ChangeName {
 		return comms.ChangeName{User: "ada", Do: comms.SetPhone, Key: key, Value: value}
@@ -48,7 +48,7 @@ func TestWhoseNamePhones(t *testing.T) {
 }
 
 // Each user with a push target whose name appears as a word is listed once.
-func TestWhoIsCalled(t *testing.T) {
+func TestPushCandidatesAreMentionedUsers(t *testing.T) {
 	d := New()
 	for _, user := range []string{"ada", "bob", "x-1"} {
 		if err := steps(t, d, comms.ChangeName{User: user, Do: comms.ClaimName, Key: user}, comms.ChangeName{User: user, Do: comms.SetPhone, Key: user, Value: "https://ntfy.sh/t"}); err != nil {
@@ -66,7 +66,7 @@ func TestWhoIsCalled(t *testing.T) {
 }
 
 // This measures the cost per message when 1,000 users have push targets.
-func BenchmarkCalled(b *testing.B) {
+func BenchmarkPushCandidates(b *testing.B) {
 	d, now := New(), time.Now().UnixMilli()
 	for i := range 1000 {
 		e := Entry{Name: "user" + string(rune('a'+i/26/26)) + string(rune('a'+i/26%26)) + string(rune('a'+i%26)), Claimed: true, Since: now, Phone: comms.Phone{URL: "https://ntfy.sh/t"}}

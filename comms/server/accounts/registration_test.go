@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestWhoSpeaksAtWhichDoor(t *testing.T) {
+func TestRegistrationPolicyControlsPostingAndRegistration(t *testing.T) {
 	now := time.Now()
 	d := New()
 	claim := func(user, code string, age time.Duration) string {
@@ -79,7 +79,7 @@ func TestWhoSpeaksAtWhichDoor(t *testing.T) {
 }
 
 // Operators can invite. So can users whose accounts are a week old, up to 20 users at a time.
-func TestWhoInvites(t *testing.T) {
+func TestInvitationPermissionsAndQuota(t *testing.T) {
 	now := time.Now()
 	d := New()
 	for user, age := range map[string]time.Duration{"old": 8 * 24 * time.Hour, "young": time.Hour} {
@@ -117,7 +117,7 @@ func TestWhoInvites(t *testing.T) {
 }
 
 // The clock of the operator's device may be wrong.
-func TestADoorThatOpensByItself(t *testing.T) {
+func TestTimedPolicyUsesShardClock(t *testing.T) {
 	now := time.UnixMilli(5000)
 	for value, want := range map[string]string{
 		"known for:2000":             "known until:7000",

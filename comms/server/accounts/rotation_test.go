@@ -8,7 +8,7 @@ import (
 )
 
 // Words such as "one" stand for the fingerprints of secrets.
-func TestAClusterKeepsItsName(t *testing.T) {
+func TestClusterIDSurvivesSecretRotation(t *testing.T) {
 	d := New()
 	for i, step := range []struct {
 		value, code string

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestWhatIsSavedIsLoaded(t *testing.T) {
+func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 	d := New()
 	for _, c := range []comms.ChangeName{
 		{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"},

@@ -9,7 +9,7 @@ import (
 )
 
 // A name is released only if its next owner could not inherit anything.
-func TestWhichNamesCanBeGivenBack(t *testing.T) {
+func TestUnregisterConditions(t *testing.T) {
 	do := func(what, key string) comms.ChangeName { return comms.ChangeName{User: "ada", Do: what, Key: key} }
 	for name, c := range map[string]struct {
 		before  []comms.ChangeName // applied after ada registers
@@ -64,7 +64,7 @@ func TestWhichNamesCanBeGivenBack(t *testing.T) {
 }
 
 // Names registered before unregistering was possible count as used.
-func TestNamesInUse(t *testing.T) {
+func TestUsedNamesStayInUse(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "bob", Value: "B device:1:laptop"}, true)
 	if !d.InUse("bob") || d.InUse("ada") {

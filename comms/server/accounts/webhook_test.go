@@ -18,7 +18,7 @@ func makeHook(user, room, secret, key string) comms.ChangeName {
 
 // The account owner and operators can create webhooks. An operator without the cluster secret is limited to
 // unregistered and webhook-only names, which prevents impersonation.
-func TestWhoMakesHooks(t *testing.T) {
+func TestWebhookCreationPermissions(t *testing.T) {
 	for _, test := range []struct {
 		what   string
 		change comms.ChangeName
@@ -63,7 +63,7 @@ func codeOf(err error) string {
 
 // A webhook cannot act as the account owner. It also does not count as the last device, without which the owner could
 // not log in.
-func TestAHookIsNoDevice(t *testing.T) {
+func TestWebhookKeyHasNoDeviceRights(t *testing.T) {
 	d := New()
 	key := hookKey("s")
 	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "desk"}, makeHook("ada", "ops", "s", "A"), makeHook("ada", "ops", "s", "A"), makeHook("ada", "ops", "t", "A"), comms.ChangeName{User: "ada", Do: comms.AppointName}); err != nil || devices(d) != "desk hook-ops hook-ops-2" {
@@ -96,7 +96,7 @@ func TestAHookIsNoDevice(t *testing.T) {
 	}
 }
 
-func TestHooksOfABlockedName(t *testing.T) {
+func TestWebhooksAreDisabledWhileUserIsBlocked(t *testing.T) {
 	d := New()
 	for _, test := range []struct {
 		do    string
@@ -114,7 +114,7 @@ func TestHooksOfABlockedName(t *testing.T) {
 	}
 }
 
-func TestFiftyHooks(t *testing.T) {
+func TestWebhookLimitPerUser(t *testing.T) {
 	d := New()
 	for i := range maxWebhooks {
 		if err := steps(t, d, makeHook("alerts", "a-room-with-a-long-name", fmt.Sprint(i), "")); err != nil {
@@ -130,7 +130,7 @@ func TestFiftyHooks(t *testing.T) {
 }
 
 // Older versions read a webhook's two tokens as two device keys, and may rewrite the entry.
-func TestHooksInAnEntry(t *testing.T) {
+func TestWebhookEncodingSurvivesOlderVersions(t *testing.T) {
 	k := hookKey("s")
 	for _, test := range []struct{ stored, again, room string }{
 		{"A device:1:desk " + k + " hook:5:hook-ops:ops", "", "ops"},
@@ -155,7 +155,7 @@ func TestHooksInAnEntry(t *testing.T) {
 }
 
 // This looks up a webhook among 100,000 accounts.
-func BenchmarkHook(b *testing.B) {
+func BenchmarkWebhookLookup(b *testing.B) {
 	d := New()
 	for i := range 100_000 {
 		e := Entry{Name: fmt.Sprint("u-", i), Claimed: true, Webhooks: []Webhook{{Device: "hook-ops", Room: "ops", key: hookKey(fmt.Sprint(i)), added: time.Now().UnixMilli()}}}

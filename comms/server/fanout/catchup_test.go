@@ -13,7 +13,7 @@ import (
 )
 
 // The record is already in the log when the session catches up.
-func TestRecordThatIsToBePublishedYet(t *testing.T) {
+func TestStoredButUnpublishedRecordArrivesOnce(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(2, &book{events: []string{"one\n", "two\n", "three\n"}})
 	m := join(t, p, r, 1)[0]
@@ -42,7 +42,7 @@ func (b *cutBook) Records(ctx context.Context, after, upTo uint64, maxBytes int)
 }
 
 // The records after them arrive once.
-func TestOneEventStandsForRemovedRecords(t *testing.T) {
+func TestRemovedRecordsAreReplacedByOneEvent(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(3, &cutBook{book{events: []string{"one\n", "two\n", "three\n"}}, 2})
 	m := join(t, p, r, 1)[0]
@@ -55,7 +55,7 @@ func TestOneEventStandsForRemovedRecords(t *testing.T) {
 }
 
 // The ring continues from the same position afterwards.
-func TestQuietRingKeepsNothing(t *testing.T) {
+func TestIdleRingReleasesMemory(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(0, &book{events: []string{"one\n", "two\n"}})
 	m := join(t, p, r, 1)[0]
@@ -78,7 +78,7 @@ func TestQuietRingKeepsNothing(t *testing.T) {
 }
 
 // A session that is far behind in one room receives new messages from another before it has caught up.
-func TestRoomThatIsCaughtUpLeavesTheOthersTheirTurn(t *testing.T) {
+func TestCatchUpDoesNotStarveOtherRooms(t *testing.T) {
 	p := pool(t)
 	old := strings.Repeat("x", 99) + "\n"
 	missed, other := p.NewRing(50_000, &book{events: slices.Repeat([]string{old}, 50_000)}), p.NewRing(0, &book{})
@@ -113,7 +113,7 @@ func (a *answering) Records(ctx context.Context, after, upTo uint64, maxBytes in
 }
 
 // A record that was read from the log must not wait behind long replies, because it may be deleted meanwhile.
-func TestWhatWasReadDoesNotWait(t *testing.T) {
+func TestCatchUpPageIsWrittenBeforeLaterReplies(t *testing.T) {
 	p, source := pool(t), &answering{book: book{events: []string{"a password\n"}}}
 	server, client := tcpPair(t)
 	o := p.NewWriter(server, func(error) {})
@@ -138,7 +138,7 @@ func (u *unreadable) Records(context.Context, uint64, uint64, int) ([]byte, uint
 func (u *unreadable) GiveUp(o *Writer, _ error) { o.Detach(u.ring, []byte("out\n")) }
 
 // Other rooms are served while the read is retried.
-func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
+func TestUnreadableRoomDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, source := pool(t), &unreadable{}
 		source.ring = p.NewRing(1, source)
@@ -164,7 +164,7 @@ func TestRoomThatCannotBeReadKeepsNoOtherWaiting(t *testing.T) {
 }
 
 // A read that fails for an earlier membership must not detach the new one.
-func TestSessionThatJoinedAgainIsNotGivenUp(t *testing.T) {
+func TestRejoinedSessionIgnoresEarlierReadFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, source := pool(t), &unreadable{}
 		source.ring = p.NewRing(1, source)
@@ -200,7 +200,7 @@ func (a *away) Records(ctx context.Context, _, _ uint64, _ int) ([]byte, uint64,
 
 // A stopping pool gives each session a moment to receive the goodbye. On virtual time, that moment does not pass
 // while the client waits for the network.
-func TestSessionThatCatchesUpHearsTheGoodbye(t *testing.T) {
+func TestCatchingUpSessionReceivesGoodbye(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, source := NewPool(time.Minute, []byte("bye\n")), &away{asked: make(chan struct{})}
 		ctx, end := context.WithCancel(t.Context())

@@ -184,7 +184,7 @@ func TestCloseWritesWhatIsQueued(t *testing.T) {
 }
 
 // Each reply is sent as soon as the previous one is read, when the goroutine that wrote it is about to exit.
-func TestSendMeetsTheWriterThatEnds(t *testing.T) {
+func TestSendRacesWithExitingWriter(t *testing.T) {
 	p := pool(t)
 	server, client := tcpPair(t)
 	l := listener{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
@@ -196,7 +196,7 @@ func TestSendMeetsTheWriterThatEnds(t *testing.T) {
 
 // Close still writes what the peer accepts immediately, because the machine may have been paused during the grace
 // period.
-func TestCloseWritesAfterTheGrace(t *testing.T) {
+func TestCloseWritesAfterGraceHasExpired(t *testing.T) {
 	p := pool(t)
 	for range 100 {
 		server, client := tcpPair(t)
@@ -221,7 +221,7 @@ func (b *lockedBook) Snapshot() []byte {
 }
 
 // The test attaches and detaches under the room's lock while a session that missed notices is sent a snapshot.
-func TestSnapshotTakesTheRoomsLock(t *testing.T) {
+func TestSnapshotDoesNotDeadlockWithRoomLock(t *testing.T) {
 	p, log := pool(t), &lockedBook{}
 	r, other := p.NewRing(0, log), p.NewRing(0, log)
 	server, client := tcpPair(t)

@@ -7,7 +7,7 @@ import (
 )
 
 // A router's connection has thousands of rings. The test holds the ring's lock, so any access to it blocks.
-func TestRepliesNeedNoLookAtRings(t *testing.T) {
+func TestFlushRepliesDoesNotLockRings(t *testing.T) {
 	p := pool(t)
 	r := p.NewRing(0, &book{})
 	server, client := tcpPair(t)

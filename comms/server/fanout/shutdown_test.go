@@ -17,7 +17,7 @@ func (c reluctant) Close() error {
 }
 
 // A shard with a thousand peers that do not read must stop in a moment, not in a minute.
-func TestEndOfAPoolWaitsForManyAtOnce(t *testing.T) {
+func TestPoolShutdownClosesConnectionsConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(time.Minute, nil)
 		for range 1000 {

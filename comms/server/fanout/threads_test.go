@@ -57,7 +57,7 @@ func (l listener) hold(t *testing.T) (release func()) {
 
 // A walk is blocked at its first members. The sender to the large ring, small rings and the thread that visits the
 // other members all continue. Members that join or leave do not disturb the walk.
-func TestWalkIsHeldUp(t *testing.T) {
+func TestBlockedWalkDoesNotBlockOthers(t *testing.T) {
 	processors(t, 4)
 	p := pool(t)
 	large, small := p.NewRing(0, &book{}), p.NewRing(0, &book{})
@@ -92,7 +92,7 @@ func TestWalkIsHeldUp(t *testing.T) {
 }
 
 // There is one thread, and a ring that has new events as soon as its walk ends.
-func TestCrowdThatGoesOnWaitsForTheOthers(t *testing.T) {
+func TestBusyLargeRingYieldsToOtherRings(t *testing.T) {
 	processors(t, 2)
 	p := pool(t)
 	hot, other := p.NewRing(0, &book{}), p.NewRing(0, &book{})
@@ -169,7 +169,7 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 
 // Without contention, the sender walks a medium ring itself. The count of active walks returns to zero even if all
 // members leave during a walk.
-func TestThreadWalksMediumRingsWhileOthersAreWalked(t *testing.T) {
+func TestMediumRingUsesThreadOnlyUnderContention(t *testing.T) {
 	p := pool(t)
 	alone, next := p.NewRing(0, &book{}), p.NewRing(0, &book{})
 	members, others := join(t, p, alone, mediumRing), join(t, p, next, mediumRing)
@@ -218,7 +218,7 @@ func TestThreadWalksMediumRingsWhileOthersAreWalked(t *testing.T) {
 }
 
 // A ring that is waiting for a thread is walked once, with all the events and members that it has by then.
-func TestWhatComesBeforeAWalkGoesWithIt(t *testing.T) {
+func TestQueuedRingIsWalkedOnce(t *testing.T) {
 	processors(t, 2)
 	p := pool(t)
 	busy, r := p.NewRing(0, &book{}), p.NewRing(0, &book{})
@@ -255,7 +255,7 @@ func TestWhatComesBeforeAWalkGoesWithIt(t *testing.T) {
 }
 
 // A member of both rooms receives the second room's event while the thread is still walking the first.
-func TestNewsOfRoomsThatWaitGoWithTheSameWrite(t *testing.T) {
+func TestEventsOfQueuedRingsShareOneWrite(t *testing.T) {
 	processors(t, 2)
 	p := pool(t)
 	busy, r, other := p.NewRing(0, &book{}), p.NewRing(0, &book{}), p.NewRing(0, &book{})
@@ -278,7 +278,7 @@ func TestNewsOfRoomsThatWaitGoWithTheSameWrite(t *testing.T) {
 }
 
 // Shutdown does not wait for peers that do not read.
-func TestEndOfAPoolThatWalks(t *testing.T) {
+func TestPoolShutdownDuringWalk(t *testing.T) {
 	p := NewPool(time.Minute, nil)
 	r := p.NewRing(0, &book{})
 	for i, m := range join(t, p, r, largeRing) {

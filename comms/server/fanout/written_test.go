@@ -11,7 +11,7 @@ import (
 )
 
 // WaitWritten returns when the peer has read the replies and ring events, or when the context ends.
-func TestWrittenWaitsForThePeer(t *testing.T) {
+func TestWaitWrittenWaitsForPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pool(t)
 		server, client := net.Pipe()

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestFaultsKeepTheirTime(t *testing.T) {
+func TestFaultsKeepStartTimeUntilCleared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b Registry
 		began := time.Now().UnixMilli()
@@ -37,7 +37,7 @@ func TestFaultsKeepTheirTime(t *testing.T) {
 }
 
 // Certificate files change without notification.
-func TestWhatTLSFinds(t *testing.T) {
+func TestTLSFaultsAreQueriedEachTime(t *testing.T) {
 	ends, found := time.Now().Add(time.Hour), []comms.Fault(nil)
 	b := Registry{Version: "v1", CertificateExpiry: func() time.Time { return ends }, TLS: func() []comms.Fault { return found }}
 	var m comms.MemberStatus

@@ -109,7 +109,7 @@ func accepted(t testing.TB, ln net.Listener, far net.Conn) *parked {
 
 func hour() time.Time { return time.Now().Add(time.Hour) }
 
-func TestWokenByWhatComes(t *testing.T) {
+func TestWakesOnData(t *testing.T) {
 	l, _ := running(t)
 	p := connected(t)
 	b := make([]byte, 1)
@@ -134,7 +134,7 @@ func TestWokenByWhatComes(t *testing.T) {
 	}
 }
 
-func TestWokenByTheEndOfTheConnection(t *testing.T) {
+func TestWakesOnClose(t *testing.T) {
 	l, _ := running(t)
 	for name, end := range map[string]func(p *parked){
 		"the peer closes":      func(p *parked) { p.far.Close() },
@@ -153,7 +153,7 @@ func TestWokenByTheEndOfTheConnection(t *testing.T) {
 	}
 }
 
-func TestWokenWhenTheTimeIsOver(t *testing.T) {
+func TestWakesAtDeadline(t *testing.T) {
 	l, _ := running(t)
 	first, second, later := connected(t), connected(t), connected(t)
 	now := time.Now()
@@ -207,7 +207,7 @@ func TestClosedConnectionIsNotParked(t *testing.T) {
 
 // A connection that reuses a closed connection's descriptor receives only its own events. The closed connection is
 // woken by the code that closed it.
-func TestDescriptorUsedAgain(t *testing.T) {
+func TestReusedDescriptorWakesCorrectOwner(t *testing.T) {
 	l, _ := running(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -288,7 +288,7 @@ func (e *echo) read() {
 }
 
 // Data, deadlines and Close race on connections that park constantly.
-func TestNothingIsLostAndNoOwnerIsWokenTwice(t *testing.T) {
+func TestConcurrentWakesLoseNothingAndNeverOverlap(t *testing.T) {
 	l, _ := running(t)
 	const connections, rounds = 16, 200
 	var readers, writers sync.WaitGroup

@@ -20,7 +20,7 @@ func from(addr string) net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(addr), 4242))
 }
 
-func TestWhoseLimitsCount(t *testing.T) {
+func TestLimitedAddrGroupsAndExemptsAddresses(t *testing.T) {
 	p := newLimiter(100, 0)
 	p.SetExempt(append(Loopback(), netip.MustParsePrefix("10.0.0.0/8")))
 	for remote, want := range map[string]string{
@@ -46,7 +46,7 @@ func TestWhoseLimitsCount(t *testing.T) {
 }
 
 // Other addresses are unaffected. A fault is reported while the limit is being hit.
-func TestOneAddressHasLimits(t *testing.T) {
+func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newLimiter(100, 0)
 		var log bytes.Buffer
@@ -95,7 +95,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 	})
 }
 
-func TestLimitsMayBeginLater(t *testing.T) {
+func TestLimitsEnabledLaterCountExistingConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, limited := newLimiter(100, 0), false
 		p.LimitWhile(func() bool { return limited })
@@ -155,7 +155,7 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 }
 
 // Only the oldest pending connections from that address are evicted.
-func TestStrangersOfOneAddress(t *testing.T) {
+func TestPreLoginLimitPerAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewPreLogin(10 * maxPendingPerAddress)
 		var expelled []int

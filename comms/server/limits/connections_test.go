@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestPlacesLeaveDescriptorsForTheStore(t *testing.T) {
+func TestBoundsReserveDescriptorsForStorage(t *testing.T) {
 	const store = 271 * 8
 	for name, c := range map[string]struct{ limit, store, clients, logins int }{
 		"a high limit":            {65536, store, 65536 - store - reservedDescriptors, 47430},
@@ -31,7 +31,7 @@ func TestPlacesLeaveDescriptorsForTheStore(t *testing.T) {
 	}
 }
 
-func TestNothingIsKeptForTheStore(t *testing.T) {
+func TestNoDescriptorsAreReservedWithoutLimits(t *testing.T) {
 	p := newLimiter(1024, 271*8)
 	p.open.Store(600)
 	if !p.Full() || !p.FullForLogins() {
@@ -45,7 +45,7 @@ func TestNothingIsKeptForTheStore(t *testing.T) {
 
 // The server sends the reason and closes without waiting for a hello. It logs once, and again only after usage has
 // dropped to half.
-func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
+func TestConnectionOverLimitIsRejectedWithReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // virtual time, so that a busy machine cannot delay the read
 		var log bytes.Buffer
 		logger := slog.New(slog.NewTextHandler(&log, nil))
@@ -93,7 +93,7 @@ func TestConnectionWithoutAPlaceIsTold(t *testing.T) {
 }
 
 // The connection is not evicted before it has had time to send its hello.
-func TestSilentStrangerMakesPlace(t *testing.T) {
+func TestSilentPendingConnectionIsEvictedWhenFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, l := newLimiter(16, 1000), NewPreLogin(4)
 		var ended []string

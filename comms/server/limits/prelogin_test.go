@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestLobbyHasRoomForSoMany(t *testing.T) {
+func TestPreLoginEvictsOldestAndIdleConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewPreLogin(3)
 		var expelled []string // guarded by l.mu
@@ -48,7 +48,7 @@ func TestLobbyHasRoomForSoMany(t *testing.T) {
 	})
 }
 
-func TestLobbyIsAPartOfTheDescriptors(t *testing.T) {
+func TestPreLoginDefaultLimitIsShareOfDescriptors(t *testing.T) {
 	if n := NewPreLogin(0).limit; n < 1 || n > maxDescriptors/preLoginShare {
 		t.Errorf("room for %d", n)
 	}

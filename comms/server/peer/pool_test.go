@@ -119,7 +119,7 @@ func offers(c comms.Command) []comms.Event {
 	return nil
 }
 
-func TestLinkChecksWhoAnswers(t *testing.T) {
+func TestLinkVerifiesBootID(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		s, p := serve(t, "boot-1", offers), pool(t)
 		if _, err := p.Link(t.Context(), s.addr, "boot-0"); !errors.Is(err, peer.ErrBootMismatch) {
@@ -139,7 +139,7 @@ func TestLinkChecksWhoAnswers(t *testing.T) {
 
 // After a power failure, the connection to the earlier boot still looks alive. Link replaces it instead of reporting
 // the new boot as dead.
-func TestMachineThatLostPowerIsBack(t *testing.T) {
+func TestLinkReplacesConnectionToEarlierBoot(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		boots := make(chan string, 2)
 		boots <- serve(t, "boot-1", offers).addr
@@ -160,7 +160,7 @@ func TestMachineThatLostPowerIsBack(t *testing.T) {
 	})
 }
 
-func TestCallsBesideEachOtherGetTheirOwnAnswers(t *testing.T) {
+func TestConcurrentCallsGetOwnResponses(t *testing.T) {
 	inBubble(t, offers, func(t *testing.T, p *peer.Pool) {
 		var wg sync.WaitGroup
 		for i := range 200 {
@@ -188,7 +188,7 @@ func TestRefusalIsAnError(t *testing.T) {
 
 // A tagged rejection must not complete an older untagged call. Older shards omit the tag when they do not know a
 // command.
-func TestRefusalWithATagAnswersItsQuestion(t *testing.T) {
+func TestTaggedRejectionMatchesItsCall(t *testing.T) {
 	inBubble(t, func(c comms.Command) []comms.Event {
 		if name, ok := c.(comms.ChangeName); ok {
 			return []comms.Event{comms.Error{Code: comms.CodeNameTaken, Message: "no", Tag: name.Tag}, comms.StatusReport{Members: []comms.MemberStatus{}}}
@@ -218,7 +218,7 @@ func TestRefusalWithATagAnswersItsQuestion(t *testing.T) {
 }
 
 // The response to an abandoned call must not be delivered to the next call.
-func TestLateAnswerIsNobodys(t *testing.T) {
+func TestLateResponseIsDiscarded(t *testing.T) {
 	var first chan struct{} // made in the bubble
 	n := 0
 	answer := func(c comms.Command) []comms.Event {
@@ -276,7 +276,7 @@ func TestConnectionThatHangsIsReplaced(t *testing.T) {
 	}
 }
 
-func TestBrokenConnectionEndsQuestions(t *testing.T) {
+func TestBrokenConnectionFailsPendingCalls(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		asked := make(chan struct{})
 		s, p := serve(t, "b", func(comms.Command) []comms.Event { close(asked); return nil }), pool(t)
@@ -293,7 +293,7 @@ func TestBrokenConnectionEndsQuestions(t *testing.T) {
 	})
 }
 
-func TestWatchReportsUntilTheEnd(t *testing.T) {
+func TestWatchReportsUntilDisconnect(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		s, p := serve(t, "b", func(c comms.Command) []comms.Event {
 			if _, ok := c.(comms.WatchRooms); !ok {
@@ -350,7 +350,7 @@ func (l *late) Close() error {
 
 // If ctx ends during the hello, the resulting deadline may be set late and would fail the reads of all later users of
 // the connection.
-func TestConnectionThatIsBeingInterruptedIsNotShared(t *testing.T) {
+func TestCancelledHandshakeConnectionIsNotShared(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		s := serve(t, "b", offers)
 		ctx, cancel := context.WithCancel(t.Context())
@@ -367,7 +367,7 @@ func TestConnectionThatIsBeingInterruptedIsNotShared(t *testing.T) {
 	})
 }
 
-func TestCallersAtOnceGetTheirOwnAnswers(t *testing.T) {
+func TestConcurrentUntaggedCallsAreMatchedByOrder(t *testing.T) {
 	overTCP(t, func(t *testing.T) {
 		s := serve(t, "b", func(c comms.Command) []comms.Event {
 			return []comms.Event{comms.StatusReport{Partitions: c.(comms.Status).Focus.Limit}}

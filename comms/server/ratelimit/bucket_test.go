@@ -11,7 +11,7 @@ var seed = flag.Uint64("seed", 0, "repeats the random steps of a failed test; 0:
 
 // For any pattern of requests, the bucket allows at most the burst plus the refill, and never rejects after a wait of
 // Every.
-func TestNobodyGetsMoreOrLess(t *testing.T) {
+func TestBucketEnforcesBurstAndRate(t *testing.T) {
 	from := *seed
 	if from == 0 {
 		from = rand.Uint64()
@@ -47,7 +47,7 @@ func TestNobodyGetsMoreOrLess(t *testing.T) {
 	}
 }
 
-func TestClockThatIsSetBackCostsOneWait(t *testing.T) {
+func TestClockSetBackCostsOneWait(t *testing.T) {
 	l, b := Limit{Burst: 5, Every: time.Second}, Bucket{}
 	now := time.Now().UnixNano()
 	for b.Take(&l, now) {
