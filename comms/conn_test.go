@@ -147,12 +147,12 @@ func TestClientWaitsForSlowLine(t *testing.T) {
 }
 
 // deadlineCounter counts the read deadlines that are set on a connection.
-type deadlines struct {
+type deadlineCounter struct {
 	net.Conn
 	set int
 }
 
-func (d *deadlines) SetReadDeadline(at time.Time) error {
+func (d *deadlineCounter) SetReadDeadline(at time.Time) error {
 	d.set++
 	return d.Conn.SetReadDeadline(at)
 }
@@ -164,7 +164,7 @@ func TestIdleTimeoutsAreBatched(t *testing.T) {
 		const idle, step = time.Second, time.Second / 8
 		for range 3 {
 			client, server := net.Pipe()
-			nc := &deadlines{Conn: server}
+			nc := &deadlineCounter{Conn: server}
 			r := NewReader(nc, MaxCommandFrame, idle)
 			busy := time.Now()
 			for range 100 {

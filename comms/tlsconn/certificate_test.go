@@ -16,18 +16,18 @@ import (
 
 // renewal is a server whose certificate files change. The certificate is signed by an intermediate authority.
 type renewal struct {
-	t             *testing.T
-	root, between *testcert.Authority
-	files         testcert.Files
-	certificate   *Certificate
-	addr          string
+	t                  *testing.T
+	root, intermediate *testcert.Authority
+	files              testcert.Files
+	certificate        *Certificate
+	addr               string
 }
 
 func newRenewal(t *testing.T) *renewal {
 	r := &renewal{t: t}
 	r.root, r.files = signed(t, time.Now().Add(time.Hour), "127.0.0.1")
-	r.between = r.under(time.Now().Add(time.Hour))
-	r.sign(r.between, time.Now().Add(time.Hour), "127.0.0.1")
+	r.intermediate = r.newIntermediate(time.Now().Add(time.Hour))
+	r.sign(r.intermediate, time.Now().Add(time.Hour), "127.0.0.1")
 	var err error
 	if r.certificate, err = LoadCertificate(r.files.Cert, r.files.Key, nil); err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func newRenewal(t *testing.T) *renewal {
 }
 
 // newIntermediate returns an authority whose certificate the root signs.
-func (r *renewal) under(until time.Time) *testcert.Authority {
+func (r *renewal) newIntermediate(until time.Time) *testcert.Authority {
 	r.t.Helper()
 	a, err := r.root.Intermediate(until)
 	if err != nil {
@@ -79,7 +79,7 @@ func (r *renewal) save(cert, key []byte) {
 }
 
 // presented connects as a client and returns the server's certificate.
-func (r *renewal) shown() *x509.Certificate {
+func (r *renewal) presented() *x509.Certificate {
 	r.t.Helper()
 	roots, err := Roots(r.files.CA)
 	if err != nil {
@@ -102,24 +102,24 @@ func TestOnlyValidRenewalReplacesCertificate(t *testing.T) {
 		want  string // part of the reload error
 	}{
 		"without its chain": {func(r *renewal) {
-			r.sign(r.between, soon, "127.0.0.1")
+			r.sign(r.intermediate, soon, "127.0.0.1")
 			_, chain := pem.Decode(r.read(r.files.Cert))
 			save(r.t, r.files.Cert, bytes.TrimSuffix(r.read(r.files.Cert), chain))
 		}, `lacks the chain, and the certificate of "between"`},
-		"with a chain that has expired": {func(r *renewal) { r.sign(r.under(past), soon, "127.0.0.1") }, `signed by "between", whose own certificate is valid from`},
-		"expired":                       {func(r *renewal) { r.sign(r.between, past, "127.0.0.1") }, "expired on"},
+		"with a chain that has expired": {func(r *renewal) { r.sign(r.newIntermediate(past), soon, "127.0.0.1") }, `signed by "between", whose own certificate is valid from`},
+		"expired":                       {func(r *renewal) { r.sign(r.intermediate, past, "127.0.0.1") }, "expired on"},
 		"not valid yet": {func(r *renewal) {
-			r.between.From = time.Now().Add(time.Minute)
-			r.sign(r.between, soon, "127.0.0.1")
+			r.intermediate.From = time.Now().Add(time.Minute)
+			r.sign(r.intermediate, soon, "127.0.0.1")
 		}, "not valid before"},
-		"for another host": {func(r *renewal) { r.sign(r.between, soon, "px.test") }, "is not for 127.0.0.1 but for px.test"},
+		"for another host": {func(r *renewal) { r.sign(r.intermediate, soon, "px.test") }, "is not for 127.0.0.1 but for px.test"},
 		"of another authority": {func(r *renewal) {
 			other, _ := signed(r.t, soon, "127.0.0.1")
 			r.sign(other, soon, "127.0.0.1")
 		}, "signed by nobody trusted here"},
 		"before its key": {func(r *renewal) {
 			key := r.read(r.files.Key)
-			r.sign(r.between, soon, "127.0.0.1")
+			r.sign(r.intermediate, soon, "127.0.0.1")
 			save(r.t, r.files.Key, key)
 		}, "does not match"},
 		"with half a key": {func(r *renewal) { save(r.t, r.files.Key, r.read(r.files.Key)[:50]) }, "key.pem"},
@@ -128,9 +128,9 @@ func TestOnlyValidRenewalReplacesCertificate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRenewal(t)
-			before, cert, key := r.shown(), r.read(r.files.Cert), r.read(r.files.Key)
+			before, cert, key := r.presented(), r.read(r.files.Cert), r.read(r.files.Key)
 			c.renew(r)
-			if !r.shown().Equal(before) {
+			if !r.presented().Equal(before) {
 				t.Error("it is used")
 			}
 			if err := r.certificate.ReloadError(); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -140,9 +140,9 @@ func TestOnlyValidRenewalReplacesCertificate(t *testing.T) {
 			if err := r.certificate.ReloadError(); err != nil {
 				t.Errorf("after the former one was put back: %s", err)
 			}
-			r.between.From = time.Time{}
-			r.sign(r.between, soon, "127.0.0.1")
-			if err := r.certificate.ReloadError(); err != nil || r.shown().Equal(before) {
+			r.intermediate.From = time.Time{}
+			r.sign(r.intermediate, soon, "127.0.0.1")
+			if err := r.certificate.ReloadError(); err != nil || r.presented().Equal(before) {
 				t.Errorf("a good one is not used: %v", err)
 			}
 		})
@@ -184,7 +184,7 @@ func TestUntrustedCertificateIsReplacedByAnyOther(t *testing.T) {
 func TestExpiryIsEarliestInChain(t *testing.T) {
 	r := newRenewal(t)
 	soon := time.Now().Add(time.Minute).Truncate(time.Second)
-	r.sign(r.under(soon), soon.Add(time.Hour), "127.0.0.1")
+	r.sign(r.newIntermediate(soon), soon.Add(time.Hour), "127.0.0.1")
 	if ends := r.certificate.Expires(); !ends.Equal(soon) {
 		t.Errorf("it ends at %s, want %s", ends, soon)
 	}

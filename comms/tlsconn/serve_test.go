@@ -13,14 +13,14 @@ import (
 )
 
 // exhaustedListener is the listener of a process that has almost no file descriptors left.
-type exhausted struct {
+type exhaustedListener struct {
 	net.Listener
 	conns  chan net.Conn
 	free   chan struct{} // closed when descriptors are available again
 	closed chan struct{}
 }
 
-func (e exhausted) Accept() (net.Conn, error) {
+func (e exhaustedListener) Accept() (net.Conn, error) {
 	select {
 	case nc := <-e.conns:
 		return nc, nil
@@ -41,14 +41,14 @@ func (e exhausted) Accept() (net.Conn, error) {
 	}
 }
 
-func (e exhausted) Close() error { close(e.closed); return nil }
+func (e exhaustedListener) Close() error { close(e.closed); return nil }
 
 // Serve retries a hundred times per second but logs the failure once. It also logs the recovery once, not at every
 // accept that succeeds in between.
 func TestServeLogsAcceptFailureOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		ln := exhausted{conns: make(chan net.Conn, 1), free: make(chan struct{}), closed: make(chan struct{})}
+		ln := exhaustedListener{conns: make(chan net.Conn, 1), free: make(chan struct{}), closed: make(chan struct{})}
 		ctx, cancel := context.WithCancel(t.Context())
 		ended, taken := make(chan error), make(chan struct{})
 		go func() {

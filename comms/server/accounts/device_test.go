@@ -9,7 +9,7 @@ import (
 )
 
 // applyChanges makes and applies the changes in order, and returns the error of the last one.
-func steps(t *testing.T, d *Directory, changes ...comms.ChangeName) (last error) {
+func applyChanges(t *testing.T, d *Directory, changes ...comms.ChangeName) (last error) {
 	t.Helper()
 	for _, c := range changes {
 		fact, err := d.Change(c, time.UnixMilli(5000))
@@ -21,7 +21,7 @@ func steps(t *testing.T, d *Directory, changes ...comms.ChangeName) (last error)
 }
 
 // deviceNames returns the names of ada's devices, separated by spaces.
-func devices(d *Directory) string {
+func deviceNames(d *Directory) string {
 	var names []string
 	for _, device := range d.Devices("ada", "") {
 		names = append(names, device.Name)
@@ -34,38 +34,38 @@ func TestRemovingDeviceRevokesKeyAndCode(t *testing.T) {
 	d := New()
 	claim := comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"}
 	add := comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "B", Device: "laptop"}
-	if err := steps(t, d, claim, add); err != nil || devices(d) != "laptop laptop-2" {
-		t.Fatalf("%v, %s", err, devices(d))
+	if err := applyChanges(t, d, claim, add); err != nil || deviceNames(d) != "laptop laptop-2" {
+		t.Fatalf("%v, %s", err, deviceNames(d))
 	}
 	if got := d.Devices("ada", "B"); got[0].Asks || !got[1].Asks || got[1].Added != 5000 {
 		t.Errorf("got %+v", got)
 	}
 	remove := func(device, callerKey string) error {
-		return steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: device, Key: callerKey})
+		return applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: device, Key: callerKey})
 	}
 	code := func(callerKey string) error {
-		return steps(t, d, comms.ChangeName{User: "ada", Do: comms.AddCode, Code: "c", Key: callerKey})
+		return applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.AddCode, Code: "c", Key: callerKey})
 	}
 	if err := code("A"); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the second is a retry after a lost response
-		if err := remove("laptop", "B"); err != nil || devices(d) != "laptop-2" {
-			t.Fatalf("%v, %s", err, devices(d))
+		if err := remove("laptop", "B"); err != nil || deviceNames(d) != "laptop-2" {
+			t.Fatalf("%v, %s", err, deviceNames(d))
 		}
 	}
 	for what, err := range map[string]error{
 		"a login":                    func() error { _, err := d.Check("ada", "A"); return err }(),
 		"a code that it wants":       code("A"),
 		"a removal that it wants":    remove("laptop-2", "A"),
-		"its claim of the name":      steps(t, d, claim),
-		"a claim of somebody else's": steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "C"}),
+		"its claim of the name":      applyChanges(t, d, claim),
+		"a claim of somebody else's": applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "C"}),
 	} {
 		if err == nil || comms.AsError(err).Code != comms.CodeNameTaken {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "A", Code: "c"}); err == nil || comms.AsError(err).Code != comms.CodeBadCode {
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "A", Code: "c"}); err == nil || comms.AsError(err).Code != comms.CodeBadCode {
 		t.Errorf("the code that it has shown: %v", err)
 	}
 }
@@ -75,9 +75,9 @@ func TestRemovingDeviceRevokesKeyAndCode(t *testing.T) {
 func TestRemovingDeviceFromReservedName(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: "A device:1:laptop B device:2:desk keyless"}, true)
-	err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop"})
-	if err != nil || devices(d) != "desk" {
-		t.Fatalf("%v, %s", err, devices(d))
+	err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop"})
+	if err != nil || deviceNames(d) != "desk" {
+		t.Fatalf("%v, %s", err, deviceNames(d))
 	}
 	for key, want := range map[string]string{"A": comms.CodeNameTaken, "B": "", "": ""} {
 		got := ""
@@ -88,7 +88,7 @@ func TestRemovingDeviceFromReservedName(t *testing.T) {
 			t.Errorf("with the key %q: got %q, want %q", key, got, want)
 		}
 	}
-	err = steps(t, d, comms.ChangeName{User: "ada", Do: comms.UnkeepName})
+	err = applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.UnkeepName})
 	if guests := d.CheckLogin("ada", ""); err != nil || guests == nil || d.CheckLogin("ada", "B") != nil {
 		t.Errorf("after that it is hers again: %v, %v", err, guests)
 	}
@@ -97,16 +97,16 @@ func TestRemovingDeviceFromReservedName(t *testing.T) {
 // The name stays registered.
 func TestOnlyOperatorsRemoveLastDevice(t *testing.T) {
 	d := New()
-	err := steps(t, d,
+	err := applyChanges(t, d,
 		comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"},
 		comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop", Key: "A"})
-	if err == nil || comms.AsError(err).Code != comms.CodeNotAllowed || devices(d) != "laptop" {
-		t.Errorf("ada removes it: %v, %s", err, devices(d))
+	if err == nil || comms.AsError(err).Code != comms.CodeNotAllowed || deviceNames(d) != "laptop" {
+		t.Errorf("ada removes it: %v, %s", err, deviceNames(d))
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop"}); err != nil || devices(d) != "" {
-		t.Errorf("an operator removes it: %v, %s", err, devices(d))
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop"}); err != nil || deviceNames(d) != "" {
+		t.Errorf("an operator removes it: %v, %s", err, deviceNames(d))
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B"}); err == nil || !d.Claimed("ada") {
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B"}); err == nil || !d.Claimed("ada") {
 		t.Errorf("somebody else has ada's name: %v", err)
 	}
 	if _, err := d.Check("ada", ""); err == nil {
@@ -117,15 +117,15 @@ func TestOnlyOperatorsRemoveLastDevice(t *testing.T) {
 // Someone may have found one of the lost devices.
 func TestRecoveryCodeRemovesAllDevices(t *testing.T) {
 	d := New()
-	err := steps(t, d,
+	err := applyChanges(t, d,
 		comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"},
 		comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "B"},
 		comms.ChangeName{User: "ada", Do: comms.RecoverCode, Code: "c"})
-	if err != nil || devices(d) != "" || !d.Claimed("ada") {
-		t.Errorf("%v, %s", err, devices(d))
+	if err != nil || deviceNames(d) != "" || !d.Claimed("ada") {
+		t.Errorf("%v, %s", err, deviceNames(d))
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "C", Code: "c", Device: "desk"}); err != nil || devices(d) != "desk" {
-		t.Errorf("%v, %s", err, devices(d))
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.AddKey, Key: "C", Code: "c", Device: "desk"}); err != nil || deviceNames(d) != "desk" {
+		t.Errorf("%v, %s", err, deviceNames(d))
 	}
 }
 
@@ -133,11 +133,11 @@ func TestRecoveryCodeRemovesAllDevices(t *testing.T) {
 func TestEntriesWithoutDeviceNames(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "ada", Value: "A B code:h:1700000000"}, true)
-	if own, err := d.Check("ada", "B"); !own || err != nil || devices(d) != "device-559aea device-df7e70" {
-		t.Errorf("%t, %v, %s", own, err, devices(d))
+	if own, err := d.Check("ada", "B"); !own || err != nil || deviceNames(d) != "device-559aea device-df7e70" {
+		t.Errorf("%t, %v, %s", own, err, deviceNames(d))
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B", Device: "desk"}); err != nil || devices(d) != "device-559aea desk" {
-		t.Errorf("%v, %s", err, devices(d))
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B", Device: "desk"}); err != nil || deviceNames(d) != "device-559aea desk" {
+		t.Errorf("%v, %s", err, deviceNames(d))
 	}
 	if got := d.byFolded["ada"]; got.encode() != "A B device:0:desk code:h:1700000000" {
 		t.Errorf("stored as %q", got.encode())

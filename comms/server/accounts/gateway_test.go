@@ -13,7 +13,7 @@ import (
 func TestAdmitKeyAlwaysRequiresCode(t *testing.T) {
 	d := New()
 	admit := func(key, code string) string {
-		err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.AdmitKey, Key: key, Code: code, Device: "ssh-rsa"})
+		err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.AdmitKey, Key: key, Code: code, Device: "ssh-rsa"})
 		if err != nil {
 			return comms.AsError(err).Code
 		}
@@ -22,7 +22,7 @@ func TestAdmitKeyAlwaysRequiresCode(t *testing.T) {
 	if got := admit("B", "c"); got != comms.CodeBadField {
 		t.Errorf("a free name: %q", got)
 	}
-	err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}, comms.ChangeName{User: "ada", Do: comms.AddCode, Key: "A", Code: "c"})
+	err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}, comms.ChangeName{User: "ada", Do: comms.AddCode, Key: "A", Code: "c"})
 	if err != nil {
 		t.Fatal(err)
 	}

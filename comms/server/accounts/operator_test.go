@@ -32,7 +32,7 @@ func TestOperatorPermissionsWithoutSecret(t *testing.T) {
 		{comms.ChangeName{User: "eve", Do: comms.UnblockName, By: "ada", Key: "A"}, comms.CodeNotAllowed},
 	} {
 		got := ""
-		if err := steps(t, d, step.change); err != nil {
+		if err := applyChanges(t, d, step.change); err != nil {
 			got = comms.AsError(err).Code
 		}
 		if got != step.want {

@@ -31,7 +31,7 @@ func TestPushTargetPermissions(t *testing.T) {
 		{"all devices are lost", []comms.ChangeName{set("A", topic), {User: "ada", Do: comms.RecoverCode, Code: "c"}}, "", comms.Phone{}},
 	} {
 		d := New()
-		err := steps(t, d, append([]comms.ChangeName{{User: "ada", Do: comms.ClaimName, Key: "A"}}, test.then...)...)
+		err := applyChanges(t, d, append([]comms.ChangeName{{User: "ada", Do: comms.ClaimName, Key: "A"}}, test.then...)...)
 		if got := codeOf(err); got != test.code {
 			t.Errorf("%s: got %v, want %q", test.what, err, test.code)
 		}
@@ -51,7 +51,7 @@ func TestPushTargetPermissions(t *testing.T) {
 func TestPushCandidatesAreMentionedUsers(t *testing.T) {
 	d := New()
 	for _, user := range []string{"ada", "bob", "x-1"} {
-		if err := steps(t, d, comms.ChangeName{User: user, Do: comms.ClaimName, Key: user}, comms.ChangeName{User: user, Do: comms.SetPhone, Key: user, Value: "https://ntfy.sh/t"}); err != nil {
+		if err := applyChanges(t, d, comms.ChangeName{User: user, Do: comms.ClaimName, Key: user}, comms.ChangeName{User: user, Do: comms.SetPhone, Key: user, Value: "https://ntfy.sh/t"}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -22,7 +22,7 @@ func TestRegistrationPolicyControlsPostingAndRegistration(t *testing.T) {
 	claim("old", "", 30*time.Hour)
 	claim("hour-old", "", time.Hour)
 	claim("olga", "", time.Hour)
-	err := steps(t, d, comms.ChangeName{User: "bot", Do: comms.KeepName}, comms.ChangeName{User: "olga", Do: comms.AppointName},
+	err := applyChanges(t, d, comms.ChangeName{User: "bot", Do: comms.KeepName}, comms.ChangeName{User: "olga", Do: comms.AppointName},
 		comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "long ago", Places: 5})
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestRegistrationPolicyControlsPostingAndRegistration(t *testing.T) {
 		{"shut", "bot old olga", "name_taken name_taken "},
 		{fmt.Sprint("shut until:", now.Add(-time.Minute).UnixMilli()), "guest bot old hour-old invited olga", " bad_code "},
 	} {
-		if err := steps(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.SetDoor, Value: test.door}); err != nil {
+		if err := applyChanges(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.SetDoor, Value: test.door}); err != nil {
 			t.Fatal(err)
 		}
 		invited := fmt.Sprint("invited-", i)

@@ -25,7 +25,7 @@ func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 		{User: "ada", Do: comms.AppointName},
 		{User: "ada", Do: comms.SetDoor, Value: "known young:5"},
 	} {
-		if err := steps(t, d, c); err != nil {
+		if err := applyChanges(t, d, c); err != nil {
 			t.Fatalf("%+v: %v", c, err)
 		}
 	}

@@ -34,7 +34,7 @@ func TestUnregisterConditions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := New()
-			if err := steps(t, d, append([]comms.ChangeName{do(comms.ClaimName, "A")}, c.before...)...); err != nil {
+			if err := applyChanges(t, d, append([]comms.ChangeName{do(comms.ClaimName, "A")}, c.before...)...); err != nil {
 				t.Fatal(err)
 			}
 			fact, err := d.Change(do(comms.UnclaimName, c.key), time.UnixMilli(5000).Add(c.after))
@@ -50,10 +50,10 @@ func TestUnregisterConditions(t *testing.T) {
 			if err != nil || d.Claimed("ada") || len(d.All()) != 0 {
 				t.Fatalf("it is not free: %v, %+v", err, d.All())
 			}
-			if err := steps(t, d, do(comms.UseName, "A")); err == nil || !strings.Contains(err.Error(), "was given back") {
+			if err := applyChanges(t, d, do(comms.UseName, "A")); err == nil || !strings.Contains(err.Error(), "was given back") {
 				t.Errorf("who gave it back speaks under it: %v", err)
 			}
-			if err := steps(t, d, comms.ChangeName{User: "a-da", Do: comms.ClaimName, Key: "B"}); err != nil || !d.Claimed("a-da") || d.InUse("a-da") {
+			if err := applyChanges(t, d, comms.ChangeName{User: "a-da", Do: comms.ClaimName, Key: "B"}); err != nil || !d.Claimed("a-da") || d.InUse("a-da") {
 				t.Errorf("somebody else claims one that looks like it: %v", err)
 			}
 			if err := d.CheckLogin("ada", "A"); err == nil {
@@ -70,14 +70,14 @@ func TestUsedNamesStayInUse(t *testing.T) {
 	if !d.InUse("bob") || d.InUse("ada") {
 		t.Error("who has claimed a name earlier has used it, and nobody else")
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}); err != nil || d.InUse("ada") {
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}); err != nil || d.InUse("ada") {
 		t.Errorf("a new name: %v", err)
 	}
 	again := New()
 	if !again.Load(d.Save("log"), "log") || again.InUse("ada") || !again.InUse("bob") {
 		t.Error("it is not saved")
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.UseName, Key: "A"}, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}); err != nil || !d.InUse("ada") {
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.UseName, Key: "A"}, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}); err != nil || !d.InUse("ada") {
 		t.Errorf("a used one, claimed again: %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func hookKey(text string) string { return comms.HookKey(text) }
 
 // addWebhook returns the change that creates a webhook for user. key is the owner's key, or "" for an operator.
-func makeHook(user, room, secret, key string) comms.ChangeName {
+func addWebhook(user, room, secret, key string) comms.ChangeName {
 	return comms.ChangeName{User: user, Do: comms.AddHook, Value: room, Code: hookKey(secret), Key: key}
 }
 
@@ -24,26 +24,26 @@ func TestWebhookCreationPermissions(t *testing.T) {
 		change comms.ChangeName
 		code   string // expected error code
 	}{
-		{"the owner", makeHook("ada", "ops", "s", "A"), ""},
-		{"somebody else", makeHook("ada", "ops", "s", "B"), comms.CodeNameTaken},
-		{"an operator with the secret", makeHook("ada", "ops", "s", ""), ""},
+		{"the owner", addWebhook("ada", "ops", "s", "A"), ""},
+		{"somebody else", addWebhook("ada", "ops", "s", "B"), comms.CodeNameTaken},
+		{"an operator with the secret", addWebhook("ada", "ops", "s", ""), ""},
 		{"an operator by name, as ada", comms.ChangeName{User: "ada", Do: comms.AddHook, Value: "ops", Code: hookKey("s"), Key: "O", By: "root"}, comms.CodeNotAllowed},
 		{"an operator by name, for a free name", comms.ChangeName{User: "ci", Do: comms.AddHook, Value: "ops", Code: hookKey("s"), Key: "O", By: "root"}, ""},
 		{"an operator by name, for a name of hooks", comms.ChangeName{User: "alerts", Do: comms.AddReader, Value: "ops", Code: hookKey("s"), Key: "O", By: "root"}, ""},
 		{"ada as an operator", comms.ChangeName{User: "ci", Do: comms.AddHook, Value: "ops", Code: hookKey("s"), Key: "A", By: "ada"}, comms.CodeNotAllowed},
-		{"a person with a free name", makeHook("ci", "ops", "s", "A"), comms.CodeNameTaken},
-		{"a name like alerts", makeHook("a1erts", "ops", "s", ""), comms.CodeNameTaken},
-		{"a name of guests", makeHook("guest-a1b2c", "ops", "s", ""), comms.CodeNameTaken},
-		{"a reserved name", makeHook("operator", "ops", "s", ""), comms.CodeBadUser},
-		{"a name kept for programs", makeHook("bot", "ops", "s", ""), comms.CodeNameTaken},
-		{"a blocked name", makeHook("eve", "ops", "s", ""), comms.CodeNameBlocked},
+		{"a person with a free name", addWebhook("ci", "ops", "s", "A"), comms.CodeNameTaken},
+		{"a name like alerts", addWebhook("a1erts", "ops", "s", ""), comms.CodeNameTaken},
+		{"a name of guests", addWebhook("guest-a1b2c", "ops", "s", ""), comms.CodeNameTaken},
+		{"a reserved name", addWebhook("operator", "ops", "s", ""), comms.CodeBadUser},
+		{"a name kept for programs", addWebhook("bot", "ops", "s", ""), comms.CodeNameTaken},
+		{"a blocked name", addWebhook("eve", "ops", "s", ""), comms.CodeNameBlocked},
 	} {
 		d := New()
-		err := steps(t, d,
+		err := applyChanges(t, d,
 			comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"},
 			comms.ChangeName{User: "root", Do: comms.ClaimName, Key: "O"}, comms.ChangeName{User: "root", Do: comms.AppointName},
 			comms.ChangeName{User: "bot", Do: comms.KeepName}, comms.ChangeName{User: "eve", Do: comms.BlockName},
-			makeHook("alerts", "ops", "first", ""), test.change)
+			addWebhook("alerts", "ops", "first", ""), test.change)
 		if got := codeOf(err); got != test.code {
 			t.Errorf("%s: got %v, want %q", test.what, err, test.code)
 		}
@@ -66,8 +66,8 @@ func codeOf(err error) string {
 func TestWebhookKeyHasNoDeviceRights(t *testing.T) {
 	d := New()
 	key := hookKey("s")
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "desk"}, makeHook("ada", "ops", "s", "A"), makeHook("ada", "ops", "s", "A"), makeHook("ada", "ops", "t", "A"), comms.ChangeName{User: "ada", Do: comms.AppointName}); err != nil || devices(d) != "desk hook-ops hook-ops-2" {
-		t.Fatalf("%v, %s", err, devices(d))
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A", Device: "desk"}, addWebhook("ada", "ops", "s", "A"), addWebhook("ada", "ops", "s", "A"), addWebhook("ada", "ops", "t", "A"), comms.ChangeName{User: "ada", Do: comms.AppointName}); err != nil || deviceNames(d) != "desk hook-ops hook-ops-2" {
+		t.Fatalf("%v, %s", err, deviceNames(d))
 	}
 	if d.IsOperator("ada", key) || d.CheckLogin("ada", key) != nil {
 		t.Error("it speaks for ada, and is no operator")
@@ -81,15 +81,15 @@ func TestWebhookKeyHasNoDeviceRights(t *testing.T) {
 		"claiming the name": {Do: comms.ClaimName},
 	} {
 		c.User, c.Key = "ada", key
-		if err := steps(t, d, c); codeOf(err) != comms.CodeNameTaken {
+		if err := applyChanges(t, d, c); codeOf(err) != comms.CodeNameTaken {
 			t.Errorf("%s with a hook's key: got %v", what, err)
 		}
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "desk", Key: "A"}); codeOf(err) != comms.CodeNotAllowed {
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "desk", Key: "A"}); codeOf(err) != comms.CodeNotAllowed {
 		t.Errorf("ada removes her last device: %v", err)
 	}
-	if err := steps(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "hook-ops", Key: "A"}); err != nil || devices(d) != "desk hook-ops-2" {
-		t.Errorf("ada removes a hook: %v, %s", err, devices(d))
+	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "hook-ops", Key: "A"}); err != nil || deviceNames(d) != "desk hook-ops-2" {
+		t.Errorf("ada removes a hook: %v, %s", err, deviceNames(d))
 	}
 	if _, ok := d.Webhook(key); ok || d.CheckLogin("ada", key) == nil {
 		t.Error("the removed hook still speaks")
@@ -102,12 +102,12 @@ func TestWebhooksAreDisabledWhileUserIsBlocked(t *testing.T) {
 		do    string
 		works bool
 	}{{comms.AddHook, true}, {comms.BlockName, false}, {comms.UnblockName, true}, {comms.RecoverCode, false}} {
-		c := makeHook("alerts", "ops", "s", "")
+		c := addWebhook("alerts", "ops", "s", "")
 		c.Do = test.do
 		if test.do != comms.AddHook {
 			c.Value = ""
 		}
-		err := steps(t, d, c)
+		err := applyChanges(t, d, c)
 		if _, ok := d.Webhook(hookKey("s")); err != nil || ok != test.works {
 			t.Errorf("after %s: got %t, %v", test.do, ok, err)
 		}
@@ -117,11 +117,11 @@ func TestWebhooksAreDisabledWhileUserIsBlocked(t *testing.T) {
 func TestWebhookLimitPerUser(t *testing.T) {
 	d := New()
 	for i := range maxWebhooks {
-		if err := steps(t, d, makeHook("alerts", "a-room-with-a-long-name", fmt.Sprint(i), "")); err != nil {
+		if err := applyChanges(t, d, addWebhook("alerts", "a-room-with-a-long-name", fmt.Sprint(i), "")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := steps(t, d, makeHook("alerts", "ops", "s", "")); codeOf(err) != comms.CodeTooMany {
+	if err := applyChanges(t, d, addWebhook("alerts", "ops", "s", "")); codeOf(err) != comms.CodeTooMany {
 		t.Errorf("one more: %v", err)
 	}
 	if got := d.Devices("alerts", "")[49]; got.Name != "hook-a-room-with-a-lo-50" {

@@ -11,8 +11,8 @@ import (
 func TestDeliveryAllocatesNothing(t *testing.T) {
 	event := []byte(strings.Repeat("x", 119) + "\n")
 	perMessage := func(readers int) float64 {
-		p := pool(t)
-		r := p.NewRing(0, &book{})
+		p := startPool(t)
+		r := p.NewRing(0, &memorySource{})
 		list := join(t, p, r, readers)
 		var seq uint64
 		publish := func() {
@@ -22,7 +22,7 @@ func TestDeliveryAllocatesNothing(t *testing.T) {
 		}
 		publish()
 		for _, l := range list {
-			l.hears(t, string(event[:len(event)-1])) // warms up the buffers
+			l.expectLine(t, string(event[:len(event)-1])) // warms up the buffers
 			go func() {
 				for l.lines.Scan() {
 				}
@@ -39,7 +39,7 @@ func TestDeliveryAllocatesNothing(t *testing.T) {
 }
 
 func BenchmarkFanout1000(b *testing.B) {
-	p, log := pool(b), &book{}
+	p, log := startPool(b), &memorySource{}
 	r := p.NewRing(0, log)
 	var got sync.WaitGroup
 	for range 1000 {

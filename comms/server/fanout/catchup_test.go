@@ -14,55 +14,55 @@ import (
 
 // The record is already in the log when the session catches up.
 func TestStoredButUnpublishedRecordArrivesOnce(t *testing.T) {
-	p := pool(t)
-	r := p.NewRing(2, &book{events: []string{"one\n", "two\n", "three\n"}})
+	p := startPool(t)
+	r := p.NewRing(2, &memorySource{events: []string{"one\n", "two\n", "three\n"}})
 	m := join(t, p, r, 1)[0]
-	m.hears(t, "one")
-	m.hears(t, "two")
-	m.hears(t, "snapshot")
+	m.expectLine(t, "one")
+	m.expectLine(t, "two")
+	m.expectLine(t, "snapshot")
 	r.Append(3, []byte("three\n"))
 	r.Wake()
-	m.hears(t, "three")
+	m.expectLine(t, "three")
 	r.Append(4, []byte("four\n"))
 	r.Wake()
-	m.hears(t, "four")
+	m.expectLine(t, "four")
 }
 
 // truncatedSource is a Source whose first records have been removed.
-type cutBook struct {
-	book
+type truncatedSource struct {
+	memorySource
 	removed uint64
 }
 
-func (b *cutBook) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
+func (b *truncatedSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
 	if after < b.removed {
 		return []byte("removed\n"), b.removed, nil
 	}
-	return b.book.Records(ctx, after, upTo, maxBytes)
+	return b.memorySource.Records(ctx, after, upTo, maxBytes)
 }
 
 // The records after them arrive once.
 func TestRemovedRecordsAreReplacedByOneEvent(t *testing.T) {
-	p := pool(t)
-	r := p.NewRing(3, &cutBook{book{events: []string{"one\n", "two\n", "three\n"}}, 2})
+	p := startPool(t)
+	r := p.NewRing(3, &truncatedSource{memorySource{events: []string{"one\n", "two\n", "three\n"}}, 2})
 	m := join(t, p, r, 1)[0]
-	m.hears(t, "removed")
-	m.hears(t, "three")
-	m.hears(t, "snapshot")
+	m.expectLine(t, "removed")
+	m.expectLine(t, "three")
+	m.expectLine(t, "snapshot")
 	r.Append(4, []byte("four\n"))
 	r.Wake()
-	m.hears(t, "four")
+	m.expectLine(t, "four")
 }
 
 // The ring continues from the same position afterwards.
 func TestIdleRingReleasesMemory(t *testing.T) {
-	p := pool(t)
-	r := p.NewRing(0, &book{events: []string{"one\n", "two\n"}})
+	p := startPool(t)
+	r := p.NewRing(0, &memorySource{events: []string{"one\n", "two\n"}})
 	m := join(t, p, r, 1)[0]
 	for seq, word := range []string{"one", "two"} {
 		r.Append(uint64(seq+1), []byte(word+"\n"))
 		r.Wake()
-		m.hears(t, word)
+		m.expectLine(t, word)
 		if r.ReleaseIfIdle(); r.events.chunks == nil {
 			t.Errorf("%s was let go of as soon as it was there", word)
 		}
@@ -73,15 +73,15 @@ func TestIdleRingReleasesMemory(t *testing.T) {
 	late := join(t, p, r, 1)[0]
 	r.Notice([]byte("notice\n"))
 	r.Wake()
-	m.hears(t, "notice")
-	late.hears(t, "one") // from the log
+	m.expectLine(t, "notice")
+	late.expectLine(t, "one") // from the log
 }
 
 // A session that is far behind in one room receives new messages from another before it has caught up.
 func TestCatchUpDoesNotStarveOtherRooms(t *testing.T) {
-	p := pool(t)
+	p := startPool(t)
 	old := strings.Repeat("x", 99) + "\n"
-	missed, other := p.NewRing(50_000, &book{events: slices.Repeat([]string{old}, 50_000)}), p.NewRing(0, &book{})
+	missed, other := p.NewRing(50_000, &memorySource{events: slices.Repeat([]string{old}, 50_000)}), p.NewRing(0, &memorySource{})
 	server, client := net.Pipe()
 	defer client.Close()
 	o := p.NewWriter(server, func(error) {})
@@ -102,19 +102,19 @@ func TestCatchUpDoesNotStarveOtherRooms(t *testing.T) {
 }
 
 // callbackSource is a Source that calls a function on every read.
-type answering struct {
-	book
+type callbackSource struct {
+	memorySource
 	meanwhile func()
 }
 
-func (a *answering) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
+func (a *callbackSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
 	a.meanwhile()
-	return a.book.Records(ctx, after, upTo, maxBytes)
+	return a.memorySource.Records(ctx, after, upTo, maxBytes)
 }
 
 // A record that was read from the log must not wait behind long replies, because it may be deleted meanwhile.
 func TestCatchUpPageIsWrittenBeforeLaterReplies(t *testing.T) {
-	p, source := pool(t), &answering{book: book{events: []string{"a password\n"}}}
+	p, source := startPool(t), &callbackSource{memorySource: memorySource{events: []string{"a password\n"}}}
 	server, client := tcpPair(t)
 	o := p.NewWriter(server, func(error) {})
 	source.meanwhile = func() { o.Queue([]byte(strings.Repeat("x", repliesHardLimit-1) + "\n")) }
@@ -126,23 +126,23 @@ func TestCatchUpPageIsWrittenBeforeLaterReplies(t *testing.T) {
 }
 
 // failingSource is a Source that returns only errors. GiveUp detaches the writer from its ring.
-type unreadable struct {
-	book
+type failingSource struct {
+	memorySource
 	ring *Ring
 }
 
-func (u *unreadable) Records(context.Context, uint64, uint64, int) ([]byte, uint64, error) {
+func (u *failingSource) Records(context.Context, uint64, uint64, int) ([]byte, uint64, error) {
 	return nil, 0, errors.New("no leader")
 }
 
-func (u *unreadable) GiveUp(o *Writer, _ error) { o.Detach(u.ring, []byte("out\n")) }
+func (u *failingSource) GiveUp(o *Writer, _ error) { o.Detach(u.ring, []byte("out\n")) }
 
 // Other rooms are served while the read is retried.
 func TestUnreadableRoomDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, source := pool(t), &unreadable{}
+		p, source := startPool(t), &failingSource{}
 		source.ring = p.NewRing(1, source)
-		other := p.NewRing(0, &book{})
+		other := p.NewRing(0, &memorySource{})
 		server, client := net.Pipe()
 		defer client.Close()
 		o := p.NewWriter(server, func(error) {})
@@ -166,7 +166,7 @@ func TestUnreadableRoomDoesNotBlockOthers(t *testing.T) {
 // A read that fails for an earlier membership must not detach the new one.
 func TestRejoinedSessionIgnoresEarlierReadFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, source := pool(t), &unreadable{}
+		p, source := startPool(t), &failingSource{}
 		source.ring = p.NewRing(1, source)
 		server, client := net.Pipe()
 		defer client.Close()
@@ -187,12 +187,12 @@ func TestRejoinedSessionIgnoresEarlierReadFailure(t *testing.T) {
 }
 
 // blockingSource is a Source that blocks until the pool stops.
-type away struct {
-	book
+type blockingSource struct {
+	memorySource
 	asked chan struct{}
 }
 
-func (a *away) Records(ctx context.Context, _, _ uint64, _ int) ([]byte, uint64, error) {
+func (a *blockingSource) Records(ctx context.Context, _, _ uint64, _ int) ([]byte, uint64, error) {
 	close(a.asked)
 	<-ctx.Done()
 	return nil, 0, ctx.Err()
@@ -202,7 +202,7 @@ func (a *away) Records(ctx context.Context, _, _ uint64, _ int) ([]byte, uint64,
 // while the client waits for the network.
 func TestCatchingUpSessionReceivesGoodbye(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, source := NewPool(time.Minute, []byte("bye\n")), &away{asked: make(chan struct{})}
+		p, source := NewPool(time.Minute, []byte("bye\n")), &blockingSource{asked: make(chan struct{})}
 		ctx, end := context.WithCancel(t.Context())
 		ended := make(chan struct{})
 		go func() { defer close(ended); p.Run(ctx) }()

@@ -17,13 +17,13 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // memorySource is a Source that keeps all records in memory.
-type book struct {
+type memorySource struct {
 	mu     sync.Mutex
 	events []string // events[i] is record i+1
 	reads  int
 }
 
-func (b *book) Records(_ context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
+func (b *memorySource) Records(_ context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.reads++
@@ -36,11 +36,11 @@ func (b *book) Records(_ context.Context, after, upTo uint64, maxBytes int) ([]b
 	return out, last, nil
 }
 
-func (b *book) Snapshot() []byte { return []byte("snapshot\n") }
+func (b *memorySource) Snapshot() []byte { return []byte("snapshot\n") }
 
-func (b *book) GiveUp(*Writer, error) {}
+func (b *memorySource) GiveUp(*Writer, error) {}
 
-func pool(t testing.TB) *Pool {
+func startPool(t testing.TB) *Pool {
 	p := NewPool(time.Minute, nil)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -70,7 +70,7 @@ func tcpPair(t testing.TB) (server, client net.Conn) {
 // Far more events pass than the ring holds while one session does not read. The session then receives every record
 // once and in order.
 func TestSlowSessionIsCaughtUpFromTheLog(t *testing.T) {
-	p, log := pool(t), &book{}
+	p, log := startPool(t), &memorySource{}
 	r := p.NewRing(0, log)
 	server, client := tcpPair(t)
 	o := p.NewWriter(server, func(error) {})
@@ -114,7 +114,7 @@ func TestSlowSessionIsCaughtUpFromTheLog(t *testing.T) {
 }
 
 func TestAttachInTheMiddleAndDetach(t *testing.T) {
-	p, log := pool(t), &book{}
+	p, log := startPool(t), &memorySource{}
 	r := p.NewRing(0, log)
 	server, client := tcpPair(t)
 	first := p.NewWriter(server, func(error) {})
@@ -163,7 +163,7 @@ func TestAttachInTheMiddleAndDetach(t *testing.T) {
 }
 
 func TestCloseWritesWhatIsQueued(t *testing.T) {
-	p := pool(t)
+	p := startPool(t)
 	server, client := tcpPair(t)
 	closed := make(chan error, 1)
 	o := p.NewWriter(server, func(err error) { closed <- err })
@@ -185,44 +185,44 @@ func TestCloseWritesWhatIsQueued(t *testing.T) {
 
 // Each reply is sent as soon as the previous one is read, when the goroutine that wrote it is about to exit.
 func TestSendRacesWithExitingWriter(t *testing.T) {
-	p := pool(t)
+	p := startPool(t)
 	server, client := tcpPair(t)
-	l := listener{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
+	l := subscriber{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
 	for i := range 20_000 {
 		l.Send([]byte(strconv.Itoa(i) + "\n"))
-		l.hears(t, strconv.Itoa(i))
+		l.expectLine(t, strconv.Itoa(i))
 	}
 }
 
 // Close still writes what the peer accepts immediately, because the machine may have been paused during the grace
 // period.
 func TestCloseWritesAfterGraceHasExpired(t *testing.T) {
-	p := pool(t)
+	p := startPool(t)
 	for range 100 {
 		server, client := tcpPair(t)
-		l := listener{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
+		l := subscriber{p.NewWriter(server, func(error) {}), client, bufio.NewScanner(client)}
 		l.Queue([]byte("refused\n"))
 		l.Writer.Close([]byte("goodbye\n"), -time.Second)
-		l.hears(t, "refused")
-		l.hears(t, "goodbye")
+		l.expectLine(t, "refused")
+		l.expectLine(t, "goodbye")
 	}
 }
 
 // lockingSource is a Source like a shard's: Snapshot takes the lock under which rings are attached.
-type lockedBook struct {
-	book
+type lockingSource struct {
+	memorySource
 	room sync.Mutex
 }
 
-func (b *lockedBook) Snapshot() []byte {
+func (b *lockingSource) Snapshot() []byte {
 	b.room.Lock()
 	defer b.room.Unlock()
-	return b.book.Snapshot()
+	return b.memorySource.Snapshot()
 }
 
 // The test attaches and detaches under the room's lock while a session that missed notices is sent a snapshot.
 func TestSnapshotDoesNotDeadlockWithRoomLock(t *testing.T) {
-	p, log := pool(t), &lockedBook{}
+	p, log := startPool(t), &lockingSource{}
 	r, other := p.NewRing(0, log), p.NewRing(0, log)
 	server, client := tcpPair(t)
 	o := p.NewWriter(server, func(error) {})
@@ -276,46 +276,46 @@ func TestSnapshotDoesNotDeadlockWithRoomLock(t *testing.T) {
 }
 
 // xorConn is a connection with a toy cipher that inverts each byte.
-type turned struct{ net.Conn }
+type xorConn struct{ net.Conn }
 
-var _ Sealer = (*turned)(nil)
+var _ Sealer = (*xorConn)(nil)
 
-func turn(b []byte) {
+func invertBytes(b []byte) {
 	for i := range b {
 		b[i] ^= 0xff
 	}
 }
 
-func (c *turned) Underlying() net.Conn { return c.Conn }
+func (c *xorConn) Underlying() net.Conn { return c.Conn }
 
-func (c *turned) Seal(dst, b []byte) ([]byte, error) {
+func (c *xorConn) Seal(dst, b []byte) ([]byte, error) {
 	out := append(dst, b...)
-	turn(out[len(dst):])
+	invertBytes(out[len(dst):])
 	return out, nil
 }
 
-func (c *turned) Read(b []byte) (int, error) {
+func (c *xorConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	turn(b[:n])
+	invertBytes(b[:n])
 	return n, err
 }
 
 // Several rooms publish concurrently to sessions that are in all of them, some slow and some encrypted. Each session
 // receives every record once and in order.
 func TestManySessionsInManyRooms(t *testing.T) {
-	t.Run("walked by whoever wrote", func(t *testing.T) { talk(t, 5, 20, 3000) })
+	t.Run("walked by whoever wrote", func(t *testing.T) { checkDelivery(t, 5, 20, 3000) })
 	t.Run("walked by threads", func(t *testing.T) {
-		processors(t, 4)
-		talk(t, 3, visitsPerTurn+largeRing/2, 100)
+		setGOMAXPROCS(t, 4)
+		checkDelivery(t, 3, visitsPerTurn+largeRing/2, 100)
 	})
 }
 
-func talk(t *testing.T, rooms, sessions, records int) {
-	p := pool(t)
-	logs := make([]*book, rooms)
+func checkDelivery(t *testing.T, rooms, sessions, records int) {
+	p := startPool(t)
+	logs := make([]*memorySource, rooms)
 	rings := make([]*Ring, rooms)
 	for i := range rings {
-		logs[i] = &book{}
+		logs[i] = &memorySource{}
 		rings[i] = p.NewRing(0, logs[i])
 		if i%2 == 1 {
 			rings[i] = p.NewRingOf("\n\n", 0, logs[i])
@@ -326,7 +326,7 @@ func talk(t *testing.T, rooms, sessions, records int) {
 	for n := range sessions {
 		server, client := tcpPair(t)
 		if n%3 == 0 {
-			server, client = &turned{Conn: server}, &turned{Conn: client}
+			server, client = &xorConn{Conn: server}, &xorConn{Conn: client}
 		}
 		o := p.NewWriter(server, func(error) {})
 		for _, r := range rings {

@@ -8,8 +8,8 @@ import (
 
 // A router's connection has thousands of rings. The test holds the ring's lock, so any access to it blocks.
 func TestFlushRepliesDoesNotLockRings(t *testing.T) {
-	p := pool(t)
-	r := p.NewRing(0, &book{})
+	p := startPool(t)
+	r := p.NewRing(0, &memorySource{})
 	server, client := tcpPair(t)
 	o := p.NewWriter(server, func(error) {})
 	o.Attach(r, 0, []byte("joined\n"))

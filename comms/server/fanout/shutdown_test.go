@@ -9,9 +9,9 @@ import (
 )
 
 // slowCloser is a connection whose Close is slow, as with TLS when the peer does not read the close alert.
-type reluctant struct{ net.Conn }
+type slowCloser struct{ net.Conn }
 
-func (c reluctant) Close() error {
+func (c slowCloser) Close() error {
 	time.Sleep(50 * time.Millisecond) // virtual time
 	return c.Conn.Close()
 }
@@ -23,7 +23,7 @@ func TestPoolShutdownClosesConnectionsConcurrently(t *testing.T) {
 		for range 1000 {
 			near, far := net.Pipe()
 			defer far.Close()
-			p.NewWriter(reluctant{near}, func(error) {})
+			p.NewWriter(slowCloser{near}, func(error) {})
 		}
 		over, cancel := context.WithCancel(t.Context())
 		cancel()

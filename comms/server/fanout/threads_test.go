@@ -15,31 +15,31 @@ import (
 )
 
 // setGOMAXPROCS sets GOMAXPROCS, which determines the number of threads, until the test ends.
-func processors(t *testing.T, n int) {
+func setGOMAXPROCS(t *testing.T, n int) {
 	before := runtime.GOMAXPROCS(n)
 	t.Cleanup(func() { runtime.GOMAXPROCS(before) })
 }
 
 // subscriber is a member of one ring and the client end of its connection.
-type listener struct {
+type subscriber struct {
 	*Writer
 	net.Conn
 	lines *bufio.Scanner
 }
 
 // join adds n members to a ring and returns them in the order in which a walk visits them.
-func join(t *testing.T, p *Pool, r *Ring, n int) (list []listener) {
+func join(t *testing.T, p *Pool, r *Ring, n int) (list []subscriber) {
 	for range n {
 		server, client := tcpPair(t)
 		o := p.NewWriter(server, func(error) {})
 		o.Attach(r, 0, nil)
 		o.Flush()
-		list = append(list, listener{o, client, bufio.NewScanner(client)})
+		list = append(list, subscriber{o, client, bufio.NewScanner(client)})
 	}
 	return list
 }
 
-func (l listener) hears(t *testing.T, want string) {
+func (l subscriber) expectLine(t *testing.T, want string) {
 	t.Helper()
 	l.SetReadDeadline(time.Now().Add(time.Minute))
 	if !l.lines.Scan() || l.lines.Text() != want {
@@ -48,7 +48,7 @@ func (l listener) hears(t *testing.T, want string) {
 }
 
 // hold blocks walks from writing to the subscriber until release is called or the test ends.
-func (l listener) hold(t *testing.T) (release func()) {
+func (l subscriber) hold(t *testing.T) (release func()) {
 	l.mu.Lock()
 	release = sync.OnceFunc(l.mu.Unlock)
 	t.Cleanup(release)
@@ -58,15 +58,15 @@ func (l listener) hold(t *testing.T) (release func()) {
 // A walk is blocked at its first members. The sender to the large ring, small rings and the thread that visits the
 // other members all continue. Members that join or leave do not disturb the walk.
 func TestBlockedWalkDoesNotBlockOthers(t *testing.T) {
-	processors(t, 4)
-	p := pool(t)
-	large, small := p.NewRing(0, &book{}), p.NewRing(0, &book{})
+	setGOMAXPROCS(t, 4)
+	p := startPool(t)
+	large, small := p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{})
 	members, others := join(t, p, large, visitsPerTurn+largeRing), join(t, p, small, 3)
 	first, last := members[0], members[len(members)-1]
 	release := first.hold(t)
 	large.Append(1, []byte("one\n"))
 	large.Wake()
-	last.hears(t, "one")
+	last.expectLine(t, "one")
 	alone := func() bool {
 		large.mu.Lock()
 		defer large.mu.Unlock()
@@ -83,45 +83,45 @@ func TestBlockedWalkDoesNotBlockOthers(t *testing.T) {
 	large.Wake()
 	small.Append(1, []byte("small\n"))
 	small.Wake()
-	others[0].hears(t, "small")
+	others[0].expectLine(t, "small")
 	release()
 	for _, m := range members[:visitBatch/2] {
-		m.hears(t, "one")
-		m.hears(t, "two")
+		m.expectLine(t, "one")
+		m.expectLine(t, "two")
 	}
 }
 
 // There is one thread, and a ring that has new events as soon as its walk ends.
 func TestBusyLargeRingYieldsToOtherRings(t *testing.T) {
-	processors(t, 2)
-	p := pool(t)
-	hot, other := p.NewRing(0, &book{}), p.NewRing(0, &book{})
+	setGOMAXPROCS(t, 2)
+	p := startPool(t)
+	hot, other := p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{})
 	members, others := join(t, p, hot, largeRing), join(t, p, other, largeRing)
 	first, last := members[0], members[largeRing-1]
 	passOn := last.hold(t)
 	hot.Append(1, []byte("one\n"))
 	hot.Wake()
-	first.hears(t, "one")
-	members[largeRing/2].hears(t, "one") // the walk has passed the first member
-	begin := first.hold(t)               // blocks the next walk
+	first.expectLine(t, "one")
+	members[largeRing/2].expectLine(t, "one") // the walk has passed the first member
+	begin := first.hold(t)                    // blocks the next walk
 	hot.Append(2, []byte("two\n"))
 	hot.Wake()
 	other.Append(1, []byte("other\n"))
 	other.Wake()
 	passOn()
 	for _, o := range others {
-		o.hears(t, "other")
+		o.expectLine(t, "other")
 	}
 	begin()
-	first.hears(t, "two")
-	last.hears(t, "one")
-	last.hears(t, "two")
+	first.expectLine(t, "two")
+	last.expectLine(t, "one")
+	last.expectLine(t, "two")
 }
 
 // The sender then returns from Wake, even though there are new events after every walk.
 func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
-	p := pool(t)
-	r := p.NewRing(0, &book{})
+	p := startPool(t)
+	r := p.NewRing(0, &memorySource{})
 	members := join(t, p, r, 2*visitBatch)
 	first, last := members[0], members[len(members)-1]
 	wait := func(until func() bool) {
@@ -162,7 +162,7 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 	begin()
 	for seq := 1; seq < 2+walksByCaller; seq++ {
 		for _, m := range members {
-			m.hears(t, strconv.Itoa(seq))
+			m.expectLine(t, strconv.Itoa(seq))
 		}
 	}
 }
@@ -170,8 +170,8 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 // Without contention, the sender walks a medium ring itself. The count of active walks returns to zero even if all
 // members leave during a walk.
 func TestMediumRingUsesThreadOnlyUnderContention(t *testing.T) {
-	p := pool(t)
-	alone, next := p.NewRing(0, &book{}), p.NewRing(0, &book{})
+	p := startPool(t)
+	alone, next := p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{})
 	members, others := join(t, p, alone, mediumRing), join(t, p, next, mediumRing)
 	release, releaseNext := members[0].hold(t), others[0].hold(t)
 	wake := func(r *Ring) (returned chan struct{}) {
@@ -208,7 +208,7 @@ func TestMediumRingUsesThreadOnlyUnderContention(t *testing.T) {
 	releaseNext()
 	<-first
 	for _, m := range others {
-		m.hears(t, "one")
+		m.expectLine(t, "one")
 	}
 	for deadline := time.Now().Add(time.Minute); p.threads.mediumWalks.Load() != 0; runtime.Gosched() {
 		if time.Now().After(deadline) {
@@ -219,9 +219,9 @@ func TestMediumRingUsesThreadOnlyUnderContention(t *testing.T) {
 
 // A ring that is waiting for a thread is walked once, with all the events and members that it has by then.
 func TestQueuedRingIsWalkedOnce(t *testing.T) {
-	processors(t, 2)
-	p := pool(t)
-	busy, r := p.NewRing(0, &book{}), p.NewRing(0, &book{})
+	setGOMAXPROCS(t, 2)
+	p := startPool(t)
+	busy, r := p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{})
 	held, members := join(t, p, busy, largeRing)[0], join(t, p, r, largeRing)
 	release := held.hold(t)
 	busy.Append(1, []byte("busy\n"))
@@ -238,8 +238,8 @@ func TestQueuedRingIsWalkedOnce(t *testing.T) {
 	r.Wake()
 	last := members[largeRing-1].hold(t)
 	release()
-	members[0].hears(t, "one")
-	members[0].hears(t, "two")
+	members[0].expectLine(t, "one")
+	members[0].expectLine(t, "two")
 	for at := false; !at; runtime.Gosched() {
 		r.mu.Lock()
 		at = r.walk.walkers == 1 && len(r.walk.remaining) < visitBatch
@@ -250,15 +250,15 @@ func TestQueuedRingIsWalkedOnce(t *testing.T) {
 		}
 	}
 	last()
-	late.hears(t, "one")
-	late.hears(t, "two")
+	late.expectLine(t, "one")
+	late.expectLine(t, "two")
 }
 
 // A member of both rooms receives the second room's event while the thread is still walking the first.
 func TestEventsOfQueuedRingsShareOneWrite(t *testing.T) {
-	processors(t, 2)
-	p := pool(t)
-	busy, r, other := p.NewRing(0, &book{}), p.NewRing(0, &book{}), p.NewRing(0, &book{})
+	setGOMAXPROCS(t, 2)
+	p := startPool(t)
+	busy, r, other := p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{})
 	held, members := join(t, p, busy, largeRing)[0], join(t, p, r, largeRing)
 	for _, m := range members {
 		m.Attach(other, 0, nil)
@@ -273,14 +273,14 @@ func TestEventsOfQueuedRingsShareOneWrite(t *testing.T) {
 	}
 	members[largeRing-1].hold(t) // the thread stops here
 	release()
-	members[0].hears(t, "one")
-	members[0].hears(t, "two")
+	members[0].expectLine(t, "one")
+	members[0].expectLine(t, "two")
 }
 
 // Shutdown does not wait for peers that do not read.
 func TestPoolShutdownDuringWalk(t *testing.T) {
 	p := NewPool(time.Minute, nil)
-	r := p.NewRing(0, &book{})
+	r := p.NewRing(0, &memorySource{})
 	for i, m := range join(t, p, r, largeRing) {
 		if i%2 == 0 {
 			go io.Copy(io.Discard, m.Conn)
@@ -301,7 +301,7 @@ func TestPoolShutdownDuringWalk(t *testing.T) {
 // Members that keep reading are served from the ring rather than the log, however fast one sender writes and however
 // long a thread was busy.
 func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
-	p, log := pool(t), &book{}
+	p, log := startPool(t), &memorySource{}
 	r := p.NewRing(0, log)
 	const records = 100
 	members := join(t, p, r, 2*largeRing)
@@ -359,7 +359,7 @@ func TestSenderThatFloodsALargeRingWaits(t *testing.T) {
 // Many members join while a ring waits for a thread. The thread leaves some of them for its next turn, which never
 // comes because the pool stops.
 func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
-	processors(t, 2)
+	setGOMAXPROCS(t, 2)
 	p := NewPool(time.Minute, nil)
 	over, end := context.WithCancel(t.Context())
 	ended := make(chan struct{})
@@ -374,7 +374,7 @@ func TestHelperReturnsWhenThePoolEnds(t *testing.T) {
 			r.mu.Unlock()
 		}
 	}
-	busy, r := p.NewRing(0, &book{}), p.NewRing(0, &book{})
+	busy, r := p.NewRing(0, &memorySource{}), p.NewRing(0, &memorySource{})
 	elsewhere := join(t, p, busy, largeRing)[0].hold(t)
 	busy.Append(1, []byte("one\n"))
 	busy.Wake()

@@ -13,10 +13,10 @@ import (
 // WaitWritten returns when the peer has read the replies and ring events, or when the context ends.
 func TestWaitWrittenWaitsForPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := pool(t)
+		p := startPool(t)
 		server, client := net.Pipe()
 		defer client.Close()
-		r := p.NewRing(0, &book{})
+		r := p.NewRing(0, &memorySource{})
 		o := p.NewWriter(server, func(error) {})
 		o.Attach(r, 0, []byte("reply\n"))
 		r.Append(1, []byte("record\n"))

@@ -17,7 +17,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // startWatcher runs a Watcher until stop is called or the test ends.
-func running(t testing.TB) (l *Watcher, stop func()) {
+func startWatcher(t testing.TB) (l *Watcher, stop func()) {
 	t.Helper()
 	l = NewWatcher()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -50,16 +50,16 @@ func await(t testing.TB, what string, ok func() bool) {
 }
 
 // parkedConn is the end of a connection that a test parks.
-type parked struct {
+type parkedConn struct {
 	net.Conn
 	far   net.Conn
-	place Entry
+	entry Entry
 	woken chan bool // receives the argument of each Wake
 }
 
-func (p *parked) Wake(due bool) { p.woken <- due }
+func (p *parkedConn) Wake(due bool) { p.woken <- due }
 
-func (p *parked) expect(t *testing.T, due bool) {
+func (p *parkedConn) expect(t *testing.T, due bool) {
 	t.Helper()
 	select {
 	case got := <-p.woken:
@@ -71,17 +71,17 @@ func (p *parked) expect(t *testing.T, due bool) {
 	}
 }
 
-func connected(t testing.TB) *parked {
+func newParkedConn(t testing.TB) *parkedConn {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	return accepted(t, ln, dialed(t, ln))
+	return accept(t, ln, dial(t, ln))
 }
 
-func dialed(t testing.TB, ln net.Listener) net.Conn {
+func dial(t testing.TB, ln net.Listener) net.Conn {
 	t.Helper()
 	nc, err := net.Dial("tcp", ln.Addr().String())
 	if err != nil {
@@ -91,7 +91,7 @@ func dialed(t testing.TB, ln net.Listener) net.Conn {
 	return nc
 }
 
-func accepted(t testing.TB, ln net.Listener, far net.Conn) *parked {
+func accept(t testing.TB, ln net.Listener, far net.Conn) *parkedConn {
 	t.Helper()
 	nc, err := ln.Accept()
 	if err != nil {
@@ -102,19 +102,19 @@ func accepted(t testing.TB, ln net.Listener, far net.Conn) *parked {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &parked{Conn: nc, far: far, woken: make(chan bool, 4)}
-	p.place = NewEntry(p, raw)
+	p := &parkedConn{Conn: nc, far: far, woken: make(chan bool, 4)}
+	p.entry = NewEntry(p, raw)
 	return p
 }
 
-func hour() time.Time { return time.Now().Add(time.Hour) }
+func inOneHour() time.Time { return time.Now().Add(time.Hour) }
 
 func TestWakesOnData(t *testing.T) {
-	l, _ := running(t)
-	p := connected(t)
+	l, _ := startWatcher(t)
+	p := newParkedConn(t)
 	b := make([]byte, 1)
 	for range 3 {
-		if !l.Park(&p.place, hour()) {
+		if !l.Park(&p.entry, inOneHour()) {
 			t.Fatal("not parked")
 		}
 		p.far.Write([]byte("x"))
@@ -125,7 +125,7 @@ func TestWakesOnData(t *testing.T) {
 	}
 	// Data that arrived before Park wakes the connection immediately.
 	p.far.Write([]byte("x"))
-	if !l.Park(&p.place, hour()) {
+	if !l.Park(&p.entry, inOneHour()) {
 		t.Fatal("not parked")
 	}
 	p.expect(t, false)
@@ -135,16 +135,16 @@ func TestWakesOnData(t *testing.T) {
 }
 
 func TestWakesOnClose(t *testing.T) {
-	l, _ := running(t)
-	for name, end := range map[string]func(p *parked){
-		"the peer closes":      func(p *parked) { p.far.Close() },
-		"the peer resets":      func(p *parked) { p.far.(*net.TCPConn).SetLinger(0); p.far.Close() }, //nolint:errcheck // a test's
-		"the peer half closes": func(p *parked) { p.far.(*net.TCPConn).CloseWrite() },
-		"closed here":          func(p *parked) { p.Close(); l.Wake(&p.place) },
+	l, _ := startWatcher(t)
+	for name, end := range map[string]func(p *parkedConn){
+		"the peer closes":      func(p *parkedConn) { p.far.Close() },
+		"the peer resets":      func(p *parkedConn) { p.far.(*net.TCPConn).SetLinger(0); p.far.Close() }, //nolint:errcheck // a test's
+		"the peer half closes": func(p *parkedConn) { p.far.(*net.TCPConn).CloseWrite() },
+		"closed here":          func(p *parkedConn) { p.Close(); l.Wake(&p.entry) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := connected(t)
-			if !l.Park(&p.place, hour()) {
+			p := newParkedConn(t)
+			if !l.Park(&p.entry, inOneHour()) {
 				t.Fatal("not parked")
 			}
 			end(p)
@@ -154,11 +154,11 @@ func TestWakesOnClose(t *testing.T) {
 }
 
 func TestWakesAtDeadline(t *testing.T) {
-	l, _ := running(t)
-	first, second, later := connected(t), connected(t), connected(t)
+	l, _ := startWatcher(t)
+	first, second, later := newParkedConn(t), newParkedConn(t), newParkedConn(t)
 	now := time.Now()
-	for p, wait := range map[*parked]time.Duration{first: 20 * time.Millisecond, second: 40 * time.Millisecond, later: time.Hour} {
-		if !l.Park(&p.place, now.Add(wait)) {
+	for p, wait := range map[*parkedConn]time.Duration{first: 20 * time.Millisecond, second: 40 * time.Millisecond, later: time.Hour} {
+		if !l.Park(&p.entry, now.Add(wait)) {
 			t.Fatal("not parked")
 		}
 	}
@@ -170,37 +170,37 @@ func TestWakesAtDeadline(t *testing.T) {
 	if len(later.woken) > 0 {
 		t.Error("a third was woken an hour early")
 	}
-	if !l.Park(&first.place, now) {
+	if !l.Park(&first.entry, now) {
 		t.Fatal("not parked")
 	}
 	first.expect(t, true) // the deadline has already passed
 }
 
 func TestNothingParksWithoutRun(t *testing.T) {
-	p := connected(t)
-	if NewWatcher().Park(&p.place, hour()) {
+	p := newParkedConn(t)
+	if NewWatcher().Park(&p.entry, inOneHour()) {
 		t.Error("parked where nobody looks")
 	}
-	l, stop := running(t)
-	if !l.Park(&p.place, hour()) {
+	l, stop := startWatcher(t)
+	if !l.Park(&p.entry, inOneHour()) {
 		t.Fatal("not parked")
 	}
 	stop()
 	p.expect(t, false)
-	if l.Park(&p.place, hour()) {
+	if l.Park(&p.entry, inOneHour()) {
 		t.Error("parked after the end")
 	}
-	l.Wake(&p.place)
+	l.Wake(&p.entry)
 	if len(p.woken) > 0 {
 		t.Error("woken and not parked")
 	}
 }
 
 func TestClosedConnectionIsNotParked(t *testing.T) {
-	l, _ := running(t)
-	p := connected(t)
+	l, _ := startWatcher(t)
+	p := newParkedConn(t)
 	p.Close()
-	if l.Park(&p.place, hour()) {
+	if l.Park(&p.entry, inOneHour()) {
 		t.Error("parked")
 	}
 }
@@ -208,7 +208,7 @@ func TestClosedConnectionIsNotParked(t *testing.T) {
 // A connection that reuses a closed connection's descriptor receives only its own events. The closed connection is
 // woken by the code that closed it.
 func TestReusedDescriptorWakesCorrectOwner(t *testing.T) {
-	l, _ := running(t)
+	l, _ := startWatcher(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -216,20 +216,20 @@ func TestReusedDescriptorWakesCorrectOwner(t *testing.T) {
 	defer ln.Close()
 	var fars []net.Conn
 	for range 8 {
-		fars = append(fars, dialed(t, ln))
+		fars = append(fars, dial(t, ln))
 	}
-	old := accepted(t, ln, fars[0])
-	if !l.Park(&old.place, hour()) {
+	old := accept(t, ln, fars[0])
+	if !l.Park(&old.entry, inOneHour()) {
 		t.Fatal("not parked")
 	}
 	old.Close() // Wake follows below
-	var heir *parked
+	var heir *parkedConn
 	for _, far := range fars[1:] {
-		p := accepted(t, ln, far)
-		if !l.Park(&p.place, hour()) {
+		p := accept(t, ln, far)
+		if !l.Park(&p.entry, inOneHour()) {
 			t.Fatal("not parked")
 		}
-		if p.place.fd == old.place.fd {
+		if p.entry.fd == old.entry.fd {
 			heir = p
 			break
 		}
@@ -237,7 +237,7 @@ func TestReusedDescriptorWakesCorrectOwner(t *testing.T) {
 	if heir == nil {
 		t.Fatal("the closed one's number did not come again")
 	}
-	l.Wake(&old.place)
+	l.Wake(&old.entry)
 	old.expect(t, false)
 	if len(heir.woken) > 0 {
 		t.Error("the heir was woken by the old one's end")
@@ -248,13 +248,13 @@ func TestReusedDescriptorWakesCorrectOwner(t *testing.T) {
 
 // echo writes back every byte. It has a goroutine only while there is data to read.
 type echo struct {
-	lot   *Watcher
-	conn  net.Conn
-	place Entry
-	group *sync.WaitGroup // Done is called when the connection ends
-	turns atomic.Int64
-	runs  atomic.Int32 // number of active readers
-	twice atomic.Bool  // two readers were active at once
+	watcher *Watcher
+	conn    net.Conn
+	entry   Entry
+	group   *sync.WaitGroup // Done is called when the connection ends
+	turns   atomic.Int64
+	runs    atomic.Int32 // number of active readers
+	twice   atomic.Bool  // two readers were active at once
 }
 
 func (e *echo) Wake(bool) { go e.read() }
@@ -274,7 +274,7 @@ func (e *echo) read() {
 		e.runs.Add(-1)
 		if nerr, ok := err.(net.Error); ok && nerr.Timeout() {
 			// The deadline is short enough to race with data and with Close.
-			if e.lot.Park(&e.place, time.Now().Add(time.Millisecond)) {
+			if e.watcher.Park(&e.entry, time.Now().Add(time.Millisecond)) {
 				return
 			}
 			continue
@@ -289,18 +289,18 @@ func (e *echo) read() {
 
 // Data, deadlines and Close race on connections that park constantly.
 func TestConcurrentWakesLoseNothingAndNeverOverlap(t *testing.T) {
-	l, _ := running(t)
+	l, _ := startWatcher(t)
 	const connections, rounds = 16, 200
 	var readers, writers sync.WaitGroup
 	var list []*echo
 	for i := range connections {
-		p := connected(t)
+		p := newParkedConn(t)
 		raw, err := p.Conn.(*net.TCPConn).SyscallConn()
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := &echo{lot: l, conn: p.Conn, group: &readers}
-		e.place = NewEntry(e, raw)
+		e := &echo{watcher: l, conn: p.Conn, group: &readers}
+		e.entry = NewEntry(e, raw)
 		list = append(list, e)
 		readers.Add(1)
 		go e.read()
@@ -322,7 +322,7 @@ func TestConcurrentWakesLoseNothingAndNeverOverlap(t *testing.T) {
 				p.far.Close()
 			} else {
 				p.Close()
-				l.Wake(&e.place)
+				l.Wake(&e.entry)
 			}
 		})
 	}
@@ -347,12 +347,12 @@ func TestConcurrentWakesLoseNothingAndNeverOverlap(t *testing.T) {
 
 // This measures the extra cost of the first byte after an idle period.
 func BenchmarkParkAndWake(b *testing.B) {
-	l, _ := running(b)
-	p := connected(b)
+	l, _ := startWatcher(b)
+	p := newParkedConn(b)
 	buf := make([]byte, 1)
 	b.ReportAllocs()
 	for b.Loop() {
-		if !l.Park(&p.place, hour()) {
+		if !l.Park(&p.entry, inOneHour()) {
 			b.Fatal("not parked")
 		}
 		p.far.Write(buf)

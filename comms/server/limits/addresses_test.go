@@ -16,7 +16,7 @@ import (
 )
 
 // remoteAddr returns the remote address of a connection from addr.
-func from(addr string) net.Addr {
+func remoteAddr(addr string) net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(addr), 4242))
 }
 
@@ -36,7 +36,7 @@ func TestLimitedAddrGroupsAndExemptsAddresses(t *testing.T) {
 		"fe80::1:2:3:4%eth0":     "fe80::",
 		"::ffff:192.168.255.255": "192.168.255.255",
 	} {
-		if got := p.LimitedAddr(from(remote)); got.IsValid() != (want != "") || got.IsValid() && got.String() != want {
+		if got := p.LimitedAddr(remoteAddr(remote)); got.IsValid() != (want != "") || got.IsValid() && got.String() != want {
 			t.Errorf("%s counts as %v, want %q", remote, got, want)
 		}
 	}
@@ -73,7 +73,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		if faults := board.Faults(); len(faults) != 1 || !strings.Contains(faults[0].What, eve.String()) || strings.Count(log.String(), "--shared-address") != 1 {
 			t.Errorf("operators see %+v and the log\n%s", faults, &log)
 		}
-		p.Free(from(eve.String()))
+		p.Free(remoteAddr(eve.String()))
 		if why := connect(eve); !strings.Contains(why, "too many new connections") {
 			t.Errorf("at once after one has ended: %q", why)
 		}
@@ -82,7 +82,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 			t.Errorf("a second later: %s", why)
 		}
 		for range maxConnections {
-			p.Free(from(eve.String()))
+			p.Free(remoteAddr(eve.String()))
 		}
 		time.Sleep(2 * faultDuration)
 		if faults := board.Faults(); len(faults) != 0 {
@@ -99,7 +99,7 @@ func TestLimitsEnabledLaterCountExistingConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, limited := newLimiter(100, 0), false
 		p.LimitWhile(func() bool { return limited })
-		eve := from("203.0.113.7")
+		eve := remoteAddr("203.0.113.7")
 		connect := func() *comms.Error { return p.addresses.connect(p.CountedAddr(eve), time.Now(), limited) }
 		for i := range maxConnections + 1 {
 			if refused := connect(); refused != nil {
@@ -128,7 +128,7 @@ func TestLimitsEnabledLaterCountExistingConnections(t *testing.T) {
 func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newLimiter(100, 0)
-		eve := from("203.0.113.7")
+		eve := remoteAddr("203.0.113.7")
 		for i := range quotaRate.Burst + 10 {
 			if err := p.TakeQuota(AccountQuota, eve); err != nil {
 				t.Fatalf("name %d: %s", i, err)
@@ -144,7 +144,7 @@ func TestNewRoomsAndNamesAreLimited(t *testing.T) {
 		if err := p.TakeQuota(RoomQuota, eve); err != nil {
 			t.Errorf("a room: %s", err)
 		}
-		if err := p.TakeQuota(AccountQuota, from("127.0.0.1")); err != nil {
+		if err := p.TakeQuota(AccountQuota, remoteAddr("127.0.0.1")); err != nil {
 			t.Errorf("from this machine: %s", err)
 		}
 		time.Sleep(time.Duration(comms.AsError(err).Retry) * time.Millisecond)

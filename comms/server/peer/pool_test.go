@@ -54,7 +54,7 @@ func serve(t *testing.T, boot string, answer func(comms.Command) []comms.Event) 
 			mu.Lock()
 			conns = append(conns, conn)
 			mu.Unlock()
-			wg.Go(func() { attend(t, conn, boot, answer) })
+			wg.Go(func() { serveConn(t, conn, boot, answer) })
 		}
 	})
 	stop := sync.OnceFunc(func() {
@@ -71,7 +71,7 @@ func serve(t *testing.T, boot string, answer func(comms.Command) []comms.Event) 
 }
 
 // serveConn serves one connection.
-func attend(t *testing.T, conn *comms.Conn, boot string, answer func(comms.Command) []comms.Event) {
+func serveConn(t *testing.T, conn *comms.Conn, boot string, answer func(comms.Command) []comms.Event) {
 	defer conn.Close()
 	for {
 		c, err := conn.ReadCommand()
@@ -97,7 +97,7 @@ func inBubble(t *testing.T, answer func(comms.Command) []comms.Event, f func(*te
 		defer attended.Wait()
 		p := peer.NewPool(keys, "s2", "boot-2", func(context.Context, string) (net.Conn, error) {
 			near, far := net.Pipe()
-			attended.Go(func() { attend(t, comms.NewServerConn(far, time.Minute), "b", answer) })
+			attended.Go(func() { serveConn(t, comms.NewServerConn(far, time.Minute), "b", answer) })
 			return near, nil
 		})
 		defer p.Close()
@@ -318,7 +318,7 @@ func TestWatchReportsUntilDisconnect(t *testing.T) {
 }
 
 // lateDeadlineConn delays setting a past deadline until the deadlines are reset or the connection is closed.
-type late struct {
+type lateDeadlineConn struct {
 	net.Conn
 	heard func() // called once data was read
 	begun chan struct{}
@@ -326,14 +326,14 @@ type late struct {
 	once  sync.Once
 }
 
-func (l *late) Read(b []byte) (int, error) {
+func (l *lateDeadlineConn) Read(b []byte) (int, error) {
 	n, err := l.Conn.Read(b)
 	l.heard()
 	<-l.begun
 	return n, err
 }
 
-func (l *late) SetDeadline(at time.Time) error {
+func (l *lateDeadlineConn) SetDeadline(at time.Time) error {
 	if at.IsZero() {
 		l.once.Do(func() { close(l.reset) })
 	} else {
@@ -343,7 +343,7 @@ func (l *late) SetDeadline(at time.Time) error {
 	return l.Conn.SetDeadline(at)
 }
 
-func (l *late) Close() error {
+func (l *lateDeadlineConn) Close() error {
 	l.once.Do(func() { close(l.reset) })
 	return l.Conn.Close()
 }
@@ -358,7 +358,7 @@ func TestCancelledHandshakeConnectionIsNotShared(t *testing.T) {
 		p := peer.NewPool(keys, "s2", "boot-2", func(ctx context.Context, addr string) (net.Conn, error) {
 			var d net.Dialer
 			nc, err := d.DialContext(ctx, "tcp", addr)
-			return &late{Conn: nc, heard: cancel, begun: make(chan struct{}), reset: make(chan struct{})}, err
+			return &lateDeadlineConn{Conn: nc, heard: cancel, begun: make(chan struct{}), reset: make(chan struct{})}, err
 		})
 		defer p.Close()
 		if _, err := p.Link(ctx, s.addr, ""); !errors.Is(err, context.Canceled) {
