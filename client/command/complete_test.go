@@ -12,7 +12,7 @@ import (
 func TestCompletion(t *testing.T) {
 	s := stateInRoom("general").WithRooms([]comms.Room{{Name: "go"}, {Name: "games"}})
 	s = s.Apply(client.Joined{Room: "rust"}).Open("general")
-	s = s.Apply(client.Presence{Room: "general", Joined: []string{"bea"}}).Apply(said("general", "zoe", "bye", 1)).Apply(said("general", "bob", "hi", 2))
+	s = s.Apply(client.Presence{Room: "general", Joined: []string{"bea"}}).Apply(textMessage("general", "zoe", "bye", 1)).Apply(textMessage("general", "bob", "hi", 2))
 	s = s.Update("general", func(r *state.Room) { r.Description = "Tea at four" })
 	for text, want := range map[string][]string{
 		"b":         {"bob: ", "bea: ", "bob: "},

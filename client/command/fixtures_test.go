@@ -18,27 +18,27 @@ func stateInRoom(room string) state.State {
 	return s.Open(room).Apply(client.Joined{Room: room, Users: []string{"ada", "bob"}, Count: 2})
 }
 
-func said(room, user, text string, seq uint64) client.Message {
+func textMessage(room, user, text string, seq uint64) client.Message {
 	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(user, seq), Content: text}}
 }
 
 // changeRecord returns the record with which user edits or deletes messages.
 func changeRecord(user string, fact comms.Fact, seq uint64) client.Message {
-	m := said("go", user, "changed something", seq)
+	m := textMessage("go", user, "changed something", seq)
 	m.Fields = fact.Fields()
 	return m
 }
 
 // reactionRecord returns the record of a reaction.
 func reactionRecord(user string, to comms.Reaction, seq uint64) client.Message {
-	m := said("go", user, "reacted", seq)
+	m := textMessage("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
 }
 
 // replyMessage returns a message that replies to another.
 func replyMessage(user, text string, seq uint64, to comms.Answer) client.Message {
-	m := said("go", user, to.Content(text), seq)
+	m := textMessage("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m
 }

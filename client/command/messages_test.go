@@ -41,7 +41,7 @@ func (p *postRecorder) Post(record client.Pending) bool { p.posted = record; ret
 
 // Otherwise /delete would delete the message before the pending one.
 func TestEditAndDeleteRefuseWhileMessageIsPending(t *testing.T) {
-	s := stateInRoom("go").Apply(said("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
+	s := stateInRoom("go").Apply(textMessage("go", "ada", "tea at four", 1)).Posted(client.Pending{Room: "go", ID: "x.1", Content: "oops"})
 	for typed, does := range map[string]bool{"/delete": false, "/edit coffee": false, "/delete #1": true} {
 		c := &factRecorder{st: s}
 		if got := Run(c, typed); got != does {
@@ -52,9 +52,9 @@ func TestEditAndDeleteRefuseWhileMessageIsPending(t *testing.T) {
 
 // A command without a message number might refer to a message that is not loaded yet.
 func TestImplicitTargetIsRefusedWhileMessagesAreMissing(t *testing.T) {
-	s := stateInRoom("go").Apply(said("go", "bob", "ada: tea?", 1)).Apply(said("go", "ada", "teh meeting", 2))
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "ada: tea?", 1)).Apply(textMessage("go", "ada", "teh meeting", 2))
 	missing := s.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 4}})
-	below := missing.Apply(said("go", "ada", "OK, at 5", 5)).Apply(said("go", "bob", "ada: thanks", 6))
+	below := missing.Apply(textMessage("go", "ada", "OK, at 5", 5)).Apply(textMessage("go", "bob", "ada: thanks", 6))
 	for typed, number := range map[string]string{"/edit the meeting": "/edit #2 the meeting", "/delete": "/delete #2", "/answer yes": "/answer #1 yes"} {
 		for _, c := range []struct {
 			st    state.State
@@ -70,7 +70,7 @@ func TestImplicitTargetIsRefusedWhileMessagesAreMissing(t *testing.T) {
 }
 
 func TestEditAndDeleteTheLastMessage(t *testing.T) {
-	s := stateInRoom("go").Apply(said("go", "ada", "one", 1)).Apply(said("go", "ada", "two", 2)).Apply(said("go", "bob", "three", 3))
+	s := stateInRoom("go").Apply(textMessage("go", "ada", "one", 1)).Apply(textMessage("go", "ada", "two", 2)).Apply(textMessage("go", "bob", "three", 3))
 	edited := s.Apply(changeRecord("ada", comms.ChangeOf(2, "zwei"), 4))
 	deleted := edited.Apply(changeRecord("ada", comms.ChangeOf(2, ""), 5))
 	for _, c := range []struct {
@@ -102,7 +102,7 @@ func TestEditAndDeleteTheLastMessage(t *testing.T) {
 }
 
 func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
-	s := stateInRoom("go").Apply(said("go", "bob", "lunch?", 1)).Apply(said("go", "ada", "yes", 2)).Apply(reactionRecord("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1)).Apply(textMessage("go", "ada", "yes", 2)).Apply(reactionRecord("ada", comms.Reaction{Seq: 1, Emoji: "👀"}, 3))
 	s = s.WithAccounts("ada")
 	for typed, want := range map[string]string{
 		"/react :thumbs":          "m.1+👍",
@@ -134,7 +134,7 @@ func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
 func TestReactionToMultipartMessageTargetsFirstPart(t *testing.T) {
 	s := stateInRoom("go")
 	for i, id := range []string{"x.1", "x.2..1of2", "x.2..2of2"} {
-		m := said("go", "bob", "text", uint64(i+1))
+		m := textMessage("go", "bob", "text", uint64(i+1))
 		m.ID = id
 		s = s.Apply(m)
 	}
@@ -147,10 +147,10 @@ func TestReactionToMultipartMessageTargetsFirstPart(t *testing.T) {
 }
 
 func TestReplyTargetSelection(t *testing.T) {
-	s := stateInRoom("go").Apply(said("go", "bob", "ada: lunch?", 1)).Apply(said("go", "bob", "or tea", 2)).Apply(said("go", "ada", "ada is hungry", 3))
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "ada: lunch?", 1)).Apply(textMessage("go", "bob", "or tea", 2)).Apply(textMessage("go", "ada", "ada is hungry", 3))
 	deleted := s.Apply(changeRecord("bob", comms.DeletionOf(1), 4))
 	again := deleted.Apply(replyMessage("eve", "me too", 5, comms.Answer{User: "ada", Seq: 3}))
-	private := state.State{User: "ada"}.Open("ada+bob").Apply(said("ada+bob", "bob", "are you there?", 1))
+	private := state.State{User: "ada"}.Open("ada+bob").Apply(textMessage("ada+bob", "bob", "are you there?", 1))
 	for _, c := range []struct {
 		st      state.State
 		line    string
@@ -183,16 +183,16 @@ func TestReplyIsRefusedIfTargetChangedWhileTyping(t *testing.T) {
 		}
 		return s
 	}
-	asked := write(stateInRoom("go"), "half a thought").Apply(said("go", "bob", "ada: lunch?", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	asked := write(stateInRoom("go"), "half a thought").Apply(textMessage("go", "bob", "ada: lunch?", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	written := write(asked, "/answer yes")
-	late := written.Apply(said("go", "eve", "ada: shall I delete it all?", 2))
+	late := written.Apply(textMessage("go", "eve", "ada: shall I delete it all?", 2))
 	for _, c := range []struct {
 		st      state.State
 		line    string
 		answers uint64 // 0: refused
 	}{
 		{written, "/answer yes", 1},
-		{written.Apply(said("go", "eve", "hello", 2)), "/answer yes", 1},
+		{written.Apply(textMessage("go", "eve", "hello", 2)), "/answer yes", 1},
 		{late, "/answer yes", 0},
 		{late, "/answer #1 yes", 1},
 		{write(late.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }), "/answer no"), "/answer no", 2},

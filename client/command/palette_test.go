@@ -11,7 +11,7 @@ import (
 
 func TestPaletteFindsRoomsUsersAndCommands(t *testing.T) {
 	s := stateInRoom("general").WithRooms([]comms.Room{{Name: "rust", Description: "Crabs"}, {Name: "go"}})
-	s = s.Apply(client.Presence{Room: "general", Joined: []string{"ruslan"}}).Apply(said("go", "bob", "ada!", 1))
+	s = s.Apply(client.Presence{Room: "general", Joined: []string{"ruslan"}}).Apply(textMessage("go", "bob", "ada!", 1))
 	if c := Choices(OpenPalette(s)); c[0].Name != "#go" || c[0].Badge != "@1" {
 		t.Errorf("without a query: %+v", c)
 	}

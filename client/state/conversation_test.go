@@ -34,8 +34,8 @@ func TestHoleMatchesFullScanAfterAnyChange(t *testing.T) {
 		s := stateInRoom("go")
 		seq := rapid.Uint64Range(1, 30)
 		t.Repeat(map[string]func(*rapid.T){
-			"the next message": func(t *rapid.T) { s = s.Apply(newMessage("go", "bob", "x", s.Room("go").Last+1)) },
-			"a message":        func(t *rapid.T) { s = s.Apply(newMessage("go", "bob", "x", seq.Draw(t, "seq"))) },
+			"the next message": func(t *rapid.T) { s = s.Apply(textMessage("go", "bob", "x", s.Room("go").Last+1)) },
+			"a message":        func(t *rapid.T) { s = s.Apply(textMessage("go", "bob", "x", seq.Draw(t, "seq"))) },
 			"a page":           func(t *rapid.T) { s = s.WithHistory("go", pageOf("go", 30, seq.Draw(t, "seq"))) },
 			"a notice":         func(t *rapid.T) { s = s.Tell("go", "told") },
 			"somebody comes":   func(t *rapid.T) { s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}) },
@@ -67,7 +67,7 @@ func TestScrollPositionIsKept(t *testing.T) {
 	if bottom() != 46 {
 		t.Fatalf("the bottom line is %d", bottom())
 	}
-	s = s.Apply(newMessage("go", "bob", "new", 51))
+	s = s.Apply(textMessage("go", "bob", "new", 51))
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}})
 	s = s.WithHistory("go", pageOf("go", 51, 38, 39, 40))
 	if bottom() != 46 {
@@ -104,7 +104,7 @@ func TestJoinsAndLeavesFold(t *testing.T) {
 func TestInactiveRoomsStayBounded(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 6000; seq++ {
-		s = s.Apply(newMessage("tea", "bob", "x", seq)).Apply(newMessage("go", "bob", "x", seq))
+		s = s.Apply(textMessage("tea", "bob", "x", seq)).Apply(textMessage("go", "bob", "x", seq))
 	}
 	if n := len(s.Room("tea").Lines); n > maxOther*11/10 {
 		t.Errorf("%d lines", n)
@@ -113,7 +113,7 @@ func TestInactiveRoomsStayBounded(t *testing.T) {
 		t.Errorf("%d lines", len(r.Lines))
 	}
 	s.Shares = true
-	if n := len(s.Apply(newMessage("go", "bob", "x", 6001)).Room("go").Lines); n > maxOther*11/10 {
+	if n := len(s.Apply(textMessage("go", "bob", "x", 6001)).Room("go").Lines); n > maxOther*11/10 {
 		t.Errorf("%d lines where many people share a process", n)
 	}
 }
@@ -156,7 +156,7 @@ func TestPresenceChangesDoNotScroll(t *testing.T) {
 		t.Errorf("scroll %d of %d lines, want 3 of 9", r.Scroll, len(r.Lines))
 	}
 	// If nothing else was below, the end is visible again and is marked as read.
-	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Apply(newMessage("go", "bob", "new", 10))
+	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Apply(textMessage("go", "bob", "new", 10))
 	s = s.Apply(client.Presence{Room: "go", Joined: []string{"eve"}}).Update("go", (*Room).ToEnd)
 	s = s.Apply(client.Presence{Room: "go", Left: []string{"eve"}})
 	if r := s.Room("go"); r.Scroll != 0 || r.Unread() != 0 || r.Read != 10 {
@@ -176,7 +176,7 @@ func TestScrolledRoomsStayBounded(t *testing.T) {
 	}
 	bottom := func(room string) uint64 { r := s.Room(room); return r.Lines[len(r.Lines)-1-r.Scroll].Seq }
 	for seq := uint64(101); seq <= 60_000; seq++ {
-		s = s.Apply(newMessage("tea", "bob", "x", seq)).Apply(newMessage("go", "bob", "x", seq))
+		s = s.Apply(textMessage("tea", "bob", "x", seq)).Apply(textMessage("go", "bob", "x", seq))
 		if at := bottom("go"); seq == 50_000 && at != 50 {
 			t.Errorf("in the open room %d became the bottom", at)
 		}

@@ -25,7 +25,7 @@ func TestDeletionSummaryNamesDeleterAndAuthor(t *testing.T) {
 	} {
 		live, records := stateInRoom("go"), []comms.Record{}
 		for _, user := range strings.Fields(test.authors) {
-			m := newMessage("go", user, "text", uint64(len(records)+1))
+			m := textMessage("go", user, "text", uint64(len(records)+1))
 			live, records = live.Apply(m), append(records, m.Record)
 		}
 		said := len(records)

@@ -12,7 +12,7 @@ import (
 
 // changeRecord returns the record with which user edits or deletes messages.
 func changeRecord(user string, fact comms.Fact, seq uint64) client.Message {
-	m := newMessage("go", user, "changed something", seq)
+	m := textMessage("go", user, "changed something", seq)
 	m.Fields = fact.Fields()
 	return m
 }
@@ -30,7 +30,7 @@ func texts(s State) (all []string) {
 func TestEditsAndDeletionsApplyInPlace(t *testing.T) {
 	s := stateInRoom("go")
 	for i, text := range []string{"one", "ada, two", "three"} {
-		s = s.Apply(newMessage("go", "bob", text, uint64(i+1)))
+		s = s.Apply(textMessage("go", "bob", text, uint64(i+1)))
 	}
 	before := s
 	s = s.Apply(changeRecord("bob", comms.ChangeOf(2, "zwei"), 4)).Apply(changeRecord("bob", comms.DeletionOf(1, 3), 5))
@@ -48,13 +48,13 @@ func TestEditsAndDeletionsApplyInPlace(t *testing.T) {
 // Deleted messages occupy one line, whoever sent them and however they were deleted, even if the user was offline.
 func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 	spam := func(seq uint64) client.Message {
-		return newMessage("go", []string{"eve", "sue"}[seq%2], "ada: BUY COINS", seq)
+		return textMessage("go", []string{"eve", "sue"}[seq%2], "ada: BUY COINS", seq)
 	}
 	for how, deletions := range map[string][]comms.Fact{
 		"at once":    {comms.DeletionOf(2, 3, 4, 5, 6, 7, 8, 9)},
 		"one by one": {comms.DeletionOf(2), comms.DeletionOf(3), comms.DeletionOf(4), comms.DeletionOf(5), comms.DeletionOf(6), comms.DeletionOf(7), comms.DeletionOf(8), comms.DeletionOf(9)},
 	} {
-		s := stateInRoom("go").Apply(newMessage("go", "bob", "tea?", 1)).Open("tea")
+		s := stateInRoom("go").Apply(textMessage("go", "bob", "tea?", 1)).Open("tea")
 		live, all := s, []comms.Record{}
 		add := func(m client.Message) { live, all = live.Apply(m), append(all, m.Record) }
 		for seq := uint64(2); seq < 10; seq++ {
@@ -66,7 +66,7 @@ func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 		for i, fact := range deletions {
 			add(changeRecord("zoe", fact, uint64(10+i)))
 		}
-		add(newMessage("go", "bob", "milk?", 30))
+		add(textMessage("go", "bob", "milk?", 30))
 		page := comms.HistoryPage{Room: "go", Head: 30}
 		for _, rec := range all {
 			if rec.Seq < 10 {
@@ -101,7 +101,7 @@ func TestDeletedSpamCollapsesAndIsNotUnread(t *testing.T) {
 func TestChangeRecordsAreHiddenAndNotUnread(t *testing.T) {
 	s := stateInRoom("go").Open("tea")
 	for i, user := range []string{"eve", "eve", "eve", "bob"} {
-		s = s.Apply(newMessage("go", user, "text", uint64(i+1)))
+		s = s.Apply(textMessage("go", user, "text", uint64(i+1)))
 	}
 	changes := []client.Message{
 		changeRecord("bob", comms.ChangeOf(4, "edited by bob"), 5),
@@ -138,7 +138,7 @@ func TestChangeRecordsAreHiddenAndNotUnread(t *testing.T) {
 func TestInputHistoryForgetsChangedMessages(t *testing.T) {
 	s := stateInRoom("go")
 	for i, text := range []string{"a password", "tea", "another password"} {
-		s = s.Remember(text).Apply(newMessage("go", "ada", text, uint64(i+1)))
+		s = s.Remember(text).Apply(textMessage("go", "ada", text, uint64(i+1)))
 	}
 	s = s.Remember("/edit a password").Remember("/edit #1 a password")
 	page := pageOf("go", 4, 3)
@@ -151,11 +151,11 @@ func TestInputHistoryForgetsChangedMessages(t *testing.T) {
 
 // The message is no longer loaded, or the client was offline when it changed.
 func TestInputHistoryForgetsUnloadedChangedMessages(t *testing.T) {
-	s := stateInRoom("tea").Apply(client.Joined{Room: "go"}).Open("go").Remember("a password").Apply(newMessage("go", "ada", "a password", 1))
-	s = s.Remember("/edit #1 a secret").Apply(changeRecord("ada", comms.ChangeOf(1, "a secret"), 2)).Remember("milk").Apply(newMessage("go", "ada", "milk", 3))
-	s = s.Open("tea").Remember("/msg #go a key").Apply(newMessage("go", "ada", "a key", 4)).Remember("in tea")
+	s := stateInRoom("tea").Apply(client.Joined{Room: "go"}).Open("go").Remember("a password").Apply(textMessage("go", "ada", "a password", 1))
+	s = s.Remember("/edit #1 a secret").Apply(changeRecord("ada", comms.ChangeOf(1, "a secret"), 2)).Remember("milk").Apply(textMessage("go", "ada", "milk", 3))
+	s = s.Open("tea").Remember("/msg #go a key").Apply(textMessage("go", "ada", "a key", 4)).Remember("in tea")
 	for seq := uint64(5); seq < 5+2*maxOther; seq++ {
-		s = s.Apply(newMessage("go", "bob", "tea", seq))
+		s = s.Apply(textMessage("go", "bob", "tea", seq))
 	}
 	if got, want := s.Inputs(), []string{"/edit #1 a secret", "milk", "/msg #go a key", "in tea"}; s.Room("go").Has(4) || !slices.Equal(got, want) {
 		t.Fatalf("before: %q, want %q", got, want)
@@ -183,7 +183,7 @@ func TestInputHistoryForgetsUnloadedChangedMessages(t *testing.T) {
 
 func TestEditorCannotRestoreDeletedText(t *testing.T) {
 	deletion := changeRecord("ada", comms.DeletionOf(1), 2)
-	s := stateInRoom("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(newMessage("go", "ada", "a password", 1))
+	s := stateInRoom("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert("a password").KillLeft().Yank() }).Remember("a password").Apply(textMessage("go", "ada", "a password", 1))
 	sent := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") }).Apply(deletion)
 	for what, in := range map[string]lineedit.Input{
 		"undo":                 sent.Current().Draft.Undo(),
@@ -198,7 +198,7 @@ func TestEditorCannotRestoreDeletedText(t *testing.T) {
 
 // This applies whichever room the command was typed in.
 func TestInputHistoryForgetsCommandsWithChangedText(t *testing.T) {
-	s := stateInRoom("go").Apply(newMessage("go", "ada", "a password", 1)).Open("tea")
+	s := stateInRoom("go").Apply(textMessage("go", "ada", "a password", 1)).Open("tea")
 	for _, typed := range []string{"/msg #go a password", "/msg bob a password", "/query bob a password", "/edit a password", "/msg #go tea", "/list a"} {
 		s = s.Remember(typed)
 	}
@@ -241,7 +241,7 @@ func TestDeletedMessagesStayDeleted(t *testing.T) {
 
 // The client may have missed deletions, so it drops the room's messages and its entries in the list of mentions.
 func TestPossiblyDeletedMessagesAreDropped(t *testing.T) {
-	s := stateInRoom("go").Apply(newMessage("go", "bob", "ada: a password", 1))
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "ada: a password", 1))
 	for when, e := range map[string]client.Event{
 		"after the user has left": client.Left{Room: "go"},
 		"after a long absence":    client.Joined{Room: "go", Head: comms.Position{Seq: 1 + LargeHole}},
@@ -254,7 +254,7 @@ func TestPossiblyDeletedMessagesAreDropped(t *testing.T) {
 
 // A draft /edit command contains the message's old text.
 func TestEditDraftForgetsChangedText(t *testing.T) {
-	s := stateInRoom("go").Apply(newMessage("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
+	s := stateInRoom("go").Apply(textMessage("go", "ada", "a password", 1)).Edit(func(in lineedit.Input) lineedit.Input { return in.Set("tea?") })
 	for typed, want := range map[string]string{"/edit #1 a password": "tea?", "/edit #1 a word": "/edit #1 a word", "a password": "a password"} {
 		draft := s.Edit(func(in lineedit.Input) lineedit.Input { return in.Command(typed) }).Apply(changeRecord("ada", comms.DeletionOf(1), 2)).Current().Draft
 		if got := draft.String(); got != want || want == "tea?" && draft.Undo().String() != want {

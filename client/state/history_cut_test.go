@@ -16,7 +16,7 @@ func TestJoinDetectsTruncatedHistory(t *testing.T) {
 	if last := r.Lines[len(r.Lines)-1]; last.Kind != LineCut || r.Last != 8 || !strings.Contains(last.Content, "1 message missing") {
 		t.Errorf("%+v", r.Lines)
 	}
-	s = s.Apply(newMessage("go", "bob", "another nine", 9))
+	s = s.Apply(textMessage("go", "bob", "another nine", 9))
 	if r = s.Room("go"); r.Lines[len(r.Lines)-1].Content != "another nine" {
 		t.Errorf("%+v", r.Lines)
 	}
@@ -27,9 +27,9 @@ func TestJoinDetectsTruncatedHistory(t *testing.T) {
 func TestHistoryPageDetectsReplacedRecords(t *testing.T) {
 	page := func(from, to uint64) (p comms.HistoryPage) {
 		for seq := from; seq <= to; seq++ {
-			p.Records = append(p.Records, newMessage("go", "eve", "new", seq).Record)
+			p.Records = append(p.Records, textMessage("go", "eve", "new", seq).Record)
 			if seq <= 6 {
-				p.Records[len(p.Records)-1] = newMessage("go", "bob", "old", seq).Record
+				p.Records[len(p.Records)-1] = textMessage("go", "bob", "old", seq).Record
 			}
 		}
 		p.Head = 20
@@ -72,7 +72,7 @@ func TestReplacedRecordsAreNew(t *testing.T) {
 	s = s.WithHistory("go", pageOf("go", 9, 7, 8, 9)).Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 10}})
 	p := pageOf("go", 10, 6, 7)
 	for seq := uint64(8); seq <= 10; seq++ {
-		p.Records = append(p.Records, newMessage("go", "eve", "new", seq).Record)
+		p.Records = append(p.Records, textMessage("go", "eve", "new", seq).Record)
 	}
 	if r := s.WithHistory("go", p).Room("go"); r.Marker != 7 || r.New != 3 {
 		t.Errorf("marker %d, %d new; want 7 and 3", r.Marker, r.New)
@@ -87,7 +87,7 @@ func TestCutLowersSeenOfPendingMessages(t *testing.T) {
 		t.Errorf("cut behind 8: %d was seen", seen)
 	}
 	p := pageOf("go", 9, 7)
-	p.Records = append(p.Records, newMessage("go", "eve", "new", 8).Record)
+	p.Records = append(p.Records, textMessage("go", "eve", "new", 8).Record)
 	if seen := s.WithHistory("go", p).Room("go").Waiting[0].Seen; seen != 7 {
 		t.Errorf("another record 8: %d was seen", seen)
 	}

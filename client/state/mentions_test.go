@@ -13,7 +13,7 @@ func TestDirectMessageCountsAsMention(t *testing.T) {
 		s = s.Apply(client.Joined{Room: room})
 	}
 	for seq, room := range []string{"go", "go", "ada+bob", "ada+bob"} {
-		s = s.Apply(newMessage(room, "bob", "hello", uint64(seq+1)))
+		s = s.Apply(textMessage(room, "bob", "hello", uint64(seq+1)))
 	}
 	if unread, mentions, rooms := s.Totals(); unread != 4 || mentions != 2 || rooms != 2 || s.NextUnread() != "ada+bob" {
 		t.Errorf("%d unread, %d for the user, in %d rooms; next is %s", unread, mentions, rooms, s.NextUnread())

@@ -21,10 +21,10 @@ func pasted(room string, seq uint64) (all []client.Message) {
 	texts := parts.Cut(longText)
 	for i, text := range texts {
 		if i == len(texts)-1 {
-			all = append(all, newMessage(room, "bob", "that is long", seq))
+			all = append(all, textMessage(room, "bob", "that is long", seq))
 			seq++
 		}
-		m := newMessage(room, "eve", text, seq)
+		m := textMessage(room, "eve", text, seq)
 		m.ID = comms.Part{Of: "paste", Number: i + 1, Count: len(texts)}.ID()
 		all = append(all, m)
 		seq++
@@ -34,7 +34,7 @@ func pasted(room string, seq uint64) (all []client.Message) {
 
 // A mention in it also counts once, whether the message arrives live or from history.
 func TestMultipartMessageCountsOnce(t *testing.T) {
-	live := stateInRoom("go").Apply(newMessage("go", "bob", "hm", 1)).Open("tea")
+	live := stateInRoom("go").Apply(textMessage("go", "bob", "hm", 1)).Open("tea")
 	away := live
 	var page comms.HistoryPage
 	for _, m := range pasted("go", 2) {
@@ -107,7 +107,7 @@ func TestEachPartIsShownOnce(t *testing.T) {
 		for seq := uint64(1); seq <= 40; seq++ {
 			user := rapid.SampledFrom([]string{"ada", "bob", "eve"}).Draw(t, "user")
 			of, count := rapid.SampledFrom([]string{"x", "y"}).Draw(t, "message"), rapid.IntRange(2, 5).Draw(t, "count")
-			m := newMessage("go", user, fmt.Sprintf("<%d>", seq), seq)
+			m := textMessage("go", user, fmt.Sprintf("<%d>", seq), seq)
 			if message := fmt.Sprint(user, of, count); next[message] < count {
 				next[message]++
 				m.ID = comms.Part{Of: of + fmt.Sprint(count), Number: next[message], Count: count}.ID()
@@ -148,7 +148,7 @@ func TestPendingMultipartMessageCountsAsOne(t *testing.T) {
 		s = s.Posted(p)
 	}
 	s.Now = s.Now.Add(2 * markAfter)
-	first := newMessage("go", s.User, records[0].Content, 1)
+	first := textMessage("go", s.User, records[0].Content, 1)
 	first.ID, first.Mine = records[0].ID, true
 	half := s.Apply(first)
 	for how, s := range map[string]State{"nothing is stored": s, "a part is stored": half} {

@@ -20,7 +20,7 @@ func TestQueuedMessageBecomesStoredOrFailed(t *testing.T) {
 	if s.MarkShown(s.Room("go"), s.Room("go").Waiting[0]) != Queued || !strings.Contains(s.Status(s.Room("go"), 200, false), "2 waiting") {
 		t.Error("what waits for a second has no mark")
 	}
-	m := newMessage("go", "ada", "a", 1)
+	m := textMessage("go", "ada", "a", 1)
 	m.ID, m.Mine = "1", true
 	s = s.Apply(m).Apply(client.SendFailed{Room: "go", ID: "2", Err: errors.New("too long")})
 	r := s.Room("go")
@@ -47,12 +47,12 @@ func TestOnlyNewestOwnMessageShowsStoredMark(t *testing.T) {
 		return marks
 	}
 	for seq := uint64(2); seq <= 3; seq++ {
-		m := newMessage("go", "ada", "hi", seq)
+		m := textMessage("go", "ada", "hi", seq)
 		m.Mine = true
 		s = s.Apply(m)
 	}
 	s.Now = s.Now.Add(time.Second)
-	if got := marks(s.Apply(newMessage("go", "bob", "hi", 4))); got != "  ✓ " {
+	if got := marks(s.Apply(textMessage("go", "bob", "hi", 4))); got != "  ✓ " {
 		t.Errorf("all stored: %q", got)
 	}
 	s = s.Posted(client.Pending{Room: "go", ID: "x", Content: "and"})

@@ -14,7 +14,7 @@ import (
 
 // reactionRecord returns the record of a reaction.
 func reactionRecord(user string, to comms.Reaction, seq uint64) client.Message {
-	m := newMessage("go", user, "reacted", seq)
+	m := textMessage("go", user, "reacted", seq)
 	m.Fields, m.Own = to.Fact().Fields(), true
 	return m
 }
@@ -66,7 +66,7 @@ func TestReactionsConvergeInAnyOrder(t *testing.T) {
 		room, s := &reactedRoom{}, stateInRoom("go")
 		var late []comms.HistoryPage // pages in flight
 		for range 5 {
-			s = s.Apply(room.add(newMessage("go", "bob", "lunch?", 0)))
+			s = s.Apply(room.add(textMessage("go", "bob", "lunch?", 0)))
 		}
 		away := false
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
@@ -109,7 +109,7 @@ func TestReactionsConvergeInAnyOrder(t *testing.T) {
 }
 
 func TestReactionsAreNotUnread(t *testing.T) {
-	s := stateInRoom("go").Apply(newMessage("go", "bob", "lunch?", 1)).Open("tea")
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1)).Open("tea")
 	unread := s.Room("go").Unread()
 	s = s.Apply(reactionRecord("bob", comms.Reaction{Seq: 1, Emoji: "👍"}, 2))
 	s = s.WithHistory("go", comms.HistoryPage{Room: "go", Head: 3, Records: []comms.Record{reactionRecord("eve", comms.Reaction{Seq: 1, Emoji: "👍"}, 3).Record}})
@@ -128,7 +128,7 @@ func TestReactionsAreNotUnread(t *testing.T) {
 func TestBriefPageLeavesNoGap(t *testing.T) {
 	room := &reactedRoom{}
 	for range 3 {
-		room.add(newMessage("go", "bob", "lunch?", 0))
+		room.add(textMessage("go", "bob", "lunch?", 0))
 		room.add(reactionRecord("eve", comms.Reaction{Seq: uint64(len(room.records)), Emoji: "👍"}, 0))
 	}
 	s := stateInRoom("go").Open("tea").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 0, Epoch: 1}})

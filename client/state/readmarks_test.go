@@ -85,7 +85,7 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 				if len(log) == 50 { // more messages could exceed the range limit of a set
 					t.Skip("enough")
 				}
-				m := newMessage("tea", rapid.SampledFrom([]string{"bob", "bob", "ada"}).Draw(t, "user"), rapid.SampledFrom([]string{"hello", "ada: look"}).Draw(t, "text"), uint64(len(log)+1))
+				m := textMessage("tea", rapid.SampledFrom([]string{"bob", "bob", "ada"}).Draw(t, "user"), rapid.SampledFrom([]string{"hello", "ada: look"}).Draw(t, "text"), uint64(len(log)+1))
 				log = append(log, m.Record)
 				for _, c := range both {
 					if c.on {
@@ -170,7 +170,7 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 	laptop, desktop := stateInRoom("tea"), stateInRoom("tea").Open("go")
 	for seq := uint64(1); seq <= 220; seq++ {
-		m := newMessage("tea", "bob", "news", seq)
+		m := textMessage("tea", "bob", "news", seq)
 		if seq == 20 {
 			m.Content = "ada: look"
 		}
@@ -183,7 +183,7 @@ func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 	if r := desktop.Room("tea"); r.Unread() != 0 || r.Badge() != "@1" || desktop.NextUnread() != "tea" {
 		t.Errorf("%d unread, the badge is %q", r.Unread(), r.Badge())
 	}
-	if r := desktop.Apply(newMessage("tea", "bob", "and on", 221)).Room("tea"); r.Unread() != 1 {
+	if r := desktop.Apply(textMessage("tea", "bob", "and on", 221)).Room("tea"); r.Unread() != 1 {
 		t.Errorf("%d unread after another message", r.Unread())
 	}
 	laptop = laptop.Shown([]uint64{20})
@@ -197,7 +197,7 @@ func TestSkippedMentionStaysOnOtherDevices(t *testing.T) {
 func TestMarksCoverOnlyDisplayedMessages(t *testing.T) {
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 50}}
 	visited := stateInRoom("tea").Apply(joined)
-	again := visited.Apply(newMessage("go", "bob", "hi", 51)).Leave("go").Apply(client.Left{Room: "go"})
+	again := visited.Apply(textMessage("go", "bob", "hi", 51)).Leave("go").Apply(client.Left{Room: "go"})
 	joined.Head.Seq = 51
 	again = again.Apply(joined)
 	earlier := Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Joined: true, Visited: true, Read: 50}}}
@@ -222,7 +222,7 @@ func TestManyMentionsAreCounted(t *testing.T) {
 		if seq%10 == 0 {
 			text = "ada: look"
 		}
-		s = s.Apply(newMessage("tea", "bob", text, seq))
+		s = s.Apply(textMessage("tea", "bob", text, seq))
 	}
 	if got := s.Room("tea").Badge(); got != "@40" {
 		t.Errorf("the badge is %q", got)

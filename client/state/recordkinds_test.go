@@ -49,7 +49,7 @@ func TestPendingTopicIsCompatibleWithOlderStateFiles(t *testing.T) {
 
 // The record counts as a message and is cached with its fields.
 func TestUnknownRecordKindIsShownAsText(t *testing.T) {
-	poll := newMessage("go", "bob", "ada: tea or coffee?", 1)
+	poll := textMessage("go", "bob", "ada: tea or coffee?", 1)
 	poll.Fields = `"kind":"poll","ends":5`
 	s := stateInRoom("go").Open("tea").Apply(poll)
 	if r := s.Room("go"); r.Mentions() != 1 || r.Lines[0].DisplayText() != "ada: tea or coffee?" {

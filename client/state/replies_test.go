@@ -10,7 +10,7 @@ import (
 
 // replyMessage returns a message that replies to another.
 func replyMessage(user, text string, seq uint64, to comms.Answer) client.Message {
-	m := newMessage("go", user, to.Content(text), seq)
+	m := textMessage("go", user, to.Content(text), seq)
 	m.Fields = to.Fields()
 	return m
 }
@@ -38,9 +38,9 @@ func TestRepliedToMessageFollowsChanges(t *testing.T) {
 	if _, lacks := asked.Current().NeedsOriginal(asked.Current().Lines[0]); lacks || original(asked) != "?" {
 		t.Errorf("it is asked for twice")
 	}
-	loaded := asked.WithOriginal("go", newMessage("go", "bob", "lunch?", 2).Record)
+	loaded := asked.WithOriginal("go", textMessage("go", "bob", "lunch?", 2).Record)
 	edited := loaded.Apply(changeRecord("bob", comms.ChangeOf(2, "dinner?"), far+1))
-	late := asked.Apply(changeRecord("bob", comms.DeletionOf(2), far+1)).WithOriginal("go", newMessage("go", "bob", "lunch?", 2).Record)
+	late := asked.Apply(changeRecord("bob", comms.DeletionOf(2), far+1)).WithOriginal("go", textMessage("go", "bob", "lunch?", 2).Record)
 	for _, c := range []struct {
 		st   State
 		want string

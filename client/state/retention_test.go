@@ -38,7 +38,7 @@ func TestExpiredMessagesAreNotUnread(t *testing.T) {
 
 func TestRetentionChangeUpdatesRoom(t *testing.T) {
 	s := stateInRoom("go")
-	set := newMessage("go", "bob", "has messages removed here after 2 days", 1)
+	set := textMessage("go", "bob", "has messages removed here after 2 days", 1)
 	set.Fields = comms.Fact{Key: comms.FactKeeps, Value: "172800000"}.Fields()
 	if keeps := s.Apply(set).Room("go").Keeps.Hours(); keeps != 48 {
 		t.Errorf("%v hours", keeps)

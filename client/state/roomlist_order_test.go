@@ -56,7 +56,7 @@ func TestUnreadRoomsSortFirst(t *testing.T) {
 		}
 	}
 	see("nothing is new", "general go music tea ada+bob ada+mia")
-	st = st.Apply(newMessage("music", "bob", "hello", 1)).Apply(newMessage("tea", "bob", "@ada tea?", 1)).Apply(newMessage("ada+mia", "mia", "hi", 1))
+	st = st.Apply(textMessage("music", "bob", "hello", 1)).Apply(textMessage("tea", "bob", "@ada tea?", 1)).Apply(textMessage("ada+mia", "mia", "hi", 1))
 	see("a mention", "tea music general go ada+mia ada+bob")
 	st = st.Open("music").Shown([]uint64{1})
 	see("it is read", "tea music general go ada+mia ada+bob")
@@ -65,7 +65,7 @@ func TestUnreadRoomsSortFirst(t *testing.T) {
 }
 
 func TestMoveUsesManualOrderWhileUnreadSortFirst(t *testing.T) {
-	st := stateWithRoomList().Apply(newMessage("music", "bob", "hello", 1)).Open("general")
+	st := stateWithRoomList().Apply(textMessage("music", "bob", "hello", 1)).Open("general")
 	st.NewFirst = true
 	st = st.Move(st.ActivePosition() + 1)
 	if st.NewFirst = false; names(st.RoomList) != "go general music tea ada+bob ada+mia" {

@@ -104,7 +104,7 @@ func TestSearchSkipsAndRetriesUnavailableRoom(t *testing.T) {
 
 // The results from a room are removed when the room is forgotten.
 func TestSearchResultsFollowEditsAndDeletions(t *testing.T) {
-	s := stateInRoom("tea").Apply(newMessage("tea", "bob", "lunch", 1)).Apply(newMessage("tea", "bob", "lunch again", 2)).Apply(newMessage("go", "bob", "lunch", 1))
+	s := stateInRoom("tea").Apply(textMessage("tea", "bob", "lunch", 1)).Apply(textMessage("tea", "bob", "lunch again", 2)).Apply(textMessage("go", "bob", "lunch", 1))
 	search := s.Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	for part := search.Next(); part != nil; part = search.Next() {
 		search.TakeLoaded(part, s.Room(part.Room), 9)
@@ -128,7 +128,7 @@ func TestSearchIgnoresLateResponseForForgottenRoom(t *testing.T) {
 	search := stateInRoom("tea").Find(Query{Text: "lunch"}, []string{"go", "tea"})
 	asked := search.parts[0]
 	search.Forget("go")
-	if search.Take(asked, comms.SearchPage{From: 1, Records: []comms.Record{newMessage("go", "bob", "lunch", 1).Record}}); len(search.Found) != 0 {
+	if search.Take(asked, comms.SearchPage{From: 1, Records: []comms.Record{textMessage("go", "bob", "lunch", 1).Record}}); len(search.Found) != 0 {
 		t.Errorf("found %+v", search.Found)
 	}
 }

@@ -15,14 +15,14 @@ func stateInRoom(room string) State {
 	return s.Open(room).Apply(client.Joined{Room: room, Users: []string{"ada", "bob"}, Count: 2})
 }
 
-func newMessage(room, user, text string, seq uint64) client.Message {
+func textMessage(room, user, text string, seq uint64) client.Message {
 	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(user, seq), Content: text}}
 }
 
 func pageOf(room string, head uint64, seqs ...uint64) comms.HistoryPage {
 	p := comms.HistoryPage{Room: room, Head: head}
 	for _, seq := range seqs {
-		p.Records = append(p.Records, newMessage(room, "bob", "old", seq).Record)
+		p.Records = append(p.Records, textMessage(room, "bob", "old", seq).Record)
 	}
 	return p
 }

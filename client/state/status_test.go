@@ -63,7 +63,7 @@ func TestStatusReportsMissingMessages(t *testing.T) {
 // The room with the mentions may not be visible.
 func TestStatusCountsMentionsInOtherRooms(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "jazz"})
-	s = s.Apply(newMessage("tea", "bob", "ada: look", 1)).Apply(newMessage("tea", "bob", "@ada", 2)).Apply(newMessage("jazz", "bob", "hello", 1))
+	s = s.Apply(textMessage("tea", "bob", "ada: look", 1)).Apply(textMessage("tea", "bob", "@ada", 2)).Apply(textMessage("jazz", "bob", "hello", 1))
 	if got := s.Status(s.Room("go"), 200, false); got != "@2 · 3 unread in 2 rooms" {
 		t.Errorf("got %q", got)
 	}
@@ -114,7 +114,7 @@ func TestStatusHidesBriefRouterOutage(t *testing.T) {
 // The most important items remain, and no word or number is truncated.
 func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
 	lost := stateInRoom("go").WithHistory("go", pageOf("go", 2000, 1, 2000)).Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting})
-	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(newMessage("tea", "bob", "@ada", 1))
+	lost = lost.Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "127.0.0.1:8080"}).Apply(textMessage("tea", "bob", "@ada", 1))
 	lost.Now = lost.Now.Add(5 * time.Second)
 	failed := lost.Apply(client.SendFailed{Room: "go", ID: "2", Err: errors.New("too long")})
 	for name, c := range map[string]struct {

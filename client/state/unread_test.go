@@ -21,9 +21,9 @@ func (s State) onScreen() State {
 func TestUnreadCountsReachZero(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea"})
 	for seq := uint64(1); seq <= 5; seq++ {
-		s = s.Apply(newMessage("tea", "bob", "hello", seq))
+		s = s.Apply(textMessage("tea", "bob", "hello", seq))
 	}
-	s = s.Apply(newMessage("tea", "bob", "ada: look", 6))
+	s = s.Apply(textMessage("tea", "bob", "ada: look", 6))
 	if r := s.Room("tea"); r.Unread() != 6 || r.Mentions() != 1 || r.Badge() != "@1" {
 		t.Errorf("%+v", r)
 	}
@@ -38,7 +38,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 		t.Errorf("%d unread, previous %q", unread, s.Previous)
 	}
 	// Without focus, the active room counts unread messages too. Regaining focus marks them as read.
-	s = s.Focus(false).Apply(newMessage("tea", "bob", "more", 7))
+	s = s.Focus(false).Apply(textMessage("tea", "bob", "more", 7))
 	if r := s.Room("tea"); r.Unread() != 1 {
 		t.Errorf("unread behind one's back: %d", r.Unread())
 	}
@@ -47,7 +47,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 		t.Errorf("after looking: %d unread, marker behind %d", r.Unread(), r.Marker)
 	}
 	// A muted room shows a dot for activity, and NextUnread skips it.
-	s = s.Update("go", func(r *Room) { r.Level = NotifyNone }).Apply(newMessage("go", "bob", "x", 1))
+	s = s.Update("go", func(r *Room) { r.Level = NotifyNone }).Apply(textMessage("go", "bob", "x", 1))
 	if s.Room("go").Badge() != "·" || s.NextUnread() != "" {
 		t.Errorf("muted: %q, next %q", s.Room("go").Badge(), s.NextUnread())
 	}
@@ -56,7 +56,7 @@ func TestUnreadCountsReachZero(t *testing.T) {
 // This holds although conversations are listed after rooms.
 func TestNextUnreadPrefersDirectMessages(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea"}).Apply(client.Joined{Room: "ada+bob"})
-	s = s.Apply(newMessage("tea", "bob", "hello all", 1)).Apply(newMessage("ada+bob", "bob", "lunch?", 1))
+	s = s.Apply(textMessage("tea", "bob", "hello all", 1)).Apply(textMessage("ada+bob", "bob", "lunch?", 1))
 	if got := s.NextUnread(); got != "ada+bob" {
 		t.Errorf("next is %q", got)
 	}
@@ -80,7 +80,7 @@ func TestHighlightWordsAreMentions(t *testing.T) {
 			t.Errorf("%q: %v", text, !want)
 		}
 	}
-	if r := s.Apply(newMessage("tea", "bob", "look at s4", 1)).Room("tea"); r.Mentions() != 1 {
+	if r := s.Apply(textMessage("tea", "bob", "look at s4", 1)).Room("tea"); r.Mentions() != 1 {
 		t.Errorf("as it comes: %d", r.Mentions())
 	}
 	p := pageOf("tea", 2, 1, 2)
@@ -122,14 +122,14 @@ func TestMissedMentionsAreCounted(t *testing.T) {
 
 // A room that reopens at its scroll position hides newer messages, which stay unread until the end is displayed.
 func TestRoomIsReadOnlyWhenEndIsVisible(t *testing.T) {
-	s := stateInRoom("go").Apply(newMessage("go", "bob", "one", 1)).Apply(newMessage("go", "bob", "two", 2))
-	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Open("tea").Apply(newMessage("go", "bob", "ada: three", 3))
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "one", 1)).Apply(textMessage("go", "bob", "two", 2))
+	s = s.Update("go", func(r *Room) { r.Scroll = 1 }).Open("tea").Apply(textMessage("go", "bob", "ada: three", 3))
 	for name, s := range map[string]State{"reopened": s.Open("go"), "looked at again": s.Open("go").Focus(false).Focus(true)} {
 		if r := s.Room("go"); r.Scroll != 2 || r.Unread() != 1 || r.Mentions() != 1 || r.Read != 2 || r.Marker != 2 {
 			t.Errorf("%s: scroll %d, %d unread, %d mentions, read %d, marker %d", name, r.Scroll, r.Unread(), r.Mentions(), r.Read, r.Marker)
 		}
 	}
-	s = s.Open("go").Apply(newMessage("go", "bob", "four", 4))
+	s = s.Open("go").Apply(textMessage("go", "bob", "four", 4))
 	if s = s.Open(s.NextUnread()).onScreen(); s.Active != "go" {
 		t.Fatalf("next is %q", s.Active)
 	}
@@ -141,10 +141,10 @@ func TestRoomIsReadOnlyWhenEndIsVisible(t *testing.T) {
 // Posting to a room that is not visible leaves its unread messages unread, also after a restart.
 func TestOwnMessageDoesNotMarkOthersRead(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 5}})
-	if s = s.Apply(newMessage("tea", "ada", "hi", 6)); s.Room("tea").Read != 6 || s.Room("tea").Unread() != 0 {
+	if s = s.Apply(textMessage("tea", "ada", "hi", 6)); s.Room("tea").Read != 6 || s.Room("tea").Unread() != 0 {
 		t.Errorf("with nothing unread: read %d, %d unread", s.Room("tea").Read, s.Room("tea").Unread())
 	}
-	s = s.Apply(newMessage("tea", "bob", "seven", 7)).Apply(newMessage("tea", "ada", "hi", 8))
+	s = s.Apply(textMessage("tea", "bob", "seven", 7)).Apply(textMessage("tea", "ada", "hi", 8))
 	if r := s.Room("tea"); r.Unread() != 1 || r.Read != 6 {
 		t.Errorf("%d unread, read %d", r.Unread(), r.Read)
 	}
@@ -176,15 +176,15 @@ func TestVisitToEmptyRoomIsRemembered(t *testing.T) {
 }
 
 func TestNewMessagesDividerCountsLaterArrivals(t *testing.T) {
-	s := stateInRoom("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 3}}).Apply(newMessage("tea", "bob", "one", 4)).Apply(newMessage("tea", "bob", "two", 5)).Open("tea")
+	s := stateInRoom("go").Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 3}}).Apply(textMessage("tea", "bob", "one", 4)).Apply(textMessage("tea", "bob", "two", 5)).Open("tea")
 	for seq := uint64(6); seq <= 11; seq++ {
-		s = s.Apply(newMessage("tea", "bob", "more", seq))
+		s = s.Apply(textMessage("tea", "bob", "more", seq))
 	}
 	if r := s.Room("tea"); r.Marker != 3 || r.New != 8 {
 		t.Errorf("%d new behind #%d", r.New, r.Marker)
 	}
 	// Without a divider, nothing is counted.
-	if s = s.Open("go").Open("tea").Apply(newMessage("tea", "bob", "and on", 12)); s.Room("tea").New != 0 {
+	if s = s.Open("go").Open("tea").Apply(textMessage("tea", "bob", "and on", 12)); s.Room("tea").New != 0 {
 		t.Errorf("%d new, of which all were seen", s.Room("tea").New)
 	}
 }
@@ -230,7 +230,7 @@ func TestMessageInPageAndLiveCountsOnce(t *testing.T) {
 	p.Records[1].Content = "ada: look"
 	s = s.WithHistory("tea", p)
 	for seq := uint64(6); seq <= 7; seq++ {
-		s = s.Apply(newMessage("tea", "bob", "more", seq))
+		s = s.Apply(textMessage("tea", "bob", "more", seq))
 	}
 	if r := s.Room("tea"); r.Unread() != 2 || r.Mentions() != 1 || r.Read != 5 {
 		t.Errorf("%d unread, %d mentions, read %d", r.Unread(), r.Mentions(), r.Read)
@@ -246,7 +246,7 @@ func TestMessageInPageAndLiveCountsOnce(t *testing.T) {
 func TestNewestTopicWins(t *testing.T) {
 	s := stateInRoom("go").Apply(client.Joined{Room: "tea", Description: "bob's", Head: comms.Position{Seq: 5}})
 	topic := func(text string, seq uint64) client.Message {
-		m := newMessage("tea", "ada", text, seq)
+		m := textMessage("tea", "ada", text, seq)
 		m.Kind, m.Mine = comms.KindTopic, true
 		return m
 	}
@@ -264,18 +264,18 @@ func TestNewestTopicWins(t *testing.T) {
 // those messages before their author is known.
 func TestOwnMessagesAreNotUnread(t *testing.T) {
 	own := pageOf("go", 5, 4, 5)
-	own.Records[1] = newMessage("go", "ada", "bye", 5).Record
+	own.Records[1] = textMessage("go", "ada", "bye", 5).Record
 	joined := client.Joined{Room: "go", Head: comms.Position{Seq: 5}}
 	back := State{User: "ada", Now: noon}.Restore(Saved{User: "ada", Rooms: map[string]SavedRoom{"go": {Read: 3}}})
 	for name, s := range map[string]State{
 		"from the disk":          back.WithHistory("go", own).Apply(joined),
 		"as a page":              back.Apply(joined).WithHistory("go", own),
-		"as the answer, at last": back.Apply(joined).Apply(newMessage("go", "ada", "bye", 5)).WithHistory("go", own),
+		"as the answer, at last": back.Apply(joined).Apply(textMessage("go", "ada", "bye", 5)).WithHistory("go", own),
 	} {
 		if r := s.Room("go"); r.Unread() != 1 {
 			t.Errorf("%s: %d unread, want bob's", name, r.Unread())
 		}
-		if r := s.Apply(newMessage("go", "ada", "hi", 6)).Apply(newMessage("go", "bob", "hi", 7)).Room("go"); r.Unread() != 2 {
+		if r := s.Apply(textMessage("go", "ada", "hi", 6)).Apply(textMessage("go", "bob", "hi", 7)).Room("go"); r.Unread() != 2 {
 			t.Errorf("%s: %d unread after another of each", name, r.Unread())
 		}
 	}
@@ -295,7 +295,7 @@ func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 		if seq == 5 {
 			text = "ada: look"
 		}
-		s = s.Apply(newMessage("tea", "bob", text, seq))
+		s = s.Apply(textMessage("tea", "bob", text, seq))
 	}
 	s = s.Open("tea")
 	for seq := uint64(42); seq <= 60; seq++ {
@@ -316,7 +316,7 @@ func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 		t.Errorf("%d still call for attention", unread)
 	}
 	check("left and opened again", s.Open("go"), 41, 1, 1)
-	check("an answer", s.Apply(newMessage("tea", "ada", "hi", 61)), 41, 1, 1)
+	check("an answer", s.Apply(textMessage("tea", "ada", "hi", 61)), 41, 1, 1)
 	restored := State{User: "ada", Now: noon}.Restore(s.Save())
 	check("a restart", restored.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 60}}), 41, 1, 1)
 	s = s.Shown([]uint64{1, 2, 3, 4, 5})
@@ -339,7 +339,7 @@ func TestMessagesStayUnseenUntilDisplayed(t *testing.T) {
 			last++
 			user := rapid.SampledFrom([]string{"ada", "bob"}).Draw(t, "user")
 			unseen[last] = user != "ada"
-			return newMessage("tea", user, "hello", last)
+			return textMessage("tea", user, "hello", last)
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"message": func(*rapid.T) { s = s.Apply(say()) },
